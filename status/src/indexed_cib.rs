@@ -7,6 +7,7 @@ use cib::Element;
 use model::Score;
 
 use crate::remedies::{base_id, value};
+use crate::tickets::Ticket;
 
 /// A map from a resource ID to pairs of a node name and a value.
 type ByResource<'a, T> = BTreeMap<&'a str, Vec<(&'a str, T)>>;
@@ -20,6 +21,7 @@ pub struct IndexedCib<'a> {
     fail_counts: OnceCell<ByResource<'a, i64>>,
     standby_until_reboot: OnceCell<Vec<&'a str>>,
     orders: OnceCell<BTreeMap<&'a str, Vec<&'a Element>>>,
+    tickets: OnceCell<Vec<Ticket>>,
     /// The absent nodes that were fenced. The CIB does not distinguish them from nodes that were
     /// stopped.
     pub(crate) fenced: Vec<String>,
@@ -34,6 +36,7 @@ impl<'a> IndexedCib<'a> {
             fail_counts: OnceCell::new(),
             standby_until_reboot: OnceCell::new(),
             orders: OnceCell::new(),
+            tickets: OnceCell::new(),
             fenced: Vec::new(),
         }
     }
@@ -41,6 +44,15 @@ impl<'a> IndexedCib<'a> {
     /// Adds the names of the absent nodes that the fencer has confirmed off.
     pub fn with_fenced(self, fenced: Vec<String>) -> Self {
         Self { fenced, ..self }
+    }
+
+    /// Replaces the tickets of the CIB by ones that have the details from booth's configuration.
+    pub fn with_tickets(self, tickets: Vec<Ticket>) -> Self {
+        Self { tickets: OnceCell::from(tickets), ..self }
+    }
+
+    pub(crate) fn tickets(&self) -> &[Ticket] {
+        self.tickets.get_or_init(|| crate::tickets::of_document(self.document))
     }
 
     /// Returns the order constraints whose `then` is this resource.

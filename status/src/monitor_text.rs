@@ -206,7 +206,7 @@ pub fn sections(
         }
     }
     if has(Part::Tickets) {
-        sections.push(("Tickets:", tickets(status)));
+        sections.push(("Tickets:", tickets(seen)));
     }
     if has(Part::Bans) {
         sections.push(("Negative Location Constraints:", bans(status, wanted)));
@@ -394,16 +394,17 @@ fn fail_counts(cib: &Element, status: &Status, wanted: &DisplayOptions) -> Optio
     Some(lines)
 }
 
-fn tickets(status: &Status) -> Vec<String> {
-    status
-        .tickets
+fn tickets(seen: &ClusterSnapshot) -> Vec<String> {
+    seen.tickets
         .iter()
         .map(|ticket| {
             let granted = if ticket.granted { "granted" } else { "revoked" };
             let standby = if ticket.standby { " [standby]" } else { "" };
             let last = ticket.last_granted.map(summary_text::time);
             let last = last.map(|at| format!(" last-granted=\"{at}\"")).unwrap_or_default();
-            format!("* {}: {granted}{standby}{last}", ticket.id)
+            // For a CIB file, match Pacemaker's output.
+            let holder = seen.is_live.then(|| format!(" - {}", ticket.summary()));
+            format!("* {}: {granted}{standby}{last}{}", ticket.id, holder.unwrap_or_default())
         })
         .collect()
 }

@@ -12,6 +12,9 @@ use crate::root_cause::{RootCause, Verdict};
 
 /// Returns the reason why no node can run a resource.
 pub(crate) fn no_node(explanation: &Explanation, cib: &IndexedCib<'_>) -> Verdict {
+    if let Some(verdict) = crate::tickets::verdict::without_ticket(explanation, cib) {
+        return verdict;
+    }
     let verdict = not_allowed(explanation, cib)
         .or_else(|| nodes_unavailable(explanation, cib))
         .or_else(|| failed_everywhere(explanation, cib))

@@ -139,8 +139,12 @@ impl Refusal {
                 general(PromotionObstacle::TargetRole, "its target-role is Unpromoted", remedies)
             }
             Cause::BuiltIn { name: name @ BuiltIn::NoPromotionTicket } => {
-                let remedy = Remedy::run("See the tickets", ["crm_ticket", "--info"]);
-                general(PromotionObstacle::Ticket, name.description(), vec![remedy])
+                match crate::tickets::verdict::missing(&instance.resource, cib) {
+                    Some(one) => {
+                        general(PromotionObstacle::Ticket, &one.obstacle(), one.remedies())
+                    }
+                    None => general(PromotionObstacle::Ticket, name.description(), Vec::new()),
+                }
             }
             Cause::BuiltIn { name: BuiltIn::NoPromotionScore } => {
                 let text = "its agent has set no promotion score";

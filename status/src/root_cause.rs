@@ -5,6 +5,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::problem::Remedy;
+use crate::tickets::TicketState;
 
 /// The root cause of a resource's state, with its description and its remedies.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -89,6 +90,11 @@ pub enum RootCause {
     /// The resource or its ancestor `by` has `target-role=Stopped`.
     Disabled {
         by: String,
+    },
+    /// The resource needs a ticket that this site does not hold, or holds in standby.
+    Ticket {
+        ticket: String,
+        state: TicketState,
     },
     StopAllResources,
     NoFenceDevice,

@@ -7,6 +7,8 @@ use pengine::status::{NodeKind, NodeStatus, Status};
 use crate::fencings::Fencing;
 use crate::live::LiveInfo;
 use crate::summary::Summary;
+use crate::tickets::{self, Ticket};
+use crate::time::Time;
 
 /// A snapshot of the cluster state for status displays.
 #[derive(Clone, Debug)]
@@ -15,6 +17,8 @@ pub struct ClusterSnapshot {
     pub summary: Summary,
     /// The nodes, resources, failures and tickets.
     pub status: Status,
+    /// The tickets of `status`, with their holders and remaining times.
+    pub tickets: Vec<Ticket>,
     /// The fencing history. It is empty unless the cluster is live.
     pub fencings: Vec<Fencing>,
     /// `true` if the state is that of a running cluster.
@@ -25,9 +29,11 @@ impl ClusterSnapshot {
     /// Reads the state from a CIB. A CIB with an old schema is interpreted as if it had been
     /// upgraded.
     pub fn of(cib: &Element, now: WallTime, options: &pengine::Options) -> Self {
-        let status = pengine::status::read(cib, now, options);
+        let mut status = pengine::status::read(cib, now, options);
+        let tickets = tickets::read(cib, &status, Time::from_unix_secs(now.secs()));
+        tickets::mark_resources(&mut status.resources, &tickets);
         let summary = Summary::from_status(cib, &status);
-        Self { summary, status, fencings: Vec::new(), is_live: false }
+        Self { summary, status, tickets, fencings: Vec::new(), is_live: false }
     }
 
     /// Merges the runtime information of a live cluster into the state read from the CIB.

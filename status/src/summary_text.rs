@@ -89,7 +89,7 @@ pub fn summary(s: &Summary, full: bool) -> Vec<(Topic, String)> {
 }
 
 /// Formats an interval, for example as `1m`, `30s` or `1m30s`.
-fn interval(ms: u64) -> String {
+pub fn interval(ms: u64) -> String {
     let seconds = ms / 1_000;
     if !ms.is_multiple_of(1_000) {
         return format!("{ms}ms");

@@ -41,6 +41,7 @@ pub(crate) fn subject(subject: &Subject) -> Option<String> {
         Subject::Resource(id) | Subject::FenceDevice(id) => resource(id),
         Subject::Alert(_) => "/cluster/alerts".to_owned(),
         Subject::Server(_) => "/balancers".to_owned(),
+        Subject::Ticket(_) => "/#tickets".to_owned(),
     })
 }
 

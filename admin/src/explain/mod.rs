@@ -112,7 +112,12 @@ impl Session {
             }
             fenced = info.fenced_nodes();
         }
-        let cib = IndexedCib::new(&document).with_fenced(fenced);
+        let mut cib = IndexedCib::new(&document).with_fenced(fenced);
+        if is_live {
+            let mut tickets = status::tickets::of_document(&document);
+            crate::booth::add_details(&self.host().paths, &mut tickets);
+            cib = cib.with_tickets(tickets);
+        }
         let subjects = match &request.id {
             Some(id) => explained.of(id),
             None => explained.resources.iter().collect(),

@@ -64,6 +64,7 @@ impl Session {
         let mut snapshot = ClusterSnapshot::of(&cib, now, &options);
         if let Some(info) = &live {
             facts::add_live(&mut snapshot, info);
+            crate::booth::add_details(&self.host().paths, &mut snapshot.tickets);
             last_known::add(&mut snapshot.status, &cib, now, &options);
         }
         Ok(ClusterState { time: Time::from_unix_secs(now.secs()), cib, is_whole, snapshot, live })

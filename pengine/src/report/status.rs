@@ -8,10 +8,12 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::basics::index::{NodeIx, ResourceIx};
+use crate::basics::list_sort::compare_names;
 use crate::basics::plan::Options;
 use crate::basics::role::Role;
 use crate::basics::values;
 use crate::constraints::constrained::Location;
+use crate::state::arbitrator::Arbitrator;
 use crate::state::bundle::Replica;
 use crate::state::cluster::{Cluster, Variant};
 use crate::state::ledger::Scores;
@@ -30,6 +32,15 @@ pub enum NodeKind {
     Remote,
     /// A guest node, which runs Pacemaker Remote inside a VM or container resource.
     Guest,
+    /// A cluster node that votes and stores the configuration, but runs no resources.
+    Arbitrator,
+}
+
+impl NodeKind {
+    /// Returns `true` for the nodes of corosync.conf, which run the cluster's daemons and vote.
+    pub fn is_cluster_node(self) -> bool {
+        matches!(self, Self::Member | Self::Arbitrator)
+    }
 }
 
 /// A node's state.
@@ -148,6 +159,9 @@ pub struct ResourceStatus {
     pub unclean: bool,
     /// The node to which a shutdown lock ties the resource.
     pub locked_to: Option<String>,
+    /// The ticket for lack of which the primitive may not run on this site.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub missing_ticket: Option<String>,
     /// The name of the operation in progress.
     pub pending: Option<String>,
     /// The node on which the pending operation runs.
@@ -268,6 +282,13 @@ pub fn read(input: &Element, now: WallTime, options: &Options) -> Status {
     for &node in &cluster.node_order {
         if !cluster[node].ping {
             status.nodes.push(node_status(cluster, node));
+        }
+    }
+    for arbitrator in &cluster.arbitrators {
+        let is_before = |node: &NodeStatus| compare_names(&node.name, &arbitrator.name).is_lt();
+        status.nodes.insert(status.nodes.partition_point(is_before), arbitrator_status(arbitrator));
+        if arbitrator.dc {
+            status.dc = Some(arbitrator.name.clone());
         }
     }
     for &top in &cluster.top {
@@ -411,6 +432,13 @@ fn disabled(cluster: &Cluster, rsc: ResourceIx) -> bool {
     }
 }
 
+fn arbitrator_status(arbitrator: &Arbitrator) -> NodeStatus {
+    let Arbitrator { id, name, online, pending, dc } = arbitrator.clone();
+    let (kind, health) = (NodeKind::Arbitrator, "green".to_owned());
+    let expected_up = online || pending;
+    NodeStatus { id, name, kind, online, pending, expected_up, dc, health, ..NodeStatus::default() }
+}
+
 fn node_status(cluster: &Cluster, index: NodeIx) -> NodeStatus {
     let node = &cluster[index];
     let container = cluster.guest_container(index);
@@ -505,6 +533,7 @@ fn resource_status(cluster: &Cluster, scores: &Scores, rsc: ResourceIx) -> Resou
         orphaned: one.removed,
         implicit: values::truth(one.meta.get("internal").map(String::as_str)),
         locked_to: one.lock_node.map(|node| cluster[node].name.clone()),
+        missing_ticket: None,
         pending: one.pending_task.as_deref().map(str::to_owned),
         pending_node: one.pending_node.map(|node| cluster[node].name.clone()),
         active: cluster.is_active(rsc, false),

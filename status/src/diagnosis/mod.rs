@@ -19,6 +19,7 @@ use crate::live::LiveInfo;
 use crate::problem::{Problem, ProblemKind, Subject};
 use crate::seen::ClusterSnapshot;
 use crate::summary_text;
+use crate::tickets::Ticket;
 use crate::time::Time;
 
 /// The maximum number of warnings shown per group. The groups are everything that the cluster is
@@ -87,6 +88,14 @@ impl Diagnosis {
         diagnosis.add(crate::left_running::problems(status), listing);
         diagnosis.add(health::problems(cib, status), listing);
         diagnosis.add(others, listing);
+        if live.is_some() {
+            // The daemon reports the expiry of a ticket that this site has held.
+            let is_new = |own: &Problem| {
+                !diagnosis.problems().any(|one| one.kind == own.kind && one.subject == own.subject)
+            };
+            let tickets = snapshot.tickets.iter().filter_map(Ticket::problem);
+            diagnosis.add(tickets.filter(is_new).collect::<Vec<_>>(), listing);
+        }
         diagnosis.add(failed, Listing::Elsewhere);
         diagnosis.add(fencing::problems(snapshot), Listing::Elsewhere);
         diagnosis

@@ -54,6 +54,7 @@ pub enum Subject {
     Alert(String),
     /// A real server of a load balancer, by its address.
     Server(String),
+    Ticket(String),
 }
 
 /// An action that resolves a problem. If no command can resolve the problem, the action shows its

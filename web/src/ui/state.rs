@@ -73,6 +73,9 @@ impl State {
             }
             (ResourceStatus { failed: true, .. }, _) => (Self::Failed, "failed"),
             _ if resource.nodes.is_empty() && is_disabled => (Self::Stopped, "disabled"),
+            _ if resource.nodes.is_empty() && resource.missing_ticket.is_some() => {
+                (Self::Stopped, "waits for ticket")
+            }
             _ if resource.nodes.is_empty() => (Self::Warning, "stopped"),
             _ if resource.nodes.len() > 1 => (Self::Failed, "active on several nodes"),
             (ResourceStatus { maintenance: true, .. }, _) => (Self::Warning, "maintenance"),

@@ -1,0 +1,43 @@
+//! The tickets on the overview of a cluster that is one of several sites.
+
+use maud::{Markup, html};
+use status::tickets::{Ticket, TicketState};
+
+use crate::ui::{self, State};
+
+/// The number of resources that a row names.
+const RESOURCES_MAX: usize = 5;
+
+/// Renders the section of tickets, or nothing if the cluster has none.
+pub(super) fn render(tickets: &[Ticket]) -> Markup {
+    if tickets.is_empty() {
+        return html! {};
+    }
+    let rows = html! { @for ticket in tickets { (row(ticket)) } };
+    let headings = ["Ticket", "State", "Holder", "Remaining time", "Needed by"];
+    ui::section("tickets", "Tickets", &html! {}, &ui::table(&headings, &rows))
+}
+
+fn row(ticket: &Ticket) -> Markup {
+    let (state, word) = match ticket.state {
+        TicketState::Granted if ticket.standby => (State::Warning, "granted"),
+        TicketState::Granted => (State::Well, "granted"),
+        TicketState::Elsewhere => (State::Stopped, "on another site"),
+        TicketState::Expired => (State::Warning, "expired"),
+        TicketState::Revoked => (State::Stopped, "not granted"),
+    };
+    let standby = if ticket.standby { ", in standby here" } else { "" };
+    let more = ticket.resources.len().saturating_sub(RESOURCES_MAX);
+    html! {
+        tr {
+            th scope="row" { (ticket.id) }
+            td { (state.label(&format!("{word}{standby}"))) }
+            td { @if let Some(holder) = &ticket.holder { (holder) } @else { span.secondary { "none known" } } }
+            td { @if ticket.holder.is_some() { (ticket.expiry_text().as_deref().unwrap_or("does not expire")) } }
+            td.grow data-label="needed by" {
+                @for id in ticket.resources.iter().take(RESOURCES_MAX) { (ui::resource_link(id)) " " }
+                @if more > 0 { span.secondary { "and " (more) " more" } }
+            }
+        }
+    }
+}
