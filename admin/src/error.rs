@@ -98,6 +98,8 @@ pub enum Error {
     OperationsFailed { failures: Vec<String> },
     #[error("Node '{0}' does not appear to exist in configuration")]
     UnknownNode(String),
+    #[error("Node '{0}' is an arbitrator: it only votes, and never runs resources")]
+    Arbitrator(String),
     #[error("this command needs a running cluster, not a file")]
     NeedsCluster,
     #[error("this command changes nothing, so there is no plan to show")]
@@ -113,6 +115,8 @@ pub enum Error {
     History(#[from] crate::history::HistoryError),
     #[error(transparent)]
     Resource(#[from] ResourceError),
+    #[error(transparent)]
+    Booth(#[from] crate::booth::BoothError),
     #[error(transparent)]
     Director(#[from] DirectorError),
     #[error(transparent)]

@@ -1,23 +1,22 @@
 //! The `pcs booth` commands, which manage the configuration and resources of the external booth
 //! ticket manager.
 
-use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::path::PathBuf;
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
+use admin::booth::{BoothError, BoothStatus, DEFAULT_NAME, Instance, TicketRequest};
 use pcs::booth::{self, Config};
-use pcs::cluster::protocol::{BoothFiles, Request};
+use pcs::cluster::service::ServiceAction;
 
 use crate::context::{Cli, Context, Failure, fail, print_error};
 use crate::hosts::{self, progress};
 use crate::json;
 use crate::words::sorted_pairs as pairs;
-use client::peers::send_request;
-use client::replace::replace_with_mode;
 
-/// The length of a generated booth authentication key, which is the maximum that booth allows.
-const KEY_BYTES: usize = 64;
+impl From<BoothError> for Failure {
+    fn from(error: BoothError) -> Self {
+        Self::Text(error.to_string())
+    }
+}
 
 fn usage<T>(command: &'static str) -> Cli<T> {
     Err(Failure::Usage { area: "booth", command })
@@ -49,86 +48,36 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     }
 }
 
-/// The name and file paths of a booth instance.
-struct Instance {
-    name: String,
-    config: PathBuf,
-    key: PathBuf,
-    /// `true` if the user specified the paths with `--booth-conf` and `--booth-key`.
-    given: bool,
-}
-
-impl Instance {
-    /// Determines the booth instance from `--name`, `--booth-conf` and `--booth-key`.
-    fn of(context: &Context) -> Cli<Self> {
-        let name = context.arguments.value("--name").unwrap_or("booth").to_owned();
-        if !booth::is_instance_name(&name) {
-            return fail(pcs::message::BoothMessage::InvalidName { name }.to_string());
-        }
-        let value = |option| context.arguments.value(option).map(PathBuf::from);
-        if let (Some(config), Some(key)) = (value("--booth-conf"), value("--booth-key")) {
-            return Ok(Self { name, config, key, given: true });
-        }
-        let directory = hosts::paths().booth_dir();
-        let file = |extension: &str| directory.join(format!("{name}.{extension}"));
-        Ok(Self { config: file("conf"), key: file("key"), name, given: false })
-    }
-
-    fn text(&self) -> Cli<String> {
-        let path = self.config.display();
-        match std::fs::read_to_string(&self.config) {
-            Ok(text) => Ok(text),
-            Err(error) if self.given => {
-                print_error(&format!(
-                    "Error: Unable to read Booth configuration: {}",
-                    crate::context::reason(&error)
-                ));
-                fail("Errors have occurred, therefore pcs is unable to continue")
-            }
-            Err(error) if error.kind() == std::io::ErrorKind::NotFound => fail(format!(
-                "Unable to read Booth configuration '{path}': No such file or directory; make one \
-                 with 'pcs booth setup'"
-            )),
-            Err(error) => fail(format!("Unable to read Booth configuration '{path}': {error}")),
-        }
-    }
-
-    fn read(&self) -> Cli<Config> {
-        Config::parse(&self.text()?)
-            .or_else(|error| fail(format!("unable to parse '{}': {error}", self.config.display())))
-    }
-
-    fn write(&self, config: &Config) -> Cli {
-        write(&self.config, config.to_text().as_bytes(), 0o644)
-    }
-
-    /// Returns the path of the booth configuration as it appears in the parameters of booth's
-    /// cluster resources.
-    fn resource_config_path(&self) -> String {
-        format!("/etc/booth/{}.conf", self.name)
-    }
-}
-
-fn write(path: &Path, bytes: &[u8], mode: u32) -> Cli {
-    let written = (|| {
-        if let Some(directory) = path.parent().filter(|path| !path.as_os_str().is_empty()) {
-            std::fs::create_dir_all(directory)?;
-        }
-        replace_with_mode(path, bytes, mode)
-    })();
-    written.or_else(|error: std::io::Error| {
-        fail(format!("Unable to write '{}': {error}", path.display()))
+/// Determines the booth instance from `--name`, `--booth-conf` and `--booth-key`.
+fn instance(context: &Context) -> Cli<Instance> {
+    let name = context.arguments.value("--name").unwrap_or(DEFAULT_NAME);
+    let instance = Instance::named(&hosts::paths(), name)?;
+    let value = |option| context.arguments.value(option).map(PathBuf::from);
+    Ok(match (value("--booth-conf"), value("--booth-key")) {
+        (Some(config), Some(key)) => instance.with_files(config, key),
+        _ => instance,
     })
+}
+
+fn read(context: &Context, instance: &Instance) -> Cli<Config> {
+    match instance.read() {
+        Err(BoothError::Read { error, .. }) if context.has("--booth-conf") => {
+            let reason = crate::context::reason(&error);
+            print_error(&format!("Error: Unable to read Booth configuration: {reason}"));
+            fail("Errors have occurred, therefore pcs is unable to continue")
+        }
+        config => Ok(config?),
+    }
 }
 
 fn config(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--name", "--output-format", "--request-timeout"])?;
     let format = context.output_format(&["json", "text"])?;
-    let instance = Instance::of(context)?;
+    let instance = instance(context)?;
     let config = match words {
         [] => instance.read()?,
         [node] => {
-            let files = fetch(context, node, &instance.name)?;
+            let files = context.call(|session| session.fetch_booth_files(node, instance.name()))?;
             Config::parse(&files.config).or_else(|error| fail(format!("{node}: {error}")))?
         }
         _ => return usage("config"),
@@ -162,15 +111,10 @@ fn setup(context: &mut Context, words: &[String]) -> Cli {
     if sites.is_empty() {
         return usage("setup");
     }
-    let instance = Instance::of(context)?;
-    let key_name = if context.has("--booth-key") {
-        instance.key.display().to_string()
-    } else {
-        format!("/etc/booth/{}.key", instance.name)
-    };
+    let instance = instance(context)?;
     let config =
-        context.with_reports(|reports| Config::new(&sites, &arbitrators, &key_name, reports))?;
-    for (what, path) in [("key", &instance.key), ("config", &instance.config)] {
+        context.call(|session| session.new_booth_config(&instance, &sites, &arbitrators))?;
+    for (what, path) in [("key", instance.new_key_path()), ("config", instance.config_path())] {
         // Refuse to overwrite a file in booth's default directory, because it may be in use.
         // Explicitly named files may be overwritten.
         if path.exists() && !context.force() && !context.has("--booth-conf") {
@@ -182,10 +126,7 @@ fn setup(context: &mut Context, words: &[String]) -> Cli {
             return Err(Failure::Reported);
         }
     }
-    let mut key = [0; KEY_BYTES];
-    admin::hosts::fill_random(&mut key)?;
-    write(&instance.key, &key, 0o600)?;
-    instance.write(&config)
+    context.call(|session| session.set_up_booth(&instance, &config))
 }
 
 /// Adds the `enable-authfile` option that some booth builds require, or removes it for builds that
@@ -196,10 +137,10 @@ fn authfile(context: &mut Context, command: &str, words: &[String]) -> Cli {
     if !words.is_empty() {
         return usage(if enable { "enable-authfile" } else { "clean-enable-authfile" });
     }
-    let instance = Instance::of(context)?;
-    let mut config = instance.read()?;
+    let instance = instance(context)?;
+    let mut config = read(context, &instance)?;
     config.enable_authfile(enable);
-    instance.write(&config)
+    Ok(instance.write(&config)?)
 }
 
 fn destroy(context: &mut Context, words: &[String]) -> Cli {
@@ -207,27 +148,8 @@ fn destroy(context: &mut Context, words: &[String]) -> Cli {
     if !words.is_empty() {
         return usage("destroy");
     }
-    let instance = Instance::of(context)?;
-    let config = instance.resource_config_path();
-    if context.is_running()? {
-        let cib = context.configuration()?;
-        if booth::address(&cib, &config).is_some() {
-            return fail(format!(
-                "booth instance '{0}' is used in a cluster resource, remove it with 'pcs booth \
-                 remove --name {0}' first",
-                instance.name
-            ));
-        }
-    }
-    for path in [&instance.config, &instance.key] {
-        match std::fs::remove_file(path) {
-            Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
-                return fail(format!("Unable to remove '{}': {error}", path.display()));
-            }
-            _ => {}
-        }
-    }
-    Ok(())
+    let instance = instance(context)?;
+    context.call(|session| session.destroy_booth(&instance))
 }
 
 fn ticket(context: &mut Context, words: &[String]) -> Cli {
@@ -235,73 +157,57 @@ fn ticket(context: &mut Context, words: &[String]) -> Cli {
         Some(("add", [name, options @ ..])) => {
             context.supports(&["--booth-conf", "--booth-key", "--force", "--name"])?;
             let options = pairs(options)?;
-            let instance = Instance::of(context)?;
-            let mut config = instance.read()?;
+            let instance = instance(context)?;
+            let mut config = read(context, &instance)?;
             let force = context.force();
             context.with_reports(|reports| config.add_ticket(name, &options, force, reports))?;
-            instance.write(&config)
+            Ok(instance.write(&config)?)
         }
-        Some(("delete" | "remove", [name])) => {
-            context.supports(&["--booth-conf", "--booth-key", "--name"])?;
-            let instance = Instance::of(context)?;
-            let mut config = instance.read()?;
-            context.with_reports(|reports| config.remove_ticket(name, reports))?;
-            instance.write(&config)
+        Some(("delete" | "remove", [name])) => remove_ticket(context, name),
+        Some(("grant", rest)) => request(context, TicketRequest::Grant, rest),
+        Some(("revoke", rest)) => request(context, TicketRequest::Revoke, rest),
+        Some((verb @ ("standby" | "unstandby"), [name])) => {
+            context.supports(&[])?;
+            context.call(|session| session.set_ticket_standby(name, verb == "standby"))
         }
-        Some((verb @ ("grant" | "revoke"), rest)) => grant_or_revoke(context, verb, rest),
+        Some(("cleanup", [name])) => {
+            context.supports(&["--force"])?;
+            let force = context.force();
+            context.call(|session| session.clean_up_ticket(name, force))
+        }
         _ => usage("ticket"),
     }
 }
 
-/// Runs `booth grant` or `booth revoke` for a ticket.
-fn grant_or_revoke(context: &mut Context, verb: &str, words: &[String]) -> Cli {
-    context.supports(&["--name"])?;
-    let instance = Instance::of(context)?;
-    let (ticket, site) = match words {
-        [ticket] => {
-            let cib = context.configuration()?;
-            match booth::address(&cib, &instance.resource_config_path()) {
-                Some(site) => (ticket, site),
-                None => {
-                    return fail("cannot determine local site ip, please specify site parameter");
-                }
-            }
-        }
-        [ticket, site] => (ticket, site.clone()),
-        _ => return usage("ticket"),
-    };
-    let mut command = Command::new("booth");
-    command.args([verb, "-s", &site, ticket]);
-    run_external(
-        &mut command,
-        &format!("unable to {verb} booth ticket '{ticket}' for site '{site}'"),
-    )
-    .map(drop)
+fn remove_ticket(context: &mut Context, name: &str) -> Cli {
+    context.supports(&["--booth-conf", "--booth-key", "--name"])?;
+    let instance = instance(context)?;
+    let mut config = read(context, &instance)?;
+    context.with_reports(|reports| config.remove_ticket(name, reports))?;
+    instance.write(&config)?;
+    let cib = (!context.has("--booth-conf")).then(|| context.session.cib().ok()).flatten();
+    if cib.is_some_and(|cib| cib::tickets::find(&cib, name).is_some()) {
+        context.warn(&format!(
+            "the cluster still has a state of ticket '{name}'. Send the configuration to all sites \
+             and arbitrators, restart booth there, then run 'pcs booth ticket cleanup {name}' on \
+             each site"
+        ));
+    }
+    Ok(())
 }
 
-/// Runs an external command and returns its standard output. `failure` is the prefix of the error
-/// message.
-fn run_external(command: &mut Command, failure: &str) -> Cli<String> {
-    let program = command.get_program().to_string_lossy().into_owned();
-    match command.output() {
-        Ok(output) if output.status.success() => {
-            Ok(String::from_utf8_lossy(&output.stdout).into_owned())
-        }
-        Ok(output) => {
-            let printed = String::from_utf8_lossy(&output.stderr);
-            let printed = if printed.trim().is_empty() {
-                String::from_utf8_lossy(&output.stdout)
-            } else {
-                printed
-            };
-            fail(format!("{failure}, reason: {}", printed.trim()))
-        }
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => fail(format!(
-            "{failure}: '{program}' is not installed on this host; it comes with the package of \
-             booth, not with pcs"
-        )),
-        Err(error) => fail(format!("{failure}: unable to run '{program}': {error}")),
-    }
+/// Asks booth to grant or revoke a ticket.
+fn request(context: &mut Context, request: TicketRequest, words: &[String]) -> Cli {
+    context.supports(&["--name"])?;
+    let instance = instance(context)?;
+    let (ticket, site) = match words {
+        [ticket] => (ticket, None),
+        [ticket, site] => (ticket, Some(site.as_str())),
+        _ => return usage("ticket"),
+    };
+    let notes = context.call(|session| session.request_ticket(&instance, request, ticket, site))?;
+    notes.iter().for_each(|note| context.warn(&format!("booth reports: {note}")));
+    Ok(())
 }
 
 fn create(context: &mut Context, words: &[String]) -> Cli {
@@ -310,9 +216,13 @@ fn create(context: &mut Context, words: &[String]) -> Cli {
     if word != "ip" {
         return usage("create");
     }
-    let instance = Instance::of(context)?;
-    let (config, force) = (instance.resource_config_path(), context.force());
-    context.change(|env| booth::create(env, &instance.name, &config, address, force))
+    let instance = instance(context)?;
+    let (config, force) = (instance.resource_parameter(), context.force());
+    context.change(|env| booth::create(env, instance.name(), &config, address, force))?;
+    if !context.has("-f") && !instance.may_have_site(address) {
+        context.warn(&format!("{address} is not a site in '{config}', so booth will not start"));
+    }
+    Ok(())
 }
 
 fn remove(context: &mut Context, words: &[String]) -> Cli {
@@ -320,11 +230,11 @@ fn remove(context: &mut Context, words: &[String]) -> Cli {
     if !words.is_empty() {
         return usage("remove");
     }
-    let instance = Instance::of(context)?;
-    let (config, force) = (instance.resource_config_path(), context.force());
-    let ids = context.read(|env| booth::resources(env, &instance.name, &config, force))?;
+    let instance = instance(context)?;
+    let (config, force) = (instance.resource_parameter(), context.force());
+    let ids = context.read(|env| booth::resources(env, instance.name(), &config, force))?;
     context.stop_before_delete(&ids)?;
-    context.change(|env| booth::remove(env, &instance.name, &config, force))
+    context.change(|env| booth::remove(env, instance.name(), &config, force))
 }
 
 fn restart(context: &mut Context, words: &[String]) -> Cli {
@@ -332,47 +242,24 @@ fn restart(context: &mut Context, words: &[String]) -> Cli {
     if !words.is_empty() {
         return usage("restart");
     }
-    let instance = Instance::of(context)?;
-    let (config, force) = (instance.resource_config_path(), context.force());
-    let mut ids = context.read(|env| booth::resources(env, &instance.name, &config, force))?;
+    let instance = instance(context)?;
+    let (config, force) = (instance.resource_parameter(), context.force());
+    let mut ids = context.read(|env| booth::resources(env, instance.name(), &config, force))?;
     ids.truncate(1);
     crate::resource::live::run(context, "restart", &ids)
-}
-
-/// Fetches the booth configuration from another host.
-fn fetch(context: &Context, node: &str, name: &str) -> Cli<BoothFiles> {
-    let known = hosts::known_hosts()?;
-    let peers = hosts::peers(&known, std::slice::from_ref(&node.to_owned()))?;
-    let [peer] = peers.as_slice() else {
-        return fail(format!("Host '{node}' is not known to pcs"));
-    };
-    let fields = vec![("name", name.to_owned())];
-    let limit = hosts::request_timeout(context);
-    let answer = hosts::run(send_request(peer, Request::GetBoothConfig, &fields, limit))?;
-    let answer = answer.or_else(|trouble| fail(trouble.text(node)))?;
-    let files: BoothFiles = serde_json::from_str(&answer.body)
-        .or_else(|error| fail(format!("{node}: the answer of its pcsd cannot be read: {error}")))?;
-    if files.config.is_empty() {
-        return fail(format!("{node}: there is no booth configuration '{name}' there"));
-    }
-    Ok(files)
 }
 
 fn pull(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--name", "--request-timeout"])?;
     let [node] = words else { return usage("pull") };
-    let instance = Instance::of(context)?;
+    let instance = instance(context)?;
     progress(&format!("Fetching booth config from node '{node}'..."));
-    let files = fetch(context, node, &instance.name)?;
-    Config::parse(&files.config).or_else(|error| fail(format!("{node}: {error}")))?;
-    let Ok(key) = STANDARD.decode(&files.key) else {
-        return fail(format!("{node}: the key of booth is not valid base64"));
-    };
-    if !key.is_empty() {
-        write(&instance.key, &key, 0o600)?;
-    }
-    write(&instance.config, files.config.as_bytes(), 0o644)?;
+    let files = context.call(|session| session.fetch_booth_files(node, instance.name()))?;
+    instance.save(&files, node)?;
     progress("Booth config saved");
+    if let Some(key) = instance.read()?.authfile().filter(|_| files.key.is_empty()) {
+        context.warn(&format!("{node} has not sent the key '{key}'; copy it by hand"));
+    }
     Ok(())
 }
 
@@ -387,66 +274,65 @@ fn sync(context: &mut Context, words: &[String]) -> Cli {
     if !words.is_empty() {
         return usage("sync");
     }
-    let instance = Instance::of(context)?;
-    let config = instance.text()?;
-    Config::parse(&config).or_else(|error| {
-        fail(format!("unable to parse '{}': {error}", instance.config.display()))
-    })?;
-    let key = match std::fs::read(&instance.key) {
-        Ok(key) => STANDARD.encode(key),
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => String::new(),
-        Err(error) => {
-            return fail(format!("Unable to read '{}': {error}", instance.key.display()));
-        }
-    };
-    let (files, offline) =
-        (BoothFiles { name: instance.name, config, key }, hosts::offline(context));
-    context.call(|session| session.distribute_booth_files(&files, offline))
-}
-
-/// Prints booth's tickets, peers and daemon status.
-pub(crate) fn status(context: &mut Context, words: &[String]) -> Cli {
-    context.supports(&["--name"])?;
-    if !words.is_empty() {
-        return usage("status");
+    let (instance, offline) = (instance(context)?, hosts::offline(context));
+    read(context, &instance)?;
+    if let Some(key) = context.call(|session| session.sync_booth(&instance, offline))? {
+        context.warn(&format!("the key '{key}' is outside /etc/booth; copy it by hand"));
     }
-    let instance = Instance::of(context)?;
-    let failure = "unable to obtain status of booth";
-    let mut text = String::new();
-    for (title, command) in
-        [("TICKETS:", "list"), ("PEERS:", "peers"), ("DAEMON STATUS:", "status")]
-    {
-        let mut program = Command::new("booth");
-        program.args([command, "-c", &instance.name]);
-        let printed = run_external(&mut program, failure)?;
-        text.push_str(&format!("{title}\n{}\n\n", printed.trim_end()));
-    }
-    context.print(text.trim_end());
     Ok(())
 }
 
-/// Starts, stops, enables or disables the systemd service of a booth arbitrator.
-fn service(context: &mut Context, verb: &str, words: &[String]) -> Cli {
-    context.supports(&["--name"])?;
+/// Prints booth's problems, tickets, peers and daemon status.
+pub(crate) fn status(context: &mut Context, words: &[String]) -> Cli {
+    context.supports(&["--name", "--output-format"])?;
     if !words.is_empty() {
-        return match verb {
-            "enable" => usage("enable"),
-            "disable" => usage("disable"),
-            "start" => usage("start"),
-            _ => usage("stop"),
-        };
+        return usage("status");
     }
-    let instance = Instance::of(context)?;
-    let unit = format!("booth@{}", instance.name);
-    let mut command = Command::new("systemctl");
-    command.args([verb, &unit]);
-    run_external(&mut command, &format!("Unable to {verb} {unit}"))?;
-    let done = match verb {
-        "enable" => "enabled",
-        "disable" => "disabled",
-        "start" => "started",
-        _ => "stopped",
+    let format = context.output_format(&["json", "text"])?;
+    let instance = instance(context)?;
+    let status = context.call(|session| session.booth_status(&instance))?;
+    if format == "json" {
+        context.print(&json::pretty(&status));
+    } else {
+        context.shows_sentences = true;
+        context.print_text(&status_text(&status));
+    }
+    match status.ticket_text {
+        Some(_) => Ok(()),
+        None => fail("unable to obtain status of booth"),
+    }
+}
+
+fn status_text(status: &BoothStatus) -> String {
+    let warnings: Vec<String> = status.problems.iter().map(ToString::to_string).collect();
+    let mut sections =
+        Vec::from_iter((!warnings.is_empty()).then(|| ("WARNINGS:", warnings.join("\n"))));
+    if let Some(tickets) = &status.ticket_text {
+        let daemon = status.daemon_text.as_deref().unwrap_or("booth does not run on this host");
+        let texts = [
+            ("TICKETS:", tickets.as_str()),
+            ("PEERS:", &status.peer_text),
+            ("DAEMON STATUS:", daemon),
+        ];
+        sections.extend(texts.map(|(title, text)| (title, text.trim_end().to_owned())));
+    }
+    sections.iter().map(|(title, text)| format!("{title}\n{text}\n\n")).collect()
+}
+
+/// Starts, stops, enables or disables a booth arbitrator.
+fn service(context: &mut Context, verb: &str, words: &[String]) -> Cli {
+    context.supports(&["--force", "--name"])?;
+    let (action, command) = match verb {
+        "enable" => (ServiceAction::Enable, "enable"),
+        "disable" => (ServiceAction::Disable, "disable"),
+        "start" => (ServiceAction::Start, "start"),
+        _ => (ServiceAction::Stop, "stop"),
     };
-    progress(&format!("{unit} {done}"));
+    if !words.is_empty() {
+        return usage(command);
+    }
+    let (instance, force) = (instance(context)?, context.force());
+    context.call(|session| session.control_arbitrator(&instance, action, force))?;
+    progress(&format!("booth@{} {}", instance.name(), action.participle()));
     Ok(())
 }

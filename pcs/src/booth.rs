@@ -1,9 +1,12 @@
 //! The configuration file and cluster resources of booth, the ticket manager for multi-site
 //! clusters.
 
+mod timing;
+
 use cib::Element;
 use serde::Serialize;
 
+pub use self::timing::Timing;
 use crate::environment::Environment;
 use crate::message::{BoothMessage, TICKET_OPTIONS};
 use crate::nvset::Pairs;
@@ -13,21 +16,32 @@ use crate::resource::create::{self, Target};
 use crate::resource::group::InsertPosition;
 
 /// The global options of a booth configuration, which are not allowed in a ticket section.
-const GLOBAL_OPTIONS: [&str; 9] = [
+const GLOBAL_OPTIONS: [&str; 14] = [
     "arbitrator",
+    "arbitrator-group",
+    "arbitrator-user",
     "authfile",
+    "debug",
     ENABLE_AUTHFILE,
     "maxtimeskew",
     "name",
     "port",
     "site",
     "site-group",
+    "site-user",
     "ticket",
+    "transport",
 ];
 
 /// The option that some builds of booth require in order to use the key file. Other builds do not
 /// recognize it.
 const ENABLE_AUTHFILE: &str = "enable-authfile";
+
+/// The name of the section whose options apply to all tickets.
+const DEFAULTS: &str = "__defaults__";
+
+/// The maximum length of a value in booth's configuration.
+const VALUE_MAX: usize = 64;
 
 /// The maximum length of a ticket name in booth's protocol.
 const TICKET_NAME_MAX: usize = 63;
@@ -67,6 +81,9 @@ impl Config {
     /// # Errors
     /// Returns an error if a line is neither `name = value` nor a comment.
     pub fn parse(text: &str) -> Result<Self, BoothMessage> {
+        if text.starts_with('\u{feff}') {
+            return Err(BoothMessage::ByteOrderMark);
+        }
         let mut config = Self::default();
         for (number, line) in text.lines().enumerate() {
             let line = line.trim();
@@ -89,6 +106,38 @@ impl Config {
             }
         }
         Ok(config)
+    }
+
+    /// Returns the values of a global option, such as the address of each `site`.
+    pub fn values<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a str> {
+        self.global.iter().filter(move |(key, _)| key == name).map(|(_, value)| value.as_str())
+    }
+
+    /// Returns the path of the key.
+    pub fn authfile(&self) -> Option<&str> {
+        self.values("authfile").last()
+    }
+
+    /// Returns the names of the tickets.
+    pub fn ticket_names(&self) -> impl Iterator<Item = &str> {
+        self.tickets.iter().map(|ticket| ticket.name.as_str()).filter(|name| *name != DEFAULTS)
+    }
+
+    pub fn has_ticket(&self, name: &str) -> bool {
+        self.ticket_names().any(|known| known == name)
+    }
+
+    /// Returns an option of a ticket, or else that of the section `__defaults__`.
+    pub fn ticket_option(&self, ticket: &str, name: &str) -> Option<&str> {
+        [ticket, DEFAULTS].into_iter().find_map(|section| {
+            let options = &self.tickets.iter().find(|one| one.name == section)?.options;
+            options.iter().rfind(|(key, _)| key == name).map(|(_, value)| value.as_str())
+        })
+    }
+
+    /// Returns `true` if a ticket has `mode = manual`, so that it never expires or moves by itself.
+    pub fn is_manual(&self, ticket: &str) -> bool {
+        self.ticket_option(ticket, "mode").is_some_and(|mode| mode.eq_ignore_ascii_case("manual"))
     }
 
     /// Formats the configuration as file contents.
@@ -176,10 +225,35 @@ impl Config {
             let message = BoothMessage::TicketOptionEmpty { name: option.clone() };
             reports.push(Report::error(message.into()));
         }
+        for (option, value) in options {
+            let modes = ["manual", "automatic"];
+            let expected = match option.as_str() {
+                _ if value.contains(char::is_control) => "one line of text",
+                _ if value.len() > VALUE_MAX => "at most 64 bytes, which is booth's limit",
+                // booth takes any other word for `automatic`.
+                "mode" if !modes.iter().any(|mode| mode.eq_ignore_ascii_case(value)) => {
+                    "'manual' or 'automatic'"
+                }
+                _ => continue,
+            };
+            let (name, value) = (option.clone(), value.escape_debug().to_string());
+            reports.push(Report::error(
+                BoothMessage::TicketValueInvalid { name, value, expected }.into(),
+            ));
+        }
         checked(reports)?;
         let mut options = options.clone();
         options.sort();
-        self.tickets.push(Ticket { name, options });
+        let mut changed = self.clone();
+        changed.tickets.push(Ticket { name: name.clone(), options });
+        if let Err(message) = changed.timing(&name) {
+            reports.push(Report::forceable(message.into(), force));
+        }
+        checked(reports)?;
+        if !changed.is_manual(&name) && changed.ticket_option(&name, "acquire-after").is_none() {
+            reports.push(Report::warning(BoothMessage::NoAcquireAfter { name }.into()));
+        }
+        *self = changed;
         Ok(())
     }
 
@@ -220,6 +294,16 @@ fn services<'a>(cib: &'a Element, config: &'a str) -> impl Iterator<Item = &'a E
         .flat_map(Element::descendants)
         .filter(|e| e.name() == "primitive" && e.get("type") == Some("booth-site"))
         .filter(move |e| crate::nvset::value(e, "instance_attributes", "config") == Some(config))
+}
+
+/// Returns the id of each `booth-site` resource with the name of its instance.
+pub fn site_resources(cib: &Element) -> impl Iterator<Item = (&str, &str)> {
+    let all = cib::resources::primitives(cib).filter(|e| e.get("type") == Some("booth-site"));
+    all.filter_map(|resource| {
+        let config = crate::nvset::value(resource, "instance_attributes", "config");
+        let file = config.unwrap_or("booth").rsplit('/').next()?;
+        Some((resource.id()?, file.strip_suffix(".conf").unwrap_or(file)))
+    })
 }
 
 /// Returns the IP address that is grouped with the booth resource for `config`.
@@ -373,6 +457,23 @@ mod tests {
         assert!(config.add_ticket("T", &Vec::new(), false, &mut Vec::new()).is_err());
         assert!(config.remove_ticket("T", &mut Vec::new()).is_ok());
         assert!(config.remove_ticket("T", &mut Vec::new()).is_err());
+    }
+
+    #[test]
+    fn a_ticket_is_checked_before_it_is_added() {
+        let add = |options: &[(&str, &str)]| {
+            let options = options.iter().map(|(k, v)| ((*k).to_owned(), (*v).to_owned())).collect();
+            let (mut config, mut reports) = (Config::default(), Vec::new());
+            let result = config.add_ticket("T", &options, false, &mut reports);
+            assert_eq!(result.is_ok(), config.has_ticket("T"));
+            texts(&reports).join("\n")
+        };
+        assert!(add(&[]).starts_with("Warning: ticket 'T' has no acquire-after"));
+        assert_eq!(add(&[("acquire-after", "60")]) + &add(&[("mode", "MANUAL")]), "");
+        assert!(add(&[("mode", "manuel")]).starts_with("Error: 'manuel' is not a valid mode"));
+        assert!(add(&[("weights", "1\nsite = x")]).starts_with("Error: '1\\nsite = x' is not"));
+        assert!(add(&[("before-acquire-handler", &"x".repeat(65))]).contains("at most 64 bytes"));
+        assert!(add(&[("expire", "60")]).starts_with("Error: booth does not start with"));
     }
 
     #[test]

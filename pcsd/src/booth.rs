@@ -1,48 +1,42 @@
 //! Reads and writes this host's booth configuration files on behalf of clients.
 
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
+use std::collections::BTreeMap;
+
+use admin::booth::{BoothError, Instance};
 use model::Paths;
-use pcs::cluster::protocol::BoothFiles;
+use pcs::cluster::protocol::{BoothFacts, BoothFiles};
 
 use crate::error::RequestError;
-use crate::store::{self, PUBLIC, SECRET};
-
-fn check_name(name: &str) -> Result<(), RequestError> {
-    if pcs::booth::is_instance_name(name) {
-        return Ok(());
-    }
-    Err(RequestError::Invalid(format!("booth name '{name}' is not valid")))
-}
 
 /// Reads a booth configuration and its key. A missing file yields an empty string.
 pub(crate) fn read(paths: &Paths, name: &str) -> Result<BoothFiles, RequestError> {
-    check_name(name)?;
-    let file = |extension: &str| {
-        store::read(&paths.booth_dir().join(format!("{name}.{extension}")))
-            .map(Option::unwrap_or_default)
-    };
-    let config = String::from_utf8(file("conf")?).map_err(|_| {
-        RequestError::Host(format!("the configuration '{name}' of booth is no text"))
-    })?;
-    Ok(BoothFiles { name: name.to_owned(), config, key: STANDARD.encode(file("key")?) })
+    match Instance::named(paths, name).map_err(RequestError::invalid)?.files() {
+        Err(BoothError::NotSetUp { .. }) => {
+            Ok(BoothFiles { name: name.to_owned(), ..BoothFiles::default() })
+        }
+        files => files.map_err(RequestError::host),
+    }
 }
 
 /// Writes a booth configuration, and its key unless the key is empty.
 pub(crate) fn write(paths: &Paths, files: &BoothFiles) -> Result<(), RequestError> {
-    check_name(&files.name)?;
-    let key = STANDARD
-        .decode(&files.key)
-        .map_err(|_| RequestError::invalid("the key is not valid base64"))?;
-    let path = |extension: &str| paths.booth_dir().join(format!("{}.{extension}", files.name));
-    if !key.is_empty() {
-        store::write(&path("key"), &key, SECRET)?;
-    }
-    Ok(store::write(&path("conf"), files.config.as_bytes(), PUBLIC)?)
+    let instance = Instance::named(paths, &files.name).map_err(RequestError::invalid)?;
+    instance.save(files, "the request").map_err(|error| match error {
+        BoothError::Write { .. } => RequestError::host(error),
+        _ => RequestError::invalid(error),
+    })
+}
+
+/// Describes the files of each instance.
+pub(crate) fn facts(paths: &Paths) -> BTreeMap<String, BoothFacts> {
+    Instance::all(paths).iter().map(|one| (one.name().to_owned(), one.facts())).collect()
 }
 
 #[cfg(test)]
 mod tests {
+    use base64::Engine;
+    use base64::engine::general_purpose::STANDARD;
+
     use super::*;
 
     #[test]

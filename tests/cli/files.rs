@@ -64,7 +64,8 @@ fn booth_is_set_up_and_has_tickets() {
     let again = home.host(setup);
     assert!(again.contains("booth.key' already exists, use --force to override\n"), "{again}");
     assert_eq!(home.host(&format!("{setup} --force")), "");
-    assert_eq!(home.host("booth ticket add T expire=300 retries=5"), "");
+    let added = home.host("booth ticket add T expire=300 retries=5");
+    assert!(added.starts_with("Warning: ticket 'T' has no acquire-after"), "{added}");
     assert_eq!(
         home.host("booth ticket add T port=1"),
         format!(

@@ -370,6 +370,7 @@ fn answer(options: &Options, arguments: &[String]) -> Result<ToolOutput, Failure
             out.push_str("\nRevised Cluster Status:\n");
             out.push_str(&status::status_text::lists(&revised));
             out.push_str(&details(&document, &revised, options));
+            out.extend(super::booth_handler::old_status(options.value("ticket-grant"), &revised));
         }
     }
     if let Some(path) = options.value("save-output") {

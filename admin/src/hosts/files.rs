@@ -33,13 +33,12 @@ impl Session {
         Ok(self.write_files(&peers, &[(FileKind::CorosyncAuthkey, key)])?)
     }
 
-    /// Writes a booth configuration and its key on all nodes.
-    pub fn distribute_booth_files(&self, files: &BoothFiles, offline: Offline) -> Result {
-        let peers = self.reachable(self.host().cluster_peers()?, offline)?;
+    /// Writes a booth configuration and its key on the given hosts.
+    pub(crate) fn send_booth_files(&self, peers: &[RemoteHost], files: &BoothFiles) -> Result {
         let fields = vec![("data_json", to_json(files)?)];
         self.notify(HostProgress::SendingBoothConf);
-        let action = HostAction::SaveBoothConf { hosts: names(&peers) };
-        Ok(self.run_action(&peers, action, |_| fields.clone(), self.host().timeout())?)
+        let action = HostAction::SaveBoothConf { hosts: names(peers) };
+        Ok(self.run_action(peers, action, |_| fields.clone(), self.host().timeout())?)
     }
 
     /// Unfences the node of each request on `disks`, and returns the nodes that now have access.

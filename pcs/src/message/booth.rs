@@ -17,6 +17,10 @@ pub(crate) const TICKET_OPTIONS: [&str; 9] = [
     "weights",
 ];
 
+fn seconds(ms: u128) -> String {
+    if ms.is_multiple_of(1_000) { format!("{} s", ms / 1_000) } else { format!("{ms} ms") }
+}
+
 /// Error and warning messages about booth.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, thiserror::Error)]
 #[serde(tag = "code", content = "payload", rename_all = "SCREAMING_SNAKE_CASE")]
@@ -43,6 +47,18 @@ pub enum BoothMessage {
         "line {line} of the booth configuration is neither 'name = value' nor a comment: '{text}'"
     )]
     UnexpectedLine { line: usize, text: String },
+    #[error("the booth configuration begins with a byte-order mark, which booth cannot read")]
+    ByteOrderMark,
+    #[error("'{value}' is not a valid {name} value, use {expected}")]
+    TicketValueInvalid { name: String, value: String, expected: &'static str },
+    #[error(
+        "booth does not start with the times of ticket '{name}': timeout * (retries + 1) is {}, which must be less than the {} between two renewals (renewal-freq, or half of expire); raise expire, or lower timeout or retries", seconds(*.retrying_ms), seconds(*.renewal_ms)
+    )]
+    RetriesExceedRenewal { name: String, retrying_ms: u128, renewal_ms: u128 },
+    #[error(
+        "ticket '{name}' has no acquire-after, so another site starts the services as soon as the ticket expires, while this site may still be stopping them; add the ticket with acquire-after=<seconds that they need to stop>"
+    )]
+    NoAcquireAfter { name: String },
     #[error("booth instance '{name}' is already created as cluster resource")]
     AlreadyInCib { name: String },
     #[error("booth instance '{name}' not found in cib")]

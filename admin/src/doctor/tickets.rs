@@ -1,0 +1,219 @@
+//! Checks that booth manages the tickets that constraints need, and that no two sites can run the
+//! resources of a ticket at once.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use cib::Element;
+use pcs::booth::{Config, site_resources};
+use pcs::cluster::protocol::BoothFacts;
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use status::summary_text::interval;
+use status::tickets::dependents::{DependencyGraph, constraints};
+
+use super::facts::{BoothInstance, Facts};
+use crate::booth::settings::{command, edit_advice};
+use crate::booth::{BoothError, Instance};
+use crate::{Error, Session};
+
+/// The default of `stonith-timeout`.
+const FENCING_TIMEOUT: Duration = Duration::from_secs(60);
+
+fn needed_tickets(cib: &Element) -> BTreeSet<&str> {
+    constraints(cib, "rsc_ticket").filter_map(|constraint| constraint.get("ticket")).collect()
+}
+
+impl Session {
+    /// Returns the instances that the cluster runs, or that have a ticket which it needs.
+    pub(super) fn booth_instances(&mut self, cib: &Element) -> Vec<BoothInstance> {
+        let (paths, needed) = (self.host().paths.clone(), needed_tickets(cib));
+        let mut all = Instance::all(&paths);
+        all.retain(|one| one.read().is_ok_and(|c| c.ticket_names().any(|t| needed.contains(t))));
+        all.extend(site_resources(cib).filter_map(|(_, name)| Instance::named(&paths, name).ok()));
+        let by_name: BTreeMap<&str, &Instance> = all.iter().map(|one| (one.name(), one)).collect();
+        by_name.into_values().map(|instance| self.booth_instance(instance)).collect()
+    }
+
+    fn booth_instance(&mut self, instance: &Instance) -> BoothInstance {
+        let (name, config) = (instance.name().to_owned(), instance.read().ok());
+        let mut problems = Vec::new();
+        // booth's client needs the key, which other users cannot read.
+        match self.host().endpoint.is_root().then(|| self.booth_status(instance)) {
+            Some(Ok(status)) => {
+                return BoothInstance { name, config, problems: status.problems };
+            }
+            // The comparison of the hosts reports a missing file.
+            None | Some(Err(Error::Booth(BoothError::NotSetUp { .. }))) => {}
+            Some(Err(error)) => {
+                let remedy =
+                    Remedy::run("Correct that, and try again", command(&name, &["status"]));
+                problems.push(warning(
+                    ProblemKind::BoothSetting,
+                    Subject::Cluster,
+                    error.to_string(),
+                    remedy,
+                ));
+            }
+        }
+        problems.extend(config.iter().flat_map(|one| crate::booth::settings::problems(&name, one)));
+        BoothInstance { name, config, problems }
+    }
+}
+
+fn warning(kind: ProblemKind, subject: Subject, message: String, remedy: Remedy) -> Problem {
+    Problem::new(kind, Severity::Warning, subject, message).with_remedy(remedy)
+}
+
+pub(super) fn check(facts: &Facts) -> Vec<Problem> {
+    let mut problems = Vec::new();
+    for booth in &facts.booth {
+        problems.extend(without_resource(facts, booth));
+        problems.extend(files(facts, booth));
+        problems.extend(booth.problems.iter().cloned());
+    }
+    let graph = std::cell::LazyCell::new(|| DependencyGraph::of(&facts.cib));
+    let configs = || facts.booth.iter().filter_map(|one| Some((&one.name, one.config.as_ref()?)));
+    for ticket in needed_tickets(&facts.cib) {
+        match configs().find(|(_, config)| config.has_ticket(ticket)) {
+            Some((name, config)) => {
+                problems.extend(frozen(facts, ticket));
+                problems.extend(overlap(facts, &graph, name, config, ticket));
+            }
+            // Without booth, the administrator grants tickets with `crm_ticket`.
+            None if configs().count() < facts.booth.len().max(1) => {}
+            None => {
+                problems.extend(configs().next().map(|(name, _)| unmanaged(facts, name, ticket)))
+            }
+        }
+    }
+    problems
+}
+
+fn without_resource(facts: &Facts, booth: &BoothInstance) -> Option<Problem> {
+    if facts.is_filtered || site_resources(&facts.cib).any(|(_, name)| name == booth.name) {
+        return None;
+    }
+    let message =
+        "no resource of this cluster runs booth, so the cluster gets no ticket".to_owned();
+    let create = command(&booth.name, &["create", "ip", "ADDRESS"]).join(" ");
+    let remedy = Remedy::manual(format!("Run '{create}' with the address of this site"));
+    Some(warning(ProblemKind::BoothSetting, Subject::Cluster, message, remedy))
+}
+
+fn unmanaged(facts: &Facts, name: &str, ticket: &str) -> Problem {
+    let known = facts.booth.iter().flat_map(|one| &one.config).flat_map(Config::ticket_names);
+    let known = match known.collect::<Vec<_>>().join(", ") {
+        names if names.is_empty() => "none".to_owned(),
+        names => names,
+    };
+    let message = format!(
+        "constraints need ticket {ticket}, which booth does not have and never grants (its \
+         tickets: {known})"
+    );
+    let add = command(name, &["ticket", "add", ticket]).join(" ");
+    let remedy = Remedy::manual(format!("Correct the constraints, or add the ticket with '{add}'"));
+    warning(ProblemKind::TicketUnmanaged, Subject::Ticket(ticket.to_owned()), message, remedy)
+}
+
+fn with_policy<'a>(facts: &'a Facts, ticket: &str, policy: &str) -> Option<&'a Element> {
+    constraints(&facts.cib, "rsc_ticket")
+        .find(|one| one.get("ticket") == Some(ticket) && one.get("loss-policy") == Some(policy))
+}
+
+fn frozen(facts: &Facts, ticket: &str) -> Option<Problem> {
+    let id = with_policy(facts, ticket, "freeze")?.id()?;
+    let message = format!(
+        "constraint {id} has loss-policy=freeze, so its resources keep running here when ticket \
+         {ticket} expires, and then run on two sites"
+    );
+    let remedy = Remedy::manual("Create the constraint again with loss-policy=stop or fence");
+    Some(warning(ProblemKind::TicketOverlap, Subject::Ticket(ticket.to_owned()), message, remedy))
+}
+
+fn overlap(
+    facts: &Facts,
+    graph: &DependencyGraph<'_>,
+    name: &str,
+    config: &Config,
+    ticket: &str,
+) -> Option<Problem> {
+    let waits = config.timing(ticket).ok().filter(|_| !config.is_manual(ticket))?.acquire_after;
+    let text = |time: Duration| match u64::try_from(time.as_millis()).unwrap_or(u64::MAX) {
+        0 => "0s".to_owned(),
+        ms => interval(ms),
+    };
+    let path = graph.stop_path(&graph.dependents(ticket));
+    let steps: Vec<String> =
+        path.steps.iter().map(|(id, time)| format!("{id} {}", text(*time))).collect();
+    let mut needed = (path.time, steps.join(", then "));
+    let fences = facts.property("stonith-enabled").is_none_or(|value| model::is_true(&value));
+    if fences && with_policy(facts, ticket, "fence").is_some() {
+        let timeout = facts.property("stonith-timeout").and_then(|text| text.parse().ok());
+        let timeout =
+            timeout.map_or(FENCING_TIMEOUT, |model::Interval(ms)| Duration::from_millis(ms));
+        let mut all =
+            constraints(&facts.cib, "rsc_ticket").filter(|c| c.get("ticket") == Some(ticket));
+        if timeout > needed.0 || all.all(|one| one.get("loss-policy") == Some("fence")) {
+            needed = (timeout, "stonith-timeout".to_owned());
+        }
+    }
+    let (time, parts) = needed;
+    (time > waits).then(|| {
+        let message = format!(
+            "the resources of ticket {ticket} may need {} to stop ({parts}), but another site waits \
+             only {} (acquire-after) before it starts them",
+            text(time),
+            text(waits)
+        );
+        let seconds = time.as_millis().div_ceil(1_000);
+        let change = format!("Lower those timeouts, or set 'acquire-after = {seconds}' for the ticket");
+        let subject = Subject::Ticket(ticket.to_owned());
+        warning(ProblemKind::TicketOverlap, subject, message, edit_advice(name, &change))
+    })
+}
+
+/// Compares booth's files on the nodes that can run it.
+fn files(facts: &Facts, booth: &BoothInstance) -> Vec<Problem> {
+    let name = &booth.name;
+    let copies: Vec<(&str, Option<&BoothFacts>)> = (facts.reports())
+        .filter(|(node, _)| !facts.is_arbitrator(node))
+        .filter_map(|(node, report)| Some((node, report.facts.booth.as_ref()?.get(name))))
+        .collect();
+    let complete = copies.iter().filter_map(|(node, copy)| Some((*node, (*copy)?)));
+    let rank = |(node, own): &(&str, &BoothFacts)| {
+        let equal = copies.iter().filter(|(_, other)| *other == Some(*own)).count();
+        (own.key_digest.is_some(), equal, *node == facts.info.local_node)
+    };
+    let reference = complete.rev().max_by_key(rank);
+    let has_key = booth.config.as_ref().is_some_and(|config| config.authfile().is_some());
+    let problem = |(node, copy): &(&str, Option<&BoothFacts>)| {
+        let (good, expected) = reference.unzip();
+        let other = good.unwrap_or_default();
+        let fault = match copy.zip(expected) {
+            None => format!("configuration {name}.conf is missing on {node}"),
+            Some((own, expected)) if own.config_digest != expected.config_digest => {
+                format!("configuration {name}.conf on {node} differs from that on {other}")
+            }
+            Some((own, _)) if has_key && own.key_digest.is_none() => {
+                format!("key is missing on {node}")
+            }
+            Some((own, expected)) if own.key_digest != expected.key_digest => {
+                format!("key on {node} differs from that on {other}")
+            }
+            Some((own, _)) if own.is_key_exposed => format!("key on {node} is open to other users"),
+            Some(_) => return None,
+        };
+        let remedy = match reference.filter(|(_, files)| !has_key || files.key_digest.is_some()) {
+            Some((good, _)) => {
+                let advice = format!("If the files of {good} are right, send them to all nodes");
+                Remedy::run(advice, command(name, &["sync"])).on_node(good)
+            }
+            None => Remedy::manual(
+                "Fetch the files from another site with 'pcs booth pull', then run 'pcs booth sync'",
+            ),
+        };
+        let message = format!("booth's {fault}, so booth cannot work there");
+        Some(warning(ProblemKind::BoothFiles, Subject::Node((*node).to_owned()), message, remedy))
+    };
+    copies.iter().filter_map(problem).collect()
+}
