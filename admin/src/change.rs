@@ -78,6 +78,7 @@ impl Session {
             if !violations.is_empty() {
                 return Err(Error::Invalid { violations });
             }
+            self.warn_of_arbitrators(before, after);
         }
         if let Some(dry_run) = self.dry_run() {
             dry_run.record_change(before, after);

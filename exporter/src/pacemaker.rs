@@ -46,7 +46,11 @@ fn nodes(status: &Status) -> Family {
     let mut family =
         Family::gauge("ha_cluster_pacemaker_nodes", "1 if the node has the status, otherwise 0.");
     for node in &status.nodes {
-        let kind = if node.kind == NodeKind::Member { "member" } else { "remote" };
+        let kind = match node.kind {
+            NodeKind::Member => "member",
+            NodeKind::Remote | NodeKind::Guest => "remote",
+            NodeKind::Arbitrator => "arbitrator",
+        };
         for (status, value) in [
             ("online", node.online),
             ("standby", node.standby),

@@ -8,6 +8,7 @@ pub(super) const FLAGS: &[&str] = &[
     "--agent-validation",
     "--all",
     "--apply",
+    "--arbitrator",
     "--async",
     "--autodelete",
     "--autocorrect",

@@ -49,13 +49,19 @@ pub(crate) fn switch(
     if wait.is_some() && context.has("-f") {
         return fail("Cannot use '-f' together with '--wait'");
     }
-    let names = if context.has("--all") {
+    let mut names = if context.has("--all") {
         node::all_names(&context.configuration()?)
     } else if words.is_empty() {
         vec![context.local_node()?]
     } else {
         words.to_vec()
     };
+    if !value.is_empty() && context.has("--all") {
+        let arbitrators = context.call(|session| session.arbitrators())?;
+        names.retain(|name| !arbitrators.contains(name));
+    } else if !value.is_empty() {
+        context.call(|session| session.refuse_arbitrators(&names))?;
+    }
     context.change(|env| node::set_attribute(env, &names, attribute, value))?;
     context.wait_until_done(wait)
 }

@@ -31,6 +31,9 @@ pub use basics::markup::{Markup, Tree};
 pub use basics::plan::{
     Dot, Level, Message, Options, Plan, PlannedAction, Report, UtilizationLine,
 };
+pub use read::arbitrators::{
+    MARK as ARBITRATOR_MARK, is_marked as is_arbitrator, names as arbitrators,
+};
 pub use read::configuration::unfencing_provided;
 pub use read::node_status::lists_left_running;
 pub use report::attribute_names::AttributeNames;

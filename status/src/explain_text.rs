@@ -43,9 +43,14 @@ pub fn lines(
             ));
         }
     }
+    let (arbitrators, others): (Vec<_>, Vec<_>) =
+        others.into_iter().partition(|one| one.unavailable.contains(&Unavailable::Arbitrator));
     if !others.is_empty() {
         let names: Vec<&str> = others.iter().map(|account| account.node.as_str()).collect();
         lines.push(format!("    {}: cannot run it", names.join(", ")));
+    }
+    for account in arbitrators {
+        lines.push(format!("    {}: is an arbitrator", account.node));
     }
     if let Some(promotion) = &explanation.promotion {
         lines.push(format!("  Promotion: {}", promotion.score));
@@ -109,6 +114,7 @@ pub fn why_unavailable(unavailable: &[Unavailable]) -> Option<String> {
             Unavailable::Standby => "is in standby",
             Unavailable::Maintenance => "is in maintenance",
             Unavailable::ShuttingDown => "is leaving",
+            Unavailable::Arbitrator => "is an arbitrator",
         })
         .collect();
     (!parts.is_empty()).then(|| parts.join(" and "))

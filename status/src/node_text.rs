@@ -64,24 +64,32 @@ pub fn kind_name(kind: NodeKind) -> &'static str {
         NodeKind::Member => "Node",
         NodeKind::Remote => "RemoteNode",
         NodeKind::Guest => "GuestNode",
+        NodeKind::Arbitrator => "Arbitrator",
     }
 }
 
 /// Returns the lines of the node list, without bullets.
 pub fn node_lines(status: &Status, scope: Scope<'_>) -> Vec<String> {
-    let mut lines = Vec::new();
+    let (mut lines, mut arbitrators) = (Vec::new(), Vec::new());
     let mut lists: Vec<(String, Vec<&str>)> =
         ["Online", "OFFLINE", "RemoteOnline", "RemoteOFFLINE", "GuestOnline"]
             .into_iter()
             .map(|name| (name.to_owned(), Vec::new()))
             .collect();
     for node in status.nodes.iter().filter(|node| scope.has_node(&node.name)) {
-        if scope.detail || special_state(node).is_some() {
+        let own_line = || {
             let (kind, name) = (kind_name(node.kind), node_name(node, scope.detail));
-            lines.push(format!("{kind} {name}: {}", node_state(node, scope.detail)));
+            format!("{kind} {name}: {}", node_state(node, scope.detail))
+        };
+        if scope.detail || special_state(node).is_some() {
+            lines.push(own_line());
             continue;
         }
         let list = match (node.kind, node.online) {
+            (NodeKind::Arbitrator, _) => {
+                arbitrators.push(own_line());
+                continue;
+            }
             (NodeKind::Member, true) => 0,
             (NodeKind::Member, false) => 1,
             (NodeKind::Remote, true) => 2,
@@ -97,5 +105,6 @@ pub fn node_lines(status: &Status, scope: Scope<'_>) -> Vec<String> {
             lines.push(format!("{name}: [ {} ]", nodes.join(" ")));
         }
     }
+    lines.extend(arbitrators);
     lines
 }

@@ -88,7 +88,7 @@ pub(crate) fn for_node(why: Unavailable, node: &str, cib: &IndexedCib<'_>) -> Op
         Unavailable::Maintenance => run("End the maintenance", "node", "unmaintenance"),
         Unavailable::Offline => run("Start the cluster there", "cluster", "start"),
         Unavailable::Unclean => run("Fence the node", "stonith", "fence"),
-        Unavailable::Pending | Unavailable::ShuttingDown => return None,
+        Unavailable::Pending | Unavailable::ShuttingDown | Unavailable::Arbitrator => return None,
     })
 }
 

@@ -83,7 +83,9 @@ pub fn node_name(node: &NodeStatus, detail: bool) -> String {
         NodeKind::Guest if detail => {
             format!("{}@{}", node.name, node.host.as_deref().unwrap_or_default())
         }
-        NodeKind::Member | NodeKind::Remote if detail && node.id != node.name => {
+        NodeKind::Member | NodeKind::Remote | NodeKind::Arbitrator
+            if detail && node.id != node.name =>
+        {
             format!("{} ({})", node.name, node.id)
         }
         _ => node.name.clone(),

@@ -153,6 +153,16 @@ pub fn nodes<'a>(
     all
 }
 
+/// Returns the `type` of a node. `ping` is Pacemaker's type for a node that only votes, so the
+/// output stays valid for programs that check it against Pacemaker's schema.
+fn node_type(kind: NodeKind) -> &'static str {
+    match kind {
+        NodeKind::Member => "member",
+        NodeKind::Remote | NodeKind::Guest => "remote",
+        NodeKind::Arbitrator => "ping",
+    }
+}
+
 fn node(node: &NodeStatus) -> Element {
     let member = node.kind == NodeKind::Member;
     let mut element = Element::new("node")
@@ -172,7 +182,7 @@ fn node(node: &NodeStatus) -> Element {
     element.set("expected_up", boolean(node.expected_up));
     element.set("is_dc", boolean(node.dc));
     element.set("resources_running", node.running.len().to_string());
-    element.set("type", if member { "member" } else { "remote" });
+    element.set("type", node_type(node.kind));
     if let Some(container) = &node.container {
         element.set("id_as_resource", container.as_str());
     }

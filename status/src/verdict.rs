@@ -385,14 +385,19 @@ fn without_quorum(
         let text = format!("{id} {state}: {here} {has} no quorum without {away}");
         return Some(Verdict::new(RootCause::NoQuorum { absent: owned() }, text));
     }
+    let is_arbitrator = |name: &str| {
+        cib.node_states().any(|(node, state)| node == name && pengine::is_arbitrator(state))
+    };
+    let (arbitrators, others): (Vec<&str>, Vec<&str>) =
+        absent.iter().partition(|name| is_arbitrator(name));
     let (fenced, others): (Vec<&str>, Vec<&str>) =
-        absent.iter().partition(|name| cib.fenced.iter().any(|node| node == *name));
+        others.iter().partition(|name| cib.fenced.iter().any(|node| node == *name));
     let (stopped, lost): (Vec<&str>, Vec<&str>) =
         others.iter().partition(|name| was_stopped(cib, name));
     let were = |nodes: &[&str], verb: &str| {
         format!("{} {} {verb}", join_names(nodes), if nodes.len() == 1 { "was" } else { "were" })
     };
-    if lost.is_empty() && fenced.is_empty() {
+    if lost.is_empty() && fenced.is_empty() && arbitrators.is_empty() {
         let text =
             format!("{id} {state}: there is no quorum, because {}", were(&absent, "stopped"));
         let verdict = Verdict::new(RootCause::NodesStopped { nodes: owned() }, text);
@@ -407,6 +412,10 @@ fn without_quorum(
         parts.push(were(&fenced, "fenced and did not return yet"));
         let names = join_names(&fenced);
         remedies.push(Remedy::manual(format!("Boot {names}, and start the cluster there")));
+    }
+    for name in arbitrators {
+        parts.push(format!("the arbitrator {name} is offline"));
+        remedies.push(start(&[name]));
     }
     if !lost.is_empty() {
         parts.push(format!("it may run on {}: ask there", join_names(&lost)));

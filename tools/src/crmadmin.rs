@@ -166,7 +166,7 @@ fn nodes(options: &Options) -> Result<CommandOutput, ToolOutput> {
     let mut list = Element::new("nodes");
     for node in ::status::facts::seen(&document).status.nodes {
         let kind = match node.kind {
-            NodeKind::Member => "cluster",
+            NodeKind::Member | NodeKind::Arbitrator => "cluster",
             NodeKind::Remote => "remote",
             NodeKind::Guest => "guest",
         };

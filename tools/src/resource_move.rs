@@ -194,6 +194,16 @@ pub(super) fn prefer(call: &mut Invocation) -> Result<CommandOutput, ToolOutput>
         output.text =
             format!("Ignoring --promoted option: {} is not promotable\n", resource_state.resource);
     }
+    if pengine::arbitrators(&resource_state.document).any(|name| name == node) {
+        return Err(fail(
+            ExitCode::InvalidParam,
+            format!(
+                "Node '{node}' is an arbitrator, which never runs resources\nError performing \
+                 operation: {}",
+                ExitCode::InvalidParam
+            ),
+        ));
+    }
     let force = call.options.has("force");
     let here =
         if resource_state.promoted { &resource_state.promoted_on } else { &resource_state.active };

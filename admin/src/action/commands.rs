@@ -112,11 +112,12 @@ impl<'a> Commands<'a> {
             Action::QuorumRecover { nodes } => {
                 self.pcs("quorum recover").some_names("nodes", nodes)
             }
-            Action::NodeAdd { node, addresses } => {
+            Action::NodeAdd { node, addresses, arbitrator } => {
                 let command = self.forceable("cluster node add").hosts("node", [node]);
                 let command =
                     addresses.iter().fold(command, |all, one| all.check_host("addresses", one));
-                started(command.each("addr", addresses).flag("--skip-offline", force))
+                let command = command.each("addr", addresses).flag("--arbitrator", *arbitrator);
+                started(command.flag("--skip-offline", force))
             }
             Action::NodeRemove { node } => self
                 .forceable("cluster node remove")

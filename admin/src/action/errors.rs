@@ -190,6 +190,7 @@ impl Error {
             |field, all: &[String]| all.iter().map(|one| Culprit::valued(field, one)).collect();
         vec![match self {
             Self::UnknownNode(node)
+            | Self::Arbitrator(node)
             | Self::Resource(
                 ResourceError::AlreadyOnNode { node, .. }
                 | ResourceError::NoDestination { node: Some(node), .. }

@@ -51,8 +51,8 @@ impl Session {
                 }
                 self.await_election()
             }
-            Action::NodeAdd { node, addresses } => {
-                self.add_node(&add_request(node, addresses, force))
+            Action::NodeAdd { node, addresses, arbitrator } => {
+                self.add_node(&add_request(node, addresses, *arbitrator, force))
             }
             Action::NodeRemove { node } => self
                 .remove_nodes(&RemoveNodesRequest { nodes: vec![node.clone()], force, offline })
@@ -101,8 +101,8 @@ impl Session {
             }
             // A CIB file has no hosts to check.
             _ if !self.is_live() => {}
-            Action::NodeAdd { node, addresses } => {
-                self.plan_new_node(node, addresses, force, planned)?;
+            Action::NodeAdd { node, addresses, arbitrator } => {
+                self.plan_new_node(&add_request(node, addresses, *arbitrator, force), planned)?;
             }
             Action::ClusterStart { nodes }
             | Action::ClusterEnable { nodes }
@@ -124,7 +124,9 @@ impl Session {
             }
         }
         match action {
-            Action::NodeAdd { node, .. } if has_cib => self.simulate_new_node(node),
+            Action::NodeAdd { node, arbitrator, .. } if has_cib => {
+                self.simulate_new_node(node, *arbitrator)
+            }
             Action::ClusterStart { .. } | Action::ClusterStop { .. } if has_cib => {
                 self.operate_hosts(action, force)
             }
@@ -198,24 +200,18 @@ impl Session {
         self.set_up_cluster(&request).map(drop)
     }
 
-    fn plan_new_node(
-        &mut self,
-        node: &String,
-        addresses: &[String],
-        force: bool,
-        planned: &PlannedHosts,
-    ) -> Result {
-        let Some(address) = planned.get(node) else {
-            return self.add_node(&add_request(node, addresses, force));
+    fn plan_new_node(&mut self, request: &AddNodeRequest, planned: &PlannedHosts) -> Result {
+        let Some(address) = planned.get(&request.node.name) else {
+            return self.add_node(request);
         };
-        let addresses =
-            if addresses.is_empty() { vec![address.clone()] } else { addresses.to_vec() };
-        let (mut conf, node) =
-            (self.host().corosync_conf()?.document, NewNode { name: node.clone(), addresses });
-        self.validate(|reports| members::add_node(&mut conf, &node, reports))?;
+        let (mut conf, mut node) = (self.host().corosync_conf()?.document, request.node.clone());
+        if node.addresses.is_empty() {
+            node.addresses.push(address.clone());
+        }
+        self.validate(|reports| request.add_to(&mut conf, &node, reports))?;
         let mut members = node_names(&self.host().corosync_conf()?);
         members.retain(|name| !planned.contains_key(name));
-        self.reachable(peers(&self.host().known_hosts()?, &members)?, offline(force))?;
+        self.reachable(peers(&self.host().known_hosts()?, &members)?, request.offline)?;
         Ok(())
     }
 
@@ -304,9 +300,10 @@ fn setup_request(
     }
 }
 
-fn add_request(node: &str, addresses: &[String], force: bool) -> AddNodeRequest {
+fn add_request(node: &str, addresses: &[String], arbitrator: bool, force: bool) -> AddNodeRequest {
     AddNodeRequest {
         node: NewNode { name: node.to_owned(), addresses: addresses.to_vec() },
+        arbitrator,
         force,
         offline: offline(force),
         enable: true,

@@ -58,6 +58,9 @@ pub enum Action {
         /// One address for each link. Empty uses the address of the authentication.
         #[serde(default)]
         addresses: Vec<String>,
+        /// The node only votes and stores the configuration, and never runs resources.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        arbitrator: bool,
     },
     /// Stops the cluster on a node, and removes the node.
     #[serde(rename = "node.remove")]

@@ -85,6 +85,7 @@ impl Action {
             Self::NodeConfirmOff { node } => format!("Confirm that {node} is off"),
             Self::QuorumUnblock { nodes: all } => format!("Stop waiting for {}", nodes(all)),
             Self::QuorumRecover { nodes: all } => format!("Recover quorum without {}", nodes(all)),
+            Self::NodeAdd { node, arbitrator: true, .. } => format!("Add the arbitrator {node}"),
             Self::NodeAdd { node, .. } => format!("Add the node {node}"),
             Self::NodeRemove { node } => format!("Remove the node {node}"),
             Self::HostAuthenticate { host, .. } => format!("Log in to {host}"),

@@ -46,8 +46,9 @@ impl Session {
         if self.is_filtered() {
             return Ok(None);
         }
-        // A guest node is fenced by stopping its container.
+        // A guest node is fenced by stopping its container, and an arbitrator is never fenced.
         let nodes = status.nodes.iter().filter(|node| node.container.is_none());
+        let nodes = nodes.filter(|node| node.kind != pengine::status::NodeKind::Arbitrator);
         let nodes: Vec<String> = nodes.map(|node| node.name.clone()).collect();
         let facts = match &state.live {
             Some(info) if asks_devices => FenceFacts::gather(self.host(), info, &cib, &nodes)?,

@@ -2,7 +2,7 @@
 
 use cib::Element;
 use pengine::FenceDevice;
-use pengine::status::Status;
+use pengine::status::{NodeKind, Status};
 use status::problem::Remedy;
 use stonithd::core::Forecaster;
 use stonithd::core::device::{configured_coverage, named};
@@ -95,7 +95,11 @@ impl Situation<'_> {
 
     fn for_ban(&self, device: &FenceDevice) -> (Option<String>, Remedy) {
         let id = device.id.as_str();
-        let mut offline = self.status.nodes.iter().filter(|node| !node.online);
+        let mut offline = self
+            .status
+            .nodes
+            .iter()
+            .filter(|node| !node.online && node.kind != NodeKind::Arbitrator);
         let user =
             offline.find(|n| n.name != self.target && !device.forbidden_on.contains(&n.name));
         if let Some(node) = user {

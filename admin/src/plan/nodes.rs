@@ -47,7 +47,7 @@ impl Session {
     }
 
     /// In a dry run, adds a node to the copy of the CIB, and marks it as online.
-    pub(crate) fn simulate_new_node(&mut self, name: &str) -> Result {
+    pub(crate) fn simulate_new_node(&mut self, name: &str, is_arbitrator: bool) -> Result {
         self.simulate_event(|cib| {
             let known = configured(cib);
             let id = known.get(name).cloned().unwrap_or_else(|| {
@@ -57,7 +57,11 @@ impl Session {
                 cib.child_or_insert("configuration").child_or_insert("nodes").push(node);
                 id
             });
-            apply(NodeEvent::Start, simulation::node_state(cib, name, Some(&id)));
+            let state = simulation::node_state(cib, name, Some(&id));
+            apply(NodeEvent::Start, state);
+            if is_arbitrator {
+                state.set(pengine::ARBITRATOR_MARK, "true");
+            }
         })
     }
 

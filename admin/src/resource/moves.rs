@@ -56,6 +56,7 @@ impl Session {
             let similar = pcs::resource::near(&cib, id);
             return Err(ResourceError::MoveUnknown { id: id.clone(), similar }.into());
         }
+        self.refuse_arbitrators(request.node.as_slice())?;
         let from = request.nodes(&cib);
         if let Some(node) = request.node.clone().filter(|node| from.contains(node)) {
             return Err(ResourceError::AlreadyOnNode { id: id.clone(), node, promoted }.into());

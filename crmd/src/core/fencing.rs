@@ -149,6 +149,10 @@ impl Controller {
             }
             return;
         }
+        if self.is_arbitrator(node) && self.fencings.get_mut(node, boot, true).is_none() {
+            // An operator has fenced an arbitrator. A record would make it wait for an unfencing.
+            return Self::journal(now, JournalEvent::Fenced { node: self.name(node), proof }, out);
+        }
         let stays = self.view.has_boot(node, boot);
         let record =
             NodeRecord { proof, stays, ..NodeRecord::new(node, boot, RecordState::Fenced) };

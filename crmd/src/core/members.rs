@@ -146,6 +146,7 @@ impl Controller {
         match self.records.get(node) {
             Some(record) if record.may_run() => Presence::Lost,
             Some(_) => Presence::Down,
+            None if self.is_arbitrator(node) => Presence::Down,
             // The replicated log has no record of this node. Treat it as lost, so that the
             // scheduler decides whether to fence it (`startup-fencing`).
             None => Presence::Lost,
@@ -238,7 +239,8 @@ impl Controller {
         } else {
             self.set_attribute(node, SHUTDOWN, None, out);
         }
-        let presence = if orderly || was_never_active { Presence::Down } else { Presence::Lost };
+        let is_empty = orderly || was_never_active || self.is_arbitrator(node);
+        let presence = if is_empty { Presence::Down } else { Presence::Lost };
         let name = member.name.clone();
         self.emit(StatusChange::Node { node, name, presence }, out);
         if orderly {
@@ -374,7 +376,7 @@ impl Controller {
     }
 
     /// Returns the nodes that have not joined, out of all configured nodes and all members. Absent
-    /// nodes that were fenced are excluded.
+    /// nodes that were fenced and arbitrators are excluded.
     pub(super) fn not_joined(&self) -> impl Iterator<Item = NodeId> {
         let all: BTreeSet<NodeId> =
             self.nodelist.keys().chain(self.view.members.keys()).copied().collect();
@@ -382,7 +384,8 @@ impl Controller {
             let record = self.records.get(*node);
             let is_off = !self.view.members.contains_key(node)
                 && record.is_some_and(|record| record.state == RecordState::Fenced);
-            !is_off && !self.members.get(*node).is_some_and(MemberState::has_joined)
+            let has_joined = self.members.get(*node).is_some_and(MemberState::has_joined);
+            !is_off && !has_joined && !self.is_arbitrator(*node)
         };
         all.into_iter().filter(move |node| is_expected(node))
     }
@@ -493,6 +496,9 @@ impl Controller {
         has_joined: bool,
         out: &mut Vec<Effect>,
     ) {
+        if self.record_arbitrator(now, (node, boot), out) {
+            return;
+        }
         let watchdog = self.watchdog_of(node);
         let is_recorded = self.records.get(node).is_some_and(|record| {
             let begins_anew = match record.state {

@@ -148,6 +148,16 @@ pub(super) fn state_of(status: &Element, node: NodeId) -> Option<&Element> {
     status.children().find(|state| state.id() == Some(&id))
 }
 
+/// Sets or removes the mark by which the scheduler and the tools recognize an arbitrator.
+pub(super) fn mark_arbitrator(status: &mut Element, node: NodeId, is_arbitrator: bool) {
+    let state = node_state(status, node);
+    if is_arbitrator {
+        state.set(pengine::ARBITRATOR_MARK, "true");
+    } else {
+        state.unset(pengine::ARBITRATOR_MARK);
+    }
+}
+
 /// Returns a mutable reference to a node's `<node_state>` element, if it exists.
 fn find_node(status: &mut Element, node: NodeId) -> Option<&mut Element> {
     let id = node.to_string();

@@ -41,6 +41,9 @@ impl Controller {
     }
 
     pub(super) fn treatment(&self, node: NodeId, member: &MemberState) -> Treatment {
+        if self.is_arbitrator(node) {
+            return Treatment::Ignore;
+        }
         if self.duty() != Duty::Dc || !self.config.options().fencing {
             return Treatment::Wait;
         }

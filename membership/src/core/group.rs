@@ -519,6 +519,12 @@ impl Group {
             let their_proposal = &contact.last.proposal;
             (their_proposal.digest, their_proposal.number) == (digest, number)
         });
+        // A member that has installed this view proves that all wanted it, even if one of them has
+        // moved on since. This node needs the view to readmit a barred peer.
+        let was_agreed = self.peers.values().any(|peer| peer.barred)
+            && others()
+                .filter_map(|contact| contact.last.installed.as_ref())
+                .any(|theirs| (theirs.digest, theirs.number) == (digest, number));
         let Choice { members: ids, score: worth, .. } = choice;
         self.highest = self.highest.max(number);
         self.proposal = Proposal { number, digest, members: ids.clone(), score: worth };
@@ -526,7 +532,7 @@ impl Group {
             .installed
             .as_ref()
             .is_some_and(|i| (i.stamp.number, i.stamp.digest) == (number, digest));
-        if holds || !all_want_it || self.is_waiting_for_peers(now, ids.len()) {
+        if holds || !(all_want_it || was_agreed) || self.is_waiting_for_peers(now, ids.len()) {
             return false;
         }
         self.listen_if_given_up(now, &ids, out);

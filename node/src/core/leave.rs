@@ -142,10 +142,13 @@ impl NodeCore {
     }
 
     /// Returns the successor of a leaving DC: the other voter with the lowest ID that is staying.
+    /// Arbitrators come last.
     fn successor(&self) -> Option<NodeId> {
         let voters = self.consensus.voters();
-        let mut others = self.others().into_iter();
-        others.find(|node| voters.contains(node) && self.leaving.may_succeed(*node))
+        let others = self.others().into_iter();
+        others
+            .filter(|node| voters.contains(node) && self.leaving.may_succeed(*node))
+            .min_by_key(|node| self.settings.arbitrators.contains(node))
     }
 
     /// Returns `true` if another member is staying in the cluster but is not a raft voter yet. Such

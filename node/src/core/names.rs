@@ -3,7 +3,7 @@
 //! If the CIB has a name for the node ID, that name is kept, because constraints refer to it.
 //! Otherwise the node's self-reported host name is used, as in Pacemaker.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Element;
 use crmd::core::interface::RequiredEntry;
@@ -16,11 +16,13 @@ pub struct Nodelist {
     pub names: BTreeMap<NodeId, NodeName>,
     /// The nodes without a name, with their self-reported names if known.
     pub unnamed: BTreeMap<NodeId, Option<NodeName>>,
+    /// The nodes that vote, but run no resources.
+    pub arbitrators: BTreeSet<NodeId>,
 }
 
 impl From<BTreeMap<NodeId, NodeName>> for Nodelist {
     fn from(names: BTreeMap<NodeId, NodeName>) -> Self {
-        Self { names, unnamed: BTreeMap::new() }
+        Self { names, ..Self::default() }
     }
 }
 
@@ -104,7 +106,7 @@ mod tests {
     fn list() -> Nodelist {
         let names = (1..=3).map(|id| (NodeId(id), format!("10.0.0.{id}").into())).collect();
         let own = |id: u32| (NodeId(id), (id < 3).then(|| format!("host{id}").into()));
-        Nodelist { names, unnamed: (1..=3).map(own).collect() }
+        Nodelist { names, unnamed: (1..=3).map(own).collect(), ..Nodelist::default() }
     }
 
     fn names(list: &Nodelist, configuration: &str) -> Vec<String> {

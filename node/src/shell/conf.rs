@@ -50,6 +50,7 @@ pub(super) fn nodelist(conf: &Conf) -> Nodelist {
     Nodelist {
         names: conf.nodes.values().map(|node| (node.id, node.name.clone())).collect(),
         unnamed: unnamed.map(|node| (node.id, None)).collect(),
+        arbitrators: conf.arbitrators(),
     }
 }
 

@@ -129,6 +129,9 @@ fn text(view: &ConfigView) -> Vec<String> {
             lines.push(format!("    Link {} address: {}", address.link, address.addr));
         }
         lines.push(format!("    nodeid: {}", node.nodeid));
+        if node.arbitrator {
+            lines.push("    arbitrator: yes".to_owned());
+        }
     }
     if !view.links_options.is_empty() {
         lines.push("Links:".to_owned());
@@ -152,13 +155,20 @@ fn text(view: &ConfigView) -> Vec<String> {
     lines
 }
 
-/// Returns the `pcs cluster setup` command that recreates this configuration.
+/// Returns the `pcs cluster setup` command that recreates this configuration, followed by the
+/// commands that add its arbitrators.
 fn command(view: &ConfigView) -> String {
     let mut lines = vec![format!("pcs cluster setup {}", view.cluster_name)];
+    let mut additions = String::new();
     for node in &view.nodes {
         let addresses: Vec<String> =
             node.addrs.iter().map(|address| format!("addr={}", address.addr)).collect();
-        lines.push(format!("  {} {}", node.name, addresses.join(" ")));
+        let words = format!("{} {}", node.name, addresses.join(" "));
+        if node.arbitrator {
+            additions.push_str(&format!("\npcs cluster node add {words} --arbitrator"));
+        } else {
+            lines.push(format!("  {words}"));
+        }
     }
     lines.push("  transport".to_owned());
     lines.push(format!("  {}", view.transport.to_lowercase()));
@@ -186,7 +196,7 @@ fn command(view: &ConfigView) -> String {
     if view.cluster_uuid.is_none() {
         lines.push("  --no-cluster-uuid".to_owned());
     }
-    lines.join(" \\\n")
+    lines.join(" \\\n") + &additions
 }
 
 fn update(context: &mut Context, words: &[String]) -> Cli {

@@ -36,6 +36,7 @@ fn rename(context: &mut Context, words: &[String]) -> Cli {
 
 fn add(context: &mut Context, words: &[String]) -> Cli {
     let supported = [
+        "--arbitrator",
         "--enable",
         "--force",
         "--no-watchdog-validation",
@@ -64,6 +65,7 @@ fn add(context: &mut Context, words: &[String]) -> Cli {
     }
     let request = AddNodeRequest {
         node: NewNode { name: name.clone(), addresses },
+        arbitrator: context.has("--arbitrator"),
         watchdog,
         disks,
         skips_watchdog_check: context.has("--no-watchdog-validation"),

@@ -59,10 +59,14 @@ fn line(title: &str, names: &[&str]) -> String {
 fn pacemaker(context: &mut Context) -> Cli {
     let state = context.cluster_state()?;
     let busy = |node: &NodeStatus| !node.running.is_empty();
-    for (title, remote) in [("Pacemaker Nodes:", false), ("Pacemaker Remote Nodes:", true)] {
+    let sections = [
+        ("Pacemaker Nodes:", &[NodeKind::Member][..]),
+        ("Pacemaker Remote Nodes:", &[NodeKind::Remote, NodeKind::Guest]),
+    ];
+    for (title, kinds) in sections {
         let pick = |is: &dyn Fn(&NodeStatus) -> bool| -> Vec<&str> {
             let nodes = state.snapshot.status.nodes.iter();
-            let nodes = nodes.filter(|n| (n.kind != NodeKind::Member) == remote && is(n));
+            let nodes = nodes.filter(|n| kinds.contains(&n.kind) && is(n));
             nodes.map(|n| n.name.as_str()).collect()
         };
         context.print(title);
@@ -75,6 +79,14 @@ fn pacemaker(context: &mut Context) -> Cli {
         ];
         for (title, names) in lists {
             context.print(&line(title, &names));
+        }
+    }
+    let arbitrators = state.snapshot.status.nodes.iter().filter(|n| n.kind == NodeKind::Arbitrator);
+    if arbitrators.clone().next().is_some() {
+        context.print("Arbitrators:");
+        for (title, online) in [("Online", true), ("Offline", false)] {
+            let nodes = arbitrators.clone().filter(|node| node.online == online);
+            context.print(&line(title, &nodes.map(|n| n.name.as_str()).collect::<Vec<_>>()));
         }
     }
     Ok(())

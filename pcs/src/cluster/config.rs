@@ -37,6 +37,9 @@ pub struct NodeView {
     pub name: String,
     pub nodeid: String,
     pub addrs: Vec<AddressView>,
+    /// `true` if the node votes but runs no resources.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub arbitrator: bool,
 }
 
 /// An address of a node.
@@ -90,6 +93,7 @@ pub(super) fn nodes(document: &Document) -> Vec<NodeView> {
                 name: node.get("name").map_or(first, str::to_owned),
                 nodeid: node.get("nodeid").unwrap_or_default().to_owned(),
                 addrs,
+                arbitrator: node.get("arbitrator").is_some_and(model::is_true),
             }
         })
         .collect()
@@ -214,6 +218,11 @@ pub fn update_quorum(
     reports: &mut Vec<Report>,
 ) -> Outcome {
     QUORUM.check(options, true, reports);
+    if last(options, "auto_tie_breaker").is_some_and(model::is_true)
+        && let Some(node) = nodes(document).into_iter().find(|node| node.arbitrator)
+    {
+        reports.push(error(ClusterMessage::TieBreakerBesideArbitrator { node: node.name }));
+    }
     let has_device =
         document.section("quorum").is_some_and(|quorum| quorum.sections("device").next().is_some());
     if has_device {

@@ -47,6 +47,7 @@ pub(crate) fn unpack(document: &Element, now: WallTime, options: &Options) -> Un
             quorate,
             has_unfencing: unfencing_provided(&document),
             nodes: Vec::new(),
+            arbitrators: crate::read::arbitrators::read(&document),
             node_order: Vec::new(),
             node_by_id: BTreeMap::new(),
             node_by_name: BTreeMap::new(),
@@ -98,6 +99,9 @@ impl Unpacked {
                 continue;
             }
             let name = name.unwrap_or(id);
+            if cluster.arbitrators.iter().any(|arbitrator| arbitrator.name == name) {
+                continue;
+            }
             let mut node = Node {
                 id: id.to_owned(),
                 name: name.to_owned(),

@@ -1,5 +1,6 @@
 //! Phase 1: unpacks the configuration and the status section into nodes and resources.
 
+pub(crate) mod arbitrators;
 pub(crate) mod bundle_recipe;
 pub(crate) mod bundle_unpack;
 pub(crate) mod configuration;

@@ -135,7 +135,7 @@ pub(crate) fn shutdown_requested(cluster: &Cluster, node: NodeIx) -> bool {
 
 /// Parses a value that is either a boolean or a timestamp. Returns 0 for false, 1 for true without
 /// a time, and the timestamp otherwise.
-fn parse_bool_or_time(text: Option<&str>) -> i64 {
+pub(crate) fn parse_bool_or_time(text: Option<&str>) -> i64 {
     match text {
         None => 0,
         Some(text) => match values::boolean(text) {

@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Element;
 
-use crate::report::status::{NodeStatus, ResourceKind, ResourceStatus, Status};
+use crate::report::status::{NodeKind, NodeStatus, ResourceKind, ResourceStatus, Status};
 
 /// The fields of a graph action that the check needs.
 #[derive(Debug)]
@@ -121,9 +121,16 @@ pub fn cycle(graph: &Element) -> Option<String> {
 fn check_unusable_nodes(nodes: &[NodeStatus], actions: &BTreeMap<&str, Action<'_>>) -> Vec<String> {
     let unusable: BTreeMap<&str, &str> = nodes
         .iter()
-        .filter(|node| node.kind == crate::report::status::NodeKind::Member)
-        .filter(|node| !node.online || node.unclean)
-        .map(|node| (node.name.as_str(), if node.unclean { "not trusted" } else { "not there" }))
+        .filter(|node| node.kind.is_cluster_node())
+        .filter_map(|node| {
+            let why = match node {
+                NodeStatus { kind: NodeKind::Arbitrator, .. } => "an arbitrator",
+                NodeStatus { unclean: true, .. } => "not trusted",
+                NodeStatus { online: false, .. } => "not there",
+                NodeStatus { .. } => return None,
+            };
+            Some((node.name.as_str(), why))
+        })
         .collect();
     actions
         .values()

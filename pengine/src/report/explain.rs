@@ -53,6 +53,8 @@ pub enum Unavailable {
     Maintenance,
     /// The node is shutting down.
     ShuttingDown,
+    /// The node is an arbitrator, which never runs resources.
+    Arbitrator,
 }
 
 /// The breakdown of a resource's score on one node.
@@ -512,6 +514,16 @@ impl<'a> Explainer<'a> {
                     unavailable: unavailable(cluster, node),
                 });
             }
+        }
+        for arbitrator in &cluster.arbitrators {
+            let is_away = !arbitrator.online && !arbitrator.pending;
+            let offline = is_away.then_some(Unavailable::Offline);
+            accounts.push(NodeScoreBreakdown {
+                node: arbitrator.name.clone(),
+                score: None,
+                contributions: Vec::new(),
+                unavailable: [Unavailable::Arbitrator].into_iter().chain(offline).collect(),
+            });
         }
         accounts.sort_by_key(|account| {
             (account.score.is_none(), std::cmp::Reverse(account.score), !account.eligible())

@@ -346,6 +346,8 @@ pub(crate) struct Cluster {
     pub(crate) has_fencing_device: bool,
     pub(crate) has_unfencing: bool,
     pub(crate) nodes: Vec<Node>,
+    /// The arbitrators, which are not among `nodes`.
+    pub(crate) arbitrators: Vec<crate::state::arbitrator::Arbitrator>,
     /// The indices of all nodes, sorted by name.
     pub(crate) node_order: Vec<NodeIx>,
     pub(crate) node_by_id: BTreeMap<String, NodeIx>,

@@ -49,6 +49,8 @@ pub(crate) fn priority_delay(cluster: &Cluster, node: NodeIx) -> String {
         top = top.max(cluster[*member].priority);
         lowest = lowest.min(cluster[*member].priority);
     }
+    all += cluster.arbitrators.len();
+    online += cluster.arbitrators.iter().filter(|one| one.online || one.pending).count();
     let delay = cluster.properties.priority_fencing_delay_ms / 1000;
     // No delay is needed if this partition has a majority or the target has no priority advantage.
     if online > all / 2 || lowest == top || cluster[node].priority < top {

@@ -4,6 +4,7 @@
 
 pub(crate) mod action;
 pub(crate) mod action_meta;
+pub(crate) mod arbitrator;
 pub(crate) mod bundle;
 pub(crate) mod cluster;
 pub(crate) mod decision;

@@ -2,7 +2,7 @@
 
 use cib::Element;
 use model::Score;
-use pengine::status::{NodeStatus, Status};
+use pengine::status::{NodeKind, NodeStatus, Status};
 
 use crate::names::joined;
 use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
@@ -10,7 +10,8 @@ use crate::remedies::value;
 
 /// Returns a problem for each online node with a negative health score.
 pub(super) fn problems(cib: &Element, status: &Status) -> Vec<Problem> {
-    let online = || status.nodes.iter().filter(|node| node.online);
+    let online =
+        || status.nodes.iter().filter(|node| node.online && node.kind != NodeKind::Arbitrator);
     let is_outage = online().all(|node| node.health_score.forbids() || node.standby);
     let severity = if is_outage { Severity::Critical } else { Severity::Warning };
     let unhealthy = online().filter(|node| node.health_score < Score::ZERO);

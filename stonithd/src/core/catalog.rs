@@ -99,6 +99,10 @@ impl Catalog {
         &self.devices
     }
 
+    pub(super) fn config(&self) -> Arc<Element> {
+        Arc::clone(&self.config)
+    }
+
     pub(super) fn device(&self, id: &str) -> Option<&FenceDevice> {
         self.devices.iter().find(|device| device.id == id)
     }

@@ -18,6 +18,8 @@ pub(super) struct Context {
     pub(super) now: Now,
     /// The time until which the membership view may be stale. See [`super::Event::Listen`].
     pub(super) view_stale_until: Monotonic,
+    /// `true` if this node is an arbitrator. It has no agents, and may not reach the devices.
+    pub(super) is_arbitrator: bool,
     pub(super) cluster: Cluster,
     pub(super) catalog: Catalog,
     pub(super) history: History,
@@ -29,6 +31,7 @@ impl Context {
         Self {
             now: Now::default(),
             view_stale_until: Monotonic(0),
+            is_arbitrator: false,
             cluster: Cluster::new(me),
             catalog: Catalog::default(),
             history: History::default(),
@@ -59,7 +62,7 @@ impl Context {
         let me = self.cluster.name_of(self.cluster.me());
         let devices = self.catalog.devices().iter();
         let allowed: Vec<&FenceDevice> =
-            devices.filter(|one| !one.forbidden_on.contains(&me)).collect();
+            devices.filter(|one| !self.is_arbitrator && !one.forbidden_on.contains(&me)).collect();
         allowed.into_iter().map(move |one| one.on(&me))
     }
 

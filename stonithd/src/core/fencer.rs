@@ -76,6 +76,10 @@ impl Fencer {
         match event {
             Event::Config(config) => self.configure(config, out),
             Event::Nodes(nodes) => self.context.cluster.set_nodes(nodes),
+            Event::Arbitrator(is_arbitrator) => {
+                self.context.is_arbitrator = is_arbitrator;
+                self.configure(self.context.catalog.config(), out);
+            }
             Event::View(view) => self.install_view(view, out),
             Event::Fence { client, request } => self.fence(client, request, out),
             Event::Guarded(guard) => {
@@ -193,6 +197,11 @@ impl Fencer {
         self.context.catalog.devices()
     }
 
+    /// Returns `true` if this node runs no fence agents because it is an arbitrator.
+    pub fn is_arbitrator(&self) -> bool {
+        self.context.is_arbitrator
+    }
+
     /// Returns the default timeout of a device (`stonith-timeout`).
     pub fn timeout_ms(&self) -> u64 {
         self.context.catalog.timeout_ms()
@@ -273,8 +282,10 @@ impl Fencer {
     }
 
     fn configure(&mut self, config: Arc<Element>, out: &mut Outbox<'_>) {
-        let Context { now, catalog, self_fencing: watchdogs, .. } = &mut self.context;
-        for agent in catalog.configure(now.wall, config) {
+        let Context { now, catalog, self_fencing: watchdogs, is_arbitrator, .. } =
+            &mut self.context;
+        let unknown_agents = catalog.configure(now.wall, config);
+        for agent in unknown_agents.into_iter().filter(|_| !*is_arbitrator) {
             out.push(Effect::Describe { agent });
         }
         watchdogs.configure(catalog.property(self_fencing::PROPERTY));

@@ -21,6 +21,8 @@ pub enum Event {
     Config(Arc<Element>),
     /// The names of all nodes of the cluster.
     Nodes(BTreeMap<NodeId, NodeName>),
+    /// This node has become an arbitrator, which runs no fence agents, or has ceased to be one.
+    Arbitrator(bool),
     /// A new membership view was installed.
     View(View),
     /// A request to fence a node. `client` receives a response when the fencing ends.

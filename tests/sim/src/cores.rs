@@ -73,7 +73,7 @@ impl World {
             existing_cib_version: None,
             decisions: String::new(),
             attributes: self.host(node).kept_attributes.clone(),
-            may_go_alone: self.setting.may_go_alone(),
+            may_go_alone: true,
             // Let half of the daemons run all CIB work as background jobs, by setting the size
             // limit for inline work to 0.
             at_once_bytes: if salt % 2 == 0 { AT_ONCE_BYTES } else { 0 },

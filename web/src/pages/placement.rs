@@ -3,7 +3,7 @@
 use admin::action::Action;
 use admin::status::ClusterState;
 use maud::{Markup, html};
-use pengine::status::NodeStatus;
+use pengine::status::{NodeKind, NodeStatus};
 use status::time::Time;
 
 use crate::context::Context;
@@ -50,7 +50,7 @@ pub(super) fn render(
             @let number = instances.iter().filter(|one| one.is_on(&node.name)).count();
             li class=(node_state.class()) {
                 strong { (ui::node_link(&node.name)) }
-                div { (node_state.label(word)) span.secondary { @if node.dc { " · DC" } " · " (ui::count(number, "resource")) } }
+                div { (node_state.label(word)) span.secondary { @if node.dc { " · DC" } " · " @if node.kind == NodeKind::Arbitrator { "arbitrator" } @else { (ui::count(number, "resource")) } } }
             }
         } }
     };
@@ -83,7 +83,8 @@ fn card(
                         li.group { a.secondary href=(url::resource(group)) { (group) } ul { @for one in run { (instance(state, one)) } } }
                     } @else { @for one in run { (instance(state, one)) } }
                 }
-                @if here.is_empty() { li.secondary { "No resource runs here." } }
+                @if node.kind == NodeKind::Arbitrator { li.secondary { "Arbitrator: it votes, and never runs resources." } }
+                @else if here.is_empty() { li.secondary { "No resource runs here." } }
             }
             @if state.live.is_some() { div.buttons { (node_button(context, node)) } }
         }
@@ -122,6 +123,7 @@ fn node_button(context: &Context, status: &NodeStatus) -> Markup {
         NodeStatus { online: false, .. } => {
             ui::button(context, "Start", &Action::ClusterStart { nodes: vec![node] })
         }
+        NodeStatus { kind: NodeKind::Arbitrator, .. } => html! {},
         NodeStatus { maintenance: true, .. } => {
             ui::button(context, "End maintenance", &Action::NodeUnmaintenance { node })
         }

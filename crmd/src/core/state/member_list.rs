@@ -241,9 +241,9 @@ impl Members {
         }
     }
 
-    /// Returns `true` if every member has responded or timed out.
-    pub(in crate::core) fn all_answered(&self) -> bool {
-        self.asked.values().all(|state| state.joined || state.silent)
+    /// Returns the members that have neither joined nor been marked as unresponsive.
+    pub(in crate::core) fn unanswered(&self) -> impl Iterator<Item = NodeId> {
+        self.all().filter(|(_, state)| !state.joined && !state.silent).map(|(node, _)| node)
     }
 
     /// Returns the members whose join request has timed out.

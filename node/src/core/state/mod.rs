@@ -15,7 +15,9 @@ mod postponed;
 mod problem_tracker;
 mod problems;
 mod requests;
+mod small_quorum;
 mod stopped_log;
+mod succession;
 mod unwritten;
 mod withdrawal;
 
@@ -34,6 +36,8 @@ pub(super) use postponed::Postponed;
 pub(super) use problem_tracker::Condition;
 pub(super) use problems::{AlertFailure, Problems};
 pub(super) use requests::{ContinueRequest, LogRequests, Pending};
+pub(super) use small_quorum::SmallQuorum;
 pub(super) use stopped_log::{LEADERLESS_MS, StoppedLog};
+pub(super) use succession::Succession;
 pub(super) use unwritten::PendingDecisions;
 pub(super) use withdrawal::Withdrawal;

@@ -25,6 +25,8 @@ pub(in crate::core) enum Pending {
     Leave(NodeId),
     /// A leadership transfer before this node leaves.
     HandOver,
+    /// A leadership transfer from an arbitrator to an ordinary node.
+    Succession,
     /// An automatic attempt by the survivor of a two-node cluster to continue alone.
     GoAlone,
     /// An operator's request that this node continue without the missing nodes.
@@ -77,6 +79,7 @@ impl LogRequests {
             Pending::Record
             | Pending::Leave(_)
             | Pending::HandOver
+            | Pending::Succession
             | Pending::GoAlone
             | Pending::OperatorContinue(_) => None,
         })
@@ -91,6 +94,7 @@ impl LogRequests {
             Pending::Record
             | Pending::Leave(_)
             | Pending::HandOver
+            | Pending::Succession
             | Pending::GoAlone
             | Pending::OperatorContinue(_) => false,
         })

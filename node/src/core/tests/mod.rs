@@ -1,5 +1,6 @@
 //! Scenario tests of whole clusters with a simulated network and disks.
 
+mod arbitrator;
 mod cluster;
 mod fencing;
 mod leaving;

@@ -5,7 +5,7 @@ use std::time::Duration;
 use admin::doctor::{DoctorReport, DoctorRequest};
 use admin::status::ClusterState;
 use maud::{Markup, html};
-use pengine::status::NodeStatus;
+use pengine::status::{NodeKind, NodeStatus};
 
 use super::frame;
 use crate::context::Context;
@@ -63,7 +63,7 @@ fn nodes(state: &ClusterState) -> Markup {
             .find(|one| one.name == node.name);
         html! {
             tr {
-                th scope="row" { (ui::node_link(&node.name)) @if node.dc { " " span.tag { "DC" } } }
+                th scope="row" { (ui::node_link(&node.name)) @if node.dc { " " span.tag { "DC" } } @if node.kind == NodeKind::Arbitrator { " " span.tag { "Arbitrator" } } }
                 td { (node_state.label(word)) }
                 td { @for link in member.iter().flat_map(|one| &one.links) { code { (link.address) } " " } }
                 td data-label="votes" { (member.map_or(0, |one| one.votes)) }

@@ -27,6 +27,7 @@ pub(super) fn render(state: &ClusterState, node: &NodeStatus) -> Markup {
     let role = match node.kind {
         NodeKind::Member if node.dc => "Cluster node; as the DC it decides for the cluster",
         NodeKind::Member => "Cluster node",
+        NodeKind::Arbitrator => "Arbitrator: it votes and stores the configuration",
         NodeKind::Remote => "Remote node, without a vote",
         NodeKind::Guest => "Guest node, without a vote",
     };

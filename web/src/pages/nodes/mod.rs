@@ -70,6 +70,7 @@ fn subtitle(state: &ClusterState, node: &NodeStatus) -> Markup {
                 span.secondary { @if is_plain { " since " } @else { ", online since " } (ui::time(since)) }
             }
         }
+        @if node.kind == NodeKind::Arbitrator { span.tag { "Arbitrator" } }
         @if node.dc { abbr.tag title="The node that decides for the cluster" { "DC" } }
     }
 }
@@ -82,6 +83,7 @@ fn resource_list(context: &Context, state: &ClusterState, node: &NodeStatus) -> 
     }
     if instances.is_empty() {
         let text = match node {
+            NodeStatus { kind: NodeKind::Arbitrator, .. } => "An arbitrator never runs resources.",
             NodeStatus { online: false, .. } => {
                 "No resource runs here, because the node is not online."
             }
@@ -110,8 +112,8 @@ fn resource_list(context: &Context, state: &ClusterState, node: &NodeStatus) -> 
 fn buttons(context: &Context, status: &NodeStatus) -> Markup {
     let (node, nodes) = (|| status.name.clone(), || vec![status.name.clone()]);
     let button = |label: &str, action: Action| ui::button(context, label, &action);
-    let (is_member, is_running) =
-        (status.kind == NodeKind::Member, status.online || status.pending);
+    let (is_member, is_running) = (status.kind.is_cluster_node(), status.online || status.pending);
+    let is_arbitrator = status.kind == NodeKind::Arbitrator;
     let standby = match status.standby {
         true => button("End standby", Action::NodeUnstandby { node: node() }),
         false => button("Standby", Action::NodeStandby { node: node() }),
@@ -126,6 +128,7 @@ fn buttons(context: &Context, status: &NodeStatus) -> Markup {
         @if is_member && !is_running { (button("Start", Action::ClusterStart { nodes: nodes() })) }
     };
     let (first, further) = match (status.unclean, is_running) {
+        _ if is_arbitrator => (start, html! {}),
         (true, _) => (html! { (fence) (confirm) }, html! { (start) (standby) (maintenance) }),
         (false, true) => (html! { (standby) (maintenance) }, fence),
         (false, false) => (html! { (start) (standby) }, html! { (maintenance) (fence) (confirm) }),
@@ -139,7 +142,9 @@ fn buttons(context: &Context, status: &NodeStatus) -> Markup {
             (button("Do not start at boot", Action::ClusterDisable { nodes: nodes() }))
         }
         (further)
-        (button("Fence and leave off", Action::NodeFence { node: node(), off: true }))
+        @if !is_arbitrator {
+            (button("Fence and leave off", Action::NodeFence { node: node(), off: true }))
+        }
         @if is_member { (button("Remove from the cluster", Action::NodeRemove { node: node() })) }
     };
     html! { (first) (ui::menu("More", &menu)) }

@@ -7,7 +7,7 @@ use super::machines::{self, CLUSTER_NAME};
 use super::steps::require_superuser;
 use crate::context::Context;
 use crate::failure::{Failure, FailureKind, Result};
-use crate::form::{Field, Form, FormView, Group, Input, Submission};
+use crate::form::{Field, FieldKind, Form, FormView, Group, Input, Submission};
 use crate::reply::Section;
 use crate::ui::{self, layout};
 use crate::url;
@@ -55,6 +55,10 @@ fn node_view(context: &mut Context) -> Result<FormView> {
     let fields = vec![
         machines::host_field("The new machine").required(),
         machines::password_field("Its password on the new machine."),
+        Field::new("arbitrator", "Add it as an arbitrator", FieldKind::Check).help(
+            "An arbitrator gives two nodes a third vote. It never runs resources, and needs no \
+             agents and no fence device.",
+        ),
     ];
     let addresses = |label: &str, help: &str| Field::text("addresses", label).help(help);
     let addresses = if links > 1 {
@@ -77,7 +81,7 @@ fn add_node(context: &mut Context, input: &Input) -> Result<Submission> {
     let words = values.text("addresses").split(|one: char| one.is_whitespace() || one == ',');
     let addresses = words.filter(|word| !word.is_empty()).map(str::to_owned).collect();
     let next = url::node(&machine.name);
-    let actions =
-        vec![machine.authenticate(values), Action::NodeAdd { node: machine.name, addresses }];
+    let (authenticate, arbitrator) = (machine.authenticate(values), values.flag("arbitrator"));
+    let actions = vec![authenticate, Action::NodeAdd { node: machine.name, addresses, arbitrator }];
     Ok(Submission { actions, next })
 }

@@ -29,6 +29,7 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
     let lacks_device =
         snapshot.summary.fencing && !pcs::resource::config::can_fence(&status.state.cib);
     let spare = snapshot.status.nodes.iter().filter(|node| node.online && !node.standby);
+    let spare = spare.filter(|node| node.kind != pengine::status::NodeKind::Arbitrator);
     let spare = spare.filter(|node| director.node.as_ref().is_some_and(|own| *own != node.name));
     let moves = html! {
         p.introduction {
