@@ -176,13 +176,16 @@ pub struct DeviceCount {
 /// The reason why the replicated log overrides the count of votes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum ByLog {
-    /// No quorum: fewer than half of the log's voters are present, so acknowledged changes may be
+    /// No quorum: too few of the log's voters are present, so acknowledged changes may be
     /// missing.
     TooFewVoters,
     /// No quorum: half of the voters are present, and have not seen the others since they started.
     OthersNotSeen,
     /// Quorum: the missing nodes run nothing and have no vote in the log.
     OthersAreOff,
+    /// Quorum: most nodes and most of the log's voters are present, so the quorum device cannot give
+    /// quorum to the others.
+    Majority,
 }
 
 impl Quorum {
@@ -242,6 +245,9 @@ impl Quorum {
                     "quorate: {total} of {expected} votes, and all other nodes are stopped or \
                      confirmed off{device}"
                 );
+            }
+            Some(ByLog::Majority) => {
+                return format!("quorate: {total} of {expected} votes, from most nodes{device}");
             }
             None => {}
         }

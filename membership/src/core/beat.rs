@@ -167,8 +167,15 @@ const DEVICE_VOTES: [Option<DeviceVote>; 4] =
 const DEVICE_SHIFT: u8 = 4;
 
 /// A share of the log's voters is an index into this list.
-const SHARES: [Share; 5] =
-    [Share::Minority, Share::DoubtfulHalf, Share::Half, Share::Majority, Share::Everything];
+const SHARES: [Share; 7] = [
+    Share::NoLog,
+    Share::Minority,
+    Share::ChangingHalf,
+    Share::DoubtfulHalf,
+    Share::Half,
+    Share::Majority,
+    Share::Everything,
+];
 
 /// The wire value that means that the sender and a peer receive each other's heartbeats. Older
 /// versions interpret every nonzero value in this way.

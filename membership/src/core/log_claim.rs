@@ -1,7 +1,7 @@
 //! What the replicated log contributes to quorum.
 //!
-//! A quorum device, a tie breaker, `last_man_standing` and unequal votes can give enough votes to a
-//! partition that is no majority of the nodes. Such a partition has quorum only if it can also
+//! A partition can have enough votes without a majority of the log's voters: by a quorum device, a
+//! tie breaker, `last_man_standing`, unequal votes or new nodes. It has quorum only if it can also
 //! write the log, at once or after it has fenced the missing voters.
 
 use std::collections::BTreeSet;
@@ -19,6 +19,8 @@ pub struct LogClaim {
     /// The voters that this node has seen since it started, and that therefore cannot have
     /// continued without it.
     pub met: BTreeSet<NodeId>,
+    /// The nodes that an entry not yet known to be committed makes voters, or removes as voters.
+    pub changing: BTreeSet<NodeId>,
     /// The nodes that vote or may run resources, or `None` if that is not certain.
     pub indispensable: Option<BTreeSet<NodeId>>,
 }
@@ -34,8 +36,12 @@ pub struct LogVerdict {
 /// The share of the log's voters that a set of nodes has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Share {
+    /// Unknown, because this node has no log.
+    NoLog,
     /// Fewer than half.
     Minority,
+    /// Exactly half, but a pending change of the voters may have made the others a majority.
+    ChangingHalf,
     /// Exactly half, and this node cannot rule out that the other half has continued alone.
     DoubtfulHalf,
     /// Exactly half, which can continue once the other half is confirmed off.
@@ -51,8 +57,14 @@ impl LogClaim {
     pub fn judge(&self, members: &[NodeId]) -> LogVerdict {
         let is_member = |node: &NodeId| members.contains(node);
         let present = self.voters.iter().filter(|node| is_member(node)).count();
-        let share = if present == 0 || 2 * present < self.voters.len() {
+        // Only the removal of a missing voter cannot strengthen the missing ones.
+        let is_harmless = |node: &NodeId| self.voters.contains(node) && !is_member(node);
+        let share = if self.voters.is_empty() {
+            Share::NoLog
+        } else if 2 * present < self.voters.len() {
             Share::Minority
+        } else if 2 * present == self.voters.len() && !self.changing.iter().all(is_harmless) {
+            Share::ChangingHalf
         } else if 2 * present == self.voters.len() {
             let has_met = self.voters.iter().all(|node| is_member(node) || self.met.contains(node));
             if has_met { Share::Half } else { Share::DoubtfulHalf }
@@ -73,11 +85,16 @@ impl LogClaim {
 pub fn combine(verdicts: impl IntoIterator<Item = Option<LogVerdict>>) -> Option<Share> {
     let verdicts: Vec<LogVerdict> = verdicts.into_iter().collect::<Option<_>>()?;
     let newest = verdicts.iter().max_by_key(|verdict| verdict.position)?;
-    let mut current = verdicts.iter().filter(|verdict| verdict.position.0 == newest.position.0);
+    let is_said = |share| {
+        verdicts.iter().any(|other| other.position.0 == newest.position.0 && other.share == share)
+    };
     Some(match newest.share {
-        Share::DoubtfulHalf if current.any(|other| other.share == Share::Half) => Share::Half,
-        Share::Everything if current.any(|other| other.share == Share::Majority) => Share::Majority,
-        share @ (Share::Minority
+        Share::DoubtfulHalf | Share::Half if is_said(Share::ChangingHalf) => Share::ChangingHalf,
+        Share::DoubtfulHalf if is_said(Share::Half) => Share::Half,
+        Share::Everything if is_said(Share::Majority) => Share::Majority,
+        share @ (Share::NoLog
+        | Share::Minority
+        | Share::ChangingHalf
         | Share::DoubtfulHalf
         | Share::Half
         | Share::Majority
@@ -106,7 +123,13 @@ mod tests {
         assert_eq!(share(&claim, &[1, 2]), Share::DoubtfulHalf);
         assert_eq!(share(&claim, &[1, 4]), Share::Half);
         assert_eq!(share(&claim, &[1, 2, 3]), Share::Majority);
-        assert_eq!(share(&LogClaim::default(), &[1, 2]), Share::Minority, "there is no log");
+        assert_eq!(share(&LogClaim::default(), &[1, 2]), Share::NoLog);
+        for (node, expected) in
+            [(5, Share::ChangingHalf), (4, Share::ChangingHalf), (2, Share::Half)]
+        {
+            let claim = LogClaim { changing: set(&[node]), ..claim.clone() };
+            assert_eq!(share(&claim, &[1, 4]), expected);
+        }
     }
 
     #[test]
@@ -123,6 +146,7 @@ mod tests {
         let of = |old, new| combine([verdict(5, old), verdict(9, new)]);
         assert_eq!(of(Share::Majority, Share::DoubtfulHalf), Some(Share::DoubtfulHalf));
         assert_eq!(of(Share::Half, Share::DoubtfulHalf), Some(Share::Half));
+        assert_eq!(of(Share::ChangingHalf, Share::Half), Some(Share::ChangingHalf));
         assert_eq!(of(Share::Minority, Share::Everything), Some(Share::Everything));
         assert_eq!(of(Share::Majority, Share::Everything), Some(Share::Majority));
         assert_eq!(combine([verdict(9, Share::Minority), None]), None);

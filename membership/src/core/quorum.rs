@@ -114,7 +114,7 @@ pub struct VoteHistory {
 pub struct Support {
     /// The vote of the quorum device, or `None` until it has answered.
     pub device: Option<DeviceVote>,
-    /// The view's share of the log's voters, if it is known and matters under the rules.
+    /// The view's share of the log's voters, if it is known.
     pub log: Option<Share>,
 }
 
@@ -199,17 +199,24 @@ pub fn compute_quorum(
     let may_tie = is_half && rules.auto_tie_breaker.is_some();
     let by_tie_breaker = may_tie && has_winner;
     let has_votes = total >= needed || by_tie_breaker;
+    let is_majority = of_nodes > history.expected / 2;
     let needs_log = Safeguard::QuorumNeedsLog.is_enabled();
     let by_log = match support.log {
-        Some(Share::Minority) if has_votes && needs_log => Some(ByLog::TooFewVoters),
+        Some(Share::Minority | Share::ChangingHalf) if has_votes && needs_log => {
+            Some(ByLog::TooFewVoters)
+        }
+        Some(Share::NoLog) if has_votes && needs_log && !is_majority => Some(ByLog::TooFewVoters),
         Some(Share::DoubtfulHalf) if has_votes && needs_log => Some(ByLog::OthersNotSeen),
         // No other partition could act, so there is nothing for a tie breaker or a device to decide.
         Some(Share::Everything) if !has_votes && (may_tie || with_device >= needed) => {
             Some(ByLog::OthersAreOff)
         }
+        // The device may choose a minority, but that cannot have quorum.
+        Some(Share::Majority) if !has_votes && is_majority => Some(ByLog::Majority),
         Some(_) | None => None,
     };
-    let enough = by_log.map_or(has_votes, |by_log| by_log == ByLog::OthersAreOff);
+    let enough =
+        by_log.map_or(has_votes, |by_log| matches!(by_log, ByLog::OthersAreOff | ByLog::Majority));
     let quorate = enough && !held_back;
     // Record this membership as the last quorate one, unless its quorum comes only from the log.
     // Otherwise its members would keep winning ties after the other nodes have returned.

@@ -694,7 +694,8 @@ impl Consensus {
             && (voters.len() != 2 || self.has_all_entries_of_pair());
         let met = voters.iter().copied().filter(|node| may_hold_licence && self.has_met(*node));
         let position = (self.generation().0, self.applied);
-        Some(LogClaim { position, met: met.collect(), voters, indispensable: None })
+        let changing = self.pending_voter_changes().into_iter().map(|(node, _)| node).collect();
+        Some(LogClaim { position, met: met.collect(), voters, changing, indispensable: None })
     }
 
     pub(super) fn known_leader(&self) -> Option<NodeId> {

@@ -75,6 +75,19 @@ impl Consensus {
         (2 * missing.len() == voters.len() && voters.contains(&self.config.node)).then_some(missing)
     }
 
+    /// Returns the present voter that has applied the most entries, once all of them have said how
+    /// many they have in this view. Of several, the one with the lowest ID is returned.
+    pub fn newest_present_voter(&self) -> Option<NodeId> {
+        let writes = |node: NodeId| {
+            let is_me = node == self.config.node;
+            let writes = if is_me { self.own.writes } else { self.current_greeting(node)?.writes };
+            Some((writes, std::cmp::Reverse(node)))
+        };
+        let present = self.voters().into_iter().filter(|node| self.is_present(*node));
+        let all: Vec<_> = present.map(writes).collect::<Option<_>>()?;
+        all.into_iter().max().map(|(_, node)| node.0)
+    }
+
     /// Returns `true` while this node and the other present voters try to continue as a half.
     pub fn is_continuing_as_half(&self) -> bool {
         self.half.is_some()
@@ -125,25 +138,26 @@ impl Consensus {
     /// Returns `None` if the log ends with a change of the voters that would give the missing half
     /// a majority. They may have committed that change, and further entries after it.
     fn voter_to_remove(&self, grant: &Grant) -> Option<NodeId> {
-        let voters = self.voters();
-        let mut removed = None;
-        for entry in self.raw.as_ref()?.store().after(self.applied) {
-            for change in convert::conf_change(entry).map(|c| c.changes).unwrap_or_default() {
-                let node = node_id(change.node_id)?;
-                let kind = ConfChangeType::try_from(change.change_type).ok()?;
-                if kind != ConfChangeType::AddNode && !voters.contains(&node) {
-                    continue;
-                }
-                // Repeat a pending removal, so that both entries together change only one voter.
-                let is_repeatable = kind == ConfChangeType::RemoveNode
-                    && grant.missing.contains(&node.0)
-                    && *removed.get_or_insert(node) == node;
-                if !is_repeatable {
-                    return None;
-                }
-            }
-        }
-        removed.or(grant.missing.first().copied().map(NodeId))
+        let changes = self.pending_voter_changes();
+        let first_missing = grant.missing.first().copied().map(NodeId);
+        // Repeat a pending removal, so that both entries together change only one voter.
+        let node = changes.first().map(|(node, _)| *node).or(first_missing)?;
+        let is_repeatable =
+            changes.iter().all(|change| *change == (node, ConfChangeType::RemoveNode));
+        (is_repeatable && grant.missing.contains(&node.0)).then_some(node)
+    }
+
+    /// Returns the changes of the voters that are in the log but not applied yet.
+    pub(super) fn pending_voter_changes(&self) -> Vec<(NodeId, ConfChangeType)> {
+        let Some(raw) = &self.raw else { return Vec::new() };
+        let changes = raw.store().after(self.applied).filter_map(convert::conf_change);
+        let of_a_voter = |change: eraftpb::ConfChangeSingle| {
+            let kind = ConfChangeType::try_from(change.change_type).ok()?;
+            let is_voter = raw.raft.prs().conf().voters().contains(change.node_id);
+            (is_voter || kind == ConfChangeType::AddNode)
+                .then_some((node_id(change.node_id)?, kind))
+        };
+        changes.flat_map(|change| change.changes).filter_map(of_a_voter).collect()
     }
 
     /// Makes this node the holder of a licence for its half.

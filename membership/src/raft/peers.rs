@@ -94,6 +94,9 @@ pub(super) struct Greeting {
     /// created.
     #[prost(message, optional, tag = "9")]
     offer: Option<Offer>,
+    /// The number of the sender's membership view. Older versions send 0.
+    #[prost(uint64, tag = "10")]
+    view: u64,
 }
 
 /// The session state for one peer.
@@ -182,6 +185,29 @@ impl Consensus {
             }
         }
         self.forget_lost_leader();
+        self.greet_half(0, out);
+    }
+
+    /// Tells the other voters of a half how new this node's log is, unless they were told less than
+    /// `interval_ms` ago.
+    fn greet_half(&mut self, interval_ms: u64, out: &mut Vec<Effect>) {
+        if self.missing_half().is_none() {
+            return;
+        }
+        let now = self.now;
+        for node in self.voters() {
+            let Some(peer) = self.peers.get(&node).filter(|peer| peer.is_usable()) else {
+                continue;
+            };
+            if peer.greeted.is_none_or(|at| now.since(at) >= interval_ms) {
+                self.greet(node, peer.theirs, out);
+            }
+        }
+    }
+
+    /// Returns the handshake message that a peer has sent in the current membership view.
+    pub(super) fn current_greeting(&self, node: NodeId) -> Option<&Greeting> {
+        self.peers.get(&node)?.greeting().filter(|greeting| greeting.view == self.view.number)
     }
 
     /// Ends the session with a peer, which invalidates its messages in flight.
@@ -237,6 +263,7 @@ impl Consensus {
                 self.greet(node, heard, out);
             }
         }
+        self.greet_half(GREETING_INTERVAL_MS, out);
     }
 
     fn greet(&mut self, to: NodeId, echo: Option<SessionToken>, out: &mut Vec<Effect>) {
@@ -254,6 +281,7 @@ impl Consensus {
             epoch: self.version.1,
             writes: self.own.writes,
             has_session: echo.is_some() && self.peer(to).theirs == echo,
+            view: self.view.number,
             offer: self.config.offer,
         };
         let packet = Packet {

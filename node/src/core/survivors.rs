@@ -1,7 +1,7 @@
 //! Lets a partition that has quorum and exactly half of the log's voters continue.
 //!
-//! Such a partition cannot write the log. Its lowest voter stands in for the DC and has the missing
-//! voters fenced. Once they are confirmed off, the survivors become the only voters and elect a DC.
+//! Such a partition cannot write the log. Its voter with the newest configuration stands in for the
+//! DC and has the missing voters fenced. Once they are confirmed off, the survivors become the only voters and elect a DC.
 //! With `stonith-enabled=false` they do so at once.
 //!
 //! This module also tells membership which partitions could write the log, and tells the log which
@@ -40,8 +40,12 @@ impl NodeCore {
 
     /// Returns the survivor that stands in for the DC until the missing half is confirmed off.
     pub(super) fn first_survivor(&self) -> Option<NodeId> {
-        let voters = self.is_survivor().then(|| self.consensus.voters())?;
-        voters.into_iter().find(|node| self.view.members.contains_key(node))
+        if self.leadership.acting || self.missing_half().is_none() {
+            return None;
+        }
+        // This node's configuration may be too old to say that fencing is enabled.
+        let has_joined = |node| node != self.settings.me && self.executor.dc() == Some(node);
+        self.consensus.newest_present_voter().filter(|node| self.is_survivor() || has_joined(*node))
     }
 
     /// Schedules an attempt to continue without the missing half, if that is allowed now.
@@ -86,7 +90,10 @@ impl NodeCore {
             return;
         }
         let Some(licence) = self.licence() else { return };
-        if self.consensus.is_continuing_as_half() {
+        // Only the newest configuration says whether fencing is disabled.
+        let is_newest = self.consensus.newest_present_voter() == Some(self.settings.me);
+        if self.consensus.is_continuing_as_half() || (licence == Licence::Unlicensed && !is_newest)
+        {
             return self.going_alone.retry(now.monotonic);
         }
         if licence == Licence::Fenced {
@@ -104,16 +111,15 @@ impl NodeCore {
         self.consensus.is_sole_voter() && !self.consensus.is_unlicensed()
     }
 
-    /// Tells membership how this node stands in the log, if the quorum rules need that.
+    /// Tells membership how this node stands in the log.
     pub(super) fn publish_log_claim(&mut self, out: &mut Vec<Output>) {
-        let Some(mut claim) = self.small_quorum.size().and_then(|_| self.consensus.claim()) else {
-            return;
-        };
+        let Some(mut claim) = self.consensus.claim() else { return };
+        let is_needed = self.small_quorum.size().is_some();
         let may_run = |node: &NodeId| {
             let record = self.store.records().get(node);
             record.is_none_or(|record| record.may_run()) && self.fencing_proof(*node).is_none()
         };
-        if Safeguard::TieBreakerHandover.is_enabled() && !self.is_unsafe() {
+        if is_needed && Safeguard::TieBreakerHandover.is_enabled() && !self.is_unsafe() {
             let mut nodes = claim.voters.clone();
             nodes.extend(self.settings.nodelist.keys().copied().filter(may_run));
             // Log entries that wait to be applied may say that a node runs resources again.

@@ -90,7 +90,7 @@ impl Group {
         self.collect_reports();
         let Some(installed) = &mut self.installed else { return };
         let (rules, votes, number) = (&self.conf.rules, self.conf.votes(), installed.stamp.number);
-        let log = self.smallest_quorum.and_then(|_| installed.ballot.share());
+        let log = installed.ballot.share();
         let support = Support { device: installed.ballot.vote(), log };
         let quorum = compute_quorum(rules, &votes, number, claims, support, &mut self.history);
         let removed = !self.removed_by.is_empty();
@@ -169,10 +169,11 @@ impl Group {
         }
     }
 
-    /// Returns how `members` stand in the replicated log, if that matters for quorum.
+    /// Returns how `members` stand in the replicated log. With `two_node` it does not matter:
+    /// `wait_for_all` is the administrator's choice there.
     pub(super) fn judge_by_log(&self, members: &[NodeId]) -> Option<LogVerdict> {
-        self.smallest_quorum?;
-        Some(self.log.as_ref()?.judge(members))
+        let is_pair = self.conf.rules.two_node && self.conf.nodes.len() == 2;
+        Some(self.log.as_ref().filter(|_| !is_pair)?.judge(members))
     }
 
     /// Emits `Effect::SmallestQuorum` if corosync.conf has changed its value.

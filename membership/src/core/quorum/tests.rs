@@ -255,6 +255,15 @@ fn the_device_is_not_needed_once_the_other_nodes_are_off() {
 }
 
 #[test]
+fn a_majority_of_nodes_and_voters_has_quorum_whatever_the_device_says() {
+    let mut votes = Votes::new(5, with_device(4));
+    votes.support = Support { device: Some(DeviceVote::Denied), log: Some(Share::Majority) };
+    assert!(is_quorate(&mut votes, 1..=3) && !is_quorate(&mut votes, 1..=2));
+    votes.support.log = Some(Share::Half);
+    assert!(!is_quorate(&mut votes, 1..=3));
+}
+
+#[test]
 fn the_smallest_quorum_is_reported_only_if_it_is_no_majority() {
     let smallest = |nodes, rules| {
         let votes = Votes::new(nodes, rules);

@@ -6,7 +6,7 @@ use cib::Element;
 use model::Monotonic;
 
 /// The delay before a rejected attempt to continue alone is retried.
-const RETRY_MS: u64 = 500;
+const RETRY_MS: u64 = 100;
 
 /// Tracks this node's attempts to continue without the missing half of the voters.
 #[derive(Debug, Default)]

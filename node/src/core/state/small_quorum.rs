@@ -37,8 +37,8 @@ impl SmallQuorum {
     /// Records a claim. Returns `true` if more has changed than the index at which it was read.
     pub(in crate::core) fn note_claim(&mut self, claim: &LogClaim) -> bool {
         let is_known = self.claim.as_ref().is_some_and(|known| {
-            (known.position.0, &known.voters, &known.met, &known.indispensable)
-                == (claim.position.0, &claim.voters, &claim.met, &claim.indispensable)
+            let position = (known.position.0, claim.position.1);
+            LogClaim { position, ..known.clone() } == *claim
         });
         if !is_known {
             self.claim = Some(claim.clone());
