@@ -139,6 +139,17 @@ impl World {
         Self::boot(nodes, links)?.run_test(test)
     }
 
+    /// Like [`Self::with_hosts`], with one link and another token timeout.
+    pub(crate) fn with_token(
+        nodes: u8,
+        token: Duration,
+        test: impl FnOnce(&mut Self) -> TestResult,
+    ) -> TestResult {
+        let token_ms = u64::try_from(token.as_millis()).ok();
+        Self::boot_with(ClusterPlan { nodes, links: 1, token_ms, own_agents: false })?
+            .run_test(test)
+    }
+
     fn run_test(mut self, test: impl FnOnce(&mut Self) -> TestResult) -> TestResult {
         // Put the failure message last, because truncated output usually keeps the end.
         test(&mut self)

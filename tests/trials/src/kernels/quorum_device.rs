@@ -60,7 +60,7 @@ impl Rooms<'_> {
     fn form(&mut self, algorithm: &str) -> Result<(), LabError> {
         out(&format!("making a pair with watchdogs and a quorum device with {algorithm}"));
         // Replace the certificates that the package has made, which all hosts share.
-        run_ok(self.device, "pcs qdevice destroy net")?;
+        run_ok(self.device, "pcs qdevice destroy net --force")?;
         run_ok(self.device, "pcs qdevice setup model net --enable --start")?;
         authenticate(&mut self.pair[0], "ser1 ser2 ser3")?;
         for line in [
