@@ -67,13 +67,14 @@ fn added_and_removed(world: &mut World) -> TestResult {
         world.expect_output(0, command, &[output])?;
     }
     world.run_ok(0, "pcs node maintenance --all && pcs node unmaintenance --all")?;
-    world.expect_output(0, "pcs cluster stop ser3 --plan", &["ser3"])?;
+    world.expect_output(0, "pcs cluster stop ser3 --plan", &["would not start, stop"])?;
     for command in ["node standby ser3", "node maintenance ser3", "resource move one ser3"] {
         world.expect_failure(0, &format!("pcs {command}"), &["'ser3' is an arbitrator"])?;
     }
     world.expect_failure(0, "pcs cluster node remove ser1 ser2", &["Only arbitrators"])?;
     let report = world.run(0, "pcs cluster doctor")?.combined();
-    ensure(!report.contains("ser3 cannot"), || report.clone())?;
+    let is_wrong = report.contains("ser3 cannot") || report.contains("fence each other");
+    ensure(!is_wrong, || report.clone())?;
     let stops = world.journal.count("one", "stop begin")?;
     ensure(stops == 0, || "adding the arbitrator stopped a resource".to_owned())?;
 

@@ -148,8 +148,9 @@ fn untested_devices(facts: &Facts, forecasts: &Forecasts<'_>) -> Vec<Problem> {
 fn race(facts: &Facts, forecasts: &Forecasts<'_>) -> Option<Problem> {
     let both: Vec<String> = facts.nodes().map(|node| node.name.clone()).collect();
     let [first, second] = both.as_slice() else { return None };
-    // A quorum device gives quorum to only one of the nodes.
-    if facts.info.membership.quorum.device.is_some() {
+    // A quorum device or an arbitrator gives quorum to only one of the nodes.
+    let has_arbitrator = pengine::arbitrators(&facts.cib).next().is_some();
+    if facts.info.membership.quorum.device.is_some() || has_arbitrator {
         return None;
     }
     let devices = |node: &str| match forecasts.method(node, &both, true) {

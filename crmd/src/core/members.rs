@@ -355,8 +355,10 @@ impl Controller {
         if member.give_up(now.monotonic) {
             let name = self.name(node);
             self.emit(StatusChange::Node { node, name: name.clone(), presence }, out);
-            Self::journal(now, JournalEvent::Silent { node: name.clone() }, out);
-            self.want_plan(now, Urgency::Now, format!("{name} does not answer"));
+            if !self.is_arbitrator(node) {
+                Self::journal(now, JournalEvent::Silent { node: name.clone() }, out);
+                self.want_plan(now, Urgency::Now, format!("{name} does not answer"));
+            }
         }
         self.command(node, out, |authority| ExecutorCommand::Join { authority });
     }

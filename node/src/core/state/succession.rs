@@ -26,13 +26,15 @@ impl Succession {
     /// Begins an attempt if one is due, and returns its target out of `candidates`.
     ///
     /// If the previous leader is a candidate, it has given up the lead for a reason, such as its
-    /// shutdown. It gets no offer at first.
+    /// shutdown. It gets no offer at first. If it is gone, an attempt is due at once.
     pub(in crate::core) fn begin(
         &mut self,
         now: Monotonic,
         candidates: &[NodeId],
     ) -> Option<NodeId> {
-        if self.is_pending || now < self.not_before || candidates.is_empty() {
+        let is_predecessor_gone = self.predecessor.is_some_and(|node| !candidates.contains(&node));
+        let is_due = is_predecessor_gone || now >= self.not_before;
+        if self.is_pending || !is_due || candidates.is_empty() {
             return None;
         }
         self.not_before = now + RETRY_MS;
@@ -68,5 +70,8 @@ mod tests {
         assert_eq!(succession.begin(Monotonic(2 * RETRY_MS), &[one, two]), None, "one at a time");
         succession.end();
         assert_eq!(succession.begin(Monotonic(2 * RETRY_MS), &[one, two]), Some(two));
+        succession.end();
+        succession.follow(two);
+        assert_eq!(succession.begin(Monotonic(2 * RETRY_MS), &[one]), Some(one), "two is lost");
     }
 }
