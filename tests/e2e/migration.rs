@@ -227,7 +227,9 @@ fn start_with_original_client(world: &World) -> TestResult {
     start_pacemaker(world)?;
     for node in 0..2 {
         let start = "mkdir -p /run/corosync-qdevice && corosync-qdevice";
-        world.run_ok(node, &format!("{USE_DISTRIBUTION_TOOLS} {start}"))?;
+        // corosync accepts no client for a moment after its start.
+        let line = format!("{USE_DISTRIBUTION_TOOLS} {start}");
+        world.until(node, &line, "the start of the client", |output| output.code == 0)?;
     }
     let show = "corosync-qdevice-tool -sv; crm_mon -1";
     let expected = ["client certificate sent", "Yes (cast vote)", "Online: [ ser1 ser2 ]"];

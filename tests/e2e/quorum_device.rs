@@ -210,6 +210,17 @@ const WITH_WATCHDOGS: &[Step] = &[
     succeeds(0, "pcs quorum device remove", &["auto_tie_breaker quorum option will be enabled"])
         .then(1, "corosync-quorumtool -s", &["Flags:            Quorate AutoTieBreaker \n"])
         .then(0, "pcs cluster doctor", &[PAIR_LIMIT]),
+    // A pair that is left after the removal of a node gets the tie breaker, too.
+    succeeds(2, "touch /var/lib/watchdog", &[]),
+    succeeds(0, "pcs cluster node add ser3 watchdog=/var/lib/watchdog", &[]),
+    succeeds(0, "pcs quorum update auto_tie_breaker=", &[]),
+    succeeds(
+        0,
+        "pcs cluster node remove ser3",
+        &["auto_tie_breaker quorum option will be enabled"],
+    )
+    .then(1, CONF, &["auto_tie_breaker: 1"])
+    .then_absent(1, CONF, "two_node"),
 ];
 
 /// The device's host ser3 runs nothing of Systole.

@@ -38,24 +38,14 @@ impl Session {
         }
     }
 
-    /// Enables `auto_tie_breaker` in `conf` if the last arbitrator has left an even number of nodes
-    /// that use SBD without disks. An even split would otherwise reset all of them.
-    pub(super) fn replace_arbitrator(
-        &self,
-        before: &Document,
-        conf: &mut Document,
-        members: &[RemoteHost],
-    ) -> Result {
-        if arbitrator::names(before).is_empty() || !arbitrator::names(conf).is_empty() {
-            return Ok(());
-        }
-        self.keep_sbd_effective(conf, members)
-    }
-
     /// Enables `auto_tie_breaker` in `conf` if it has an even number of nodes that use SBD without
-    /// disks.
+    /// disks, and no arbitrator or quorum device. An even split would otherwise reset all nodes.
     pub(super) fn keep_sbd_effective(&self, conf: &mut Document, members: &[RemoteHost]) -> Result {
-        if !config::view(conf).nodes.len().is_multiple_of(2) || arbitrator::has_tie_breaker(conf) {
+        let view = config::view(conf);
+        let decides_ties = view.quorum_device.is_some()
+            || !arbitrator::names(conf).is_empty()
+            || arbitrator::has_tie_breaker(conf);
+        if decides_ties || !view.nodes.len().is_multiple_of(2) {
             return Ok(());
         }
         let Some(peer) = self.host_with_sbd(members)? else { return Ok(()) };

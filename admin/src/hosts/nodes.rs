@@ -93,6 +93,7 @@ impl Session {
             self.sbd_settings_for(&newcomer, request)?
         };
         let booth = if request.arbitrator { Vec::new() } else { self.booth_files()? };
+        self.keep_sbd_effective(&mut conf, &members)?;
         let credentials = self.device_credentials_for(&newcomer, &before, &conf)?;
         if self.plan_on_hosts(|| steps(request, update_steps(&members, &before.document, &conf))) {
             return Ok(());
@@ -154,7 +155,7 @@ impl Session {
         if !not_destroyed.is_empty() {
             self.validate(|reports| members::remove_nodes(&mut conf, &not_destroyed, reports))?;
             if leaving.is_empty() {
-                self.replace_arbitrator(&before.document, &mut conf, &staying)?;
+                self.keep_sbd_effective(&mut conf, &staying)?;
             }
             self.update_conf(&remaining, &mut conf)?;
         }
@@ -165,7 +166,7 @@ impl Session {
             let name = slice::from_ref(&peer.name);
             self.validate(|reports| members::remove_nodes(&mut conf, name, reports))?;
             if remaining.len() == staying.len() {
-                self.replace_arbitrator(&before.document, &mut conf, &staying)?;
+                self.keep_sbd_effective(&mut conf, &staying)?;
             }
             self.update_conf(&remaining, &mut conf)?;
         }

@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 
 use cib::Element;
+use model::group::{ByLog, Quorum};
+use model::quorum_device::DeviceVote;
 use pengine::status::{ResourceStatus, Status};
 
 use super::nodes::HostReport;
@@ -81,12 +83,7 @@ fn no_quorum(info: &LiveInfo, hosts: &BTreeMap<String, HostReport>) -> Option<Pr
         let guess = if is_alone && parts.is_empty() { ", or this node is cut off" } else { "" };
         parts.push(format!("{} {verb} missing{guess}", joined(&silent)));
     }
-    let votes = match quorum.waiting_for.is_empty() {
-        true => {
-            format!("{} of {} votes, {} are needed", quorum.total, quorum.expected, quorum.needed)
-        }
-        false => "wait_for_all waits until each node has been seen once".to_owned(),
-    };
+    let votes = shortfall(quorum);
     let mut message = match parts.is_empty() {
         true => format!("no quorum: {votes}"),
         false => format!("no quorum: {} ({votes})", parts.join(", and ")),
@@ -116,6 +113,23 @@ fn no_quorum(info: &LiveInfo, hosts: &BTreeMap<String, HostReport>) -> Option<Pr
     let problem =
         Problem::new(ProblemKind::NoQuorum, Severity::Critical, Subject::Cluster, message);
     Some(Problem { time: since.map(Time::from_unix_secs), ..problem.with_remedy(remedy) })
+}
+
+/// Describes why the votes of a partition give it no quorum.
+fn shortfall(quorum: &Quorum) -> String {
+    let Quorum { total, expected, needed, .. } = quorum;
+    if !quorum.waiting_for.is_empty() {
+        return "wait_for_all waits until each node has been seen once".to_owned();
+    }
+    let cause = match (quorum.by_log, quorum.device.map(|device| device.vote)) {
+        (Some(ByLog::TooFewVoters), _) => "; but the missing nodes may have newer changes",
+        (Some(ByLog::OthersNotSeen), _) => "; but the missing nodes were not seen since the start",
+        (_, Some(Some(DeviceVote::Denied))) => "; the quorum device denies its vote",
+        (_, Some(Some(DeviceVote::Unreachable))) => "; the quorum device is unreachable",
+        (_, Some(None)) => "; the quorum device has not answered",
+        _ => "",
+    };
+    format!("{total} of {expected} votes, {needed} are needed{cause}")
 }
 
 /// Returns the reason why the replicated log cannot commit configuration changes, unless another
@@ -152,6 +166,18 @@ mod tests {
         let reports = ["n2", "n3"].into_iter().filter(|_| pcsd);
         no_quorum(&info, &reports.map(|name| (name.to_owned(), HostReport::default())).collect())
             .unwrap()
+    }
+
+    #[test]
+    fn a_missing_quorum_names_the_device_or_the_log_as_its_cause() {
+        let device = Some(model::group::DeviceCount { votes: 1, vote: Some(DeviceVote::Denied) });
+        let denied = Quorum { total: 1, expected: 3, needed: 2, device, ..Quorum::default() };
+        assert_eq!(
+            shortfall(&denied),
+            "1 of 3 votes, 2 are needed; the quorum device denies its vote"
+        );
+        let unseen = Quorum { by_log: Some(ByLog::OthersNotSeen), ..denied };
+        assert!(shortfall(&unseen).ends_with("were not seen since the start"));
     }
 
     #[test]
