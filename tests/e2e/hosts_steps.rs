@@ -348,16 +348,16 @@ const BOOTH: &[Step] =
         // From here on the host seems to have systemd, whose `systemctl` records its arguments.
         succeeds(
             2,
-            "mkdir -p /run/fake /run/systemd/system; \
-             printf '#!/bin/sh\\necho \"$@\" >> /run/asked\\n' > /run/fake/systemctl; \
-             chmod +x /run/fake/systemctl",
+            "mkdir -p /run/bin /run/systemd/system; \
+             printf '#!/bin/sh\\necho \"$@\" >> /run/asked\\n' > /run/bin/systemctl; \
+             chmod +x /run/bin/systemctl",
             &[],
         ),
-        fails(2, "PATH=/run/fake:$PATH pcs booth start", &["a node of a cluster"]),
-        succeeds(2, "PATH=/run/fake:$PATH pcs booth enable --force", &["booth@booth enabled"]),
-        succeeds(2, "PATH=/run/fake:$PATH pcs booth start --force", &["booth@booth started"]),
-        succeeds(2, "PATH=/run/fake:$PATH pcs booth stop", &["booth@booth stopped"]),
-        succeeds(2, "PATH=/run/fake:$PATH pcs booth disable", &["booth@booth disabled"]).then(
+        fails(2, "PATH=/run/bin:$PATH pcs booth start", &["a node of a cluster"]),
+        succeeds(2, "PATH=/run/bin:$PATH pcs booth enable --force", &["booth@booth enabled"]),
+        succeeds(2, "PATH=/run/bin:$PATH pcs booth start --force", &["booth@booth started"]),
+        succeeds(2, "PATH=/run/bin:$PATH pcs booth stop", &["booth@booth stopped"]),
+        succeeds(2, "PATH=/run/bin:$PATH pcs booth disable", &["booth@booth disabled"]).then(
             2,
             "cat /run/asked",
             &["enable booth@booth\nstart booth@booth\nstop booth@booth\ndisable booth@booth"],
