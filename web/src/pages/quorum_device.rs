@@ -20,7 +20,7 @@ pub(super) fn render(info: Option<&LiveInfo>) -> Markup {
             th scope="row" { (device.address()) }
             td {
                 (state(device).label(device_text::state(device)))
-                @if let Some(failure) = &device.failure { " " span.secondary { (failure) } }
+                @if let Some(failure) = &device.failure { " " span.secondary { "(" (failure) ")" } }
             }
             td.secondary { (device_text::settings(device)) }
             td data-label="heuristics" {
@@ -30,7 +30,7 @@ pub(super) fn render(info: Option<&LiveInfo>) -> Markup {
                     (Some(text), _) => (text),
                 }
             }
-            td.grow data-label="votes" {
+            td data-label="votes" {
                 (quorum.total) " of " (quorum.expected)
                 span.secondary { "; quorum needs " (quorum.needed) }
             }
