@@ -520,11 +520,15 @@ impl Group {
             (their_proposal.digest, their_proposal.number) == (digest, number)
         });
         // A member that has installed this view proves that all wanted it, even if one of them has
-        // moved on since. This node needs the view to readmit a barred peer.
-        let was_agreed = self.peers.values().any(|peer| peer.barred)
-            && others()
-                .filter_map(|contact| contact.last.installed.as_ref())
-                .any(|theirs| (theirs.digest, theirs.number) == (digest, number));
+        // moved on since. This node needs the view to readmit a barred peer that has returned.
+        let settle_ms = self.settle_timeout_ms();
+        let barred = self.peers.values().filter(|peer| peer.barred);
+        let is_awaited = barred
+            .filter_map(|peer| peer.contact.as_ref())
+            .any(|contact| !contact.last.leaving && now >= contact.usable_since() + settle_ms);
+        let mut installed = others().filter_map(|contact| contact.last.installed.as_ref());
+        let was_agreed =
+            is_awaited && installed.any(|view| (view.digest, view.number) == (digest, number));
         let Choice { members: ids, score: worth, .. } = choice;
         self.highest = self.highest.max(number);
         self.proposal = Proposal { number, digest, members: ids.clone(), score: worth };

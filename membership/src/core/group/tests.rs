@@ -157,6 +157,28 @@ fn a_host_that_reboots_within_the_token_is_first_out_and_then_in() {
 }
 
 #[test]
+fn a_view_that_only_one_member_has_installed_does_not_block_the_next() {
+    for seed in 0..20 {
+        let mut net = formed(Net::new(4, 1, VoteRules::default(), seed));
+        net.crash(1);
+        net.crash(2);
+        net.run(2_000);
+        net.start(2, false);
+        net.run(50);
+        // Node 1 has no view yet, and agrees only briefly to one without the rebooted node 2.
+        (net.delay_ms_max, net.loss_percent) = (5, 20);
+        net.start(1, false);
+        net.run(seed % 30);
+        net.start(2, false);
+        net.run(200);
+        net.loss_percent = 0;
+        net.run(3_000);
+        let proposals: Vec<_> = net.hosts.values().map(|host| &host.group.proposal).collect();
+        assert_eq!(net.view(4), [1, 2, 3, 4], "seed {seed}: {proposals:?}");
+    }
+}
+
+#[test]
 fn a_host_that_boots_takes_no_member_away_from_another() {
     for seed in 1..60 {
         let mut net = formed(Net::new(3, 1, VoteRules::default(), seed));
