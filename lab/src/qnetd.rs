@@ -78,7 +78,7 @@ impl Qnetd {
 
     /// Stops the server, which closes its connections, and starts it again.
     pub fn restart(&self, cluster: &Cluster) -> Result<(), LabError> {
-        self.must(cluster, "pcs qdevice stop net --force --force && pcs qdevice start net")?;
+        self.must(cluster, "pcs qdevice stop net --force && pcs qdevice start net")?;
         self.wait_listening(cluster)
     }
 

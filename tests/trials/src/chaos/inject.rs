@@ -114,7 +114,7 @@ impl Injection {
                 self.separate(&bed.cluster.lab.addresses(one), &bed.cluster.lab.addresses(other))
             }
             Fault::QnetdPowerLoss => bed.qnetd.iter_mut().try_for_each(lab::Qnetd::crash),
-            Fault::QnetdRestart => bed.on_qnetd("pcs qdevice stop net --force --force"),
+            Fault::QnetdRestart => bed.on_qnetd("pcs qdevice stop net --force"),
             Fault::QnetdUnreachable => {
                 self.separate(&bed.cluster.lab.addresses([host.0]), &[lab::qnetd::ADDRESS])
             }

@@ -1,6 +1,7 @@
 //! The cluster under test: its hosts, configuration and health checks.
 
 use std::path::Path;
+use std::time::Duration;
 
 use super::disk::{keep_disk, mount_disk};
 use super::event::{HostId, Resource};
@@ -81,7 +82,9 @@ impl Testbed {
     pub(super) fn add_node(&mut self) -> Result<HostId, LabError> {
         let host = HostId(self.layout.nodes);
         self.cluster.must(0, &format!("pcs cluster node add {host} {JOIN}"))?;
-        self.cluster.must(0, &promotion_score(host))?;
+        // Repeat the change if a new DC leaves its result open.
+        let timeout = Duration::from_secs(COMMAND_TIMEOUT_S.into());
+        self.cluster.wait(0, timeout, "a change", |said| said.code == 0, &promotion_score(host))?;
         self.layout.nodes += 1;
         Ok(host)
     }
@@ -169,7 +172,7 @@ impl Testbed {
             common = dc;
         }
         let nodes = self.output(HostId(0), "pcs status nodes");
-        if lab::cluster::online(&nodes) != self.hosts().count() {
+        if lab::cluster::online(&nodes) != self.layout.workers() {
             return Err(Symptom::NodesOffline);
         }
         if self.qnetd.iter().any(|qnetd| !qnetd.votes_for(&self.cluster, self.layout.nodes)) {
