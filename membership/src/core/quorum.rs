@@ -212,7 +212,9 @@ pub fn compute_quorum(
             Some(ByLog::OthersAreOff)
         }
         // The device may choose a minority, but that cannot have quorum.
-        Some(Share::Majority) if !has_votes && is_majority => Some(ByLog::Majority),
+        Some(Share::Majority) | None if !has_votes && is_majority => Some(ByLog::Majority),
+        // A member runs an older version, which counts only the votes of the nodes.
+        None if has_votes && !is_majority && rules.device.is_some() => Some(ByLog::TooFewVoters),
         Some(_) | None => None,
     };
     let enough =

@@ -88,6 +88,13 @@ impl Consensus {
         all.into_iter().max().map(|(_, node)| node.0)
     }
 
+    /// Returns `true` if no present voter has applied more entries than this node.
+    pub fn has_newest_log(&self) -> bool {
+        self.newest_present_voter().is_some_and(|node| {
+            self.current_greeting(node).is_none_or(|newest| newest.writes <= self.own.writes)
+        })
+    }
+
     /// Returns `true` while this node and the other present voters try to continue as a half.
     pub fn is_continuing_as_half(&self) -> bool {
         self.half.is_some()

@@ -69,6 +69,7 @@ impl NodeCore {
                     }
                     raft::Licence::Wiped => "all others have lost their part of the log",
                 };
+                self.going_alone.forget_fenced();
                 self.clear_all_condemned(now);
                 if matches!(licence, raft::Licence::Unlicensed | raft::Licence::Confirmed) {
                     self.going_alone.begin(Arc::clone(self.store.committed()));

@@ -327,7 +327,7 @@ impl NodeCore {
                     // Block the other node's raft messages. If an operator confirmed it off, no
                     // fencing request has blocked them yet.
                     self.notify_consensus(now, raft::Event::Condemned { node, condemned: true });
-                    self.going_alone.mark_other_fenced();
+                    self.going_alone.mark_fenced(node);
                     self.plan_going_alone(now);
                 } else {
                     self.notify_consensus(now, raft::Event::Condemned { node, condemned: false });

@@ -92,8 +92,8 @@ impl NodeCore {
         for node in self.others().into_iter().filter(|node| !known.members.contains_key(node)) {
             self.exchange_events(node, out);
         }
-        if self.consensus.missing_half().is_none() {
-            self.going_alone.mark_other_present();
+        if self.going_alone.fenced().is_some_and(|node| self.view.members.contains_key(&node)) {
+            self.going_alone.forget_fenced();
         }
         out.push(Output::Executor(self.executor_quorum()));
         if !lost.is_empty() {

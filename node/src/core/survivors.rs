@@ -60,7 +60,7 @@ impl NodeCore {
         let are_off = match missing.len() {
             // An arbitrator runs nothing and never continues alone, so it need not be off.
             1 if missing.iter().all(|node| self.controller.is_arbitrator(*node)) => true,
-            1 => self.going_alone.other_is_fenced(),
+            1 => self.going_alone.fenced().is_some_and(|node| missing.contains(&node)),
             _ => missing.iter().all(|node| self.has_ended(*node)) && !self.is_fenced_from_storage(),
         };
         let needs_no_proof = !self.policy.fencing && self.settings.may_go_alone;
@@ -91,7 +91,7 @@ impl NodeCore {
         }
         let Some(licence) = self.licence() else { return };
         // Only the newest configuration says whether fencing is disabled.
-        let is_newest = self.consensus.newest_present_voter() == Some(self.settings.me);
+        let is_newest = self.consensus.has_newest_log();
         if self.consensus.is_continuing_as_half() || (licence == Licence::Unlicensed && !is_newest)
         {
             return self.going_alone.retry(now.monotonic);

@@ -5,6 +5,7 @@
 use std::time::Duration;
 
 use corosync_conf::Conf;
+use membership::core::quorum::VoteRules;
 use membership::heartbeat::Silence;
 use model::Paths;
 use sbd::core::ClusterState;
@@ -38,7 +39,7 @@ impl SbdClient {
     pub(super) fn new(paths: &Paths, conf: &Conf) -> Self {
         Self {
             paths: paths.clone(),
-            two_node: conf.quorum.two_node,
+            two_node: VoteRules::new(&conf.quorum).two_node,
             announced: None,
             reporter: SbdReporter::default(),
             unguarded: None,
@@ -46,7 +47,7 @@ impl SbdClient {
     }
 
     pub(super) fn configure(&mut self, conf: &Conf) {
-        self.two_node = conf.quorum.two_node;
+        self.two_node = VoteRules::new(&conf.quorum).two_node;
     }
 
     /// Returns `true` if it is time for [`Self::report`].

@@ -220,6 +220,7 @@ fn with_device(votes: u32) -> VoteRules {
 #[test]
 fn a_device_decides_for_a_half_and_cannot_outvote_a_majority() {
     let mut votes = Votes::new(4, with_device(1));
+    votes.support.log = Some(Share::Half);
     for vote in [None, Some(DeviceVote::Denied), Some(DeviceVote::Unreachable)] {
         votes.support.device = vote;
         assert!(is_quorate(&mut votes, 1..=3) && !is_quorate(&mut votes, [1, 2]), "{vote:?}");
@@ -261,6 +262,15 @@ fn a_majority_of_nodes_and_voters_has_quorum_whatever_the_device_says() {
     assert!(is_quorate(&mut votes, 1..=3) && !is_quorate(&mut votes, 1..=2));
     votes.support.log = Some(Share::Half);
     assert!(!is_quorate(&mut votes, 1..=3));
+}
+
+#[test]
+fn the_device_changes_nothing_while_a_member_runs_an_older_version() {
+    let mut votes = Votes::new(5, with_device(4));
+    for vote in [DeviceVote::Granted, DeviceVote::Unreachable] {
+        votes.support = Support { device: Some(vote), log: None };
+        assert!(is_quorate(&mut votes, 1..=3) && !is_quorate(&mut votes, 1..=2), "{vote:?}");
+    }
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use cib::Element;
-use model::Monotonic;
+use model::{Monotonic, NodeId};
 
 /// The delay before a rejected attempt to continue alone is retried.
 const RETRY_MS: u64 = 100;
@@ -14,8 +14,8 @@ pub(in crate::core) struct GoingAlone {
     at: Option<Monotonic>,
     /// The reason why the last attempt was rejected.
     why_not: Option<String>,
-    /// `true` if the other of two voters was fenced and has not been seen since.
-    other_is_fenced: bool,
+    /// The missing voter that was fenced last, until it is seen again or this node has continued.
+    fenced: Option<NodeId>,
     /// `true` if the membership layer has been notified that this node is the only voter.
     reported_sole_voter: bool,
     /// The CIB at the time when this node started to run without the other node.
@@ -61,18 +61,18 @@ impl GoingAlone {
         self.why_not.as_deref()
     }
 
-    /// Records that the other node is confirmed off.
-    pub(in crate::core) fn mark_other_fenced(&mut self) {
-        self.other_is_fenced = true;
+    /// Records that a missing voter is confirmed off.
+    pub(in crate::core) fn mark_fenced(&mut self, node: NodeId) {
+        self.fenced = Some(node);
     }
 
-    /// Records that the other node is a member again.
-    pub(in crate::core) fn mark_other_present(&mut self) {
-        self.other_is_fenced = false;
+    /// Forgets the confirmation, because it is used up or the node is a member again.
+    pub(in crate::core) fn forget_fenced(&mut self) {
+        self.fenced = None;
     }
 
-    pub(in crate::core) fn other_is_fenced(&self) -> bool {
-        self.other_is_fenced
+    pub(in crate::core) fn fenced(&self) -> Option<NodeId> {
+        self.fenced
     }
 
     /// Records whether this node is the only voter. Returns `true` if it has just become the only

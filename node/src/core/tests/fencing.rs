@@ -46,6 +46,26 @@ fn resources_of_a_lost_node_start_elsewhere_after_fencing() {
 }
 
 #[test]
+fn a_survivor_acts_on_quorum_that_comes_or_goes_without_a_change_of_members() {
+    let mut cluster = Cluster::with(2, FENCED, &["a"]);
+    let home = cluster.active_nodes("a")[0];
+    let lost = NodeId(3 - home.0);
+    cluster.devices_work = false;
+    cluster.power_off(lost);
+    cluster.view(&[home], true);
+    cluster.run(1_000);
+    assert_eq!(cluster.active_nodes("a"), [home]);
+    cluster.view(&[home], false);
+    cluster.run(1_000);
+    assert!(cluster.active_nodes("a").is_empty(), "it has no quorum");
+    cluster.devices_work = true;
+    cluster.view(&[home], true);
+    cluster.run(20_000);
+    assert!(cluster.core(home).is_safe_sole_voter());
+    assert_eq!(cluster.active_nodes("a"), [home]);
+}
+
+#[test]
 fn nothing_starts_elsewhere_while_a_fence_device_fails_and_it_is_tried_again() {
     for nodes in [2, 3] {
         let mut cluster = Cluster::with(nodes, FENCED, &["a"]);
@@ -476,4 +496,37 @@ fn a_node_that_serves_without_its_former_watchdog_is_not_taken_for_off() {
     power_off_active_node(&mut cluster, "a", 3);
     cluster.run(60_000);
     assert!(cluster.active_nodes("a").is_empty());
+}
+
+#[test]
+fn half_of_four_nodes_continues_after_it_has_fenced_the_other_half() {
+    for (lost, rest) in [([1, 2], [3, 4]), ([3, 4], [1, 2])] {
+        let rest = rest.map(NodeId);
+        let mut cluster = Cluster::with(4, FENCED, &["a", "b", "c", "d"]);
+        lost.into_iter().for_each(|node| cluster.power_off(NodeId(node)));
+        cluster.view(&rest, true);
+        cluster.run(2_000);
+        cluster.fenced.sort();
+        assert_eq!(cluster.fenced, lost.map(|node| format!("reboot n{node}")));
+        for node in rest {
+            assert_eq!(cluster.core(node).consensus().voters(), rest.into());
+        }
+        for resource in ["a", "b", "c", "d"] {
+            assert!(matches!(cluster.active_nodes(resource)[..], [node] if rest.contains(&node)));
+        }
+    }
+}
+
+#[test]
+fn the_fencing_of_a_half_does_not_let_one_survivor_continue_without_the_other() {
+    let mut cluster = Cluster::with(4, FENCED, &["a"]);
+    [3, 4].into_iter().for_each(|node| cluster.power_off(NodeId(node)));
+    cluster.view(&[NodeId(1), NodeId(2)], true);
+    cluster.run(2_000);
+    assert_eq!(cluster.core(NodeId(1)).consensus().voters().len(), 2);
+    cluster.devices_work = false;
+    cluster.power_off(NodeId(2));
+    cluster.view(&[NodeId(1)], true);
+    cluster.run(2_000);
+    assert!(!cluster.core(NodeId(1)).consensus().is_sole_voter());
 }

@@ -1,5 +1,7 @@
 //! Tests how views wait for a quorum device.
 
+use std::collections::BTreeSet;
+
 use model::NodeId;
 use model::quorum_device::{DeviceAnswer, DeviceVote};
 
@@ -14,6 +16,9 @@ fn with_device(nodes: u32) -> Net {
     let device = Some(DeviceRules { votes: 1, sync_timeout_ms: SYNC_TIMEOUT_MS });
     let mut net = Net::new(nodes, 1, VoteRules { device, ..VoteRules::default() }, 3);
     net.start_all();
+    let voters: BTreeSet<NodeId> = (1..=nodes).map(NodeId).collect();
+    let claim = Box::new(LogClaim { met: voters.clone(), voters, ..LogClaim::default() });
+    (1..=nodes).for_each(|id| net.handle_event(id, Event::Log(claim.clone())));
     net.run(2_000);
     for id in 1..=nodes {
         assert!(net.full_view(id).quorate, "all nodes need no device");
