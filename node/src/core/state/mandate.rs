@@ -11,6 +11,8 @@ pub(in crate::core) struct Mandate {
     /// The raft term in which this node became the DC, and its generation (which counts forced
     /// changes of the voters).
     log: Option<(Generation, Term)>,
+    /// `true` if this node became the coordinator of a partition with quorum.
+    is_survivor: bool,
     /// The DC, or the node that stood in for it, at the last check.
     last_dc: Option<NodeId>,
 }
@@ -26,10 +28,17 @@ impl Mandate {
         self.log == Some(log)
     }
 
-    /// Sets this node's role. Returns `true` if the role or term changed.
-    pub(in crate::core) fn change(&mut self, duty: Duty, log: Option<(Generation, Term)>) -> bool {
-        let changed = (duty, log) != (self.duty, self.log);
-        (self.duty, self.log) = (duty, log);
+    /// Sets this node's role. Returns `true` if the role or term changed. A coordinator has
+    /// another role with quorum than without it.
+    pub(in crate::core) fn change(
+        &mut self,
+        duty: Duty,
+        log: Option<(Generation, Term)>,
+        quorate: bool,
+    ) -> bool {
+        let is_survivor = duty == Duty::Coordinator && quorate;
+        let changed = (duty, log, is_survivor) != (self.duty, self.log, self.is_survivor);
+        (self.duty, self.log, self.is_survivor) = (duty, log, is_survivor);
         changed
     }
 
