@@ -83,6 +83,9 @@ pub enum Notice {
     AskDevice(DeviceQuestion),
     /// See [`crate::core::Effect::SmallestQuorum`].
     SmallestQuorum(Option<usize>),
+    /// The heartbeats have stopped because the controller's loop reports no progress (`true`), or
+    /// they resume.
+    Stuck(bool),
     /// A warning for the administrator.
     Warning(Warning),
     /// This node has finished leaving the cluster, and the thread is exiting.

@@ -415,6 +415,7 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
             if stuck {
                 (self.notify)(Notice::Warning(Warning::ControllerHung { ms: silent_ms }));
             }
+            (self.notify)(Notice::Stuck(stuck));
             self.handle_event(Event::Stuck(stuck));
         }
     }

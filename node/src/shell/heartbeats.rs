@@ -12,7 +12,7 @@ use membership::seal::AuthKey;
 use model::group::GroupStatus;
 use model::quorum_device::{DeviceAnswer, DeviceQuestion};
 use model::{NodeId, NodeName, View};
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, watch};
 
 /// The time to wait for peers to acknowledge a graceful leave. They do so within half a second or
 /// not at all.
@@ -52,6 +52,7 @@ pub(super) enum GroupInput {
 pub(super) struct Heartbeats {
     handle: Handle,
     inputs: mpsc::UnboundedReceiver<GroupInput>,
+    stuck: watch::Receiver<bool>,
 }
 
 impl Heartbeats {
@@ -68,14 +69,18 @@ impl Heartbeats {
         let (sender, inputs) = mpsc::unbounded_channel();
         let mut names: std::collections::BTreeMap<NodeId, String> =
             conf.nodes.values().map(|node| (node.id, node.name.to_string())).collect();
+        let (stuck_sender, stuck) = watch::channel(false);
         let on_notice = move |notice| {
+            if let Notice::Stuck(is_stuck) = notice {
+                stuck_sender.send_replace(is_stuck);
+            }
             if let Notice::View(view) = &notice {
                 let members = view.members.values();
                 names.extend(members.map(|member| (member.id, member.name.to_string())));
             }
             let name = |id: &NodeId| names.get(id).cloned().unwrap_or_else(|| format!("node {id}"));
             // Sending fails only after the event loop has ended.
-            let _sent = sender.send(input(notice, &name));
+            let _sent = input(notice, &name).map(|input| sender.send(input));
         };
         let handle = heartbeat::spawn(Config { identity, conf, key, host_name }, on_notice)?;
         // Wait for the token timeout, which depends on whether the thread obtains real-time
@@ -86,7 +91,7 @@ impl Heartbeats {
             }
             tokio::time::sleep(FIRST_STATUS_PAUSE).await;
         }
-        Ok(Self { handle, inputs })
+        Ok(Self { handle, inputs, stuck })
     }
 
     /// Waits for the next event. Returns `None` if the thread has exited.
@@ -167,14 +172,21 @@ impl Heartbeats {
         self.handle.device_answers()
     }
 
+    /// Returns a flag that is `true` while no heartbeats are sent. It changes even if the event
+    /// loop hangs.
+    pub(super) fn stuck(&self) -> watch::Receiver<bool> {
+        self.stuck.clone()
+    }
+
     /// Sets the number of expected votes.
     pub(super) fn set_expected_votes(&self, votes: u32) {
         self.handle.expected_votes(votes);
     }
 }
 
-fn input(notice: Notice, name: &impl Fn(&NodeId) -> String) -> GroupInput {
-    match notice {
+fn input(notice: Notice, name: &impl Fn(&NodeId) -> String) -> Option<GroupInput> {
+    Some(match notice {
+        Notice::Stuck(_) => return None,
         Notice::View(view) => GroupInput::View(view),
         Notice::MemberRestarted { node, incarnation: _ } => GroupInput::Restarted(node),
         Notice::Peer { node, change } => {
@@ -200,5 +212,5 @@ fn input(notice: Notice, name: &impl Fn(&NodeId) -> String) -> GroupInput {
         Notice::AskDevice(question) => GroupInput::AskDevice(question),
         Notice::SmallestQuorum(nodes) => GroupInput::SmallestQuorum(nodes),
         Notice::Left => GroupInput::Left,
-    }
+    })
 }

@@ -121,7 +121,7 @@ impl Network {
     /// offline nodes. `now` is the time since the daemon's start.
     pub(super) fn probe(&mut self, now: Duration, core: &NodeCore) {
         self.update_addresses(core.view());
-        self.device.follow_token(&self.heartbeats);
+        self.device.follow_timeouts(&self.heartbeats);
         let nodes = core.settings().nodelist.iter();
         let absent = nodes.filter(|(node, _)| !core.view().members.contains_key(node));
         let absent = absent.map(|(node, name)| {

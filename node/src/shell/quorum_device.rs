@@ -1,13 +1,12 @@
 //! The event loop's interface to the client of the quorum device, whose thread starts once
 //! corosync.conf has a device.
 
-use std::path::PathBuf;
-
 use corosync_conf::Conf;
 use crmd::core::journal::{DeviceEvent, JournalEvent};
 use model::quorum_device::{DeviceQuestion, DeviceStatus, DeviceVote};
 use model::{NodeId, NodeName, Paths};
 use qdevice::core::{Notice, Settings};
+use sbd::report::{self, Protection};
 use tokio::sync::mpsc;
 
 use super::heartbeats::Heartbeats;
@@ -15,8 +14,10 @@ use super::heartbeats::Heartbeats;
 #[derive(Debug)]
 pub(super) struct QuorumDevice {
     me: NodeId,
-    certificates: PathBuf,
+    paths: Paths,
     settings: Option<Settings>,
+    /// The timeout of the watchdog, if nothing else makes sbd reset this host.
+    watchdog_ms: Option<u64>,
     /// The latest view, for a device that is added later.
     question: Option<DeviceQuestion>,
     client: Option<qdevice::Handle>,
@@ -27,11 +28,11 @@ pub(super) struct QuorumDevice {
 impl QuorumDevice {
     pub(super) fn new(me: NodeId, paths: &Paths) -> Self {
         let (notice_sender, notices) = mpsc::unbounded_channel();
-        let certificates = paths.qdevice_nssdb();
         Self {
             me,
-            certificates,
+            paths: paths.clone(),
             settings: None,
+            watchdog_ms: None,
             question: None,
             client: None,
             notice_sender,
@@ -42,14 +43,16 @@ impl QuorumDevice {
     /// Adds, changes or removes the device as `conf` says.
     pub(super) fn configure(&mut self, conf: &Conf, heartbeats: &Heartbeats) {
         self.settings = Settings::new(conf, self.me, heartbeats.token_ms());
+        self.watchdog_ms = watchdog_ms(&self.paths);
         self.apply(heartbeats);
     }
 
-    /// Adapts the client's times if the token timeout has changed.
-    pub(super) fn follow_token(&mut self, heartbeats: &Heartbeats) {
+    /// Adapts the client's times if the token timeout or the watchdog has changed.
+    pub(super) fn follow_timeouts(&mut self, heartbeats: &Heartbeats) {
         let Some(settings) = &mut self.settings else { return };
-        let token_ms = heartbeats.token_ms();
-        if std::mem::replace(&mut settings.token_ms, token_ms) != token_ms {
+        let current = (heartbeats.token_ms(), watchdog_ms(&self.paths));
+        if (settings.token_ms, self.watchdog_ms) != current {
+            (settings.token_ms, self.watchdog_ms) = current;
             self.apply(heartbeats);
         }
     }
@@ -58,8 +61,8 @@ impl QuorumDevice {
         if self.client.is_none() && self.settings.is_some() {
             let started = heartbeats.device_answers().and_then(|on_answer| {
                 let (certificates, notices) =
-                    (self.certificates.clone(), self.notice_sender.clone());
-                qdevice::Handle::spawn(certificates, on_answer, notices)
+                    (self.paths.qdevice_nssdb(), self.notice_sender.clone());
+                qdevice::Handle::spawn(certificates, on_answer, notices, heartbeats.stuck())
             });
             match started {
                 Ok(client) => self.client = Some(client),
@@ -69,7 +72,10 @@ impl QuorumDevice {
             }
         }
         let Some(client) = &self.client else { return };
-        client.configure(self.settings.clone());
+        client.configure(self.settings.clone().map(|settings| match self.watchdog_ms {
+            Some(watchdog_ms) => settings.with_watchdog(watchdog_ms),
+            None => settings,
+        }));
         if let Some(question) = &self.question {
             client.ask(question.clone());
         }
@@ -117,5 +123,12 @@ impl QuorumDevice {
         if let Some(client) = self.client.take() {
             client.stop().await;
         }
+    }
+}
+
+fn watchdog_ms(paths: &Paths) -> Option<u64> {
+    match report::guard(paths)? {
+        Protection::Watchdog { seconds, .. } => Some(u64::from(seconds) * 1_000),
+        Protection::Disks => None,
     }
 }

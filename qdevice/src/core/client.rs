@@ -67,6 +67,7 @@ pub struct Client {
     answer: Option<DeviceVote>,
     heuristics: Heuristics,
     link: Option<Link>,
+    is_suspended: bool,
 }
 
 /// The state that belongs to one configured device.
@@ -112,6 +113,13 @@ impl Client {
             Event::Question(question) => self.ask(now, question, out),
             Event::Heuristics { run, failed } => self.heuristics.finish(now, run, failed, out),
             Event::Failed(failure) => self.fail(now, failure, out),
+            Event::Suspend(is_suspended) => {
+                self.is_suspended = is_suspended;
+                if is_suspended {
+                    let error = "this node has stopped its heartbeats".to_owned();
+                    self.fail(now, DeviceFailure::Unreachable { error }, out);
+                }
+            }
             Event::Connected => self.on_connected(now, out),
             Event::Secured => {
                 if let Some(link) = &mut self.link
@@ -136,7 +144,7 @@ impl Client {
         let mut times =
             vec![link.expiry(), self.heuristics.next_run(&link.settings.device.heuristics)];
         match &link.stage {
-            Stage::Idle { retry_at } if link.settings.device.error.is_none() => {
+            Stage::Idle { retry_at } if link.may_connect(self.is_suspended) => {
                 times.push(Some(*retry_at));
             }
             Stage::Open(session) => {
@@ -384,9 +392,9 @@ impl Client {
             out.push(Effect::Close);
             link.stage = Stage::Idle { retry_at: now };
         }
-        let settings = &link.settings;
+        let (settings, may_connect) = (&link.settings, link.may_connect(self.is_suspended));
         match &mut link.stage {
-            Stage::Idle { retry_at } if now >= *retry_at && settings.device.error.is_none() => {
+            Stage::Idle { retry_at } if now >= *retry_at && may_connect => {
                 link.stage = Stage::Connecting { deadline: now + settings.connect_timeout_ms() };
                 out.push(Effect::Connect);
             }
@@ -408,7 +416,7 @@ impl Client {
         match link.decision(question) {
             Some(Decision::Granted { .. }) if is_trusted => self.give(DeviceVote::Granted, out),
             Some(Decision::Denied { .. }) => self.give(DeviceVote::Denied, out),
-            _ if link.failure.is_some() => self.give(DeviceVote::Unreachable, out),
+            _ if link.failure.is_some() || !may_connect => self.give(DeviceVote::Unreachable, out),
             _ => {}
         }
     }
@@ -432,6 +440,10 @@ impl Link {
             trusted_from: now,
             vote: None,
         }
+    }
+
+    fn may_connect(&self, is_suspended: bool) -> bool {
+        self.settings.device.error.is_none() && !is_suspended
     }
 
     /// Returns the time at which the connection fails unless the server responds.

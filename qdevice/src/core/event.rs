@@ -15,6 +15,9 @@ pub enum Event {
     Configure(Option<Settings>),
     /// Membership asks for the vote on a view.
     Question(DeviceQuestion),
+    /// This node has stopped its heartbeats (`true`), or resumes them. While they are stopped, the
+    /// client has no connection: the server would wait for this node's view, or even vote for it.
+    Suspend(bool),
     /// [`Effect::Connect`] succeeded.
     Connected,
     /// [`Effect::StartTls`] succeeded.

@@ -53,6 +53,17 @@ impl Settings {
         })
     }
 
+    /// Shortens the times for a host that only a watchdog fences. sbd gets no report while a view
+    /// waits for the vote, so the vote must come well within the watchdog's timeout.
+    #[must_use]
+    pub fn with_watchdog(mut self, watchdog_ms: u64) -> Self {
+        let (limit_ms, device) = (watchdog_ms.div_ceil(2), &mut self.device);
+        // The server drops a node after 1.2 timeouts. A drop within the token delays nothing.
+        device.timeout_ms = device.timeout_ms.map(|ms| ms.min(limit_ms.max(self.token_ms) * 5 / 6));
+        device.heuristics.sync_timeout_ms = device.heuristics.sync_timeout_ms.min(limit_ms);
+        self
+    }
+
     /// Returns the algorithm that the server is asked for.
     ///
     /// `2nodelms` runs as `lms`, which prefers the same node of a pair. Unlike `2nodelms`, it waits

@@ -34,11 +34,13 @@ pub struct Handle {
 
 impl Handle {
     /// Starts the thread. `db` is the directory of the certificates. The thread calls `on_answer`
-    /// before it tells the server anything that depends on the answer.
+    /// before it tells the server anything that depends on the answer. `suspended` is `true` while
+    /// this node sends no heartbeats.
     pub fn spawn(
         db: PathBuf,
         on_answer: impl Fn(DeviceAnswer) + Send + 'static,
         notices: mpsc::UnboundedSender<Notice>,
+        suspended: watch::Receiver<bool>,
     ) -> io::Result<Self> {
         let (inputs, input_queue) = mpsc::unbounded_channel();
         let (status_sender, status) = watch::channel(None);
@@ -61,7 +63,7 @@ impl Handle {
             match tokio::runtime::Builder::new_current_thread().enable_all().build() {
                 Ok(runtime) => {
                     let _sent = report.send(Ok(()));
-                    runtime.block_on(driver.run(input_queue));
+                    runtime.block_on(driver.run(input_queue, suspended));
                     runtime.shutdown_background();
                     let _sent = end.send(());
                 }
@@ -134,11 +136,17 @@ impl Drop for Driver {
 }
 
 impl Driver {
-    async fn run(mut self, mut inputs: mpsc::UnboundedReceiver<Event>) {
+    async fn run(
+        mut self,
+        mut inputs: mpsc::UnboundedReceiver<Event>,
+        mut suspended: watch::Receiver<bool>,
+    ) {
+        suspended.mark_changed();
         loop {
             let wait = self.client.deadline().map(|at| Duration::from_millis(at.since(now())));
             let event = tokio::select! {
                 biased;
+                Ok(()) = suspended.changed() => Event::Suspend(*suspended.borrow_and_update()),
                 input = inputs.recv() => match input {
                     Some(input) => input,
                     None => break,

@@ -418,3 +418,32 @@ fn invalid_settings_give_no_vote_and_no_connection() {
     assert_eq!((bench.answers(), bench.client.deadline()), (vec![(0, 1, Unreachable)], None));
     assert_eq!(bench.times(|e| *e == Effect::Connect), [0; 0]);
 }
+
+#[test]
+fn a_node_without_heartbeats_closes_the_connection_and_stays_away() {
+    let mut bench = Bench::connected(|_| {});
+    bench.event(Event::Suspend(true));
+    bench.ask(2, &[1]);
+    bench.event(Event::Configure(Some(settings(lms))));
+    bench.run(10_000);
+    bench.event(Event::Suspend(false));
+    bench.run(2_000);
+    assert_eq!(bench.times(|e| *e == Effect::Close), [10_000]);
+    assert_eq!(bench.times(|e| *e == Effect::Connect), [20_000]);
+    assert_eq!(
+        bench.answers(),
+        [(10_000, 1, Unreachable), (10_000, 2, Unreachable), (21_500, 2, Granted)]
+    );
+}
+
+#[test]
+fn with_a_watchdog_the_drop_and_the_heuristics_take_half_of_its_timeout_at_most() {
+    let slow = settings(|settings| {
+        with_heuristics(settings);
+        settings.device.timeout_ms = Some(10_000);
+    });
+    let mut bench = Bench::new(slow.with_watchdog(6_000));
+    bench.ask(1, &[1, 2]);
+    assert_eq!(bench.effects[0].1, Effect::RunHeuristics { run: 1, timeout_ms: 3_000 });
+    assert_eq!(bench.status().heartbeat_ms, 2_000);
+}
