@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use corosync_conf::{Conf, DeviceSettings};
-use model::quorum_device::{DeviceStatus, DeviceVote};
+use model::quorum_device::{DeviceFailure, DeviceStatus, DeviceVote};
 use pcs::cluster::protocol::{QuorumState, Request};
 
 use super::{DeviceError, DeviceProgress};
@@ -12,7 +12,7 @@ use crate::Session;
 use crate::hosts::{Fields, HostFailure, HostsError, RemoteHost, node_names, run};
 
 /// The time that a change waits for the device's vote.
-const VOTE_TIMEOUT: Duration = Duration::from_secs(15);
+const VOTE_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The shorter time that it waits if all nodes report a failure. The device rejects a node with new
 /// settings until the other nodes have them too.
@@ -76,7 +76,11 @@ impl Session {
                 return Ok(());
             }
             let mut statuses = others.iter().map(|(_, status)| status.as_ref());
-            let all_failed = statuses.all(|status| status.is_some_and(|one| one.failure.is_some()));
+            // A busy device can miss the first attempt, so silence gets the long timeout.
+            let all_failed = statuses.all(|status| {
+                let failure = status.and_then(|one| one.failure.as_ref());
+                failure.is_some_and(|failure| *failure != DeviceFailure::Silent)
+            });
             if begin.elapsed() > if all_failed { FAILURE_TIMEOUT } else { VOTE_TIMEOUT } {
                 for (node, status) in others {
                     self.report_device(DeviceProgress::NoVote {
