@@ -2,7 +2,7 @@
 //! single-threaded runtime.
 
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use tokio::runtime::Runtime;
 use tokio::task::JoinHandle;
@@ -27,6 +27,9 @@ use wire::tools::{
 /// or a few seconds on a busy host.
 const ELECTION_RETRIES: u32 = 15;
 const ELECTION_PAUSE: Duration = Duration::from_millis(200);
+
+/// The maximum time for which a grant with an expiry time waits for a DC.
+const RENEWAL_PATIENCE_MAX: Duration = Duration::from_secs(60);
 
 /// The time to wait for resource probes to finish before maintenance mode ends after a migration
 /// from Pacemaker.
@@ -526,13 +529,30 @@ impl Cluster for Live {
     fn change_ticket(&mut self, edit: &TicketEdit) -> Result<Option<String>, SourceError> {
         let xml = serde_json::to_string(edit).unwrap_or_default();
         let change = Change { action: ticket::CHANGE_ACTION.to_owned(), xml, ..Change::default() };
+        let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+        let deadline = Instant::now() + renewal_patience(edit, now);
         let mut outcome = Self::change(self, change.clone())?;
         if ExitCode::from_code(outcome.code) == ExitCode::Indeterminate {
             // The DC was lost meanwhile. Repeating the change is harmless, and booth does not.
-            outcome = Self::change(self, change)?;
+            outcome = Self::change(self, change.clone())?;
+        }
+        while is_retryable(ExitCode::from_code(outcome.code)) && Instant::now() < deadline {
+            self.pause(ELECTION_PAUSE);
+            outcome = self.apply(Change { caller: Some(self.caller.clone()), ..change.clone() })?;
         }
         accepted(&outcome).map(|()| Some(outcome.message).filter(|text| !text.is_empty()))
     }
+}
+
+/// Returns the time for which `edit` waits for a DC, at `now` after the epoch.
+///
+/// There is no DC while the survivor of a pair fences its peer. booth does not repeat a renewal, and
+/// by default its next one comes when the previous grant ends. So a renewal waits until then, which
+/// is half of its own length.
+fn renewal_patience(edit: &TicketEdit, now: Duration) -> Duration {
+    let expires = edit.set.get(ticket::EXPIRES).filter(|_| edit.grants() && !edit.manual);
+    let end = Duration::from_secs(expires.and_then(|secs| secs.parse().ok()).unwrap_or(0));
+    (end.saturating_sub(now) / 2).min(RENEWAL_PATIENCE_MAX)
 }
 
 fn accepted(outcome: &Outcome) -> Result<(), SourceError> {
@@ -582,7 +602,18 @@ mod tests {
 
     use model::ExitCode;
 
-    use super::{LiveError, is_retryable, why_unreachable};
+    use super::{Duration, LiveError, TicketEdit, is_retryable, renewal_patience, why_unreachable};
+
+    #[test]
+    fn only_a_grant_that_expires_waits_longer_for_a_dc() {
+        for (granted, expires, secs) in
+            [("true", "1040", 20), ("true", "9000", 60), ("true", "900", 0), ("false", "1040", 0)]
+        {
+            let edit = TicketEdit::setting("T", &[("granted", granted), ("expires", expires)]);
+            let patience = renewal_patience(&edit, Duration::from_secs(1_000));
+            assert_eq!(patience.as_secs(), secs, "{granted} {expires}");
+        }
+    }
 
     #[test]
     fn a_change_with_an_unknown_outcome_is_not_retried() {

@@ -154,14 +154,17 @@ impl Instance {
         };
         let text = self.text().unwrap_or_default();
         let config = Config::parse(&text).ok();
-        let key = config.as_ref().and_then(Config::authfile).map(|file| self.paths.at(file));
+        let with_key = config.as_ref().filter(|config| config.authfile().is_some());
+        let key = with_key.and_then(|config| self.key_path(config));
+        // A key outside booth's directory is not read. Its digest is empty, and so equal everywhere.
+        let unread = (with_key.is_some() && key.is_none()).then(String::new);
         let about = key.as_ref().and_then(|path| std::fs::metadata(path).ok());
         let about = about.filter(|about| about.is_file() && about.len() <= 4_096);
         let content = key.filter(|_| about.is_some()).and_then(|path| std::fs::read(path).ok());
         BoothFacts {
             // Comments and spacing do not count.
             config_digest: digest(config.map_or(text, |config| config.to_text()).as_bytes()),
-            key_digest: content.map(|key| digest(&key)),
+            key_digest: content.map(|key| digest(&key)).or(unread),
             is_key_exposed: about.is_some_and(|about| about.permissions().mode() & 0o077 != 0),
         }
     }
@@ -289,6 +292,16 @@ mod tests {
         assert!(instance.facts().is_key_exposed);
         instance.save(&sent, "n2").unwrap();
         assert!(!instance.facts().is_key_exposed);
+    }
+
+    #[test]
+    fn a_key_outside_the_directory_is_not_examined() {
+        let root = tempfile::tempdir().unwrap();
+        let paths = Paths::under(Some(root.path().into()));
+        let instance = Instance::named(&paths, "geo").unwrap();
+        instance.save(&files("/other"), "n2").unwrap();
+        std::fs::write(paths.at("/other"), "secret").unwrap();
+        assert_eq!(instance.facts().key_digest.as_deref(), Some(""));
     }
 
     #[test]

@@ -36,6 +36,7 @@ impl Session {
         site: Option<&str>,
     ) -> Result<Vec<String>> {
         instance.read()?;
+        check_name(ticket)?;
         let site = match site {
             Some(site) => site.to_owned(),
             None if !self.is_running()? => return Err(BoothError::NoLocalSite.into()),
@@ -102,6 +103,15 @@ impl Session {
     }
 }
 
+/// Refuses a ticket name that booth would take for an option.
+fn check_name(ticket: &str) -> Result {
+    if ticket.starts_with('-') {
+        let message = BoothMessage::TicketNameInvalid { name: ticket.to_owned() };
+        return Err(BoothError::from(message).into());
+    }
+    Ok(())
+}
+
 fn unknown(ticket: &str) -> Error {
     BoothError::from(BoothMessage::TicketDoesNotExist { name: ticket.to_owned() }).into()
 }
@@ -130,5 +140,16 @@ pub(crate) fn add_details(paths: &Paths, tickets: &mut [Ticket]) {
                 .find(|one| one.ip.is_some_and(|ip| Some(site_id(ip)) == holder.site_id));
             holder.address = site.map(|site| site.name.clone());
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::check_name;
+
+    #[test]
+    fn a_ticket_name_cannot_become_an_option_of_booth() {
+        assert!(check_name("-F").is_err());
+        assert!(check_name("shop-2").is_ok());
     }
 }

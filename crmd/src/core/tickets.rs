@@ -12,12 +12,44 @@ use model::ticket::TicketAttributes;
 
 use super::controller::Controller;
 use super::interface::{Duty, Now};
+use super::scheduler_input::may_be_active;
 use super::state::Urgency;
 
 /// Returns the state of `ticket` in a `<tickets>` element, which is empty for an unknown ticket.
 fn state_of(tickets: Option<&Element>, ticket: &str) -> TicketAttributes {
     let state = tickets.and_then(|all| all.children().find(|state| state.id() == Some(ticket)));
     state.map(cib::tickets::attributes).unwrap_or_default()
+}
+
+/// Returns `true` if a ticket that is not granted requires the stop of a resource that may be active
+/// according to one of the `<lrm>` elements.
+fn needs_stop(cib: &Element, tickets: Option<&Element>, histories: &[Arc<Element>]) -> bool {
+    let is_lost = |one: &&Element| {
+        one.name() == "rsc_ticket"
+            && !one.get("loss-policy").is_some_and(|policy| policy.eq_ignore_ascii_case("freeze"))
+            && one.get("ticket").is_some_and(|ticket| !state_of(tickets, ticket).is_granted())
+    };
+    let constraints = cib.at(&["configuration", "constraints"]).into_iter();
+    let lost = constraints.flat_map(Element::children).filter(is_lost);
+    let mut dependents = lost
+        .flat_map(Element::descendants)
+        .filter_map(|one| if one.name() == "resource_ref" { one.id() } else { one.get("rsc") });
+    let resources = cib.at(&["configuration", "resources"]);
+    dependents.any(|id| {
+        // The members of a tag, a template or a bundle are not looked up, and count as active.
+        let resource = resources.and_then(|all| all.find_id(id));
+        let resource = resource.filter(|one| !matches!(one.name(), "template" | "bundle"));
+        resource.is_none_or(|resource| histories.iter().any(|lrm| may_run(resource, lrm)))
+    })
+}
+
+/// Returns `true` if an instance or a member of `resource` may be active according to `lrm`.
+fn may_run(resource: &Element, lrm: &Element) -> bool {
+    let is_part = |history: &&Element| {
+        let id = history.id().and_then(|id| id.split(':').next());
+        history.name() == "lrm_resource" && id.is_some_and(|id| resource.find_id(id).is_some())
+    };
+    lrm.descendants().filter(is_part).any(may_be_active)
 }
 
 impl Controller {
@@ -53,10 +85,12 @@ impl Controller {
             && self.first_plan_at().is_none_or(|until| now >= until)
     }
 
-    /// Returns `true` if a ticket that this site knows is not granted.
+    /// Returns `true` if a resource in this partition must stop because its ticket is not granted.
     pub(super) fn has_lost_ticket(&self) -> bool {
-        let mut states = self.tickets.iter().flat_map(|all| all.children());
-        states.any(|state| !cib::tickets::attributes(state).is_granted())
+        let histories: Vec<Arc<Element>> =
+            self.view.members.keys().filter_map(|node| self.history_of(*node)).collect();
+        let document = self.config.document();
+        document.is_some_and(|document| needs_stop(document, self.tickets.as_deref(), &histories))
     }
 
     /// Adds the tickets to the scheduler's input.
@@ -77,6 +111,38 @@ impl Controller {
         if document.at(&path).is_some_and(|all| all.children().any(fences)) {
             let constraints = document.at_mut(&path).into_iter().flat_map(Element::children_mut);
             constraints.filter(|one| fences(one)).for_each(|one| one.set("loss-policy", "stop"));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_an_active_resource_without_its_ticket_needs_a_stop() {
+        let document = cib::parse(
+            "<cib><configuration><resources><group id='g'><primitive id='a'/></group>\
+             <primitive id='b'/></resources><constraints>\
+             <rsc_ticket id='k' rsc='g' ticket='T'/></constraints></configuration></cib>",
+        )
+        .unwrap();
+        for (state, resource, operation, expected) in [
+            ("<ticket_state id='T' granted='false'/>", "a", "start", true),
+            ("", "a", "start", true),
+            ("", "a", "stop", false),
+            ("", "b", "start", false),
+            ("<ticket_state id='T' granted='true'/><ticket_state id='U'/>", "a", "start", false),
+        ] {
+            let tickets = cib::parse(&format!("<tickets>{state}</tickets>")).unwrap();
+            let lrm = format!(
+                "<lrm><lrm_resources><lrm_resource id='{resource}'><lrm_rsc_op \
+                 id='{resource}_last_0' operation='{operation}' call-id='1' rc-code='0' \
+                 op-status='0' interval='0'/></lrm_resource></lrm_resources></lrm>"
+            );
+            let histories = [Arc::new(cib::parse(&lrm).unwrap())];
+            let found = needs_stop(&document, Some(&tickets), &histories);
+            assert_eq!(found, expected, "{state} {operation} {resource}");
         }
     }
 }

@@ -46,6 +46,7 @@ impl NodeCore {
                 controller::Event::Listen { until: self.listening.until() },
             );
         }
+        self.drop_leases_of_lost_site(now, &view, out);
         self.notify_consensus(now, raft::Event::View(view.clone()));
         self.notify_attributes(now, attributes::Event::View(view.clone()));
         self.install_view(now, view, out);
@@ -124,6 +125,9 @@ impl NodeCore {
                     self.send_leases(now, from, out);
                 }
                 self.handle_executor_command(from, command, out);
+            }
+            PeerMessage::TicketLeases(leases) if leases.is_empty() => {
+                self.send_leases(now, from, out);
             }
             PeerMessage::TicketLeases(leases) => self.merge_leases(now, leases, out),
             PeerMessage::Report(report) => {

@@ -59,7 +59,8 @@ pub enum PeerMessage {
     Journal(JournalMessage),
     /// The standby and maintenance settings that an operator made without quorum.
     Decisions(Vec<Decision>),
-    /// The leases of tickets that are new or have ended, or all leases for a new member.
+    /// The leases of tickets that are new or have ended, or all leases for a new member. An empty
+    /// list asks for all leases.
     TicketLeases(Vec<LeaseReport>),
 }
 

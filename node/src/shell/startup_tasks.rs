@@ -14,12 +14,15 @@ use tokio::sync::{mpsc, oneshot};
 
 use crate::core::host_facts::Incident;
 use crate::core::message::{Caller, Change};
-use crate::core::take_over::TIMEOUT_MS;
+use crate::core::take_over::{TIMEOUT_MS, is_unconfigured};
 use crate::core::tickets::ticket_change;
 
 use super::existing_cib::{self, ExistingCib};
 use super::publisher::Published;
 use super::tools::ToolInput;
+
+/// The interval between attempts to restore a ticket while the version of a node is unknown.
+const RESTORE_INTERVAL: Duration = Duration::from_millis(500);
 
 /// The inputs of the one-time startup tasks.
 #[derive(Debug)]
@@ -80,28 +83,25 @@ impl StartupTasks {
             }
         }
         // Restore the tickets before the probes, after which maintenance mode may end.
-        let mut restored = std::pin::pin!(self.restore_tickets());
-        if tokio::time::timeout(Duration::from_millis(TIMEOUT_MS), &mut restored).await.is_err() {
-            may_link.take_if(|_| !waits_for_state);
-            restored.await;
-        }
+        let mut restored = std::pin::pin!(restore_tickets(self.tickets.clone(), &self.tools));
+        let timeout = Duration::from_millis(TIMEOUT_MS);
+        let postponed = match tokio::time::timeout(timeout, &mut restored).await {
+            Ok(postponed) => postponed,
+            Err(_elapsed) => {
+                may_link.take_if(|_| !waits_for_state);
+                restored.await
+            }
+        };
         may_link.take_if(|_| !waits_for_state);
         if is_due {
             self.apply_start_state().await;
         }
         drop(may_link);
-    }
-
-    async fn restore_tickets(&self) {
-        for edit in &self.tickets {
-            let (user, client) = ("root".to_owned(), "move-over".to_owned());
-            let change = ticket_change(Caller { user, client, ..Caller::default() }, edit);
-            let outcome = existing_cib::submit_with_retry(change, &self.tools).await;
-            // Tickets are refused until all nodes have started. The last node then restores them.
-            if let Some(refusal) = outcome.filter(|outcome| outcome.code != ExitCode::Ok) {
-                tracing::info!("ticket {} is not restored here: {}", edit.ticket, refusal.message);
-            }
-        }
+        let is_moving = || {
+            let document = self.shown.document.borrow();
+            is_unconfigured(&document) || cib::move_over::is_in_maintenance(&document)
+        };
+        retry_tickets(postponed, &self.tools, is_moving).await;
     }
 
     async fn apply_start_state(&self) {
@@ -137,6 +137,53 @@ impl StartupTasks {
     }
 }
 
+/// Restores tickets. Returns those that are refused until all nodes have started with this version.
+async fn restore_tickets(
+    edits: Vec<TicketEdit>,
+    tools: &mpsc::Sender<ToolInput>,
+) -> Vec<TicketEdit> {
+    let mut postponed = Vec::new();
+    for edit in edits {
+        let (user, client) = ("root".to_owned(), "move-over".to_owned());
+        let change = ticket_change(Caller { user, client, ..Caller::default() }, &edit);
+        let Some(outcome) = existing_cib::submit_with_retry(change, tools).await else { break };
+        if outcome.code == ExitCode::UnimplementFeature {
+            postponed.push(edit);
+        } else if outcome.code != ExitCode::Ok {
+            tracing::warn!("ticket {} is not restored: {}", edit.ticket, outcome.message);
+        }
+    }
+    postponed
+}
+
+/// Repeats postponed restores while `is_moving` returns `true`. After the migration, another site
+/// may have been granted the tickets.
+async fn retry_tickets(
+    mut edits: Vec<TicketEdit>,
+    tools: &mpsc::Sender<ToolInput>,
+    is_moving: impl Fn() -> bool,
+) {
+    for edit in &edits {
+        tracing::warn!(
+            "ticket {} is not restored until every node has started with this version or is removed",
+            edit.ticket
+        );
+    }
+    while !edits.is_empty() {
+        tokio::time::sleep(RESTORE_INTERVAL).await;
+        if !is_moving() {
+            break;
+        }
+        edits = restore_tickets(edits, tools).await;
+    }
+    for edit in &edits {
+        tracing::warn!(
+            "maintenance mode has ended, so this node no longer tries to restore ticket {}",
+            edit.ticket
+        );
+    }
+}
+
 /// Returns a `node` element that sets `standby` to `value`, reusing the IDs in `document`.
 fn with_standby(document: &Element, id: &str, name: &str, value: &str) -> Element {
     let known = document.descendants().find(|node| node.name() == "node" && node.id() == Some(id));
@@ -158,6 +205,30 @@ fn with_standby(document: &Element, id: &str, name: &str, value: &str) -> Elemen
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::core::message::Outcome;
+
+    #[tokio::test]
+    async fn a_refused_ticket_is_restored_later_but_only_during_the_migration() {
+        for (is_moving, expected) in [(true, 2), (false, 1)] {
+            let (tools, mut inputs) = mpsc::channel(1);
+            let restore = async move {
+                let edits = vec![TicketEdit::setting("T", &[("granted", "true")])];
+                let postponed = restore_tickets(edits, &tools).await;
+                retry_tickets(postponed, &tools, || is_moving).await;
+            };
+            let daemon = async {
+                let mut requests = 0;
+                while let Some(ToolInput::Submit { reply, .. }) = inputs.recv().await {
+                    requests += 1;
+                    let refusal = Outcome::refused(ExitCode::UnimplementFeature, "n3 is unknown");
+                    reply.send(if requests == 1 { refusal } else { Outcome::done() }).unwrap();
+                }
+                requests
+            };
+            let ((), requests) = tokio::join!(restore, daemon);
+            assert_eq!(requests, expected);
+        }
+    }
 
     #[test]
     fn standby_updates_an_existing_attribute_or_creates_one() {

@@ -110,11 +110,34 @@ impl Leases {
     }
 
     /// Returns the reports that end all leases of a ticket with the revocation `edit`. They include
-    /// the leases of grants that this node has not found in its log yet.
-    pub(super) fn revocations(&self, now: Monotonic, edit: &TicketEdit) -> Vec<LeaseReport> {
-        let end = Some(LeaseEnd::Revoked(edit.clone()));
+    /// the leases of grants that this node has not found in its log yet, and the lease of a grant in
+    /// `table` that only other nodes may still know.
+    pub(super) fn revocations(
+        &self,
+        now: Monotonic,
+        edit: &TicketEdit,
+        table: &TicketTable,
+    ) -> Vec<LeaseReport> {
         let leases = self.0.iter().filter(|(_, lease)| lease.ticket == edit.ticket);
-        leases.map(|(id, one)| LeaseReport { end: end.clone(), ..one.report(*id, now) }).collect()
+        let known = leases.map(|(id, lease)| lease.report(*id, now));
+        let unknown = table
+            .get(&edit.ticket)
+            .filter(|record| record.attributes.is_granted() && !self.knows(record.lease))
+            .map(|record| LeaseReport {
+                id: record.lease,
+                ticket: edit.ticket.clone(),
+                remaining_ms: None,
+                end: None,
+            });
+        let end = Some(LeaseEnd::Revoked(edit.clone()));
+        known.chain(unknown).map(|report| LeaseReport { end: end.clone(), ..report }).collect()
+    }
+
+    /// Drops the leases that have not ended. Returns `true` if there were any.
+    pub(super) fn drop_unended(&mut self) -> bool {
+        let before = self.0.len();
+        self.0.retain(|_, lease| lease.end.is_some());
+        self.0.len() != before
     }
 
     pub(super) fn reports(&self, now: Monotonic) -> Vec<LeaseReport> {

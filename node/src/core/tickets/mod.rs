@@ -14,6 +14,7 @@
 //! - A revocation ends the leases of the ticket at once, and needs no quorum.
 //! - A node that leaves or reboots forgets its leases and learns them again from the others. After
 //!   a stop of all nodes, no lease is left, so replaying the log grants nothing.
+//! - An arbitrator is not part of the site, so no lease outlasts the ordinary nodes there.
 //!
 //! The DC writes the end of a lease to the log as soon as it can. [`requests`] handles changes, and
 //! [`upkeep`] does everything that follows from time and from other nodes. [`stand_in`] covers a

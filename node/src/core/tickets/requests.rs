@@ -160,7 +160,8 @@ impl NodeCore {
                 self.record_ticket_event(now, &edit.ticket, event, (&caller.user, &client), out);
             }
         }
-        let revocations = self.tickets.leases().revocations(now.monotonic, edit);
+        let revocations =
+            self.tickets.leases().revocations(now.monotonic, edit, self.store.tickets());
         self.merge_leases(now, revocations, out);
     }
 
@@ -169,7 +170,8 @@ impl NodeCore {
         let cause =
             if self.view.quorate { "The log cannot be written" } else { "There is no quorum" };
         let message = format!(
-            "{cause}: ticket {} is revoked on {}. The other nodes follow when they are reached",
+            "{cause}: ticket {} is revoked only on {}. Other nodes may still run its resources. \
+             They follow when they are reached, unless they have a newer grant or renewal",
             edit.ticket,
             if here.is_empty() { "this node".to_owned() } else { here.join(", ") }
         );
@@ -231,7 +233,8 @@ impl NodeCore {
         let (leases, record) = (self.tickets.leases(), self.store.tickets().get(&edit.ticket));
         let ended = record.and_then(|one| Some((one.lease, leases.end_of(one, now.monotonic)?)));
         let is_open = ended.as_ref().is_some_and(|(_, end)| !self.is_certain(now, end));
-        if !leases.knows(lease) || (is_open && !edit.touches(GRANTED)) {
+        let needs_state = edit.only_if_new || !edit.touches(GRANTED);
+        if !leases.knows(lease) || (is_open && needs_state) {
             let text = "nodes are still joining; nothing was done, try again in a moment";
             return Err(Outcome::refused(ExitCode::TempFail, text));
         }

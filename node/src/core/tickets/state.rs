@@ -115,6 +115,15 @@ impl Tickets {
         self.leases.merge(now, reports, age_ms)
     }
 
+    /// Drops the leases that have not ended. Returns `true` if there were any.
+    pub(super) fn drop_unended(&mut self, now: Monotonic) -> bool {
+        let has_dropped = self.leases.drop_unended();
+        if has_dropped {
+            (self.check_at, self.save_at) = (now, Some(now));
+        }
+        has_dropped
+    }
+
     /// Loads the state that an earlier daemon has saved. Leases count only in the same `boot`.
     pub(super) fn restore(&mut self, now: Monotonic, saved: &SavedTickets, boot: BootId) {
         if let Ok(file) = serde_json::from_str::<SavedLeases>(&saved.leases)

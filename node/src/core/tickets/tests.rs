@@ -298,6 +298,94 @@ fn a_revocation_without_quorum_takes_effect_and_survives_a_reboot_of_its_node() 
 }
 
 #[test]
+fn a_rebooted_node_without_quorum_revokes_the_grant_in_its_log() {
+    let mut cluster = site(UNFENCED, "stop");
+    let (dc, lone) = (cluster.dc(), cluster.follower());
+    cluster.grant(dc);
+    cluster.set_ticket(dc, &[("room", "7")]);
+    cluster.run(1_000);
+    cluster.power_off(lone);
+    cluster.view(&without(lone), true);
+    cluster.held.extend(without(lone).into_iter().flat_map(|node| [(node, lone), (lone, node)]));
+    cluster.start(lone, false);
+    cluster.view(&[lone], false);
+    cluster.run(1_000);
+    let outcome = cluster.set_ticket(lone, &[(GRANTED, "false")]);
+    assert_eq!(outcome.code, ExitCode::Ok);
+    assert!(outcome.message.contains("Other nodes may still run"), "{}", outcome.message);
+    assert!(cluster.runs());
+    cluster.held.clear();
+    cluster.view(&NODES, true);
+    cluster.run(5_000);
+    assert!(!cluster.runs() && NODES.into_iter().all(|node| !cluster.is_granted(node)));
+}
+
+/// Returns a pair with the arbitrator `n3` and a granted ticket.
+fn pair_with_arbitrator() -> Cluster {
+    let mut cluster = Cluster::switched_off(3);
+    cluster.arbitrators.insert(NODES[2]);
+    NODES.into_iter().for_each(|node| cluster.start(node, true));
+    cluster.view(&NODES, true);
+    cluster.run(5_000);
+    cluster.grant(NODES[0]);
+    assert!(cluster.is_granted(NODES[2]));
+    cluster
+}
+
+#[test]
+fn an_arbitrator_keeps_no_grant_through_a_reboot_of_the_site() {
+    for is_noticed in [true, false] {
+        let mut cluster = pair_with_arbitrator();
+        NODES[..2].iter().for_each(|node| cluster.power_off(*node));
+        if is_noticed {
+            cluster.view(&NODES[2..], false);
+            cluster.run(1_000);
+        }
+        NODES[..2].iter().for_each(|node| cluster.start(*node, false));
+        cluster.run(100);
+        cluster.view(&NODES, true);
+        cluster.run(5_000);
+        assert!(NODES.into_iter().all(|node| !cluster.is_granted(node)), "{is_noticed}");
+    }
+}
+
+#[test]
+fn an_arbitrator_learns_a_grant_again_from_nodes_that_have_kept_it() {
+    let mut cluster = pair_with_arbitrator();
+    cluster.view(&NODES[2..], false);
+    cluster.view(&NODES[..2], true);
+    cluster.run(3_000);
+    assert!(!cluster.is_granted(NODES[2]));
+    cluster.view(&NODES, true);
+    cluster.run(3_000);
+    assert!(NODES.into_iter().all(|node| cluster.is_granted(node)));
+}
+
+#[test]
+fn a_restored_grant_waits_until_the_former_one_is_known_to_be_forgotten() {
+    let mut cluster = site(UNFENCED, "stop");
+    cluster.grant(cluster.dc());
+    for node in NODES {
+        cluster.power_off(node);
+        cluster.host(node).executor_ignores_commands = true;
+    }
+    cluster.start_all();
+    cluster.run(1_000);
+    let edit = TicketEdit { only_if_new: true, ..TicketEdit::setting("T", &[(GRANTED, "true")]) };
+    let early = cluster.submit_ticket(NODES[0], "root", &edit);
+    cluster.run(100);
+    assert_ne!(cluster.code(early), Some(ExitCode::Ok));
+    for node in NODES {
+        cluster.host(node).executor_ignores_commands = false;
+        cluster.restart_executor(node);
+    }
+    cluster.run(5_000);
+    cluster.submit_ticket(NODES[0], "root", &edit);
+    cluster.run(1_000);
+    assert!(cluster.runs());
+}
+
+#[test]
 fn a_ticket_is_lost_even_if_full_disks_prevent_the_election_of_a_dc() {
     for (full, revokes) in [(&NODES[..], true), (&NODES[..2], true), (&NODES[1..], false)] {
         let mut cluster = site(UNFENCED, "stop");

@@ -8,8 +8,8 @@ use crmd::core::interface::Duty;
 use crmd::core::journal::{JournalEntry, JournalEvent};
 use crmd::core::ticket_entry::{LeaseEnd, LeaseId, TicketEntry, TicketEvent};
 use membership::raft;
-use model::NodeId;
 use model::ticket::TicketEdit;
+use model::{NodeId, View};
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 
 use super::leases::LeaseReport;
@@ -29,11 +29,36 @@ impl NodeCore {
         self.update_tickets(now, out);
     }
 
-    /// Sends all leases to a node that may lack some.
+    /// Sends all leases to a node that may lack some. An arbitrator sends only those that have
+    /// ended, because it may not know yet that all ordinary nodes have rebooted.
     pub(in crate::core) fn send_leases(&self, now: Now, to: NodeId, out: &mut Vec<Output>) {
-        let leases = self.tickets.leases().reports(now.monotonic);
+        let mut leases = self.tickets.leases().reports(now.monotonic);
+        if self.is_arbitrator() {
+            leases.retain(|lease| lease.end.is_some());
+        }
         if !leases.is_empty() {
             self.send(to, PeerMessage::TicketLeases(leases), out);
+        }
+    }
+
+    /// Makes an arbitrator drop its running leases if no ordinary node's daemon stays a member in
+    /// the `next` view. It asks the new members for theirs, which may have arrived before the view.
+    pub(in crate::core) fn drop_leases_of_lost_site(
+        &mut self,
+        now: Now,
+        next: &View,
+        out: &mut Vec<Output>,
+    ) {
+        let is_ordinary = |node: &NodeId| !self.settings.arbitrators.contains(node);
+        let ordinary: Vec<NodeId> = next.members.keys().copied().filter(is_ordinary).collect();
+        let daemon = |view: &View, node: &NodeId| {
+            view.members.get(node).map(|member| (member.boot, member.incarnation))
+        };
+        let has_site = ordinary.iter().any(|node| daemon(&self.view, node) == daemon(next, node));
+        if self.is_arbitrator() && !has_site && self.tickets.drop_unended(now.monotonic) {
+            for node in ordinary {
+                self.send(node, PeerMessage::TicketLeases(Vec::new()), out);
+            }
         }
     }
 
