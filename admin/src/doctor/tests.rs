@@ -386,7 +386,7 @@ fn the_files_of_booth_must_be_equal_and_private_on_all_nodes() {
 }
 
 /// Returns the facts of a pair whose quorum device is connected with TLS and votes.
-fn with_device(change: impl FnOnce(&mut DeviceStatus)) -> Facts {
+fn with_quorum_device(change: impl FnOnce(&mut DeviceStatus)) -> Facts {
     let mut facts = facts(GOOD);
     for id in [1, 2] {
         let link = |number| serde_json::json!({"link": number, "address": format!("10.0.{number}.{id}"), "up": true});
@@ -410,20 +410,23 @@ fn with_device(change: impl FnOnce(&mut DeviceStatus)) -> Facts {
 #[test]
 fn a_quorum_device_must_vote_use_tls_and_run_outside_the_cluster() {
     use ProblemKind::{EvenVotes, QuorumDeviceError, QuorumDeviceSetting};
-    let mut facts = with_device(|_| {});
+    let mut facts = with_quorum_device(|_| {});
     assert_eq!(kinds(&facts), []);
     facts.info.membership.device = None;
     assert_eq!(kinds(&facts), [EvenVotes]);
-    assert_eq!(kinds(&with_device(|one| one.vote = Some(DeviceVote::Denied))), [QuorumDeviceError]);
-    assert_eq!(kinds(&with_device(|one| one.tls_active = false)), [QuorumDeviceSetting]);
-    let on_node = texts(&with_device(|one| one.host = "10.0.1.2".to_owned()));
+    assert_eq!(
+        kinds(&with_quorum_device(|one| one.vote = Some(DeviceVote::Denied))),
+        [QuorumDeviceError]
+    );
+    assert_eq!(kinds(&with_quorum_device(|one| one.tls_active = false)), [QuorumDeviceSetting]);
+    let on_node = texts(&with_quorum_device(|one| one.host = "10.0.1.2".to_owned()));
     assert!(on_node[0].contains("runs on the node ser2"), "{on_node:?}");
 }
 
 #[test]
 fn a_certificate_for_the_quorum_device_must_fit_the_cluster_and_last() {
     let found = |cluster_name: &str, days: i64| {
-        let mut facts = with_device(|_| {});
+        let mut facts = with_quorum_device(|_| {});
         let (cluster_name, expires) =
             (cluster_name.to_owned(), Some(WallTime::from_secs(days * 86_400)));
         let host = facts.hosts.get_mut("ser2").unwrap().as_mut().unwrap();
