@@ -43,6 +43,7 @@ pub struct Holder {
 
 /// A ticket that has a state, or that a constraint names.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[schemars(rename = "TicketView")]
 pub struct Ticket {
     pub id: String,
     pub state: TicketState,
