@@ -8,6 +8,7 @@ use node::core::message::{Action, Caller, Change, Outcome, Target, ToolId, ToolR
 
 use crate::configuration::{self, nvpair};
 use crate::invariants::kept_writes;
+use crate::setting::Kind;
 use crate::tickets::TicketChange;
 use crate::world::{SimEvent, World};
 
@@ -225,9 +226,9 @@ impl World {
     }
 
     /// Queues another resource cleanup for a failure that is reported after fault injection has
-    /// ended, if fencing cannot resolve it.
+    /// ended, if fencing cannot resolve it or no other node may be left to run the resource.
     pub(crate) fn clean_up_late_failure(&mut self) {
-        if self.calm && !self.setting.fencing.works() {
+        if self.calm && (!self.setting.fencing.works() || self.setting.kind == Kind::Growing) {
             self.client.todo.push_back(AdminRequest::Cleanup);
         }
     }

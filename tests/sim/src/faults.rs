@@ -5,6 +5,7 @@ use model::{NodeId, ResourceId};
 use crate::client::AdminRequest;
 use crate::host::{Hang, STUCK_MS};
 use crate::invariants::healthy_node::Harm;
+use crate::invariants::one_side::Split;
 use crate::setting::{Fencing, Kind, Pace, RESOURCES, TOKEN_MS};
 use crate::world::{SimEvent, World};
 
@@ -493,8 +494,14 @@ impl World {
     }
 
     fn hang_loop(&mut self, node: NodeId) {
+        // The client of a quorum device keeps running, and must not keep the vote from the peer.
+        let outlasts_vote = self.setting.device.is_some() && self.random.permille(600);
         let longest = self.random.weighted(&[(2, 2_500), (1, 10_000)]);
-        let (now, end) = (self.now, self.draw_end(50, longest));
+        let (shortest, longest) = if outlasts_vote { (17_000, 20_000) } else { (50, longest) };
+        let (now, end) = (self.now, self.draw_end(shortest, longest));
+        if outlasts_vote && self.hosts.len() == 2 {
+            self.causes.note_split(Split::new(&[node], now + STUCK_MS));
+        }
         let Some(daemon) = &mut self.host(node).core else { return };
         daemon.stalled_until = daemon.stalled_until.max(end);
         let life = daemon.life;

@@ -164,6 +164,7 @@ impl World {
             }
             let is_stuck = stalled_until > now || is_withdrawn;
             self.group_event(node, Event::Stuck(is_stuck));
+            self.device_client_event(node, qdevice::core::Event::Suspend(is_stuck));
         }
     }
 

@@ -11,8 +11,9 @@ use model::{Monotonic, NodeId};
 use qdevice::core::{Client, ClientMessage, Effect, Event, ServerMessage, Settings};
 
 use crate::qnetd::{Outbox, Server};
-use crate::setting::TOKEN_MS;
+use crate::setting::{Fencing, TOKEN_MS};
 use crate::step::Step;
+use crate::watchdog::WATCHDOG_MS;
 use crate::world::{SimEvent, World};
 
 /// The ID under which the device's host takes part in network cuts.
@@ -100,6 +101,10 @@ impl World {
         let daemon = self.hosts.get(&node).and_then(|host| host.core.as_ref());
         let Some(daemon) = daemon.filter(|_| self.setting.device.is_some()) else { return };
         let settings = Settings::new(&daemon.conf.parse(&self.setting), node, TOKEN_MS);
+        let settings = settings.map(|settings| match self.setting.fencing {
+            Fencing::Watchdog => settings.with_watchdog(WATCHDOG_MS),
+            _ => settings,
+        });
         self.device_client_event(node, Event::Configure(settings));
     }
 

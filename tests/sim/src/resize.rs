@@ -120,10 +120,17 @@ impl World {
 
     /// Destroys the cluster on a node that has stopped in order, if the node is being removed and
     /// has left no resource running. Returns `true` if it did.
+    ///
+    /// If the log does not record its stop, the operator starts it again and repeats the removal. The
+    /// cluster would otherwise wait for the fencing of a node that it no longer knows.
     pub(crate) fn destroy_if_removed(&mut self, node: NodeId) -> bool {
         let is_removed = matches!(self.resizing.current, Some((id, Phase::Stop)) if id == node);
+        let mut daemons = self.hosts.values().filter_map(|host| host.core.as_ref());
+        let is_released = daemons.any(|daemon| {
+            daemon.core.store().records().get(&node).is_some_and(|record| !record.may_run())
+        });
         let host = self.host(node);
-        if !is_removed || host.may_run_resources() {
+        if !is_removed || !is_released || host.may_run_resources() {
             return false;
         }
         host.conf = None;

@@ -176,6 +176,9 @@ fn whole(world: &World) -> Result<(), String> {
     if world.schedule.faults_end_at > world.now || !world.agents.is_empty() {
         return Err("a fault or a fence agent has not ended".to_owned());
     }
+    if world.hosts.values().flat_map(|host| host.processes.values()).any(|agent| agent.is_faulty) {
+        return Err("a hung resource agent has not ended".to_owned());
+    }
     if !world.have_all_device_vote() {
         return Err("a node lacks the vote of the quorum device".to_owned());
     }

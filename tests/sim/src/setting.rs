@@ -116,14 +116,12 @@ pub struct QuorumDevice {
 }
 
 impl QuorumDevice {
-    fn draw(chance: &mut Random, tie_breaker: TieBreaker, fencing: Fencing) -> Self {
-        // A longer timeout would let the watchdogs expire before the device decides.
-        let long = if fencing == Fencing::Watchdog { 0 } else { 1 };
+    fn draw(chance: &mut Random, tie_breaker: TieBreaker) -> Self {
         Self {
             tie_breaker,
             keeps_active_partition: chance.permille(800),
             heuristics: chance.weighted(&[(2, "off"), (1, "on"), (1, "sync")]),
-            timeout_ms: chance.weighted(&[(4, None), (long, Some(2_000)), (long, Some(5_000))]),
+            timeout_ms: chance.weighted(&[(4, None), (1, Some(2_000)), (1, Some(5_000))]),
         }
     }
 }
@@ -218,7 +216,7 @@ impl Setting {
             kind,
             nodes,
             auto_tie_breaker,
-            device: has_device.then(|| QuorumDevice::draw(chance, tie_breaker, fencing)),
+            device: has_device.then(|| QuorumDevice::draw(chance, tie_breaker)),
             arbitrator: (kind == Kind::Arbitrator).then(|| NodeId(chance.node_number(nodes))),
             links,
             fencing,
@@ -237,12 +235,6 @@ impl Setting {
             awaits_dc: chance.permille(400),
             has_ticket: kind != Kind::Growing && chance.permille(150),
         }
-    }
-
-    /// Returns `true` if half of the nodes may continue without fencing. Under `two_node`, both
-    /// nodes could do so, and the acknowledged changes of one would be discarded by design.
-    pub fn may_go_alone(&self) -> bool {
-        self.kind == Kind::TieBreaker || self.device.is_some()
     }
 
     /// Returns `true` if sbd runs on `node`.

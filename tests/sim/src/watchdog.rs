@@ -19,7 +19,7 @@ use crate::world::{SimEvent, World};
 
 const TIMEOUTS: Timeouts = Timeouts { watchdog: 3, allocate: 2, interval: 1, msgwait: 6 };
 
-const WATCHDOG_MS: u64 = TIMEOUTS.watchdog as u64 * 1_000;
+pub(crate) const WATCHDOG_MS: u64 = TIMEOUTS.watchdog as u64 * 1_000;
 
 /// sbd's `msgwait`: the time after which a reset message on the shared disk is assumed to have
 /// taken effect.

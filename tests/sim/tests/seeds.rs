@@ -4,7 +4,7 @@
 //! invariants detect a deliberately disabled safety mechanism. For more seeds, use
 //! `cargo run --release --bin sim -- --seeds 2000 --steps 1000`.
 
-use sim::{Counts, Protection, RunOptions, run};
+use sim::{Counts, Protection, RunOptions, Selector, run};
 
 fn order(seed: u64, steps: u64) -> RunOptions {
     RunOptions { seed, steps, removed: None, trace: false }
@@ -13,7 +13,9 @@ fn order(seed: u64, steps: u64) -> RunOptions {
 #[test]
 fn random_clusters_stay_safe_under_faults_and_recover() {
     let mut counts = Counts::default();
-    for seed in 1..=40 {
+    let halves: Vec<Selector> = ["ffsplit", "4-nodes"].map(|name| name.parse().unwrap()).into();
+    let has_halves = |seed: &u64| halves.iter().all(|selector| selector.selects(*seed));
+    for seed in (1..=30).chain((31..).filter(has_halves).take(12)) {
         let report = run(order(seed, 400));
         assert_eq!(
             report.failure, None,

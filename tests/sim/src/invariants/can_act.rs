@@ -7,12 +7,19 @@
 //!
 //! Exemptions, because the partition cannot confirm that the missing nodes are off:
 //! - The fence devices always fail, or no fence device is configured yet.
+//! - The cluster has only watchdogs, and `have-watchdog` is not set. That is so for a moment after
+//!   all nodes have booted, until they have promised each other that their watchdogs are armed.
 //! - Maintenance mode prevents fencing.
 //! - A member is cut off from the storage or from sbd's disk, through which it would fence.
+//!
+//! One more exemption is for `two_node`, which gives a node quorum whatever its log says. If that
+//! node is not one of two voters, or has not met the other voter since it started, it may lack
+//! acknowledged changes. It then keeps its resources and waits for its peer or for the operator.
 
 use std::collections::BTreeMap;
 
 use crmd::core::interface::Duty;
+use membership::core::log_claim::Share;
 use model::{NodeId, View};
 
 use crate::setting::Fencing;
@@ -65,22 +72,34 @@ pub(crate) fn check(world: &mut World) -> Result<(), String> {
 /// Returns `true` if the partition `view` has no DC, although it is stable and can fence.
 fn must_elect(world: &World, view: &View) -> bool {
     let fencing = world.setting.fencing;
-    let needs_no_proof = fencing == Fencing::Disabled && world.setting.may_go_alone();
     let can_fence = fencing.works() && world.devices_fail_until <= world.now;
     let is_ready = |node: &NodeId| {
         let Some(host) = world.hosts.get(node) else { return false };
         let Some(daemon) = &host.core else { return false };
+        let may_be_outdated = daemon.conf.is_two_node(&world.setting)
+            && view.members.len() == 1
+            && daemon.core.consensus().claim().is_some_and(|claim| {
+                matches!(claim.judge(&[*node]).share, Share::Minority | Share::DoubtfulHalf)
+            });
         daemon.core.view() == view
+            && !may_be_outdated
             && daemon.core.controller().duty() != Duty::Dc
             && !daemon.core.is_leaving()
             && daemon.frozen_until.max(daemon.stalled_until) <= world.now
+            && (fencing != Fencing::Watchdog || has_watchdogs(daemon.core.store().committed()))
             && host.hang.is_none()
             && host.cut_off_at.is_none()
             && host.sbd.disk_lost_until <= world.now
             && view.members.keys().all(|other| !world.is_blocked(*node, *other))
     };
-    (can_fence || needs_no_proof)
+    (can_fence || fencing == Fencing::Disabled)
         && world.client.configured
         && world.causes.lets_resources_stop()
         && view.members.keys().all(is_ready)
+}
+
+fn has_watchdogs(document: &cib::Element) -> bool {
+    document
+        .descendants()
+        .any(|pair| pair.get("name") == Some("have-watchdog") && pair.get("value") == Some("true"))
 }

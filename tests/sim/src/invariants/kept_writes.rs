@@ -3,8 +3,8 @@
 //! A node that has a write must also have all writes that were acknowledged before that one was
 //! sent. After the recovery, every node must have all acknowledged writes.
 //!
-//! This also holds without fencing, because the simulator never lets a node continue alone under
-//! `two_node` in such a cluster.
+//! This also holds without fencing, because the nodes of such a cluster fail only by losing power.
+//! Two halves therefore never continue at the same time.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,7 +1,8 @@
 //! Invariant 14: with a quorum device, exactly one half serves after an even split or the loss of
 //! the other half. One half has quorum, and the halves never both ask to fence each other.
 //!
-//! A reset by sbd counts as a fencing by the other half.
+//! A node of a pair whose main loop hangs counts as a lost half. A reset by sbd counts as a fencing
+//! by the other half.
 //!
 //! Exemptions:
 //! - The invariant is checked only while the split is the only injected fault since the cluster
@@ -50,7 +51,7 @@ pub(crate) fn check(world: &mut World) -> Result<(), String> {
     let mut has_quorum = false;
     for (node, host) in &world.hosts {
         let Some(daemon) = &host.core else { continue };
-        has_quorum |= daemon.core.view().quorate;
+        has_quorum |= daemon.core.view().quorate && daemon.stalled_until <= world.now;
         for target in daemon.core.fencer().targets().filter_map(|target| target.node) {
             if split.half.contains(&target) != split.half.contains(node) {
                 split.check_target(target)?;
