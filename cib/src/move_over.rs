@@ -286,7 +286,7 @@ mod tests {
             node.attributes,
             expected.map(|(name, value)| (name.to_owned(), value.to_owned()))
         );
-        let file = document(&[(SAVED, &encode(std::slice::from_ref(&node)))]).to_xml();
+        let file = document(&[(SAVED, &encode(std::slice::from_ref(&node), &[]))]).to_xml();
         assert_eq!(saved(&crate::parse(&file).unwrap()), [node]);
         assert_eq!(saved(&document(&[(SAVED, "<nodes")])), []);
     }
