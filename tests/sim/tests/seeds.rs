@@ -10,12 +10,16 @@ fn order(seed: u64, steps: u64) -> RunOptions {
     RunOptions { seed, steps, removed: None, trace: false }
 }
 
+/// Returns the first `count` seeds after 30 whose clusters have the properties `names`.
+fn seeds_with(names: &str, count: usize) -> impl Iterator<Item = u64> {
+    let selectors: Vec<Selector> = names.split(',').filter_map(|name| name.parse().ok()).collect();
+    (31..).filter(move |seed| selectors.iter().all(|one| one.selects(*seed))).take(count)
+}
+
 #[test]
 fn random_clusters_stay_safe_under_faults_and_recover() {
     let mut counts = Counts::default();
-    let halves: Vec<Selector> = ["ffsplit", "4-nodes"].map(|name| name.parse().unwrap()).into();
-    let has_halves = |seed: &u64| halves.iter().all(|selector| selector.selects(*seed));
-    for seed in (1..=30).chain((31..).filter(has_halves).take(12)) {
+    for seed in (1..=30).chain(seeds_with("ffsplit,4-nodes", 6)).chain(seeds_with("ticket", 6)) {
         let report = run(order(seed, 400));
         assert_eq!(
             report.failure, None,
