@@ -7,8 +7,8 @@
 //!
 //! Exemptions, because the partition cannot confirm that the missing nodes are off:
 //! - The fence devices always fail, or no fence device is configured yet.
-//! - The cluster has only watchdogs, and `have-watchdog` is not set. That is so for a moment after
-//!   all nodes have booted, until they have promised each other that their watchdogs are armed.
+//! - The cluster has only watchdogs, and `have-watchdog` is not set or the log has no watchdog of a
+//!   missing node. That is so for a moment after all nodes have booted.
 //! - Maintenance mode prevents fencing.
 //! - A member is cut off from the storage or from sbd's disk, through which it would fence.
 //!
@@ -21,6 +21,7 @@ use std::collections::BTreeMap;
 use crmd::core::interface::Duty;
 use membership::core::log_claim::Share;
 use model::{NodeId, View};
+use node::core::NodeCore;
 
 use crate::setting::Fencing;
 use crate::world::World;
@@ -86,7 +87,7 @@ fn must_elect(world: &World, view: &View) -> bool {
             && daemon.core.controller().duty() != Duty::Dc
             && !daemon.core.is_leaving()
             && daemon.frozen_until.max(daemon.stalled_until) <= world.now
-            && (fencing != Fencing::Watchdog || has_watchdogs(daemon.core.store().committed()))
+            && (fencing != Fencing::Watchdog || knows_watchdogs(&daemon.core))
             && host.hang.is_none()
             && host.cut_off_at.is_none()
             && host.sbd.disk_lost_until <= world.now
@@ -98,8 +99,17 @@ fn must_elect(world: &World, view: &View) -> bool {
         && view.members.keys().all(is_ready)
 }
 
-fn has_watchdogs(document: &cib::Element) -> bool {
-    document
-        .descendants()
-        .any(|pair| pair.get("name") == Some("have-watchdog") && pair.get("value") == Some("true"))
+/// Returns `true` if `core` may rely on the watchdogs of all missing nodes.
+fn knows_watchdogs(core: &NodeCore) -> bool {
+    let is_set =
+        core.store().committed().descendants().any(|pair| {
+            pair.get("name") == Some("have-watchdog") && pair.get("value") == Some("true")
+        });
+    let (guaranteed, settings) = (core.fencer().self_fencing_nodes(), core.settings());
+    let is_covered = |node: &NodeId| {
+        core.view().members.contains_key(node)
+            || settings.arbitrators.contains(node)
+            || guaranteed.contains(&core.name_of(*node))
+    };
+    is_set && settings.nodelist.keys().all(is_covered)
 }
