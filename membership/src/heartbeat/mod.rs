@@ -121,7 +121,7 @@ enum Command {
     Leave,
     WaitForAllSatisfied,
     Log(Box<LogClaim>),
-    Device(DeviceAnswer),
+    Device(DeviceAnswer, Option<Duration>),
     ExpectedVotes(u32),
     ServesWithoutQuorum(bool),
     DropPreviousKey,
@@ -300,9 +300,14 @@ impl Handle {
     }
 
     /// Returns a function with which another thread reports the votes of the quorum device.
-    pub fn device_answers(&self) -> std::io::Result<impl Fn(DeviceAnswer) + Send + use<>> {
+    ///
+    /// The second argument is the host's uptime at which a granted vote ends. The heartbeat thread
+    /// enforces it, because the other thread has no real-time scheduling and may be starved.
+    pub fn device_answers(
+        &self,
+    ) -> std::io::Result<impl Fn(DeviceAnswer, Option<Duration>) + Send + use<>> {
         let (commands, wake) = (self.commands.clone(), self.wake.try_clone()?);
-        Ok(move |answer| send(&commands, &wake, Command::Device(answer)))
+        Ok(move |answer, end| send(&commands, &wake, Command::Device(answer, end)))
     }
 
     /// Overrides the expected votes until corosync.conf next changes them.

@@ -154,6 +154,32 @@ fn a_thread_that_ends_without_leaving_is_lost_after_the_token() {
 }
 
 #[test]
+fn a_vote_of_the_quorum_device_ends_with_its_lease_even_if_the_client_is_silent() {
+    use model::quorum_device::{DeviceAnswer, DeviceVote};
+    // The addresses differ from those of the other test on this port.
+    let text = format!(
+        "totem {{\nversion: 2\ncluster_name: my\ninterface {{\nmcastport: {}\n}}\n}}\n\
+         nodelist {{\nnode {{\nring0_addr: 127.0.2.1\nnodeid: 1\n}}\n\
+         node {{\nring0_addr: 127.0.2.2\nnodeid: 2\n}}\n}}\n\
+         quorum {{\ndevice {{\nmodel: net\nnet {{\nhost: q\n}}\n}}\n}}\n",
+        port(0)
+    );
+    let one = start(&corosync_conf::load(&text, "corosync.conf").unwrap(), 1, 1, 1);
+    let asked = one.wait_for("question", |notice| matches!(notice, Notice::AskDevice(_)));
+    let Notice::AskDevice(question) = asked else { panic!("{asked:?}") };
+    let grant = DeviceAnswer { view: question.view, vote: DeviceVote::Granted };
+    let report = one.handle.device_answers().unwrap();
+    for (lease, vote) in [(WAIT_TIMEOUT, DeviceVote::Granted), (PAUSE, DeviceVote::Unreachable)] {
+        report(grant, Some(super::uptime() + lease));
+        let end = Instant::now() + WAIT_TIMEOUT;
+        while one.handle.snapshot().quorum.device.and_then(|device| device.vote) != Some(vote) {
+            assert!(Instant::now() < end, "not {vote:?}: {:?}", one.handle.snapshot());
+            std::thread::sleep(PAUSE);
+        }
+    }
+}
+
+#[test]
 fn a_hung_controller_silences_its_node() {
     let conf = conf(2, port(2), 1000);
     let one = start(&conf, 1, 1, 1);

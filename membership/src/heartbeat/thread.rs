@@ -21,6 +21,7 @@ use std::sync::mpsc::{Sender, TryRecvError};
 use std::time::Duration;
 
 use exec::realtime;
+use model::quorum_device::{DeviceAnswer, DeviceVote};
 use model::{Monotonic, NodeId, NodeName};
 use nix::poll::{PollFd, PollFlags, ppoll};
 use nix::sys::time::TimeSpec;
@@ -139,6 +140,8 @@ struct Thread<Tell> {
     group: Group,
     shared: Arc<Shared>,
     real_time: bool,
+    /// The view that has the quorum device's vote, and the time at which the vote ends.
+    device_lease: Option<(u64, Monotonic)>,
     stuck: bool,
     /// The total time for which this thread has been paused since the controller last made
     /// progress. It is added to the controller's timeout.
@@ -186,6 +189,7 @@ pub(super) fn run(start: Start, inbox: &Inbox, notify: impl FnMut(Notice)) {
         neighbors: Neighbors::watch().ok(),
         shared,
         real_time,
+        device_lease: None,
         stuck: false,
         stuck_grace_ms: 0,
         alive_ms: now.0,
@@ -211,7 +215,7 @@ pub(super) fn run(start: Start, inbox: &Inbox, notify: impl FnMut(Notice)) {
         // Compute the deadline from the time of the last event, not from the current time. If the
         // thread was paused since that event, `late_ms` then includes the pause.
         let due = thread.group.wake_at(thread.seen_at);
-        thread.wait(due, &woken);
+        thread.wait(thread.device_lease.map_or(due, |(_, end)| due.min(end)), &woken);
         thread.seen_at = thread.now();
         let late_ms = thread.seen_at.since(due);
         // Report how late this thread woke before handling any other event. Otherwise the state
@@ -223,6 +227,7 @@ pub(super) fn run(start: Start, inbox: &Inbox, notify: impl FnMut(Notice)) {
         let mut drained = [0; 64];
         while woken.read(&mut drained).is_ok_and(|count| count > 0) {}
         thread.process_commands(inbox);
+        thread.expire_device_lease();
         thread.reopen();
     }
 }
@@ -398,6 +403,23 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
         }
     }
 
+    fn device_answered(&mut self, mut answer: DeviceAnswer, lease_end: Option<Duration>) {
+        let end = lease_end.map(|uptime| uptime.saturating_sub(self.shared.began).as_millis());
+        let end = end.map(|ms| Monotonic(u64::try_from(ms).unwrap_or(u64::MAX)));
+        self.device_lease = end.map(|end| (answer.view, end));
+        if end.is_some_and(|end| end <= self.now()) {
+            (self.device_lease, answer.vote) = (None, DeviceVote::Unreachable);
+        }
+        self.handle_event(Event::Device(answer));
+    }
+
+    fn expire_device_lease(&mut self) {
+        let now = self.now();
+        if let Some((view, _)) = self.device_lease.take_if(|(_, end)| *end <= now) {
+            self.handle_event(Event::Device(DeviceAnswer { view, vote: DeviceVote::Unreachable }));
+        }
+    }
+
     /// Stops the heartbeats while the controller's loop hangs.
     fn watch_controller(&mut self) {
         let alive_ms = self.shared.alive_ms.load(Ordering::Relaxed);
@@ -432,7 +454,7 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
                 Ok(Command::Leave) => self.handle_event(Event::LeaveRequested),
                 Ok(Command::WaitForAllSatisfied) => self.handle_event(Event::WaitForAllSatisfied),
                 Ok(Command::Log(claim)) => self.handle_event(Event::Log(claim)),
-                Ok(Command::Device(answer)) => self.handle_event(Event::Device(answer)),
+                Ok(Command::Device(answer, end)) => self.device_answered(answer, end),
                 Ok(Command::ExpectedVotes(votes)) => self.handle_event(Event::ExpectedVotes(votes)),
                 Ok(Command::ServesWithoutQuorum(serves)) => {
                     self.handle_event(Event::ServesWithoutQuorum(serves));

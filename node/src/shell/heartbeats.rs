@@ -168,7 +168,9 @@ impl Heartbeats {
     }
 
     /// Returns a function with which another thread reports the votes of the quorum device.
-    pub(super) fn device_answers(&self) -> std::io::Result<impl Fn(DeviceAnswer) + Send + use<>> {
+    pub(super) fn device_answers(
+        &self,
+    ) -> std::io::Result<impl Fn(DeviceAnswer, Option<Duration>) + Send + use<>> {
         self.handle.device_answers()
     }
 

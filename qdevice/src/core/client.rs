@@ -161,6 +161,13 @@ impl Client {
         times.into_iter().flatten().min()
     }
 
+    /// Returns the last answer and the end of its lease, if the answer is a grant.
+    pub fn lease(&self) -> Option<(DeviceAnswer, Monotonic)> {
+        let vote = self.answer.filter(|vote| *vote == DeviceVote::Granted)?;
+        let view = self.question.as_ref()?.view;
+        Some((DeviceAnswer { view, vote }, self.link.as_ref()?.expiry()?))
+    }
+
     /// Returns the state for tools. `wall` converts a time.
     pub fn status(&self, wall: impl Fn(Monotonic) -> WallTime) -> Option<DeviceStatus> {
         let link = self.link.as_ref()?;

@@ -34,11 +34,12 @@ pub struct Handle {
 
 impl Handle {
     /// Starts the thread. `db` is the directory of the certificates. The thread calls `on_answer`
-    /// before it tells the server anything that depends on the answer. `suspended` is `true` while
-    /// this node sends no heartbeats.
+    /// before it tells the server anything that depends on the answer. A grant comes with the
+    /// host's uptime at which it ends, and is repeated whenever that time changes. `suspended` is
+    /// `true` while this node sends no heartbeats.
     pub fn spawn(
         db: PathBuf,
-        on_answer: impl Fn(DeviceAnswer) + Send + 'static,
+        on_answer: impl Fn(DeviceAnswer, Option<Duration>) + Send + 'static,
         notices: mpsc::UnboundedSender<Notice>,
         suspended: watch::Receiver<bool>,
     ) -> io::Result<Self> {
@@ -53,7 +54,6 @@ impl Handle {
             heuristics: JoinSet::new(),
             cancel_heuristics: None,
             on_answer: Box::new(on_answer),
-            answered_view: None,
             notices,
             status: status_sender,
         };
@@ -107,8 +107,7 @@ struct Driver {
     heuristics: JoinSet<Event>,
     /// Dropping this kills the commands of the latest run.
     cancel_heuristics: Option<watch::Sender<()>>,
-    on_answer: Box<dyn Fn(DeviceAnswer) + Send>,
-    answered_view: Option<u64>,
+    on_answer: Box<dyn Fn(DeviceAnswer, Option<Duration>) + Send>,
     notices: mpsc::UnboundedSender<Notice>,
     status: watch::Sender<Option<DeviceStatus>>,
 }
@@ -123,15 +122,6 @@ async fn next_of(connection: &mut Option<Connection>) -> Event {
     match connection {
         Some(connection) => connection.next().await,
         None => std::future::pending().await,
-    }
-}
-
-impl Drop for Driver {
-    /// Withdraws the vote after a panic, because nothing would end its lease.
-    fn drop(&mut self) {
-        if let Some(view) = self.answered_view.filter(|_| std::thread::panicking()) {
-            (self.on_answer)(DeviceAnswer { view, vote: DeviceVote::Unreachable });
-        }
     }
 }
 
@@ -166,12 +156,22 @@ impl Driver {
             self.prepare(settings.as_ref());
         }
         let (now, mut effects) = (now(), Vec::new());
+        let lease = self.client.lease();
         self.client.handle(now, event, &mut effects);
         let wall_ms = jiff::Timestamp::now().as_millisecond();
         let wall = |at| WallTime(wall_ms.saturating_sub_unsigned(now.since(at)));
         self.status.send_replace(self.client.status(wall));
         for effect in effects {
             self.apply(effect);
+        }
+        if lease.is_some() && self.client.lease() != lease {
+            self.report_lease();
+        }
+    }
+
+    fn report_lease(&self) {
+        if let Some((answer, end)) = self.client.lease() {
+            (self.on_answer)(answer, Some(Duration::from_millis(end.0)));
         }
     }
 
@@ -189,10 +189,8 @@ impl Driver {
 
     fn apply(&mut self, effect: Effect) {
         match effect {
-            Effect::Answer(answer) => {
-                self.answered_view = Some(answer.view);
-                (self.on_answer)(answer);
-            }
+            Effect::Answer(answer) if answer.vote == DeviceVote::Granted => self.report_lease(),
+            Effect::Answer(answer) => (self.on_answer)(answer, None),
             Effect::Notify(notice) => {
                 // Without a receiver, the daemon is ending.
                 let _sent = self.notices.send(notice);

@@ -207,7 +207,9 @@ fn the_vote_ends_before_the_server_can_drop_the_client() {
         let mut bench = Bench::connected(|settings| settings.token_ms = token_ms);
         bench.ask(2, &[1]);
         bench.is_up = false;
+        let (_, lease_end) = bench.client.lease().expect("a grant");
         bench.run(5_000);
+        assert_eq!((bench.answers()[1].0, bench.client.lease()), (lease_end.0, None));
         let drop_at = 10_000 + bench.status().heartbeat_ms * 3 / 2;
         assert_eq!(bench.answers(), [(10_000, 2, Granted), (drop_at - 40, 2, Unreachable)]);
         let lost = bench.position(|e| matches!(e, Effect::Answer(a) if a.vote == Unreachable));
