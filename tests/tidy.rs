@@ -555,13 +555,14 @@ fn log_lines_have_no_debug_output() {
 const UNIQUE_HELPERS: &[(&str, &[&str])] = &[
     ("Error::source(", &[]),
     ("strsim::", &["model/src/nearest.rs"]),
-    // Two of these files replace a file and sync its directory. The others rename files that need
+    // Three of these files replace a path and sync its directory. The others rename files that need
     // not survive a power loss.
     (
         "fs::rename(",
         &[
             "exec/src/files.rs",
             "client/src/replace.rs",
+            "qdevice/src/certificates/mod.rs",
             "membership/src/raft/log_store.rs",
             "node/src/shell/bootstrap.rs",
             "exec/src/log/file.rs",

@@ -13,7 +13,9 @@ mod text;
 mod token;
 mod users;
 
-pub use device::{DEVICE_PORT_DEFAULT, DEVICE_TIMEOUT_MS_DEFAULT, DeviceSettings, HeuristicsSettings};
+pub use device::{
+    DEVICE_PORT_DEFAULT, DEVICE_TIMEOUT_MS_DEFAULT, DeviceSettings, HeuristicsSettings,
+};
 pub use document::{Document, Item, Section, Setting};
 pub use problem::{ConfError, Problem, Severity};
 pub use settings::{

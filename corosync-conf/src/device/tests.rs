@@ -1,3 +1,5 @@
+//! Tests how the section `quorum.device` is read.
+
 use super::*;
 use crate::{Conf, load};
 

@@ -58,6 +58,7 @@ impl Controller {
         self.clear_absent_shutdown_requests(out);
         let reason = match (duty, quorate) {
             (Duty::Dc, _) => "there is a new DC",
+            (_, true) if self.view.members.len() > 1 => "half of the nodes are lost",
             (_, true) => "the other node of this pair is lost",
             (_, false) => "there is no quorum",
         };

@@ -90,12 +90,17 @@ impl Controller {
             "fence" | "suicide" => !(options.fencing && self.had_quorum),
             _ => true,
         };
-        if self.duty() == Duty::Coordinator && !self.view.quorate && stops_resources {
-            // Hide the histories of the nodes outside this partition, which has no quorum.
-            // Otherwise a stop here could wait for a stop on a node that can be neither reached nor
-            // fenced.
-            let absent = self.nodelist.keys().filter(|node| !self.view.members.contains_key(*node));
-            for node in absent.copied().filter(|node| self.history_of(*node).is_some()) {
+        // Hide the histories of absent nodes if resources here must stop, because quorum or a ticket
+        // is lost. Otherwise such a stop could wait for a stop on a node that can be neither reached
+        // nor fenced. A coordinator starts nothing, and other starts still wait for the fencing.
+        let is_coordinator = self.duty() == Duty::Coordinator;
+        let lacks_quorum = is_coordinator && !self.view.quorate && stops_resources;
+        let awaits_fencing =
+            |node: NodeId| (is_coordinator && self.view.quorate) || self.fencings.is_awaited(node);
+        for node in self.nodelist.keys().copied() {
+            let is_known =
+                !self.view.members.contains_key(&node) && self.history_of(node).is_some();
+            if is_known && (lacks_quorum || (awaits_fencing(node) && self.has_lost_ticket())) {
                 status::apply(Arc::make_mut(&mut section), &StatusChange::ForgetHistory { node });
             }
         }

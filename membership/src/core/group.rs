@@ -178,6 +178,7 @@ impl Group {
             Event::Device(answer) => self.device_answered(answer),
             Event::ExpectedVotes(votes) => {
                 self.history.set_expected(votes.saturating_sub(self.conf.rules.device_votes()));
+                self.history.is_set_by_operator = true;
                 self.has_changes = true;
             }
             Event::ServesWithoutQuorum(serves) => self.serves_without_quorum = serves,

@@ -107,6 +107,8 @@ pub struct VoteHistory {
     pub last_quorate: Option<(u64, BTreeSet<NodeId>)>,
     /// The time at which `last_man_standing` will lower the expected votes.
     pub last_man_standing_at: Option<Monotonic>,
+    /// `true` if an operator has set the expected votes since this daemon started.
+    pub is_set_by_operator: bool,
 }
 
 /// What counts for the quorum of a view besides the votes of its members.
@@ -199,7 +201,11 @@ pub fn compute_quorum(
     let may_tie = is_half && rules.auto_tie_breaker.is_some();
     let by_tie_breaker = may_tie && has_winner;
     let has_votes = total >= needed || by_tie_breaker;
-    let is_majority = of_nodes > history.expected / 2;
+    let is_majority = of_nodes > history.expected.max(nodelist.values().sum()) / 2;
+    // Nodes that boot need the device, because an operator may have let the others continue.
+    let outlasts_device = support.device == Some(DeviceVote::Unreachable)
+        && (history.last_quorate.is_some() || history.is_set_by_operator)
+        && with_device >= needed;
     let needs_log = Safeguard::QuorumNeedsLog.is_enabled();
     let by_log = match support.log {
         Some(Share::Minority | Share::ChangingHalf) if has_votes && needs_log => {
@@ -208,11 +214,13 @@ pub fn compute_quorum(
         Some(Share::NoLog) if has_votes && needs_log && !is_majority => Some(ByLog::TooFewVoters),
         Some(Share::DoubtfulHalf) if has_votes && needs_log => Some(ByLog::OthersNotSeen),
         // No other partition could act, so there is nothing for a tie breaker or a device to decide.
-        Some(Share::Everything) if !has_votes && (may_tie || with_device >= needed) => {
+        Some(Share::Everything) if !has_votes && (may_tie || outlasts_device) => {
             Some(ByLog::OthersAreOff)
         }
         // The device may choose a minority, but that cannot have quorum.
-        Some(Share::Majority) | None if !has_votes && is_majority => Some(ByLog::Majority),
+        Some(Share::Majority | Share::Everything) | None if !has_votes && is_majority => {
+            Some(ByLog::Majority)
+        }
         // A member runs an older version, which counts only the votes of the nodes.
         None if has_votes && !is_majority && rules.device.is_some() => Some(ByLog::TooFewVoters),
         Some(_) | None => None,

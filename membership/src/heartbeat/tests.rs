@@ -154,6 +154,7 @@ fn a_thread_that_ends_without_leaving_is_lost_after_the_token() {
 }
 
 #[test]
+#[allow(clippy::disallowed_methods, reason = "the test polls the status of another thread")]
 fn a_vote_of_the_quorum_device_ends_with_its_lease_even_if_the_client_is_silent() {
     use model::quorum_device::{DeviceAnswer, DeviceVote};
     // The addresses differ from those of the other test on this port.

@@ -15,7 +15,7 @@ use crate::core::STUCK_MS;
 use crate::core::log_claim::LogClaim;
 
 use super::event::{Config, Dispensable, Effect, Event, Leadership, Licence, Rejection, RequestId};
-use super::half::Half;
+use super::grant::Half;
 use super::lineage;
 use super::memory::MemoryLog;
 use super::peers::Replica;

@@ -18,7 +18,7 @@
 
 use std::collections::BTreeSet;
 
-use model::{Monotonic, NodeId, Safeguard};
+use model::{NodeId, Safeguard};
 use prost::Message as _;
 use raft::StateRole;
 use raft::eraftpb::{self, ConfChangeType, MessageType};
@@ -26,6 +26,7 @@ use raft::eraftpb::{self, ConfChangeType, MessageType};
 use super::consensus::{Consensus, node_id};
 use super::convert;
 use super::event::{Effect, Licence, Rejection, RequestId, VoterChange};
+use super::grant::{Grant, Half, Source};
 use super::lineage;
 use super::peers::Body;
 use super::record::{Ancestor, Context};
@@ -33,37 +34,6 @@ use super::voters::conf_change;
 
 /// The interval at which the holder repeats its grant, in milliseconds.
 const GRANT_INTERVAL_MS: u64 = 50;
-
-/// The message with which the holder of a licence lets the other present voters use it.
-#[derive(Clone, PartialEq, Eq, prost::Message)]
-pub(super) struct Grant {
-    #[prost(uint32, repeated, tag = "1")]
-    present: Vec<u32>,
-    #[prost(uint32, repeated, tag = "2")]
-    missing: Vec<u32>,
-    /// `true` if the missing voters are not confirmed off, because fencing is disabled.
-    #[prost(bool, tag = "3")]
-    unlicensed: bool,
-}
-
-/// An attempt of half of the voters to continue without the other half.
-#[derive(Clone, Debug)]
-pub(super) struct Half {
-    grant: Grant,
-    source: Source,
-    /// The generation in which the attempt began.
-    generation: u64,
-    /// The term and index of the entry that this node has proposed as leader.
-    proposed: Option<(u64, u64)>,
-}
-
-#[derive(Clone, Copy, Debug)]
-enum Source {
-    /// This node holds the licence, and last granted it at `granted`.
-    Own { id: RequestId, licence: Licence, granted: Option<Monotonic> },
-    /// Another node has granted its licence.
-    Granted { by: NodeId },
-}
 
 impl Consensus {
     /// Returns the absent voters if they are exactly half of the voters, and this node is one of

@@ -20,6 +20,7 @@ mod convert;
 pub mod durable;
 mod election;
 pub mod event;
+mod grant;
 mod half;
 mod lineage;
 pub mod log_store;

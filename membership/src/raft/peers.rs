@@ -14,7 +14,7 @@ use raft::eraftpb;
 use super::consensus::{Consensus, node_id};
 use super::convert;
 use super::event::{Effect, Offer, ResetReason};
-use super::half::Grant;
+use super::grant::Grant;
 use super::lineage::{self, Relation, Weight};
 use super::record::{Ancestor, Context};
 use super::recovery::Inquiry;

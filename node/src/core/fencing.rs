@@ -172,6 +172,16 @@ impl NodeCore {
         delay_ms: u64,
     ) {
         let action = Action::parse(action).unwrap_or(Action::Reboot);
+        if !self.settings.nodelist.contains_key(&node) && self.name_of(node) == node.to_string() {
+            // A device could take the ID for the number of another node's outlet.
+            let reason = format!(
+                "node {node} was removed and its name is no longer known; make sure that it is off, \
+                 then run 'pcs stonith confirm {node}'"
+            );
+            let ends_boot = action.ends_boot();
+            let event = controller::Event::FencingFailed { node, boot, ends_boot, reason };
+            return self.notify_controller(now, event);
+        }
         if action.ends_boot() && self.is_survivor() {
             self.notify_consensus(now, raft::Event::Condemned { node, condemned: true });
         }

@@ -136,7 +136,7 @@ impl NodeCore {
                 let _confirmed = self.confirm_off(now, caller.clone(), &name);
             }
         }
-        if for_ever {
+        if for_ever || self.small_quorum.size().is_some() {
             let votes = u32::try_from(self.view.members.len()).unwrap_or(u32::MAX);
             out.push(Output::ExpectVotes(votes));
             for node in self.others() {

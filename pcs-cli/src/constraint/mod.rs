@@ -448,9 +448,8 @@ fn run_ticket(context: &mut Context, words: &[String]) -> Cli {
             let role = role(context, typed_role);
             let resource = resource.to_owned();
             let force = context.force();
-            context.change(|env| {
-                ticket::add(env, ticket, role.as_deref(), &resource, &options, force)
-            })
+            context
+                .change(|env| ticket::add(env, ticket, role.as_deref(), &resource, &options, force))
         }
         [command, rest @ ..] if command == "set" => {
             context.supports(&["--force", "-f"])?;

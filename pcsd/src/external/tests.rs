@@ -1,3 +1,5 @@
+//! Tests the supervision of daemons of other packages.
+
 use std::fs;
 
 use super::*;

@@ -16,6 +16,8 @@ use model::quorum_device::{
 };
 use model::{Monotonic, WallTime};
 use nix::time::ClockId;
+use rustix::process::setpriority_process;
+use rustix::thread::gettid;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinSet;
 
@@ -23,6 +25,10 @@ use self::connection::{Command, Connection, Target};
 use self::dial::Dialer;
 use self::tls::CredentialCache;
 use crate::core::{Client, Effect, Event, Notice, Settings};
+
+/// The niceness of the thread and of the heuristics that it starts. A late echo costs the vote, so
+/// the load of the host must not delay it.
+const NICENESS: i32 = -15;
 
 /// The handle of the client's thread. Dropping it closes the connection and ends the thread.
 #[derive(Debug)]
@@ -62,6 +68,8 @@ impl Handle {
         std::thread::Builder::new().name("qdevice".to_owned()).spawn(move || {
             match tokio::runtime::Builder::new_current_thread().enable_all().build() {
                 Ok(runtime) => {
+                    // Without the right to raise it, the thread keeps the daemon's priority.
+                    let _raised = setpriority_process(Some(gettid()), NICENESS);
                     let _sent = report.send(Ok(()));
                     runtime.block_on(driver.run(input_queue, suspended));
                     runtime.shutdown_background();

@@ -1,3 +1,5 @@
+//! Tests how tickets are described.
+
 use model::WallTime;
 
 use super::*;

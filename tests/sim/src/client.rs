@@ -9,7 +9,7 @@ use node::core::message::{Action, Caller, Change, Outcome, Target, ToolId, ToolR
 use crate::configuration::{self, nvpair};
 use crate::invariants::kept_writes;
 use crate::setting::Kind;
-use crate::tickets::TicketChange;
+use crate::state::ticket::TicketChange;
 use crate::world::{SimEvent, World};
 
 /// The interval at which the simulated administrator repeats a request until it succeeds.

@@ -3,7 +3,7 @@
 use crate::devices::Device;
 use crate::protection::Protection;
 use crate::setting::{Fencing, RESOURCES, SLOW_RESOURCE, Setting};
-use crate::tickets::{TICKET, TICKET_RESOURCE};
+use crate::state::ticket::{TICKET, TICKET_RESOURCE};
 
 /// Returns the `configuration` element for a simulated cluster.
 pub(crate) fn to_xml(setting: &Setting, removed: Option<Protection>) -> String {

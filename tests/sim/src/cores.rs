@@ -18,8 +18,8 @@ use crate::disk::Batch;
 use crate::host::{DaemonInstance, Hang};
 use crate::invariants::{one_dc, safe_start, tickets};
 use crate::protection::Protection;
-use crate::quorum_device::DeviceClient;
 use crate::setting::TOKEN_MS;
+use crate::state::device::DeviceClient;
 use crate::step::Step;
 use crate::world::{SimEvent, World};
 

@@ -5,8 +5,8 @@ use model::{NodeId, ResourceId};
 use crate::client::AdminRequest;
 use crate::host::{Hang, STUCK_MS};
 use crate::invariants::healthy_node::Harm;
-use crate::invariants::one_side::Split;
 use crate::setting::{Fencing, Kind, Pace, RESOURCES, TOKEN_MS};
+use crate::state::partitions::Split;
 use crate::world::{SimEvent, World};
 
 /// A fault or an operator action that begins at one node.

@@ -4,7 +4,7 @@
 use model::NodeId;
 
 use crate::invariants::healthy_node::Harm;
-use crate::invariants::one_side::Split;
+use crate::state::partitions::Split;
 use crate::step::Step;
 use crate::world::{SimEvent, World};
 

@@ -14,8 +14,8 @@ use stonithd::core::CallOrigin;
 use crate::conf_file::ConfFile;
 use crate::devices::Device;
 use crate::disk::Disk;
-use crate::quorum_device::DeviceClient;
 use crate::setting::RESOURCES;
+use crate::state::device::DeviceClient;
 
 /// The time after which a node daemon with a hung main loop stops sending heartbeats.
 pub(crate) const STUCK_MS: u64 = 5_000;

@@ -42,6 +42,7 @@ mod schedule;
 mod scheduler;
 mod selection;
 mod setting;
+mod state;
 mod step;
 mod tickets;
 mod watchdog;

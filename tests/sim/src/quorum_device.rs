@@ -4,14 +4,13 @@
 //! A connection preserves order and stalls during a cut. The end of a process closes its
 //! connections, but a power loss does not.
 
-use std::collections::{BTreeMap, VecDeque};
-
 use model::quorum_device::{DeviceFailure, DeviceVote, FailedHeuristic, HeuristicFailure};
 use model::{Monotonic, NodeId};
-use qdevice::core::{Client, ClientMessage, Effect, Event, ServerMessage, Settings};
+use qdevice::core::{ClientMessage, Effect, Event, ServerMessage, Settings};
 
 use crate::qnetd::{Outbox, Server};
 use crate::setting::{Fencing, TOKEN_MS};
+use crate::state::device::{ClientEvent, Connection, DeviceClient, DeviceEvent};
 use crate::step::Step;
 use crate::watchdog::WATCHDOG_MS;
 use crate::world::{SimEvent, World};
@@ -21,71 +20,6 @@ pub(crate) const QNETD: NodeId = NodeId(0);
 
 /// The interval at which a packet is sent again during a cut.
 const RETRANSMIT_MS: u64 = 200;
-
-/// The device's host and the connections to it.
-#[derive(Debug, Default)]
-pub(crate) struct DeviceHost {
-    server: Server,
-    /// The time until which the server does not run.
-    down_until: u64,
-    /// The time of the earliest queued timer of the server.
-    wake: Option<u64>,
-    connections: BTreeMap<u64, Connection>,
-}
-
-/// A TCP connection. `None` in a queue is the end of the stream.
-#[derive(Debug)]
-struct Connection {
-    node: NodeId,
-    boots: u64,
-    /// `true` while the server reads from the connection.
-    is_accepted: bool,
-    to_server: VecDeque<Option<ClientMessage>>,
-    to_client: VecDeque<Option<ServerMessage>>,
-}
-
-/// The client in one node daemon.
-#[derive(Debug, Default)]
-pub(crate) struct DeviceClient {
-    client: Client,
-    connection: Option<u64>,
-    /// The time of the earliest queued timer.
-    wake: Option<u64>,
-    /// The last answer to membership.
-    pub(crate) vote: Option<DeviceVote>,
-}
-
-/// A scheduled event of the device or of a client.
-#[derive(Debug)]
-pub(crate) enum DeviceEvent {
-    ServerWakes,
-    /// The next message of a connection arrives at the server.
-    AtServer {
-        connection: u64,
-    },
-    /// An event for the client of `node`. It is delayed while the node daemon is paused.
-    AtClient {
-        node: NodeId,
-        life: u64,
-        event: ClientEvent,
-    },
-}
-
-#[derive(Debug)]
-pub(crate) enum ClientEvent {
-    Wakes,
-    /// An attempt to connect ends, unless the network is cut.
-    Dialled {
-        connection: u64,
-    },
-    /// The next message of a connection arrives.
-    Readable {
-        connection: u64,
-    },
-    HeuristicsEnded {
-        run: u64,
-    },
-}
 
 impl World {
     pub(crate) fn dispatch_device(&mut self, event: DeviceEvent) {

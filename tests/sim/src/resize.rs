@@ -16,43 +16,12 @@ use crate::host::Host;
 use crate::invariants::convergence;
 use crate::invariants::healthy_node::Harm;
 use crate::setting::{Fencing, Kind, TOKEN_MS};
+use crate::state::resizing::{LARGEST, Phase};
 use crate::step::Step;
 use crate::world::{SimEvent, World};
 
-/// The size at which a growing cluster starts to shrink.
-pub(crate) const LARGEST: u32 = 5;
-
 /// The interval at which the operator repeats the request to stop a node.
 const STOP_RETRY_MS: u64 = 2_000;
-
-/// The progress of a cluster that grows and shrinks.
-#[derive(Debug, Default)]
-pub(crate) struct Resizing {
-    has_been_largest: bool,
-    /// The node that is being added or removed, and the next step.
-    current: Option<(NodeId, Phase)>,
-    /// The time before which the next step does not begin.
-    next_step_at: u64,
-}
-
-#[derive(Debug)]
-enum Phase {
-    /// The node must stop in order. Its files are then deleted.
-    Stop,
-    /// These hosts still need the new file.
-    Write(BTreeSet<NodeId>),
-    /// These hosts still have to reload the new file.
-    Reload(BTreeSet<NodeId>),
-    /// The added node gets the file and starts, or the removed node is deleted from the CIB.
-    Finish,
-}
-
-impl Resizing {
-    /// Returns `true` while a node is being added or removed.
-    pub(crate) fn is_in_progress(&self) -> bool {
-        self.current.is_some()
-    }
-}
 
 impl World {
     /// Returns `true` if the cluster has yet to reach its largest size or to return to one node.

@@ -1,62 +1,17 @@
 //! Simulates the ticket manager of a site. It revokes the ticket or lets a grant expire, and grants
 //! the ticket again later.
 
-use model::ticket::{EXPIRES, GRANTED, TicketEdit};
 use model::{ExitCode, NodeId};
 use node::core::message::Outcome;
 
 use crate::client::AdminRequest;
 use crate::invariants::convergence;
-use crate::invariants::tickets::{self, Loss};
+use crate::invariants::tickets;
+use crate::state::ticket::{Loss, TicketChange};
 use crate::world::World;
-
-/// The ID of the ticket.
-pub(crate) const TICKET: &str = "site";
-
-/// The resource that depends on the ticket.
-pub(crate) const TICKET_RESOURCE: &str = "a";
 
 /// The time for which the cluster is idle before a lost ticket is granted again.
 const IDLE_MS: u64 = 300;
-
-/// A change of the ticket.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum TicketChange {
-    Grant,
-    /// A grant that expires at the simulated time `at`. The receiving node's wall clock then shows
-    /// `expires`, in seconds.
-    GrantUntil {
-        at: u64,
-        expires: i64,
-    },
-    Revoke,
-}
-
-impl TicketChange {
-    pub(crate) fn edit(self) -> TicketEdit {
-        let granted = (GRANTED, if self == Self::Revoke { "false" } else { "true" });
-        match self {
-            Self::GrantUntil { expires, .. } => {
-                TicketEdit::setting(TICKET, &[granted, (EXPIRES, &expires.to_string())])
-            }
-            Self::Grant => TicketEdit {
-                delete: vec![EXPIRES.to_owned()],
-                ..TicketEdit::setting(TICKET, &[granted])
-            },
-            Self::Revoke => TicketEdit::setting(TICKET, &[granted]),
-        }
-    }
-}
-
-/// The ticket manager's knowledge of its own requests.
-#[derive(Debug, Default)]
-pub(crate) struct TicketManager {
-    /// The acknowledged end of the grant, unless another grant may follow it.
-    pub(crate) loss: Option<Loss>,
-    /// The number of requests that may still take effect.
-    unresolved: u64,
-    idle_since: Option<u64>,
-}
 
 impl World {
     /// Asks `node` to revoke the ticket, or to let it expire soon.

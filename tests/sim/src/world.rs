@@ -17,17 +17,17 @@ use crate::conf_file::ConfFile;
 use crate::counts::Counts;
 use crate::devices::AgentRun;
 use crate::host::{Call, Host};
-use crate::invariants::can_act::Leaderless;
 use crate::invariants::healthy_node::Causes;
 use crate::invariants::one_dc::Terms;
 use crate::network::{Directions, PeerConnection};
 use crate::protection::Protection;
-use crate::quorum_device::{DeviceEvent, DeviceHost};
 use crate::random::Random;
-use crate::resize::{LARGEST, Resizing};
 use crate::setting::{Fencing, Setting};
+use crate::state::device::{DeviceEvent, DeviceHost};
+use crate::state::partitions::Leaderless;
+use crate::state::resizing::{LARGEST, Resizing};
+use crate::state::ticket::TicketManager;
 use crate::step::Step;
-use crate::tickets::TicketManager;
 
 /// The wall-clock time at the start of a simulation: 2026-01-01.
 const EPOCH_MS: i64 = 1_767_225_600_000;

@@ -149,4 +149,10 @@ impl Fencings {
         }
         all.into_iter().collect()
     }
+
+    /// Returns `true` if a fencing of `node` is pending or has failed.
+    pub(in crate::core) fn is_awaited(&self, node: NodeId) -> bool {
+        self.under_way.get(&node).is_some_and(|pending| pending.ends_boot)
+            || self.failed.get(&node).is_some_and(|failed| !failed.is_unfencing)
+    }
 }

@@ -1,3 +1,5 @@
+//! Tests the count of votes under each quorum option.
+
 use super::*;
 
 /// A test cluster with one vote per node that moves through a series of views.
@@ -251,8 +253,14 @@ fn the_device_is_not_needed_once_the_other_nodes_are_off() {
     votes.support = Support { device: Some(DeviceVote::Unreachable), log: Some(Share::Majority) };
     assert!(!is_quorate(&mut votes, [2]));
     votes.support.log = Some(Share::Everything);
+    assert!(!is_quorate(&mut votes, [2]), "it has just booted");
+    assert!(is_quorate(&mut votes, [1, 2]));
     assert_eq!(votes.view([2]).by_log, Some(ByLog::OthersAreOff));
     assert!(votes.quorate);
+    for vote in [None, Some(DeviceVote::Denied)] {
+        votes.support.device = vote;
+        assert!(!is_quorate(&mut votes, [2]), "{vote:?}");
+    }
 }
 
 #[test]

@@ -231,6 +231,34 @@ fn an_expiry_with_loss_policy_fence_fences_the_node() {
 }
 
 #[test]
+fn the_stop_after_an_expiry_does_not_wait_for_a_node_that_cannot_be_fenced() {
+    for rest in [&[NodeId(1)][..], &[NodeId(1), NodeId(3)]] {
+        let nodes = if rest.len() == 1 { 2 } else { 3 };
+        let stopped = [FENCED, &[("stop-all-resources", "true")]].concat();
+        let mut cluster = Cluster::with(nodes, &stopped, &["a", "b", "c"]);
+        let change = "<configuration><crm_config><cluster_property_set id='p'>\
+             <nvpair id='p-stop-all-resources' name='stop-all-resources' value='false'/>\
+             </cluster_property_set></crm_config><constraints>\
+             <rsc_ticket id='k' rsc='a' ticket='T' loss-policy='stop'/>\
+             <rsc_location id='la' rsc='a' node='n1' score='100'/>\
+             <rsc_location id='lb' rsc='b' node='n2' score='100'/>\
+             <rsc_location id='lc' rsc='c' node='n2' score='100'/>\
+             <rsc_order id='o' first='a' then='b'/></constraints></configuration>";
+        cluster.change(cluster.dc(), change);
+        cluster.run(1_000);
+        cluster.grant_for(NodeId(1), 4);
+        cluster.run(500);
+        assert_eq!(["a", "b"].map(|id| cluster.active_nodes(id)), [[NodeId(1)], [NodeId(2)]]);
+        cluster.devices_work = false;
+        cluster.power_off(NodeId(2));
+        cluster.view(rest, true);
+        cluster.run(4_000);
+        assert!(!cluster.runs(), "{nodes} nodes");
+        assert_eq!(cluster.active_nodes("c"), [], "its node is not confirmed off");
+    }
+}
+
+#[test]
 fn a_revocation_survives_the_immediate_loss_of_the_dc() {
     let mut cluster = site(UNFENCED, "stop");
     let dc = cluster.dc();

@@ -1,3 +1,5 @@
+//! Tests the client against scripted messages of the server.
+
 use corosync_conf::DeviceSettings;
 use model::NodeId;
 use model::quorum_device::{DeviceAlgorithm, FailedHeuristic, HeuristicFailure, HeuristicsResult};

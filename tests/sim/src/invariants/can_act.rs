@@ -24,25 +24,11 @@ use model::{NodeId, View};
 use node::core::NodeCore;
 
 use crate::setting::Fencing;
+use crate::state::partitions::Leaderless;
 use crate::world::World;
 
 /// The maximum time without a DC. It allows for two slow fencings, one after the other.
 const LIMIT_MS: u64 = 45_000;
-
-/// The stable partitions that have quorum but no DC.
-#[derive(Debug, Default)]
-pub(crate) struct Leaderless {
-    /// The view number of each partition and the start of its wait, by its lowest member.
-    since: BTreeMap<NodeId, (u64, u64)>,
-    /// The number of faults at the last check.
-    faults: u64,
-}
-
-impl Leaderless {
-    pub(crate) fn is_empty(&self) -> bool {
-        self.since.is_empty()
-    }
-}
 
 /// Checks that no stable partition with quorum has been without a DC for too long.
 pub(crate) fn check(world: &mut World) -> Result<(), String> {

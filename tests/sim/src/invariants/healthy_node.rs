@@ -25,7 +25,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::NodeId;
 
-use super::one_side::Split;
+use crate::state::partitions::Split;
 
 /// The effect of a fault on its node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -9,40 +9,11 @@
 //!   settled. After a further fault, the device may rightly choose the other half or none.
 //! - A node whose stop has failed is fenced for that reason, whichever half it is in.
 
-use std::collections::BTreeSet;
-
-use model::NodeId;
-
 use crate::world::World;
 
 /// The time within which one half must have quorum. It covers the token and the longest time for
 /// which the device waits for a silent node.
 const DECISION_MS: u64 = 10_000;
-
-/// An even split.
-#[derive(Debug)]
-pub(crate) struct Split {
-    half: BTreeSet<NodeId>,
-    at: u64,
-    /// The first node that was to be fenced by the other half.
-    loser: Option<NodeId>,
-    has_stop_failed: bool,
-}
-
-impl Split {
-    pub(crate) fn new(half: &[NodeId], at: u64) -> Self {
-        Self { half: half.iter().copied().collect(), at, loser: None, has_stop_failed: false }
-    }
-
-    /// Records that `target` is to be fenced by the other half.
-    pub(crate) fn check_target(&mut self, target: NodeId) -> Result<(), String> {
-        let loser = *self.loser.get_or_insert(target);
-        if self.half.contains(&loser) == self.half.contains(&target) || self.has_stop_failed {
-            return Ok(());
-        }
-        Err(format!("invariant 14: after one split, both n{loser} and n{target} are to be fenced"))
-    }
-}
 
 /// Checks the quorum and the pending fencings of all nodes.
 pub(crate) fn check(world: &mut World) -> Result<(), String> {

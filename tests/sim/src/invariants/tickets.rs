@@ -12,22 +12,11 @@ use std::collections::BTreeMap;
 use model::{AgentAction, NodeId, Operation};
 
 use crate::host::Host;
-use crate::tickets::{TICKET, TICKET_RESOURCE};
+use crate::state::ticket::{Loss, TICKET, TICKET_RESOURCE};
 
 /// The time by which a node may see an expiry late. Nodes tell each other the remaining time, so
 /// the delay of that message adds to it.
 const TRANSIT_MS: u64 = 300;
-
-/// The acknowledged end of a grant.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Loss {
-    Revocation,
-    /// A revocation in a partition that cannot write the log.
-    UnloggedRevocation,
-    Expiry {
-        at: u64,
-    },
-}
 
 /// Returns `true` if the node daemon on `host` shows the ticket as granted.
 pub(crate) fn is_granted(host: &Host) -> bool {

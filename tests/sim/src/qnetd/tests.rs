@@ -1,3 +1,5 @@
+//! Tests the model of corosync-qnetd.
+
 use super::*;
 
 /// A server with the clients 1 to 4, whose connection IDs are their node IDs.

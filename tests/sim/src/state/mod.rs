@@ -1,0 +1,7 @@
+//! The parts of the world's state that belong to one feature. The files that change them use the
+//! world, so they cannot also define its fields.
+
+pub(crate) mod device;
+pub(crate) mod partitions;
+pub(crate) mod resizing;
+pub(crate) mod ticket;

@@ -1,0 +1,59 @@
+//! The ticket of the simulated site, and what its manager knows about it.
+
+use model::ticket::{EXPIRES, GRANTED, TicketEdit};
+
+/// The ID of the ticket.
+pub(crate) const TICKET: &str = "site";
+
+/// The resource that depends on the ticket.
+pub(crate) const TICKET_RESOURCE: &str = "a";
+
+/// A change of the ticket.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum TicketChange {
+    Grant,
+    /// A grant that expires at the simulated time `at`. The receiving node's wall clock then shows
+    /// `expires`, in seconds.
+    GrantUntil {
+        at: u64,
+        expires: i64,
+    },
+    Revoke,
+}
+
+impl TicketChange {
+    pub(crate) fn edit(self) -> TicketEdit {
+        let granted = (GRANTED, if self == Self::Revoke { "false" } else { "true" });
+        match self {
+            Self::GrantUntil { expires, .. } => {
+                TicketEdit::setting(TICKET, &[granted, (EXPIRES, &expires.to_string())])
+            }
+            Self::Grant => TicketEdit {
+                delete: vec![EXPIRES.to_owned()],
+                ..TicketEdit::setting(TICKET, &[granted])
+            },
+            Self::Revoke => TicketEdit::setting(TICKET, &[granted]),
+        }
+    }
+}
+
+/// The ticket manager's knowledge of its own requests.
+#[derive(Debug, Default)]
+pub(crate) struct TicketManager {
+    /// The acknowledged end of the grant, unless another grant may follow it.
+    pub(crate) loss: Option<Loss>,
+    /// The number of requests that may still take effect.
+    pub(crate) unresolved: u64,
+    pub(crate) idle_since: Option<u64>,
+}
+
+/// The acknowledged end of a grant.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Loss {
+    Revocation,
+    /// A revocation in a partition that cannot write the log.
+    UnloggedRevocation,
+    Expiry {
+        at: u64,
+    },
+}
