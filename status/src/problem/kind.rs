@@ -149,6 +149,8 @@ pub enum ProblemKind {
     TicketExpired,
     /// This site holds a ticket in standby, so no site runs the resources that need it.
     TicketInStandby,
+    /// A resource is active although its ticket is not granted, or is in standby.
+    ActiveWithoutTicket,
 
     // The following kinds are found by `pcs cluster doctor`.
     /// `stonith-enabled` is false.

@@ -4,7 +4,7 @@ pub mod dependents;
 mod text;
 pub(crate) mod verdict;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use cib::Element;
@@ -66,6 +66,9 @@ pub struct Ticket {
     /// The part of `resources` that does not run at all without the ticket.
     #[serde(skip)]
     pub(crate) stops: Vec<String>,
+    /// The part of `stops` that is active on this site.
+    #[serde(skip)]
+    pub(crate) active: Vec<String>,
 }
 
 /// Returns the number that booth writes as a ticket's `owner` for the site with this address.
@@ -101,6 +104,8 @@ pub(crate) fn read(cib: &Element, status: &Status, now: Time) -> Vec<Ticket> {
         return Vec::new();
     }
     let (graph, local) = (DependencyGraph::of(cib), local_sites(cib));
+    let mut active = BTreeSet::new();
+    collect_active(&status.resources, &mut active);
     let ticket = |one: &pengine::status::TicketStatus| {
         let element = cib::tickets::states(cib).find(|state| state.id() == Some(&one.id));
         let get = |name| element.and_then(|element| element.get(name));
@@ -143,9 +148,19 @@ pub(crate) fn read(cib: &Element, status: &Status, now: Time) -> Vec<Ticket> {
             booth: get("booth-cfg-name").or(get("owner").map(|_| "booth")).map(str::to_owned),
             resources: found.stopped.union(&found.demoted).map(|id| (*id).to_owned()).collect(),
             stops: found.stopped.iter().map(|id| (*id).to_owned()).collect(),
+            active: found.stopped.intersection(&active).map(|id| (*id).to_owned()).collect(),
         }
     };
     status.tickets.iter().map(ticket).collect()
+}
+
+fn collect_active<'a>(resources: &'a [ResourceStatus], ids: &mut BTreeSet<&'a str>) {
+    for resource in resources {
+        if resource.active && !resource.unclean {
+            ids.insert(resource.configured_id());
+        }
+        collect_active(&resource.children, ids);
+    }
 }
 
 /// Sets `missing_ticket` of each primitive that may not run because of one of `tickets`.

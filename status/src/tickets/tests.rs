@@ -127,3 +127,22 @@ fn a_verdict_names_the_ticket_and_the_remedy() {
         "{passive}"
     );
 }
+
+#[test]
+fn a_resource_that_is_active_without_its_ticket_is_a_problem() {
+    let history = r#"<lrm id="1"><lrm_resources><lrm_resource id="db" class="ocf" provider="heartbeat" type="Dummy">
+        <lrm_rsc_op id="db_last_0" operation="start" call-id="1" rc-code="0" op-status="0" interval="0"
+        transition-key="1:1:0:x"/></lrm_resource></lrm_resources></lrm>"#;
+    for (state, is_problem) in [
+        (r#"granted="true""#, false),
+        (r#"granted="false""#, true),
+        (r#"granted="true" standby="true""#, true),
+    ] {
+        let mut document = document(state);
+        let node = document.at_mut(&["status", "node_state"]).unwrap();
+        node.push(cib::parse(history).unwrap());
+        let seen = ClusterSnapshot::of(&document, WallTime::from_secs(1000), &Default::default());
+        let kind = seen.tickets[0].problem().map(|problem| problem.kind);
+        assert_eq!(kind, is_problem.then_some(ProblemKind::ActiveWithoutTicket), "{state}");
+    }
+}

@@ -76,8 +76,8 @@ impl Ticket {
                 self.booth_command(&["status"]),
             )),
             (TicketState::Elsewhere, _) => Some(Remedy::manual(format!(
-                "This is normal on a passive site. To move the service here, run '{}', wait until \
-                 the other site has stopped it, and run '{}'",
+                "This is normal on a passive site. To move the service here, stop it on the other \
+                 site with 'pcs booth ticket standby {id}', then run '{}' and '{}'",
                 self.booth_command(&["ticket", "revoke", id]).join(" "),
                 grant.join(" ")
             ))),
@@ -93,11 +93,26 @@ impl Ticket {
         standby.into_iter().chain(state).collect()
     }
 
-    /// Returns the problem of a ticket that has expired or is in standby on its holder.
+    /// Returns the problem of a ticket whose resources run without it, that has expired, or that is
+    /// in standby on its holder.
     ///
     /// A ticket that another site holds is no problem, because all sites but one lack it.
     pub fn problem(&self) -> Option<Problem> {
         let id = &self.id;
+        if let Some(first) = self.active.first().filter(|_| !self.is_usable()) {
+            let ids: Vec<&str> = self.active.iter().map(String::as_str).collect();
+            let message = format!(
+                "still active without ticket {id}, and may also run on another site: {}",
+                crate::names::abridged(&ids)
+            );
+            let (kind, subject) = (ProblemKind::ActiveWithoutTicket, Subject::Ticket(id.clone()));
+            let explain = ["pcs", "resource", "explain", first];
+            let remedy = Some(Remedy::run("See why it has not stopped", explain));
+            return Some(Problem {
+                remedy,
+                ..Problem::new(kind, Severity::Warning, subject, message)
+            });
+        }
         let (kind, severity, message) = match self.state {
             TicketState::Expired => (
                 ProblemKind::TicketExpired,

@@ -16,7 +16,7 @@ const VOTE_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The shorter time that it waits if all nodes report a failure. The device rejects a node with new
 /// settings until the other nodes have them too.
-const FAILURE_TIMEOUT: Duration = Duration::from_secs(4);
+const FAILURE_TIMEOUT: Duration = Duration::from_secs(8);
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 

@@ -59,8 +59,15 @@ impl Fencer {
             && cluster.is_running(&record.request.target)
             && !cuts_storage(catalog, &record)
         {
-            record.lifted = record.was_stopped;
-            record.refuted = !record.was_stopped;
+            // A target that has just been switched off stays a member for up to a token.
+            let (now, token_ms) = (self.context.now, cluster.token_ms());
+            let is_recent = !record.devices.is_empty()
+                && record.ended.is_some_and(|at| (at..at + token_ms).contains(&now.wall));
+            if is_recent && !record.was_stopped {
+                self.recent_returns.add(id, now.monotonic + 2 * token_ms);
+            }
+            record.lifted = record.was_stopped || is_recent;
+            record.refuted = !record.lifted;
         }
         if history.is_outdated(&record) {
             record.lifted = true;
