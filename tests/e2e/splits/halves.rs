@@ -164,8 +164,8 @@ impl<'a> Halves<'a> {
         self.check_nothing_since(since)
     }
 
-    /// Takes the power from the device, and then from the nodes `lost`. If the others lack votes,
-    /// they must stop, and serve again as soon as the device is back.
+    /// Takes the power from the device, and then from the nodes `lost`. If the others are no
+    /// majority, they must stop, and serve again as soon as the device is back.
     pub(super) fn lose_device_and_then(&mut self, lost: &[usize]) -> TestResult {
         let left = self.others(lost);
         let since = self.begin_fault(lost[0])?;
@@ -173,9 +173,7 @@ impl<'a> Halves<'a> {
         self.change(lost[0])?;
         self.check_nothing_since(since)?;
         self.crash_together(lost)?;
-        let count = self.world.count();
-        let device_votes = if self.device()?.1 == "lms" { count - 1 } else { 1 };
-        if 2 * left.len() > count + device_votes {
+        if 2 * left.len() > self.world.count() {
             self.check_takeover(lost, since)?;
             self.check_undisturbed(&left, since)?;
             self.reboot_device()?;
