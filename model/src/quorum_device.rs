@@ -1,4 +1,4 @@
-//! What membership and the client of a quorum device tell each other.
+//! The messages between membership and the client of a quorum device.
 
 mod failure;
 mod status;

@@ -1,4 +1,4 @@
-//! What the members of one view report about the quorum device and the replicated log.
+//! Collects the reports of one view's members about the quorum device and the replicated log.
 
 use std::collections::BTreeMap;
 

@@ -73,10 +73,10 @@ pub struct Heartbeat {
     /// `true` if this heartbeat tells the recipient that it is not listed in the sender's
     /// corosync.conf.
     pub to_unlisted: bool,
-    /// What the quorum device has told the sender about the view `installed`, or `None` until it
+    /// The quorum device's vote on the sender's view `installed`, or `None` until the device
     /// has answered. A sender without a device reports it as unreachable.
     pub device: Option<DeviceVote>,
-    /// How the members of `proposal` stand in the replicated log, if that matters for quorum.
+    /// The share of the log's voters that the members of `proposal` have, if it affects quorum.
     pub log: Option<LogVerdict>,
 }
 

@@ -122,7 +122,7 @@ pub enum Event {
     /// Quorum no longer has to wait for all nodes (`wait_for_all`), because an operator said so or
     /// the replicated log has only one voting node left.
     WaitForAllSatisfied,
-    /// What this node knows about the replicated log has changed.
+    /// The local state of the replicated log has changed.
     Log(Box<LogClaim>),
     /// The quorum device has answered [`Effect::AskDevice`], or has changed its vote.
     Device(DeviceAnswer),

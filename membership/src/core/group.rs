@@ -62,7 +62,7 @@ pub struct Group {
     /// The highest view number that this node has installed or proposed.
     highest: u64,
     history: VoteHistory,
-    /// What this node knows about the replicated log, once the node daemon has said it.
+    /// The local state of the replicated log, or `None` until the node daemon has reported it.
     log: Option<LogClaim>,
     /// The value of the last `Effect::SmallestQuorum`.
     smallest_quorum: Option<usize>,

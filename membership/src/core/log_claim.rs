@@ -1,4 +1,4 @@
-//! What the replicated log contributes to quorum.
+//! Decides whether a partition could write the replicated log, which quorum requires.
 //!
 //! A partition can have enough votes without a majority of the log's voters: by a quorum device, a
 //! tie breaker, `last_man_standing`, unequal votes or new nodes. It has quorum only if it can also
@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use model::NodeId;
 
-/// What a node knows about the replicated log.
+/// The state of the replicated log on one node, as far as it affects quorum.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LogClaim {
     /// The log's generation and the index at which `voters` was read. Of two claims, the one with
@@ -25,7 +25,7 @@ pub struct LogClaim {
     pub indispensable: Option<BTreeSet<NodeId>>,
 }
 
-/// How a set of nodes stands in the log, according to one of them.
+/// The share of the log's voters that a set of nodes has, according to one of them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LogVerdict {
     /// See [`LogClaim::position`].

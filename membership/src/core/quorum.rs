@@ -111,7 +111,7 @@ pub struct VoteHistory {
     pub is_set_by_operator: bool,
 }
 
-/// What counts for the quorum of a view besides the votes of its members.
+/// The inputs to a view's quorum other than the votes of its members.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Support {
     /// The vote of the quorum device, or `None` until it has answered.

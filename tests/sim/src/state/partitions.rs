@@ -1,4 +1,4 @@
-//! What the invariants remember about partitions.
+//! The state that the invariants keep about partitions.
 
 use std::collections::{BTreeMap, BTreeSet};
 
