@@ -21,7 +21,8 @@ mod writers;
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
-use std::process::ExitCode;
+use std::process::{Command, ExitCode};
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use self::event::HostId;
@@ -63,6 +64,9 @@ pub struct Options {
     /// Only this many nodes, 2 to 8 [default: the usual sizes of the kind]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(2..=8))]
     nodes: Option<u8>,
+    /// Test this many clusters at once
+    #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..))]
+    jobs: u8,
     /// Decides which faults come
     #[arg(long, value_name = "N", default_value_t = 1)]
     seed: u64,
@@ -86,22 +90,45 @@ pub fn main(options: Options) -> ExitCode {
         Ok(program) => program,
         Err(error) => return report_error(&model::with_causes(&error)),
     };
-    let mut all_well = true;
-    for layout in options.layouts() {
-        if let Some(missing) = layout.kind.has_device().then(lab::qnetd::missing).flatten() {
-            return report_error(&missing);
-        }
-        let mut arguments = own_arguments();
-        if options.cluster.is_none() {
-            arguments.push(OsString::from(format!("--cluster={}", layout.kind)));
-        }
-        if options.nodes.is_none() {
-            arguments.push(OsString::from(format!("--nodes={}", layout.nodes)));
-        }
-        all_well &=
-            run_in_lab(&arguments, true, || run(&options, layout, &program)) == ExitCode::SUCCESS;
+    let layouts = options.layouts();
+    let needs_device = layouts.iter().any(|layout| layout.kind.has_device());
+    if let Some(missing) = needs_device.then(lab::qnetd::missing).flatten() {
+        return report_error(&missing);
     }
-    if all_well { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+    let in_lab = |layout: Layout| {
+        run_in_lab(&options.arguments_for(layout), true, || run(&options, layout, &program))
+            == ExitCode::SUCCESS
+    };
+    let failures = if options.jobs > 1 && layouts.len() > 1 {
+        count_failures(&layouts, options.jobs, |layout| in_child_process(&options, layout))
+    } else {
+        layouts.into_iter().filter(|layout| !in_lab(*layout)).count()
+    };
+    if failures == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+}
+
+/// Runs `test` for each layout, `jobs` at once, and returns the number of failed tests.
+fn count_failures(layouts: &[Layout], jobs: u8, test: impl Fn(Layout) -> bool + Sync) -> usize {
+    let (next, passed) = (AtomicUsize::new(0), AtomicUsize::new(0));
+    std::thread::scope(|scope| {
+        for _ in 0..jobs {
+            scope.spawn(|| {
+                while let Some(layout) = layouts.get(next.fetch_add(1, Ordering::Relaxed)) {
+                    passed.fetch_add(usize::from(test(*layout)), Ordering::Relaxed);
+                }
+            });
+        }
+    });
+    layouts.len() - passed.into_inner()
+}
+
+/// Tests one cluster in another process, because a process can forward Ctrl-C to only one lab.
+fn in_child_process(options: &Options, layout: Layout) -> bool {
+    let run = |own| Command::new(own).args(options.arguments_for(layout)).status();
+    std::env::current_exe()
+        .and_then(run)
+        .inspect_err(|error| note(&format!("{layout}: cannot start the test: {error}")))
+        .is_ok_and(|status| status.success())
 }
 
 fn parse_fault(name: &str) -> Result<Fault, String> {
@@ -125,11 +152,14 @@ fn run(options: &Options, layout: Layout, program: &Path) -> Result<bool, LabErr
         match outcome {
             Ok(took) => {
                 totals.add(&record, Some(took));
-                note(&format!("round {round}: {faults}; well again after {} ms", took.as_millis()));
+                note(&format!(
+                    "{layout}, round {round}: {faults}; well again after {} ms",
+                    took.as_millis()
+                ));
             }
             Err(Abort::Violation(violation)) => {
                 totals.add(&record, None);
-                note(&format!("round {round}: {faults}; VIOLATED: {violation}"));
+                note(&format!("{layout}, round {round}: {faults}; VIOLATED: {violation}"));
                 note(&report::timeline(&record));
                 note(&runner.bed.output(HostId(0), "pcs status"));
                 runner.bed.keep_disks();
@@ -155,6 +185,15 @@ impl Options {
         clusters.into_iter().map(|(kind, nodes)| Layout { kind, nodes: nodes.into() }).collect()
     }
 
+    /// Returns the arguments of this process, restricted to one cluster.
+    fn arguments_for(&self, layout: Layout) -> Vec<OsString> {
+        let mut arguments = own_arguments();
+        arguments
+            .extend(self.cluster.is_none().then(|| format!("--cluster={}", layout.kind).into()));
+        arguments.extend(self.nodes.is_none().then(|| format!("--nodes={}", layout.nodes).into()));
+        arguments
+    }
+
     /// Returns the command line that repeats the faults of round number `round`.
     fn reproduce_command(&self, Layout { kind, nodes }: Layout, round: u32) -> String {
         let fault = FAULTS.iter().find(|(fault, ..)| Some(*fault) == self.fault);
@@ -165,5 +204,21 @@ impl Options {
             self.seed,
             program.unwrap_or_default()
         )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn parallel_jobs_test_each_cluster_once_and_count_each_failure() {
+        let layouts = CLUSTERS.map(|(kind, nodes)| Layout { kind, nodes: nodes.into() });
+        let runs = AtomicUsize::new(0);
+        let failures = count_failures(&layouts, 3, |layout| {
+            runs.fetch_add(1, Ordering::Relaxed);
+            layout.kind != Kind::Plain
+        });
+        assert_eq!((runs.into_inner(), failures), (8, 3));
     }
 }
