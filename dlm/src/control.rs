@@ -1,0 +1,148 @@
+//! Starts, asks and stops the `dlm_controld` of this host. All functions block.
+
+use std::io::{self, ErrorKind, Read as _};
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use rustix::process::{Signal, kill_process};
+use socket2::{Domain, SockAddr, Socket, Type};
+
+use model::Paths;
+
+pub use crate::shell::error::ControlError;
+use crate::shell::kernel::Kernel;
+pub use crate::shell::kernel::MAX_CLUSTER_NAME;
+use crate::shell::process::{self, Role};
+pub use crate::shell::settings::SettingsError;
+use crate::shell::settings::{Options, Settings};
+use crate::shell::status::Detail;
+pub use crate::shell::status::Status;
+
+const RETRY_INTERVAL: Duration = Duration::from_millis(10);
+
+/// The interval at which [`stop`] repeats its signal. The daemon logs each one that it ignores.
+const SIGNAL_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Returns the daemon's state, or `None` if it does not run. Waits for a worker that is restarting.
+pub fn status(paths: &Paths, timeout: Duration) -> Result<Option<Status>, ControlError> {
+    ask(paths, Detail::Lockspaces, timeout)
+}
+
+/// Returns the same as [`status`], and the POSIX locks.
+pub fn status_with_plocks(
+    paths: &Paths,
+    timeout: Duration,
+) -> Result<Option<Status>, ControlError> {
+    ask(paths, Detail::Plocks, timeout)
+}
+
+fn ask(paths: &Paths, detail: Detail, timeout: Duration) -> Result<Option<Status>, ControlError> {
+    let deadline = Instant::now() + timeout;
+    loop {
+        let left = deadline.saturating_duration_since(Instant::now()).max(RETRY_INTERVAL);
+        match read(&detail.socket(paths), left).map(|bytes| serde_json::from_slice(&bytes)) {
+            Ok(Ok(status)) => return Ok(Some(status)),
+            // A response ends early if the worker dies.
+            Ok(Err(error)) if !error.is_eof() => {
+                return Err(ControlError::Failed(format!(
+                    "cannot understand dlm_controld, which may run another version: {error}"
+                )));
+            }
+            Err(error) if error.kind() == ErrorKind::PermissionDenied => {
+                return Err(ControlError::Denied);
+            }
+            _ if !is_running(paths) => return Ok(None),
+            _ if Instant::now() >= deadline => return Err(ControlError::Unresponsive),
+            _ => process::sleep(RETRY_INTERVAL),
+        }
+    }
+}
+
+fn read(path: &Path, timeout: Duration) -> io::Result<Vec<u8>> {
+    let mut socket = Socket::new(Domain::UNIX, Type::STREAM, None)?;
+    // The timeout for writing also limits the connection.
+    socket.set_write_timeout(Some(timeout))?;
+    socket.set_read_timeout(Some(timeout))?;
+    socket.connect(&SockAddr::unix(path)?)?;
+    let mut bytes = Vec::new();
+    socket.read_to_end(&mut bytes)?;
+    Ok(bytes)
+}
+
+/// Returns `true` if the worker or its keeper runs. Only root can see them.
+pub fn is_running(paths: &Paths) -> bool {
+    [Role::Keeper, Role::Worker].iter().any(|role| role.holder(paths).is_some())
+}
+
+/// Starts the daemon in the background from `program`, which is the `systole` executable.
+///
+/// Returns when the daemon responds to [`status`]; see [`Status::is_ready`] for more. Starts only
+/// the keeper if a worker runs, and nothing if both run.
+pub fn start(program: &Path, arguments: &[String]) -> Result<(), ControlError> {
+    process::spawn(&mut Role::Keeper.command(program, arguments)).map(drop)
+}
+
+/// Stops the daemon as soon as it has no lockspace. Succeeds if it does not run.
+pub fn stop(paths: &Paths, timeout: Duration) -> Result<(), ControlError> {
+    if signal_until_gone(paths, Signal::TERM, SIGNAL_INTERVAL, timeout)? {
+        return Ok(());
+    }
+    let lockspaces = kernel_lockspaces(paths)?;
+    Err(if lockspaces.is_empty() {
+        ControlError::Unresponsive
+    } else {
+        ControlError::InUse(lockspaces)
+    })
+}
+
+/// Kills the keeper and the worker. Lockspaces pause until the next [`start`].
+pub fn kill(paths: &Paths, timeout: Duration) -> Result<(), ControlError> {
+    let is_gone = signal_until_gone(paths, Signal::KILL, RETRY_INTERVAL, timeout)?;
+    is_gone.then_some(()).ok_or(ControlError::Unresponsive)
+}
+
+/// Signals the daemon at each `interval`. Returns `false` if it still runs after `timeout`.
+fn signal_until_gone(
+    paths: &Paths,
+    signal: Signal,
+    interval: Duration,
+    timeout: Duration,
+) -> Result<bool, ControlError> {
+    if paths.dlm_dir().read_dir().is_err_and(|error| error.kind() == ErrorKind::PermissionDenied) {
+        return Err(ControlError::Denied);
+    }
+    let mut signal_at = Instant::now();
+    let deadline = signal_at + timeout;
+    // The keeper passes SIGTERM on, and must be killed before the worker.
+    while let Some(pid) = Role::Keeper.holder(paths).or_else(|| Role::Worker.holder(paths)) {
+        if Instant::now() >= signal_at {
+            let _already_gone = kill_process(pid, signal);
+            signal_at = Instant::now() + interval;
+        }
+        if Instant::now() >= deadline {
+            return Ok(false);
+        }
+        process::sleep(RETRY_INTERVAL);
+    }
+    Ok(true)
+}
+
+/// Returns the names of the lockspaces in the kernel.
+pub fn kernel_lockspaces(paths: &Paths) -> io::Result<Vec<String>> {
+    Kernel::new(paths).lockspace_names()
+}
+
+/// Returns `true` if the running kernel has the lock manager. Does not load the module.
+pub fn kernel_has_module(paths: &Paths) -> bool {
+    crate::shell::module::is_available(paths)
+}
+
+/// Returns the cluster name that the kernel requires of a file system.
+pub fn kernel_cluster_name(paths: &Paths) -> Option<String> {
+    Kernel::new(paths).cluster_name()
+}
+
+/// Checks the daemon's arguments together with `/etc/dlm/dlm.conf`.
+pub fn check_settings(paths: &Paths, arguments: &[String]) -> Result<(), SettingsError> {
+    Settings::load(paths, &Options::parse(arguments)?).map(drop)
+}
