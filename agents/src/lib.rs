@@ -1,7 +1,8 @@
 //! Built-in OCF agents for nodes without the distribution's agents, and support for systemd units.
 //!
 //! An agent runs as `systole agent ocf:heartbeat:IPaddr2 start` and reads its parameters from the
-//! environment, like any OCF agent. The caller must prefer an installed agent of the same name.
+//! environment, like any OCF agent. The caller must prefer an installed agent of the same name,
+//! except where [`overrides_installed`] says otherwise.
 //! `systole agent systemd:nginx start` starts a unit.
 
 mod address;
@@ -13,6 +14,7 @@ mod check;
 mod child;
 mod cluster_mon;
 mod connections;
+mod controld;
 mod director;
 mod dummy;
 mod health;
@@ -50,7 +52,7 @@ struct Agent {
     act: fn(&Call) -> Result<OcfCode, Failure>,
 }
 
-const AGENTS: [Agent; 19] = [
+const AGENTS: [Agent; 20] = [
     Agent {
         provider: "heartbeat",
         kind: "Dummy",
@@ -113,6 +115,12 @@ const AGENTS: [Agent; 19] = [
     },
     Agent {
         provider: "pacemaker",
+        kind: "controld",
+        metadata: include_str!("metadata/pacemaker-controld.xml"),
+        act: controld::act,
+    },
+    Agent {
+        provider: "pacemaker",
         kind: "ifspeed",
         metadata: include_str!("metadata/pacemaker-ifspeed.xml"),
         act: ifspeed::act,
@@ -170,6 +178,14 @@ const AGENTS: [Agent; 19] = [
 /// Returns the metadata XML of a built-in agent, or `None` if there is no such agent.
 pub fn metadata(provider: &str, kind: &str) -> Option<&'static str> {
     find(provider, kind).map(|agent| agent.metadata)
+}
+
+/// Returns `true` if the built-in agent must run even where a file of its name is installed.
+///
+/// Pacemaker's `controld` has its node fenced when `dlm_controld` ends, which Systole's daemon
+/// survives.
+pub fn overrides_installed(provider: &str, kind: &str) -> bool {
+    (provider, kind) == ("pacemaker", "controld")
 }
 
 /// Returns the provider and name of each built-in agent.

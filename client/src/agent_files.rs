@@ -123,7 +123,7 @@ pub fn agents(place: &str) -> Vec<String> {
     }
 }
 
-/// Returns the path of an agent's executable, if it is installed.
+/// Returns the path of an agent's executable, if it is installed and not overridden.
 pub fn program(name: &AgentName) -> Option<PathBuf> {
     let safe = |part: &str| !part.contains('/') && !part.starts_with('.');
     if !safe(&name.kind) || !name.provider.as_deref().is_none_or(safe) {
@@ -133,7 +133,8 @@ pub fn program(name: &AgentName) -> Option<PathBuf> {
         "ocf" => {
             let provider = name.provider.as_deref().unwrap_or("heartbeat");
             let path = ocf_root().join("resource.d").join(provider).join(&name.kind);
-            is_executable(&path).then_some(path)
+            let is_overridden = agents::overrides_installed(provider, &name.kind);
+            (is_executable(&path) && !is_overridden).then_some(path)
         }
         "stonith"
             if IS_RESTRICTED.load(Ordering::Relaxed) && !name.kind.starts_with(FENCE_PREFIX) =>

@@ -21,11 +21,11 @@ pub(crate) enum AgentLocation {
     Lsb(PathBuf),
     /// A systemd unit, named as in the configuration.
     Unit(String),
-    /// A built-in agent, used because no file of that name is installed.
+    /// A built-in agent.
     BuiltIn,
 }
 
-/// Locates an agent. An installed file takes precedence over a built-in agent.
+/// Locates an agent. An installed file takes precedence over most built-in agents.
 pub(crate) fn locate(paths: &Paths, agent: &AgentSpec) -> Result<AgentLocation, String> {
     let class = agent.class.as_str();
     let plain = |name: &str| !name.is_empty() && !name.starts_with('.') && !name.contains('/');
@@ -36,7 +36,7 @@ pub(crate) fn locate(paths: &Paths, agent: &AgentSpec) -> Result<AgentLocation, 
         "ocf" => {
             let provider = agent.provider.as_deref().unwrap_or("heartbeat");
             let file = paths.ocf_root.join("resource.d").join(provider).join(&agent.kind);
-            if file.is_file() {
+            if file.is_file() && !agents::overrides_installed(provider, &agent.kind) {
                 Ok(AgentLocation::Ocf(file))
             } else if agents::metadata(provider, &agent.kind).is_some() {
                 Ok(AgentLocation::BuiltIn)
@@ -420,5 +420,15 @@ mod tests {
         std::fs::create_dir_all(file.parent().unwrap()).unwrap();
         std::fs::write(&file, "").unwrap();
         assert_eq!(locate(&paths, &dummy), Ok(AgentLocation::Ocf(file)));
+    }
+
+    #[test]
+    fn the_built_in_controld_overrides_the_installed_one() {
+        let root = tempfile::tempdir().unwrap();
+        let paths = Paths { ocf_root: root.path().to_owned(), ..Paths::default() };
+        std::fs::create_dir_all(root.path().join("resource.d/pacemaker")).unwrap();
+        std::fs::write(root.path().join("resource.d/pacemaker/controld"), "").unwrap();
+        let controld = operation("ocf:pacemaker:controld", "start").agent;
+        assert_eq!(locate(&paths, &controld), Ok(AgentLocation::BuiltIn));
     }
 }

@@ -7,12 +7,18 @@ pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
         World::without_installed_agents(own)
     }),
     (TESTER, || World::with_cluster(2, 1, tested)),
+    (CONTROLD, || World::with_cluster(1, 1, controld)),
 ];
+
+const CONTROLD: &str = "controld_says_that_it_lacks_fencing_or_the_kernels_module";
 
 const TESTER: &str = "ocf_tester_passes_each_of_our_agents";
 
 /// Returns the missing prerequisite of a test and how to install it, or `None` if the test can run.
 pub(crate) fn missing(story: &str) -> Option<String> {
+    if story == CONTROLD && dlm::control::kernel_has_module(&model::Paths::default()) {
+        return Some("the test needs a kernel without the module dlm".to_owned());
+    }
     let lacks = story == TESTER
         && ["ocf-tester", "xmllint"]
             .into_iter()
@@ -50,9 +56,10 @@ fn tested(world: &mut World) -> TestResult {
     world.run_ok(0, "chmod 755 /run/service")?;
     let mut failed = Vec::new();
     for (provider, name) in agents::list() {
-        // Skip agents that cannot start on this host: `connections` needs IPVS, and `HealthSMART`
-        // needs a disk.
+        // Skip agents that cannot start on this host: `connections` needs IPVS, `HealthSMART` needs
+        // a disk, and `controld` needs a kernel of its own.
         let needs = match name {
+            "controld" => "false",
             "connections" => "test -e /proc/net/ip_vs",
             "HealthSMART" => "command -v smartctl && test -b /dev/sda",
             _ => "true",
@@ -83,6 +90,20 @@ fn tested(world: &mut World) -> TestResult {
         }
     }
     ensure(failed.is_empty(), || failed.join("\n"))
+}
+
+fn controld(world: &mut World) -> TestResult {
+    world.run_ok(
+        0,
+        "pcs resource create dlm ocf:pacemaker:controld allow_stonith_disabled=true op monitor \
+         interval=30s clone interleave=true ordered=true",
+    )?;
+    world.until_output(0, "pcs status", &["needs fencing, even with allow_stonith_disabled"])?;
+    world.run_ok(0, "pcs property set stonith-enabled=true")?;
+    let start = "pcs resource debug-start dlm";
+    world.expect_failure(0, start, &["no module dlm", "linux-modules-extra"])?;
+    world.expect_failure(0, "dlm_tool status", &["dlm_controld is not running"])?;
+    Ok(())
 }
 
 fn own(world: &mut World) -> TestResult {
