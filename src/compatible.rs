@@ -5,7 +5,7 @@ use std::ffi::{OsStr, OsString};
 use std::process::ExitCode;
 
 /// The name and a short description of each tool that is installed as a link to this program.
-pub(crate) const LINKS: [(&str, &str); 34] = [
+pub(crate) const LINKS: [(&str, &str); 36] = [
     ("attrd_updater", "set and query transient node attributes"),
     ("cibadmin", "query and edit the cluster's configuration as XML"),
     ("cibsecret", "keep resource parameters out of the cluster's configuration"),
@@ -30,6 +30,8 @@ pub(crate) const LINKS: [(&str, &str); 34] = [
     ("crm_ticket", "query and change tickets"),
     ("crm_verify", "check a configuration"),
     ("crmadmin", "query the controllers and the DC"),
+    ("dlm_controld", "steer the kernel's lock manager for shared storage"),
+    ("dlm_tool", "show the lockspaces of shared file systems on this node"),
     ("iso8601", "convert dates, durations and periods"),
     ("pacemaker-based", "print the cluster options of the configuration store"),
     ("pacemaker-controld", "print the cluster options of the controller"),
@@ -57,6 +59,7 @@ pub(crate) fn run(words: &[OsString]) -> Option<ExitCode> {
     let code = match name.to_str()? {
         "pcs" => pcs_cli::run(&arguments),
         "pcsd" if has("--version") => print(&pcs_cli::version(has("--full"))),
+        "dlm_controld" => dlm::run(&arguments),
         "sbd" => sbd::command::run(&arguments),
         "crm_report" => tools::crm_report::run(&arguments, pcs_cli::run).code(),
         other => tools::find(other)?(&arguments).code(),

@@ -222,6 +222,14 @@ fn revoke_warning(id: &str) -> String {
 /// Collects all changes of the command line into one edit.
 fn edit_of(options: &Options) -> Result<TicketEdit, ToolOutput> {
     let mut edit = TicketEdit::setting(required_ticket(options)?, &[]);
+    for (one, other) in [("grant", "revoke"), ("standby", "activate")] {
+        if options.has(one) && options.has(other) {
+            return Err(fail(
+                ExitCode::Usage,
+                format!("--{one} cannot be combined with --{other}"),
+            ));
+        }
+    }
     let no_value = |name| fail(ExitCode::Usage, format!("Must supply value with -v for -S {name}"));
     let no_name =
         |value| fail(ExitCode::Usage, format!("Must supply attribute name with -S for -v {value}"));
@@ -291,11 +299,26 @@ fn change(
         fail(error.code(), format!("Could not modify ticket: {}", error.chain()))
     })?;
     let remark = source.is_live().then(|| expiry_remark(&edit, state.as_ref(), now)).flatten();
+    let remarks =
+        [unknown_ticket_remark(&edit, document), warning.or(remark)].into_iter().flatten();
     Ok(ToolOutput {
         out: if edit.cleanup { format!("Cleaned up {id}\n") } else { String::new() },
-        err: warning.or(remark).map(|text| format!("{TOOL}: {text}\n")).unwrap_or_default(),
+        err: remarks.map(|text| format!("{TOOL}: {text}\n")).collect(),
         code: None,
     })
+}
+
+/// Returns a warning if a grant or revocation names a ticket that is new to the cluster.
+fn unknown_ticket_remark(edit: &TicketEdit, document: &Element) -> Option<String> {
+    let (id, known) = (&edit.ticket, ticket_ids(document));
+    if !edit.touches(GRANTED) || known.contains(id.as_str()) {
+        return None;
+    }
+    let hint = model::nearest(id, known).map(|near| format!("; did you mean '{near}'?"));
+    Some(format!(
+        "no constraint names the new ticket '{id}', so it affects no resource{}",
+        hint.unwrap_or_default()
+    ))
 }
 
 /// Returns a warning if a grant in a running cluster lasts longer or shorter than it may seem to.

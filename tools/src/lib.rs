@@ -28,6 +28,7 @@ mod crm_ticket;
 mod crm_verify;
 mod crmadmin;
 mod daemon_options;
+mod dlm_tool;
 pub mod events;
 mod external_agent;
 mod fence_built_in;
@@ -87,6 +88,7 @@ const TOOLS: &[(&str, Tool)] = &[
     ("crm_simulate", crm_simulate::run),
     ("crm_verify", crm_verify::run),
     ("crmadmin", crmadmin::run),
+    ("dlm_tool", dlm_tool::run),
     ("fence_legacy", fence_built_in::run_legacy),
     ("fence_watchdog", fence_built_in::run_watchdog),
     ("iso8601", iso8601::run),

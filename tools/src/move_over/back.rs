@@ -7,7 +7,7 @@ use client::agent_files;
 use super::error::MoveError;
 use super::finding::{Finding, Report};
 use super::output::{print_line, progress};
-use super::{cluster, configuration, device};
+use super::{cluster, configuration, device, lockspaces};
 
 pub(super) const NEXT_STEPS: &str = "\
 The cluster is ready. Its resources keep running, but are not monitored until the last step.
@@ -24,6 +24,7 @@ pub(super) fn prepare(force: bool) -> Result<(), MoveError> {
     let document = cluster::query()?;
     let mut findings = configuration::unsettled(&document);
     findings.extend(only_in_systole(&document));
+    findings.extend(lockspaces::before_move_back(&document));
     super::output::accept(&Report { findings }, force)?;
     cluster::save(Phase::Leaving)?;
     print_line(&device::with_client_service(NEXT_STEPS, &cluster::read_conf()?));

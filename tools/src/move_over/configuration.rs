@@ -8,8 +8,11 @@ use super::finding::Finding;
 
 const NOT_YET: &str = "Systole does not run this yet; remove it, or stay with Pacemaker";
 
-/// The agents that need corosync's libraries.
-const NEED_COROSYNC: [&str; 4] = ["controld", "o2cb", "lvmlockd", "clvm"];
+/// The agents whose daemons need corosync's libraries, each with the remedy.
+const NEED_COROSYNC: [(&str, &str); 2] = [
+    ("o2cb", "remove it; OCFS2 needs only ocf:pacemaker:controld since Linux 3.14"),
+    ("clvm", "change the volume groups to lvmlockd first (see 'man lvmlockd')"),
+];
 
 /// Returns a problem for each feature that the cluster uses but Systole does not support.
 pub(super) fn unsupported(document: &Element, conf: &Conf) -> Vec<Finding> {
@@ -37,10 +40,13 @@ pub(super) fn unsupported(document: &Element, conf: &Conf) -> Vec<Finding> {
     for (agent, id) in agents(document) {
         if agent.is_remote() {
             lacks(format!("{id} is a remote node"));
-        } else if agent.standard == "ocf" && NEED_COROSYNC.contains(&agent.kind.as_str()) {
-            lacks(format!("{id} ({agent}) needs the lock manager for shared storage"));
         } else if ["nagios", "upstart"].contains(&agent.standard.as_str()) {
             lacks(format!("{id} has an agent of the class {}", agent.standard));
+        }
+    }
+    for (agent, id) in agents(document).into_iter().filter(|(agent, _)| agent.standard == "ocf") {
+        if let Some((_, remedy)) = NEED_COROSYNC.iter().find(|(kind, _)| *kind == agent.kind) {
+            all.push(Finding::blocker(format!("{id} ({agent}) needs corosync itself"), *remedy));
         }
     }
     let invalid = cib::validate::errors(document);
@@ -110,7 +116,9 @@ mod tests {
         );
         found
             .into_iter()
-            .filter(|finding| finding.remedy == NOT_YET)
+            .filter(|finding| {
+                finding.remedy == NOT_YET || finding.text.ends_with("corosync itself")
+            })
             .map(|finding| finding.text)
             .collect()
     }
@@ -120,15 +128,15 @@ mod tests {
         let plain = "<primitive id='ip' class='ocf' provider='heartbeat' type='IPaddr2'/>";
         assert_eq!(texts(plain, "", ""), [""; 0]);
         let resources = "<bundle id='b'><podman image='i'/></bundle><primitive id='far' class='ocf' provider='pacemaker' type='remote'/>\
-            <template id='t' class='ocf' provider='pacemaker' type='controld'/><primitive id='n' class='nagios' type='check_tcp'/>\
+            <template id='t' class='ocf' provider='pacemaker' type='controld'/><primitive id='l' class='ocf' provider='heartbeat' type='clvm'/><primitive id='n' class='nagios' type='check_tcp'/>\
             <primitive id='vm' class='ocf' provider='heartbeat' type='VirtualDomain'><meta_attributes id='m'>\
             <nvpair id='g' name='remote-node' value='guest'/></meta_attributes></primitive>";
         let expected = [
             "b is a bundle",
             "guest is a guest node",
             "far is a remote node",
-            "t (ocf:pacemaker:controld) needs the lock manager for shared storage",
             "n has an agent of the class nagios",
+            "l (ocf:heartbeat:clvm) needs corosync itself",
         ];
         assert_eq!(
             texts(

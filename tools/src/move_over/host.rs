@@ -1,5 +1,5 @@
 //! Checks whether the local host is ready to migrate from Pacemaker to Systole: its cluster key,
-//! agents, sbd, systemd units and connectivity to the other nodes.
+//! agents, sbd, lockspaces, systemd units and connectivity to the other nodes.
 
 use std::path::Path;
 
@@ -10,11 +10,14 @@ use sbd::settings::Settings;
 
 use super::cluster::output;
 use super::finding::Finding;
+use super::lockspaces;
 
 /// The Debian and RPM packages that Systole's package replaces.
-const REPLACED: [&str; 10] = [
+const REPLACED: [&str; 12] = [
     "corosync",
     "corosync-qdevice",
+    "dlm",
+    "dlm-controld",
     "pacemaker",
     "pacemaker-cli",
     "pacemaker-cli-utils",
@@ -26,11 +29,12 @@ const REPLACED: [&str; 10] = [
 ];
 
 /// The systemd units that belong to the cluster stack itself.
-const OWN_UNITS: [&str; 6] = [
+const OWN_UNITS: [&str; 7] = [
     "corosync.service",
     "corosync-notifyd.service",
     "corosync-qdevice.service",
     "crm_mon.service",
+    lockspaces::UNIT,
     "pacemaker.service",
     "sbd.service",
 ];
@@ -43,6 +47,8 @@ pub(super) fn findings(document: &Element, conf: &Conf, me: &NodeEntry) -> Vec<F
     all.extend(sbd(document, || {
         Settings::of_host(&client::hosts::paths(), &sbd::Options::default())
     }));
+    all.extend(lockspaces::on_host(document, &client::hosts::paths()));
+    all.extend(lockspaces::unit());
     all.extend(dependent_units());
     all.extend(super::port::findings(conf, me));
     all.into_iter().map(|finding| finding.on(me.name.as_str())).collect()

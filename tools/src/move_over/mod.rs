@@ -10,6 +10,7 @@ mod device;
 mod error;
 mod finding;
 mod host;
+mod lockspaces;
 mod output;
 mod port;
 mod remote;
@@ -113,6 +114,7 @@ fn check(is_local: bool) -> Result<Report, MoveError> {
     if !is_local {
         findings.extend(configuration::unsupported(&document, &conf));
         findings.extend(configuration::unsettled(&document));
+        findings.extend(lockspaces::active_resources(&document));
         findings.extend(missing_tokens(&conf));
     }
     findings.extend(host::findings(&document, &conf, me));

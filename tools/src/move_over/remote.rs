@@ -18,7 +18,8 @@ pub(super) fn findings(node: &NodeEntry) -> Vec<Finding> {
     super::output::progress(&format!("Checking {name} ..."));
     run_remote_check(name).unwrap_or_else(|reason| {
         let text = format!(
-            "its agents, units, key and its way to the other nodes were not checked ({reason})"
+            "its agents, units, key, lockspaces and its way to the other nodes were not checked \
+             ({reason})"
         );
         vec![Finding::warning(text, "run 'systole move-over check --local' there").on(name)]
     })
