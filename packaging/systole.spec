@@ -18,17 +18,20 @@ Requires(posttrans): /usr/sbin/useradd
 Recommends:     resource-agents
 Recommends:     iproute
 Recommends:     dbus
+Recommends:     kmod
 Recommends:     (nss-tools or mozilla-nss-tools)
 Recommends:     (fence-agents-all or fence-agents)
 # Agents and tools ask for these. There is no Obsoletes: an update of the system must not exchange a running cluster.
 Provides:       corosync = 3.1.9
 Provides:       corosync-qdevice = 3.0.3
+Provides:       dlm = 4.3.0
 Provides:       pacemaker = 3.0.1
 Provides:       pacemaker-cli = 3.0.1
 Provides:       pcs = 0.12.0
 Provides:       sbd = 1.5.2
 Conflicts:      corosync
 Conflicts:      corosync-qdevice
+Conflicts:      dlm
 Conflicts:      pacemaker
 Conflicts:      pacemaker-cli
 Conflicts:      pacemaker-remote
@@ -59,6 +62,13 @@ printf 'auth include common-auth\naccount include common-account\n' >%{buildroot
 %endif
 
 %pre
+# Systole's dlm_controld does not know the members of lockspaces that another one has set up.
+lockspaces=$(ls /sys/kernel/dlm 2>/dev/null || :)
+if [ -n "$lockspaces" ] && [ -f /usr/sbin/dlm_controld ] && [ ! -L /usr/sbin/dlm_controld ]; then
+    echo "Systole is not installed, because the package dlm still serves these lockspaces:" $lockspaces >&2
+    echo "Unmount the shared file systems and stop the shared volume groups first. If that hangs, reboot this node." >&2
+    exit 1
+fi
 for link in /etc/systemd/system/*/sbd.service; do
     [ ! -L "$link" ] || touch /run/systole-sbd-enabled
 done
@@ -97,6 +107,7 @@ fi
 /usr/lib/pacemaker
 /usr/lib/systole
 %{units}/*.service
+/usr/lib/udev/rules.d/*.rules
 /usr/share/systole
 /usr/share/man/man?/*
 /usr/share/bash-completion/completions/*
