@@ -10,7 +10,7 @@ const LAYERS: &[&[&str]] = &[
     &["model", "wire"],
     &["cib", "corosync-conf"],
     &["exec", "pengine"],
-    &["director"],
+    &["director", "dlm"],
     &["agents"],
     &["membership", "lrmd", "crmd", "stonithd", "sbd", "qdevice"],
     &["status"],
@@ -61,6 +61,7 @@ const CORES: &[&str] = &[
     "stonithd/src/core",
     "sbd/src/core",
     "qdevice/src/core",
+    "dlm/src/core",
     "node/src/core",
     "director/src/core",
 ];

@@ -95,6 +95,10 @@ paths! {
     node_socket = "run/systole/node.sock";
     /// The executor's socket for the node daemon.
     lrmd_socket = "run/systole/lrmd.sock";
+    /// The node daemon's socket for `dlm_controld`.
+    dlm_socket = "run/systole/dlm.sock";
+    /// The directory with the state of `dlm_controld` and its socket for `dlm_tool`.
+    dlm_dir = "run/systole/dlm";
     /// The file with the node daemon's process ID and start time, as recorded by its supervisor.
     node_pid = "run/systole/node.pid";
     /// The file with the executor's process ID and start time, as recorded by its supervisor.

@@ -45,6 +45,12 @@ pub enum Safeguard {
     QuorumNeedsLog,
     /// Half of the log's voters continue only if they have seen the other half since they started.
     HalfHasMetOthers,
+    /// A lost node is removed from its lockspaces only after it is confirmed off.
+    LockspaceAwaitsFencing,
+    /// A lockspace starts only after all its members have stopped it.
+    LockspaceBarrier,
+    /// A node that has a lockspace is never recorded as having left in order.
+    LockHolderNeverClean,
 }
 
 impl Safeguard {

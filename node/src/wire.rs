@@ -246,6 +246,7 @@ pub fn message_to_wire(message: PeerMessage) -> peer::message::Kind {
         PeerMessage::Journal(message) => Kind::Journal(json(&message)),
         PeerMessage::Decisions(decisions) => Kind::Decisions(json(&decisions)),
         PeerMessage::TicketLeases(leases) => Kind::TicketLeases(json(&leases)),
+        PeerMessage::Lockspaces(message) => Kind::Lockspaces(json(&message)),
     }
 }
 
@@ -306,6 +307,9 @@ pub fn message_from_wire(kind: peer::message::Kind) -> Result<PeerMessage, Unkno
         }
         Kind::Journal(bytes) => {
             PeerMessage::Journal(serde_json::from_slice(&bytes).map_err(|e| unknown(&e))?)
+        }
+        Kind::Lockspaces(bytes) => {
+            PeerMessage::Lockspaces(serde_json::from_slice(&bytes).map_err(|e| unknown(&e))?)
         }
         Kind::TicketLeases(bytes) => {
             PeerMessage::TicketLeases(serde_json::from_slice(&bytes).map_err(|e| unknown(&e))?)

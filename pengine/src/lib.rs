@@ -26,6 +26,7 @@ mod read;
 mod report;
 mod state;
 
+pub use actions::fence_and_shutdown::LOCKSPACES_ATTRIBUTE;
 pub use basics::action_cause::{ActionCause, OtherAction};
 pub use basics::markup::{Markup, Tree};
 pub use basics::plan::{

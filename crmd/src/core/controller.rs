@@ -17,8 +17,8 @@ use super::in_flight::Operations;
 use super::interface::{Duty, Effect, Event, Identity, Now, RequiredEntry};
 use super::journal::{CONFIGURATION_CHANGED, JournalEntry, JournalEvent};
 use super::state::{
-    Configuration, Fencings, Mandate, Members, NodeAttributes, Planning, Quarantines, Records,
-    Reunion, SHUTDOWN, StatusSection, Transition, Urgency,
+    Configuration, Fencings, LockHolders, Mandate, Members, NodeAttributes, Planning, Quarantines,
+    Records, Reunion, SHUTDOWN, StatusSection, Transition, Urgency,
 };
 use super::status::{StatusChange, StatusUpdate};
 use super::unresponsive::Treatment;
@@ -39,6 +39,9 @@ pub struct Controller {
     pub(super) arbitrators: BTreeSet<NodeId>,
     /// The watchdogs that members have reported. Each resets its host if the host becomes isolated.
     pub(super) watchdogs: BTreeMap<NodeId, Watchdog>,
+    /// The end of the wait for this node's own watchdog. See [`Event::WatchdogExpected`].
+    watchdog_due: Option<Monotonic>,
+    pub(super) lock_holders: LockHolders,
     pub(super) config: Configuration,
     pub(super) records: Records,
     /// The `<tickets>` element, if any ticket has a state.
@@ -73,6 +76,8 @@ impl Controller {
             nodelist: BTreeMap::new(),
             arbitrators: BTreeSet::new(),
             watchdogs: BTreeMap::new(),
+            watchdog_due: None,
+            lock_holders: LockHolders::default(),
             config: Configuration::default(),
             records: Records::default(),
             tickets: None,
@@ -123,6 +128,8 @@ impl Controller {
             Event::WatchdogReported { node, watchdog } => {
                 self.watchdog_reported(now, node, watchdog, out)
             }
+            Event::WatchdogExpected { until } => self.watchdog_due = until,
+            Event::LockHolders(nodes) => self.lock_holders_changed(now, nodes),
             Event::LeaveAsked { node } => self.leave_asked(now, node, out),
             Event::LeaveWithdrawn { node } => self.leave_withdrawn(now, node, out),
             Event::Fenced { node, boot, proof } => self.fenced(now, node, boot, proof, out),
@@ -144,6 +151,7 @@ impl Controller {
     /// Runs the follow-up work after an event: checks timers, updates the configuration, requests
     /// scheduler runs and starts actions.
     fn proceed(&mut self, now: Now, out: &mut Vec<Effect>) {
+        self.watchdog_due.take_if(|due| now.monotonic >= *due);
         if !self.decides() {
             return;
         }
@@ -170,6 +178,7 @@ impl Controller {
         operations
             .chain(self.records.deadline())
             .chain(self.config.deadline())
+            .chain(self.watchdog_due)
             .chain(self.fencings.deadline())
             .chain(self.members_deadline())
             .chain(self.planning_deadline())
@@ -193,9 +202,10 @@ impl Controller {
     }
 
     /// Returns `true` if no scheduler run, transition, operation or fencing is in progress or
-    /// pending.
+    /// pending, and no watchdog is about to allow resources to start.
     pub fn is_idle(&self) -> bool {
         self.transition.is_none()
+            && (self.watchdog_due.is_none() || self.has_watchdog_property())
             && self.in_flight.is_empty()
             && self.fencings.is_idle()
             && self.planning.is_idle()
@@ -245,6 +255,8 @@ impl Controller {
                     (_, Some(fault)) => Waiting::Unresponsive { node: name, fault },
                     (_, None) => Waiting::Silent { node: name },
                 });
+            } else if self.is_quarantined(node) && self.lock_holders.contains(node) {
+                list.push(Waiting::StillHere { node: self.name(node) });
             } else if self.is_quarantined(node) {
                 list.push(Waiting::Quarantine { node: self.name(node) });
             } else if self.duty() == Duty::Dc
@@ -425,6 +437,11 @@ impl Controller {
         }
     }
 
+    fn has_watchdog_property(&self) -> bool {
+        let property = self.config.options().properties.get("have-watchdog");
+        property.is_some_and(|value| model::is_true(value))
+    }
+
     /// Asks for missing cluster properties and node entries to be added to the CIB. The request is
     /// made once per configuration and retried after a delay.
     fn request_config_updates(&mut self, now: Now, out: &mut Vec<Effect>) {
@@ -434,14 +451,16 @@ impl Controller {
         let options = self.config.options();
         // An arbitrator needs no watchdog, so it judges by those of the other nodes.
         let has_watchdog = match self.is_arbitrator(self.identity.me) {
-            true => {
-                let property = options.properties.get("have-watchdog");
-                !self.watchdogs.is_empty() || property.is_some_and(|value| model::is_true(value))
-            }
+            true => !self.watchdogs.is_empty() || self.has_watchdog_property(),
             false => self.watchdogs.contains_key(&self.identity.me),
         };
+        let have_watchdog = match (has_watchdog, self.watchdog_due) {
+            (true, _) => "true",
+            (false, Some(_)) => "",
+            (false, None) => "false",
+        };
         let properties = [
-            ("have-watchdog", if has_watchdog { "true" } else { "false" }),
+            ("have-watchdog", have_watchdog),
             ("dc-version", self.identity.version.as_str()),
             ("cluster-infrastructure", "corosync"),
             ("cluster-name", self.identity.cluster_name.as_str()),

@@ -1,5 +1,5 @@
 //! The entries of the replicated log: configuration changes, records of whether resources may be
-//! running on a node, changes of tickets, and the cluster's feature level.
+//! running on a node, changes of tickets and lockspaces, and the cluster's feature level.
 
 use serde::{Deserialize, Serialize};
 
@@ -19,6 +19,8 @@ pub enum Entry {
     FeatureLevel(u32),
     /// A change of a ticket. It needs feature level 3.
     Ticket(TicketEntry),
+    /// A change of the members of a lockspace. It needs feature level 3.
+    Lockspace(dlm::core::table::Entry),
 }
 
 /// A configuration change, validated on a copy of the CIB before it was proposed.

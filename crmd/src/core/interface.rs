@@ -150,6 +150,12 @@ pub enum Event {
     },
     /// A member reported a watchdog that resets its host if it becomes isolated.
     WatchdogReported { node: NodeId, watchdog: Watchdog },
+    /// This host runs sbd, which reports its watchdog shortly after the node has quorum. `until` is
+    /// the end of the wait for that report, or `None` if sbd turns out to rely on disks.
+    WatchdogExpected { until: Option<Monotonic> },
+    /// The nodes that are members of a lockspace, whose join is proposed to the replicated log, or
+    /// that were expelled from one and have not rebooted since.
+    LockHolders(BTreeSet<NodeId>),
     /// A node requests a clean shutdown.
     LeaveAsked { node: NodeId },
     /// A node withdrew its shutdown request.

@@ -1,5 +1,10 @@
 //! Clean node shutdown. A node may leave once its resources are stopped and this fact is committed
 //! to the replicated log.
+//!
+//! A node that still has a lockspace may write to shared storage, so it gets no such record. It may
+//! leave, but then counts as lost and is fenced.
+
+use std::collections::BTreeSet;
 
 use model::NodeId;
 use pengine::status::Status;
@@ -23,6 +28,7 @@ impl Controller {
 
     pub(super) fn leave_withdrawn(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
         let was_leaving = self.members.stay(node);
+        self.lock_holders.stay(node);
         let member = self.view.members.get(&node).map(|member| member.boot);
         if let Some(boot) = member.filter(|_| self.decides()) {
             // Mark the node as `Active` in the replicated log again. Its shutdown may already have
@@ -54,10 +60,32 @@ impl Controller {
             self.may_leave(now, node, out);
             return;
         }
-        let left_running = self.find_left_running(now, (node, boot), status);
-        let record = NodeRecord { left_running, ..NodeRecord::new(node, boot, RecordState::Clean) };
-        self.propose(now, record, out);
+        if !self.lock_holders.drain(node) {
+            let left_running = self.find_left_running(now, (node, boot), status);
+            let clean = NodeRecord::new(node, boot, RecordState::Clean);
+            self.propose(now, NodeRecord { left_running, ..clean }, out);
+        }
         self.release_leavers(now, out);
+    }
+
+    /// Returns `true` if a node leaves without a record of its clean shutdown, because it has a
+    /// lockspace.
+    pub fn leaves_with_lockspace(&self, node: NodeId) -> bool {
+        self.lock_holders.is_drained(node)
+    }
+
+    /// Returns `true` if a node's clean shutdown is proposed to the replicated log. The node must
+    /// then join no lockspace.
+    pub fn is_becoming_clean(&self, node: NodeId) -> bool {
+        self.records.proposed(node).is_some_and(|record| record.state == RecordState::Clean)
+    }
+
+    pub(super) fn lock_holders_changed(&mut self, now: Now, nodes: BTreeSet<NodeId>) {
+        let new = self.lock_holders.replace(nodes);
+        if let Some(node) = new.into_iter().find(|node| !self.view.members.contains_key(node)) {
+            let reason = format!("{} is lost and has a lockspace", self.name(node));
+            self.want_plan(now, Urgency::Now, reason);
+        }
     }
 
     /// Allows each leaving node to shut down once its clean shutdown (a `Clean` record) is
@@ -67,10 +95,11 @@ impl Controller {
     /// uncommitted. If all members are leaving, all must be `Clean` first.
     pub(super) fn release_leavers(&mut self, now: Now, out: &mut Vec<Effect>) {
         let clean = |node: &NodeId| {
+            let is_recorded = self.records.get(*node).is_some_and(|record| {
+                record.state == RecordState::Clean && self.view.has_boot(*node, record.boot)
+            });
             self.records.proposed(*node).is_none()
-                && self.records.get(*node).is_some_and(|record| {
-                    record.state == RecordState::Clean && self.view.has_boot(*node, record.boot)
-                })
+                && (is_recorded || self.lock_holders.is_drained(*node))
         };
         let mut members = self.view.members.keys();
         let all_leave = members.clone().all(|node| self.members.is_leaving(*node));

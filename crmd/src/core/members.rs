@@ -76,6 +76,7 @@ impl Controller {
         self.quarantines = Quarantines::default();
         self.reunion = Reunion::None;
         self.returning.clear();
+        self.lock_holders.forget_drained();
         // Rebuild the set of leaving nodes from the replicated `shutdown` attribute.
         let attributes = &self.attributes;
         let leaving = attributes.nodes().filter(|node| attributes.get(*node, SHUTDOWN).is_some());
@@ -222,6 +223,7 @@ impl Controller {
     fn lose(&mut self, now: Now, member: &Member, out: &mut Vec<Effect>) {
         let node = member.id;
         let was_never_active = self.was_never_active(member);
+        self.lock_holders.stay(node);
         self.members.remove(node);
         let operations: Vec<_> =
             self.in_flight.keys().filter(|key| key.node == node).cloned().collect();

@@ -70,6 +70,11 @@ impl Controller {
                 &StatusChange::Attribute { node, set, name, value },
             );
         }
+        for node in self.lock_holders.all().filter(|node| self.section.state_of(*node).is_some()) {
+            let (name, value) = (pengine::LOCKSPACES_ATTRIBUTE.to_owned(), Some("true".to_owned()));
+            let mark = StatusChange::Attribute { node, set: None, name, value };
+            status::apply(Arc::make_mut(&mut section), &mark);
+        }
         let is_out = |node: &NodeId| self.is_cut_off(*node) || self.is_quarantined(*node);
         for node in self.view.members.keys().copied().filter(is_out) {
             let section = Arc::make_mut(&mut section);

@@ -43,8 +43,8 @@ pub const MEMBERSHIP: &str = "membership";
 pub const SYSTEM_ONLY: &str = "system_only";
 
 /// The crates for which debug logging can be enabled. Third-party libraries stay at the info level.
-const OWN_CRATES: [&str; 8] =
-    ["node", "lrmd", "pcsd", "membership", "crmd", "exec", "agents", "director"];
+const OWN_CRATES: [&str; 9] =
+    ["node", "lrmd", "pcsd", "membership", "crmd", "exec", "agents", "director", "dlm"];
 
 /// The maximum time that an exiting daemon waits for each log sink to be flushed.
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(1);

@@ -201,7 +201,11 @@ impl NodeCore {
                 return;
             }
             Ok(Applied::Node(_)) => self.publish_node_records(now),
-            Ok(Applied::Level) => {}
+            Ok(Applied::Level | Applied::Lockspace(None)) => {}
+            Ok(Applied::Lockspace(Some(transition))) => {
+                self.publish_lock_holders(now);
+                self.handle_lockspace_applied(now, &transition, out);
+            }
             Ok(Applied::Ticket(transition)) => self.handle_ticket_applied(now, *transition, out),
             Err(error) => {
                 self.stop_log(now, &error.to_string(), out);
@@ -266,7 +270,7 @@ impl NodeCore {
             Some(Pending::HandOver) => self.leaving.hand_over_ended(false),
             Some(Pending::Succession) => self.succession.end(),
             Some(Pending::OperatorContinue(wanted)) => self.complete_continue(now, wanted, out),
-            Some(Pending::Record | Pending::GoAlone) | None => {}
+            Some(Pending::Record | Pending::Lockspace(_) | Pending::GoAlone) | None => {}
         }
     }
 
@@ -311,7 +315,7 @@ impl NodeCore {
                 // rejected request may have displaced one.
                 self.going_alone.retry(now.monotonic);
             }
-            Some(Pending::Record) | None => {}
+            Some(Pending::Record | Pending::Lockspace(_)) | None => {}
         }
     }
 

@@ -22,6 +22,9 @@ use super::node_core::{NodeCore, QueuedEffect};
 /// The maximum age of a finished fencing that still triggers an alert.
 const RECENT_MS: u64 = 60_000;
 
+/// The longest wait for sbd to report this host's watchdog. It usually takes half a second.
+const WATCHDOG_REPORT_MS: u64 = 5_000;
+
 impl NodeCore {
     pub(super) fn notify_fencer(&mut self, now: Now, event: Event) {
         let now = stonithd::core::Now { monotonic: now.monotonic, wall: now.wall };
@@ -96,9 +99,18 @@ impl NodeCore {
         }
     }
 
+    /// Keeps the cluster from seeming idle, or without a watchdog, until sbd has reported.
+    pub(super) fn expect_watchdog(&mut self, now: Now) {
+        let until = Some(now.monotonic + WATCHDOG_REPORT_MS);
+        self.notify_controller(now, controller::Event::WatchdogExpected { until });
+    }
+
     /// Records that this host has a watchdog that resets it if it loses contact with the cluster.
     /// The other nodes can rely on that reset, so resources may run without a fence device.
     pub(super) fn register_watchdog(&mut self, now: Now, watchdog_ms: u64, ends_after_ms: u64) {
+        if ends_after_ms == WatchdogGuarantee::NEVER {
+            self.notify_controller(now, controller::Event::WatchdogExpected { until: None });
+        }
         let node = self.settings.me;
         let Some(own) = self.view.members.get(&node) else { return };
         let (boot, life) = (own.boot, own.incarnation);

@@ -130,6 +130,9 @@ impl NodeCore {
                 self.send_leases(now, from, out);
             }
             PeerMessage::TicketLeases(leases) => self.merge_leases(now, leases, out),
+            PeerMessage::Lockspaces(message) => {
+                self.handle_lockspace_message(now, from, message, out);
+            }
             PeerMessage::Report(report) => {
                 if matches!(report, ExecutorReport::History { .. }) {
                     // An executor sends its history in response to this node's join command, so the
@@ -258,6 +261,7 @@ impl NodeCore {
 
     pub(super) fn handle_peer_up(&mut self, now: Now, node: NodeId, out: &mut Vec<Output>) {
         self.links.insert(node);
+        self.tell_dlm(dlm::core::link::FromNode::Interrupted(node), out);
         self.send(node, PeerMessage::ping(), out);
         self.send_leases(now, node, out);
         self.notify_fencer(now, stonithd::core::Event::Connected { node });

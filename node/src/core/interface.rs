@@ -17,7 +17,7 @@ use stonithd::core::device::AgentTraits;
 
 use super::alerts::AlertCall;
 use super::host_facts::{HostFacts, Incident};
-use super::message::{Outcome, PeerMessage, ToolId, ToolRequest};
+use super::message::{DlmInput, Outcome, PeerMessage, ToolId, ToolRequest};
 use super::names::Nodelist;
 use super::tickets::TicketFile;
 use super::work::{Job, JobDone};
@@ -190,6 +190,10 @@ pub enum Input {
     /// A watchdog with timeout `watchdog_ms` is armed. If this node loses the cluster, it is reset
     /// within `ends_after_ms`.
     Guarded { watchdog_ms: u64, ends_after_ms: u64 },
+    /// sbd runs on this host, and will report its watchdog now that this node has quorum.
+    WatchdogExpected,
+    /// An event on the connection to the local `dlm_controld`.
+    Dlm(DlmInput),
     /// A periodic timer tick.
     Tick,
 }
@@ -232,6 +236,8 @@ pub enum Output {
     TestOwnPort,
     /// Stop the heartbeats as if this daemon were stuck (`true`), or resume them.
     SuspendHeartbeats(bool),
+    /// Send a message to the local `dlm_controld`.
+    Dlm(dlm::core::link::FromNode),
     /// Send a response to a tool.
     Reply { id: ToolId, outcome: Outcome },
     /// Run the scheduler.

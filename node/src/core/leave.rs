@@ -24,11 +24,11 @@ use crmd::core::entry::RecordState;
 use crmd::core::interface::Duty;
 use crmd::core::{self as controller, Now};
 use membership::raft::{self, Rejection};
-use model::{ExecutorCommand, ExecutorPolicy, NodeId, View};
+use model::{ExecutorCommand, ExecutorPolicy, NodeId, Safeguard, View};
 use status::problem::ProblemKind;
 
 use super::interface::Output;
-use super::message::{Action, Ask, Outcome, PeerMessage, Requester};
+use super::message::{Action, Ask, LockspaceMessage, Outcome, PeerMessage, Requester};
 use super::node_core::NodeCore;
 use super::state::{LEADERLESS_MS, Pending};
 
@@ -221,11 +221,24 @@ impl NodeCore {
     }
 
     fn release(&mut self, now: Now, node: NodeId, out: &mut Vec<Output>) {
-        if node == self.settings.me {
-            self.handle_release(now, out);
-        } else {
-            self.send(node, PeerMessage::MayLeave, out);
+        match (node == self.settings.me, self.controller.leaves_with_lockspace(node)) {
+            (true, false) => self.handle_release(now, out),
+            (true, true) => self.leave_with_lockspace(now, out),
+            (false, false) => self.send(node, PeerMessage::MayLeave, out),
+            (false, true) => {
+                self.send(node, PeerMessage::Lockspaces(LockspaceMessage::MayLeaveAsLost), out);
+            }
         }
+    }
+
+    /// Leaves the cluster as a lost node, because this host may still write to shared storage.
+    pub(super) fn leave_with_lockspace(&mut self, now: Now, out: &mut Vec<Output>) {
+        if self.is_leaving() {
+            let message = "this node leaves while it has a lockspace, so the other nodes treat it \
+                 as lost and fence it; 'dlm_tool ls' lists the lockspaces";
+            self.warn(now, ProblemKind::UncleanLeave, message, out);
+        }
+        self.finish_leaving(false, out);
     }
 
     /// Leaves the cluster after the DC, or the node that stands in for it, has permitted this node
@@ -235,6 +248,9 @@ impl NodeCore {
     /// The other nodes will then treat this node as lost and rely on its watchdog, so the watchdog
     /// must stay armed if any resource is still running.
     pub(super) fn handle_release(&mut self, now: Now, out: &mut Vec<Output>) {
+        if self.has_lockspace() && Safeguard::LockHolderNeverClean.is_enabled() {
+            return self.leave_with_lockspace(now, out);
+        }
         let is_unrecorded = (!self.view.quorate || self.duty() == Duty::Coordinator)
             && !self.is_recorded_clean()
             && self.controller.may_run_resources(now, self.settings.me);

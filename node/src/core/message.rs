@@ -6,7 +6,8 @@ use serde::{Deserialize, Serialize};
 
 use crmd::core::attributes::{AttributeChange, SetAttribute};
 use crmd::core::status::StatusUpdate;
-use model::{ExecutorCommand, ExecutorReport, ExitCode, NodeId, ResourceId};
+use dlm::core::{link, table};
+use model::{BootId, ExecutorCommand, ExecutorReport, ExitCode, NodeId, ResourceId};
 
 use super::decisions::{Decision, Subject};
 use super::journal::JournalMessage;
@@ -62,6 +63,33 @@ pub enum PeerMessage {
     /// The leases of tickets that are new or have ended, or all leases for a new member. An empty
     /// list asks for all leases.
     TicketLeases(Vec<LeaseReport>),
+    /// A message about lockspaces. It needs feature level 3.
+    Lockspaces(LockspaceMessage),
+}
+
+/// A message between node daemons about lockspaces.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum LockspaceMessage {
+    /// A message of the sender's `dlm_controld` for the receiver's.
+    Daemon(link::Message),
+    /// A request of the sender's `dlm_controld` to the DC.
+    Request { boot: BootId, request: table::Request },
+    /// The DC's refusal of a request.
+    Refused { boot: BootId, request: table::Request, reason: link::Refusal },
+    /// The DC's permission to leave for a node that has a lockspace and will be fenced.
+    MayLeaveAsLost,
+}
+
+/// An event on the connection to the local `dlm_controld`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum DlmInput {
+    /// It has connected. `address` is this node's address on its first link.
+    Up {
+        address: std::net::IpAddr,
+    },
+    /// The connection broke.
+    Down,
+    Message(link::ToNode),
 }
 
 /// The request ID of all pings.

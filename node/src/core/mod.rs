@@ -12,6 +12,7 @@
 //! - [`events`] – the journal.
 //! - [`without_quorum`] – standby and maintenance without quorum.
 //! - [`tickets`] – tickets and their expiry.
+//! - [`lockspaces`] – the members of lockspaces, and the local `dlm_controld`.
 //! - [`feature_level`] – the log entries that all nodes understand.
 //! - [`dc_confirmation`] – a DC after a stall.
 //! - [`leader_check`] – a stopped replicated log.
@@ -41,6 +42,7 @@ pub mod journal;
 mod leader_check;
 mod leave;
 mod liveness;
+mod lockspaces;
 pub mod message;
 mod names;
 pub mod node_core;
@@ -65,6 +67,7 @@ pub mod work;
 
 pub(crate) use controller_updates::is_untouched;
 pub use interface::{DocumentParts, Input, LogProgress, Output, Settings};
+pub use message::DlmInput;
 pub use names::Nodelist;
 pub use node_core::NodeCore;
 

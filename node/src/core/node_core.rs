@@ -25,9 +25,9 @@ use super::message::PeerMessage;
 use super::names::Nodelist;
 use super::peer_reports::PeerReports;
 use super::state::{
-    Admitted, AlertedFencings, GoingAlone, KeptAttributes, Leaving, Listening, LogRequests,
-    Mandate, OwnExecutor, PendingDecisions, PendingRequests, Pings, Policy, Postponed, Problems,
-    SmallQuorum, StoppedLog, Succession, Withdrawal,
+    Admitted, AlertedFencings, DlmClient, GoingAlone, KeptAttributes, Leaving, Listening,
+    LogRequests, Mandate, OwnExecutor, PendingDecisions, PendingRequests, Pings, Policy, Postponed,
+    Problems, SmallQuorum, StoppedLog, Succession, Withdrawal,
 };
 use super::store::Store;
 use super::tickets::Tickets;
@@ -77,6 +77,7 @@ pub struct NodeCore {
     /// yet.
     pub(super) unwritten: PendingDecisions,
     pub(super) tickets: Tickets,
+    pub(super) dlm: DlmClient,
     pub(super) peer_reports: PeerReports,
     /// The earliest time at which this node, as the DC, proposes a higher feature level.
     pub(super) raise_level_at: model::Monotonic,
@@ -170,6 +171,7 @@ impl NodeCore {
             listening: Listening::new(),
             unwritten: PendingDecisions::default(),
             tickets: Tickets::default(),
+            dlm: DlmClient::default(),
             peer_reports: PeerReports::default(),
             raise_level_at: now.monotonic,
             offers_refused: BTreeSet::new(),
@@ -289,6 +291,8 @@ impl NodeCore {
             Input::Guarded { watchdog_ms, ends_after_ms } => {
                 self.register_watchdog(now, watchdog_ms, ends_after_ms);
             }
+            Input::WatchdogExpected => self.expect_watchdog(now),
+            Input::Dlm(input) => self.handle_dlm_input(now, input, out),
             Input::Tick => {
                 self.notify_consensus(now, raft::Event::Tick);
                 self.notify_controller(now, crmd::core::Event::Tick);
@@ -338,6 +342,8 @@ impl NodeCore {
             self.offer_leadership(now);
             self.update_tickets(now, out);
             self.update_duty(now, out);
+            self.update_lockspaces(now, out);
+            self.watch_lockspaces(now, out);
             self.update_dispensable(now);
             self.resume_postponed(now, out);
             self.continue_leaving(now, out);

@@ -1,5 +1,5 @@
 //! The state machine of the replicated log: the configuration, a record for each node of whether it
-//! may run resources, the tickets, and the version of the entry format (feature level).
+//! may run resources, the tickets, the lockspaces, and the version of the entry format (feature level).
 //!
 //! `committed` is the CIB according to the log. The head is that CIB plus this leader's uncommitted
 //! proposals, so each change is built and validated on the CIB it will be applied to. A node that
@@ -19,13 +19,15 @@ use serde::{Deserialize, Serialize};
 
 use cib::Element;
 use cib::tree_digest::{TreeDigests, is_tree_digest};
-use crmd::core::entry::{ConfigPatch, Entry, NodeRecord};
+use crmd::core::entry::{ConfigPatch, Entry, NodeRecord, RecordState};
+use dlm::core::table::{self as lockspaces, Table as LockspaceTable};
 use model::NodeId;
 
 use super::tickets::{TicketTable, TicketTransition};
 
 /// The newest version of the log entry format that this program understands. A log starts at
-/// [`TREE_DIGESTS`], and is raised when all nodes support this version. Version 3 adds tickets.
+/// [`TREE_DIGESTS`], and is raised when all nodes support this version. Version 3 adds tickets and
+/// lockspaces.
 pub const FEATURE_LEVEL: u32 = 3;
 
 /// The first version of the log entry format that identifies a CIB by a digest cached per subtree,
@@ -70,6 +72,8 @@ pub enum Applied {
     Level,
     /// The state of a ticket changed.
     Ticket(Box<TicketTransition>),
+    /// The members of a lockspace changed, or the entry had no effect.
+    Lockspace(Option<lockspaces::Transition>),
 }
 
 /// The replicated state that all voters agree on.
@@ -84,6 +88,7 @@ pub struct Store {
     proposed: VecDeque<Proposed>,
     records: BTreeMap<NodeId, NodeRecord>,
     tickets: Arc<TicketTable>,
+    lockspaces: Arc<LockspaceTable>,
     feature_level: u32,
     /// The previous CIB and the last applied change, kept until `take_change` is called.
     change: Option<(Arc<Element>, Arc<ConfigPatch>)>,
@@ -108,13 +113,15 @@ struct Snapshot {
     #[serde(default)]
     digest: String,
     records: Vec<NodeRecord>,
-    /// The feature level if there are no tickets.
+    /// The feature level if there are no tickets and have never been lockspaces.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     feature_level: Option<u32>,
-    /// The feature level and the tickets, if there are any. A version that would drop the tickets
+    /// Otherwise, the feature level and the tickets. A version that would drop tickets or lockspaces
     /// then misses `feature_level`, and refuses the snapshot.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     with_tickets: Option<(u32, TicketTable)>,
+    #[serde(default, skip_serializing_if = "model::is_default")]
+    lockspaces: LockspaceTable,
 }
 
 /// Returns the CIB with which every replicated log starts.
@@ -154,6 +161,7 @@ impl Store {
             proposed,
             records,
             tickets: Arc::default(),
+            lockspaces: Arc::default(),
             feature_level,
             change: None,
             digests,
@@ -219,6 +227,11 @@ impl Store {
 
     pub(super) fn tickets(&self) -> &Arc<TicketTable> {
         &self.tickets
+    }
+
+    /// Returns the members of all lockspaces. Each change gives a new `Arc`.
+    pub fn lockspaces(&self) -> &Arc<LockspaceTable> {
+        &self.lockspaces
     }
 
     /// Returns the version of the entry format that all nodes are known to understand.
@@ -311,7 +324,22 @@ impl Store {
                 self.tickets = Arc::new(tickets);
                 Ok(Applied::Ticket(Box::new(transition)))
             }
+            Entry::Lockspace(entry) => Ok(Applied::Lockspace(self.apply_lockspace(&entry))),
         }
+    }
+
+    fn apply_lockspace(&mut self, entry: &lockspaces::Entry) -> Option<lockspaces::Transition> {
+        if let lockspaces::Entry::Request { node, boot, .. } = entry {
+            // A node that would not be fenced must not join. A fenced node must not leave in order,
+            // because its journal would not be replayed.
+            let is_active =
+                |one: &&NodeRecord| one.boot == *boot && one.state == RecordState::Active;
+            self.records.get(node).filter(is_active)?;
+        }
+        let mut table = LockspaceTable::clone(&self.lockspaces);
+        let transition = table.apply(entry)?;
+        self.lockspaces = Arc::new(table);
+        Some(transition)
     }
 
     fn apply_patch(&mut self, change: &ConfigPatch) -> Result<Applied, StoreError> {
@@ -356,13 +384,14 @@ impl Store {
 
     /// Serializes the committed state.
     pub fn snapshot(&self) -> Vec<u8> {
-        let has_tickets = !self.tickets.is_empty();
+        let needs_level_3 = !self.tickets.is_empty() || self.lockspaces.change() > 0;
         let snapshot = Snapshot {
             document: self.committed.to_xml(),
             digest: self.digest.clone(),
             records: self.records.values().cloned().collect(),
-            feature_level: (!has_tickets).then_some(self.feature_level),
-            with_tickets: has_tickets.then(|| (self.feature_level, (*self.tickets).clone())),
+            feature_level: (!needs_level_3).then_some(self.feature_level),
+            with_tickets: needs_level_3.then(|| (self.feature_level, (*self.tickets).clone())),
+            lockspaces: (*self.lockspaces).clone(),
         };
         serde_json::to_vec(&snapshot).unwrap_or_default()
     }
@@ -386,6 +415,7 @@ impl Store {
             .ok_or_else(|| unreadable(&"the snapshot has no feature level"))?;
         let mut restored = Self::of(document, records, feature_level);
         restored.tickets = Arc::new(tickets);
+        restored.lockspaces = Arc::new(snapshot.lockspaces);
         restored.bytes = snapshot.document.len();
         if !snapshot.digest.is_empty() {
             let document = Arc::clone(&restored.committed);

@@ -23,8 +23,12 @@ use super::{Input, NodeCore, Output, Settings};
 /// The wall clock time at which a test starts.
 const EPOCH_MS: i64 = 1_767_225_600_000;
 
-/// The interval between simulated ticks.
+/// The interval between simulated ticks while the cluster is busy.
 const TICK_MS: u64 = 10;
+
+/// The interval between ticks after `BUSY_MS` without work, as in the daemon.
+const IDLE_TICK_MS: u64 = 40;
+const BUSY_MS: u64 = 1_000;
 
 /// The token timeout in all tests.
 pub(super) const TOKEN_MS: u64 = 1_000;
@@ -76,6 +80,8 @@ pub(super) struct Host {
     pub(super) pending_writes: Option<Vec<u64>>,
     /// The number of times the daemon has saved the CIB.
     pub(super) documents: usize,
+    /// The messages for this host's `dlm_controld`.
+    pub(super) for_dlm: Vec<dlm::core::link::FromNode>,
 }
 
 /// A simulated cluster.
@@ -86,7 +92,11 @@ pub(crate) struct Cluster {
     names: BTreeMap<NodeId, NodeName>,
     /// The nodes that are arbitrators for each daemon that starts.
     pub(super) arbitrators: BTreeSet<NodeId>,
-    messages: VecDeque<(NodeId, NodeId, PeerMessage)>,
+    /// The undelivered messages of each `(from, to)` direction, numbered in the order of sending.
+    messages: BTreeMap<(NodeId, NodeId), VecDeque<(u64, PeerMessage)>>,
+    sent: u64,
+    /// The time of the last output other than a ping or a raft message.
+    last_work: u64,
     /// The local inputs to deliver after the current input, each with its node and the number of
     /// the daemon run that it is for.
     own: VecDeque<(NodeId, u64, Input)>,
@@ -178,12 +188,15 @@ impl Cluster {
             disk_is_full: false,
             pending_writes: None,
             documents: 0,
+            for_dlm: Vec::new(),
         };
         Self {
             now: 0,
             hosts: ids.iter().map(|id| (*id, host(id))).collect(),
             names: ids.iter().map(|id| (*id, NodeName::from(format!("n{id}")))).collect(),
-            messages: VecDeque::new(),
+            messages: BTreeMap::new(),
+            sent: 0,
+            last_work: 0,
             own: VecDeque::new(),
             jobs: Vec::new(),
             job_ms: 1,
@@ -237,7 +250,7 @@ impl Cluster {
 
     /// Starts the node daemon on node `id`. If one is already running there, kills it first.
     pub(crate) fn start(&mut self, id: NodeId, marked: bool) {
-        self.messages.retain(|(from, to, _)| *from != id && *to != id);
+        self.messages.retain(|(from, to), _| *from != id && *to != id);
         let (now, nodelist, may_go_alone) = (self.clocks(), self.names.clone(), self.may_go_alone);
         let arbitrators = self.arbitrators.clone();
         let host = self.host(id);
@@ -282,9 +295,14 @@ impl Cluster {
         }
     }
 
+    /// Gives a node another name in the views that follow.
+    pub(super) fn rename(&mut self, id: NodeId, name: &str) {
+        self.names.insert(id, name.into());
+    }
+
     /// Kills a node daemon. Its resources keep running.
     pub(crate) fn kill_daemon(&mut self, id: NodeId) {
-        self.messages.retain(|(from, to, _)| *from != id && *to != id);
+        self.messages.retain(|(from, to), _| *from != id && *to != id);
         self.host(id).core = None;
     }
 
@@ -306,7 +324,7 @@ impl Cluster {
 
     /// Breaks the link from `from` to `to`, drops its messages in flight, and reconnects.
     pub(super) fn break_link(&mut self, from: NodeId, to: NodeId) {
-        self.messages.retain(|(a, b, _)| (*a, *b) != (from, to));
+        self.messages.remove(&(from, to));
         self.held.remove(&(from, to));
         self.input(from, Input::PeerDown(to));
         self.input(from, Input::PeerUp(to));
@@ -440,13 +458,15 @@ impl Cluster {
     /// Advances the simulation by `ms` milliseconds.
     pub(super) fn run(&mut self, ms: u64) {
         let end = self.now + ms;
+        self.last_work = self.now;
         loop {
             self.deliver();
             self.remove_departed_nodes();
             if self.now >= end {
                 return;
             }
-            self.now += TICK_MS;
+            let is_idle = self.now >= self.last_work + BUSY_MS && self.now + IDLE_TICK_MS <= end;
+            self.now += if is_idle { IDLE_TICK_MS } else { TICK_MS };
             for (_, id, incarnation, job) in self.jobs.extract_if(.., |job| job.0 <= self.now) {
                 self.own.push_back((id, incarnation, Input::JobFinished(Box::new(job.run()))));
             }
@@ -481,8 +501,7 @@ impl Cluster {
 
     /// Returns the undelivered messages from `from` to `to`.
     pub(super) fn in_flight(&self, from: NodeId, to: NodeId) -> Vec<&PeerMessage> {
-        let between = |(a, b, _): &&(NodeId, NodeId, PeerMessage)| (*a, *b) == (from, to);
-        self.messages.iter().filter(between).map(|(_, _, message)| message).collect()
+        self.messages.get(&(from, to)).into_iter().flatten().map(|(_, message)| message).collect()
     }
 
     /// Delivers all messages that are not held back.
@@ -492,13 +511,13 @@ impl Cluster {
 
     /// Delivers the next message. Returns `false` if there is none.
     pub(super) fn deliver_one(&mut self) -> bool {
-        let waits = |from: &NodeId, to: &NodeId| {
-            self.held.contains(&(*from, *to)) || self.hosts[to].stalled
-        };
-        let next = self.messages.iter().position(|(from, to, _)| !waits(from, to));
-        let Some((from, to, message)) = next.and_then(|at| self.messages.remove(at)) else {
+        let open = self.messages.iter_mut().filter(|(link, queue)| {
+            !queue.is_empty() && !self.held.contains(link) && !self.hosts[&link.1].stalled
+        });
+        let Some((&(from, to), queue)) = open.min_by_key(|(_, queue)| queue[0].0) else {
             return false;
         };
+        let (_, message) = queue.pop_front().unwrap();
         self.input(to, Input::Peer { from, message });
         true
     }
@@ -526,13 +545,19 @@ impl Cluster {
         let incarnation = self.host(id).incarnation;
         let mut own = Vec::new();
         for output in outputs {
+            match &output {
+                Output::PingExecutor => {}
+                Output::Send { message, .. } if message.is_routine() => {}
+                _ => self.last_work = self.now,
+            }
             match output {
                 Output::Send { to, message, snapshot } => {
                     let attributes = matches!(message, PeerMessage::Attributes(_));
                     if attributes && self.attributes_to_lose > 0 {
                         self.attributes_to_lose -= 1;
                     } else if self.hosts[&to].core.is_some() {
-                        self.messages.push_back((id, to, message));
+                        self.sent += 1;
+                        self.messages.entry((id, to)).or_default().push_back((self.sent, message));
                     }
                     if snapshot {
                         own.push(Input::SnapshotSent { to, delivered: true });
@@ -607,6 +632,7 @@ impl Cluster {
                 Output::KeepAttributes(text) => self.host(id).attributes = text,
                 Output::KeepDecisions(text) => self.host(id).decisions = text,
                 Output::SaveDocument(_) => self.host(id).documents += 1,
+                Output::Dlm(message) => self.host(id).for_dlm.push(message),
                 Output::StopFenceAgent { .. }
                 | Output::Archive { .. }
                 | Output::KeepBeforeSplit(_)

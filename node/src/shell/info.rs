@@ -68,6 +68,7 @@ pub(super) fn live(core: &NodeCore, network: &Network, now: Now) -> LiveInfo {
         executor_connected: core.is_executor_connected(),
         leaving: core.is_leaving(),
         membership,
+        lockspaces: core.lockspaces(now),
         ..LiveInfo::default()
     };
     info.set_problems(core.problems(now));

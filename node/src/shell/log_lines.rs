@@ -37,6 +37,7 @@ pub(super) fn event(event: &JournalEvent, me: &str) {
         JournalEvent::QuorumDevice { change, .. } if change.is_warning() => {
             tracing::warn!("{event}");
         }
+        JournalEvent::Lockspace(one) if one.change.is_warning() => tracing::warn!("{event}"),
         JournalEvent::PlanFailed { .. } => tracing::error!("{event}"),
         JournalEvent::Finished { skipped: 0, .. } => tracing::debug!("{event}"),
         JournalEvent::Plan { actions, .. } if actions.is_empty() => tracing::debug!("{event}"),

@@ -11,6 +11,7 @@ mod clock;
 mod conf;
 mod deleted_files;
 mod disk;
+mod dlm_link;
 mod event_writer;
 mod executor_link;
 mod existing_cib;

@@ -120,6 +120,14 @@ impl Visibility {
             }
             fencing.cause.take_if(|cause| !self.allows(cause));
         }
+        for lockspace in &mut info.lockspaces {
+            lockspace.members.retain(|member| self.allows(&member.node));
+            lockspace.awaited.retain(|awaited| self.allows(&awaited.node));
+            for awaited in &mut lockspace.awaited {
+                awaited.reason.take_if(|reason| !self.allows(reason));
+            }
+        }
+        info.lockspaces.retain(|one| self.allows(&one.name) && !one.members.is_empty());
         if let Some(fencer) = &mut info.fencer {
             fencer.self_fencing.retain(|node| self.allows(node));
             fencer.distrusted.retain(|entry| {

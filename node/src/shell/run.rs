@@ -19,6 +19,7 @@ use super::alerts::Alerts;
 use super::clock::Clock;
 use super::conf;
 use super::disk::{Batch, FileWrite, LogDone};
+use super::dlm_link::DlmLink;
 use super::executor_link::{ExecutorInput, ExecutorLink};
 use super::fence_agents::FenceAgents;
 use super::heartbeats::GroupInput;
@@ -56,6 +57,7 @@ pub(super) struct Components {
     pub(super) network: Network,
     pub(super) storage: Storage,
     pub(super) executor: ExecutorLink,
+    pub(super) dlm: DlmLink,
     pub(super) planner: Planner,
     pub(super) fence_agents: FenceAgents,
     pub(super) checks: LivenessChecks,
@@ -153,6 +155,7 @@ impl Daemon {
                     }
                 }
                 Some(inputs) = self.io.planner.next() => inputs.into_iter().for_each(|input| self.step(input)),
+                Some(input) = self.io.dlm.next() => self.step(Input::Dlm(input)),
                 Some(input) = self.io.alerts.next() => self.step(input),
                 Some(input) = self.io.fence_agents.next() => self.step(input),
                 Some(input) = self.io.checks.next() => self.step(input),
@@ -162,6 +165,7 @@ impl Daemon {
                 _ = interrupt.recv() => self.request_shutdown(),
             }
             self.io.network.flush();
+            self.io.dlm.flush();
             self.io.storage.save_fencings(&self.core);
             self.io.publisher.note_log(self.core.log_progress());
             if self.io.publisher.take_due(self.clock.elapsed()) {
@@ -236,6 +240,9 @@ impl Daemon {
                 self.io.network.follow_view(self.core.view(), &view);
                 self.emit_view_event(&view);
                 self.io.storage.write(FileWrite::View(view.number));
+                if view.quorate && !self.core.view().quorate && self.io.sbd.is_about_to_guard() {
+                    self.step(Input::WatchdogExpected);
+                }
                 self.step(Input::View(view));
                 self.io.storage.save_quorum(&self.core);
             }
@@ -434,6 +441,7 @@ impl Daemon {
                     tracing::info!("the cluster has started for the first time");
                 }
                 Output::Executor(command) => self.io.executor.send(command),
+                Output::Dlm(message) => self.io.dlm.send(&message),
                 Output::PingExecutor => self.io.checks.ping_executor(),
                 Output::RestartExecutor => self.io.checks.restart_executor(),
                 Output::TestOwnPort => self.io.checks.test_own_port(),

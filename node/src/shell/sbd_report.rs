@@ -2,6 +2,7 @@
 //!
 //! A node daemon that hangs or exits sends no reports, and sbd treats it as unhealthy.
 
+use std::os::unix::net::UnixDatagram;
 use std::time::Duration;
 
 use corosync_conf::Conf;
@@ -79,6 +80,13 @@ impl SbdClient {
             return None;
         }
         Some(sbd_report::watchdog_guarantee(guard, token_ms))
+    }
+
+    /// Returns `true` if sbd runs on this host, but has not told the node daemon of its protection
+    /// yet. It does that after the first report of quorum.
+    pub(super) fn is_about_to_guard(&self) -> bool {
+        let connect = |socket: UnixDatagram| socket.connect(report::socket(&self.paths));
+        self.announced.is_none() && UnixDatagram::unbound().and_then(connect).is_ok()
     }
 
     /// Saves the nodes that run no sbd daemon, so that `sbd message` can refuse to target them.

@@ -43,6 +43,7 @@ use super::conf::{
     read_conf,
 };
 use super::disk::{DECISIONS, log_thread, spawn_file_writer};
+use super::dlm_link::DlmLink;
 use super::executor_link::{self, ExecutorLink};
 use super::existing_cib;
 use super::fence_agents::FenceAgents;
@@ -223,7 +224,8 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
 
     let (addresses, unresolved) = heartbeat::resolve(&conf);
     let listeners = listen(&me, &addresses, &unresolved)?;
-    let own_addresses = listeners.iter().filter_map(|one| one.local_addr().ok()).collect();
+    let own_addresses: Vec<SocketAddr> =
+        listeners.iter().filter_map(|one| one.local_addr().ok()).collect();
     let view_file = paths.cib_dir().join("view");
     let attributes_file = paths.run_dir().join("attributes.json");
     let identity = membership::core::Identity {
@@ -358,6 +360,8 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
         .map_err(|e| fatal(format!("cannot listen on {}: {e}", paths.node_socket().display())))?;
     core.note_conf_warnings(now, conf.warnings.iter().map(|warning| warning.in_file(&conf.file)));
     let files = (file_writer.sender, file_writer.write_error);
+    let dlm = DlmLink::bind(&paths.dlm_socket(), own_addresses.first().map(SocketAddr::ip))
+        .map_err(|e| fatal(format!("cannot listen on {}: {e}", paths.dlm_socket().display())))?;
     let components = Components {
         network: Network::new(me.id, &conf, paths, heartbeats, (peers, peer_inputs)),
         storage: Storage::new(
@@ -369,6 +373,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
             ticket_files,
         ),
         executor,
+        dlm,
         planner,
         fence_agents: FenceAgents::new(paths),
         checks: LivenessChecks::new(paths.lrmd_socket(), own_addresses),

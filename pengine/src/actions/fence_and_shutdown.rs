@@ -9,6 +9,10 @@ use crate::place::placing::Placed;
 use crate::state::action::{OrderingSide, relation::*};
 use crate::state::cluster::Requires;
 
+/// The node attribute with which the controller marks a member of a lockspace. Shared storage waits
+/// for the fencing of such a node, so it is fenced even if no resource is managed.
+pub const LOCKSPACES_ATTRIBUTE: &str = "#lockspaces";
+
 /// Schedules all fencing and shutdown actions. The DC is fenced or shut down last.
 pub(crate) fn all(planned: &mut Planned) {
     let managed = planned.cluster().top.iter().any(|rsc| {
@@ -30,7 +34,8 @@ pub(crate) fn all(planned: &mut Planned) {
         let unclean = cluster[node].unclean;
         let leaves = cluster[node].online && cluster[node].shutdown && !cluster[node].remote;
         let is_dc = cluster[node].dc;
-        if managed && unclean && cluster.can_fence(Some(node)) {
+        let is_needed = managed || cluster.attribute(node, LOCKSPACES_ATTRIBUTE).is_some();
+        if is_needed && unclean && cluster.can_fence(Some(node)) {
             let fence = schedule_fencing(planned, node);
             fencing = Some(fence);
             if is_dc {

@@ -3,6 +3,7 @@
 
 mod configuration;
 mod fencings;
+mod lock_holders;
 mod mandate;
 mod member_list;
 mod node_attributes;
@@ -16,6 +17,7 @@ mod transition;
 
 pub(super) use configuration::Configuration;
 pub(super) use fencings::{Fencings, PendingFencing};
+pub(super) use lock_holders::LockHolders;
 pub(super) use mandate::Mandate;
 pub use member_list::SHUTDOWN;
 pub(super) use member_list::{MemberState, Members};

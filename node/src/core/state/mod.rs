@@ -2,10 +2,12 @@
 
 mod admitted;
 mod alerted_fencings;
+mod dlm_client;
 mod going_alone;
 mod kept_attributes;
 mod leaving;
 mod listening;
+mod lockspace_pauses;
 mod mandate;
 mod own_executor;
 mod pending_requests;
@@ -14,6 +16,7 @@ mod policy;
 mod postponed;
 mod problem_tracker;
 mod problems;
+mod refused_joins;
 mod requests;
 mod small_quorum;
 mod stopped_log;
@@ -23,6 +26,7 @@ mod withdrawal;
 
 pub(super) use admitted::Admitted;
 pub(super) use alerted_fencings::AlertedFencings;
+pub(super) use dlm_client::DlmClient;
 pub(super) use going_alone::GoingAlone;
 pub(super) use kept_attributes::KeptAttributes;
 pub(super) use leaving::Leaving;

@@ -8,6 +8,8 @@ use model::ExecutorPolicy;
 pub(in crate::core) struct Policy {
     /// The value of `stonith-enabled`.
     pub(in crate::core) fencing: bool,
+    /// `true` if a fence device or a watchdog is configured.
+    pub(in crate::core) can_fence: bool,
     /// The limits on concurrently running agents.
     pub(in crate::core) executor_limits: ExecutorPolicy,
     /// `true` if a partition without quorum acts as if it had quorum.
@@ -21,6 +23,7 @@ impl Default for Policy {
     fn default() -> Self {
         Self {
             fencing: true,
+            can_fence: false,
             executor_limits: ExecutorPolicy::default(),
             ignores_quorum: false,
             serves_without_quorum: false,
@@ -36,6 +39,7 @@ impl From<&Options> for Policy {
         let freezes = options.no_quorum_policy == "freeze" && !options.fencing;
         Self {
             fencing: options.fencing,
+            can_fence: options.can_fence,
             executor_limits: ExecutorPolicy {
                 jobs_max: options.node_action_limit,
                 load_threshold: options.load_threshold,

@@ -21,6 +21,8 @@ pub(in crate::core) enum Pending {
     },
     /// A log entry from the controller that records whether a node may run resources.
     Record,
+    /// A change of the members of a lockspace.
+    Lockspace(dlm::core::table::Entry),
     /// A node's graceful departure.
     Leave(NodeId),
     /// A leadership transfer before this node leaves.
@@ -77,6 +79,7 @@ impl LogRequests {
         self.open.values_mut().rev().find_map(|pending| match pending {
             Pending::Change { also, .. } => Some(also),
             Pending::Record
+            | Pending::Lockspace(_)
             | Pending::Leave(_)
             | Pending::HandOver
             | Pending::Succession
@@ -92,11 +95,22 @@ impl LogRequests {
                 first == requester || also.iter().any(|(other, _)| other == requester)
             }
             Pending::Record
+            | Pending::Lockspace(_)
             | Pending::Leave(_)
             | Pending::HandOver
             | Pending::Succession
             | Pending::GoAlone
             | Pending::OperatorContinue(_) => false,
+        })
+    }
+
+    /// Returns the proposed changes of lockspaces, oldest first.
+    pub(in crate::core) fn lockspace_entries(
+        &self,
+    ) -> impl Iterator<Item = &dlm::core::table::Entry> {
+        self.open.values().filter_map(|pending| {
+            let Pending::Lockspace(entry) = pending else { return None };
+            Some(entry)
         })
     }
 

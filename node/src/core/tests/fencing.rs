@@ -443,6 +443,24 @@ fn register_watchdog(cluster: &mut Cluster, node: NodeId) {
 }
 
 #[test]
+fn the_cluster_is_not_idle_until_an_expected_watchdog_is_known() {
+    for is_reported in [true, false] {
+        let mut cluster = Cluster::with(2, FENCED, &[]);
+        let dc = cluster.dc();
+        cluster.input(dc, Input::WatchdogExpected);
+        let wait = cluster.act(dc, Action::WaitIdle { timeout_ms: 60_000 });
+        cluster.run(500);
+        assert_eq!(cluster.code(wait), None);
+        if is_reported {
+            register_watchdog(&mut cluster, dc)
+        } else {
+            cluster.run(5_000)
+        }
+        assert_eq!(cluster.code(wait), Some(ExitCode::Ok));
+    }
+}
+
+#[test]
 fn the_log_records_a_watchdog_guarantee_from_an_earlier_version() {
     let mut cluster = Cluster::with(3, FENCED, &["a"]);
     let (dc, from) = (cluster.dc(), cluster.follower());
@@ -529,4 +547,29 @@ fn the_fencing_of_a_half_does_not_let_one_survivor_continue_without_the_other() 
     cluster.view(&[NodeId(1)], true);
     cluster.run(2_000);
     assert!(!cluster.core(NodeId(1)).consensus().is_sole_voter());
+}
+
+#[test]
+fn a_removed_node_whose_name_is_lost_is_not_fenced_under_its_id() {
+    // The controller writes the ID as the name of a node that it knows no name for.
+    for (name, expected) in [("n3", &["reboot n3"][..]), ("3", &[])] {
+        let (lost, rest) = (NodeId(3), [NodeId(1), NodeId(2)]);
+        let mut cluster = Cluster::with(3, FENCED, &["a", "b", "c"]);
+        cluster.devices_work = false;
+        cluster.rename(lost, name);
+        cluster.view(&[rest[0], rest[1], lost], true);
+        cluster.run(1_000);
+        cluster.power_off(lost);
+        for node in rest {
+            let mut names = cluster.core(node).settings().nodelist.clone();
+            names.remove(&lost);
+            cluster.input(node, Input::Nodelist(names.into()));
+        }
+        cluster.view(&rest, true);
+        cluster.run(5_000);
+        cluster.fenced.dedup();
+        assert_eq!(cluster.fenced, expected);
+        let waits = cluster.waiting(cluster.dc()).join("\n");
+        assert_eq!(waits.contains("pcs stonith confirm 3"), name == "3", "{waits}");
+    }
 }

@@ -1,0 +1,30 @@
+//! The state that survives a restart of `dlm_controld`, but not a reboot.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use model::NodeId;
+
+use super::report::Phase;
+use super::table::{Host, Instance};
+
+/// The meaning of the kernel's lockspaces and of its directories in configfs.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Saved {
+    pub(super) last_instance: Instance,
+    /// The hosts for which the kernel has a directory, including this one.
+    pub(super) hosts: BTreeMap<NodeId, Host>,
+    pub(super) lockspaces: BTreeMap<String, SavedLockspace>,
+}
+
+/// One lockspace in the local kernel.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct SavedLockspace {
+    pub(super) instance: Instance,
+    pub(super) phase: Phase,
+    /// The newest change that this node has confirmed to the other members.
+    pub(super) confirmed: u64,
+    /// The members that the kernel has been given, with the change that added each.
+    pub(super) members: BTreeMap<NodeId, u64>,
+}

@@ -1,0 +1,214 @@
+//! Tests of the effects of [`Lockspaces`] on one node. The simulator tests several nodes together.
+
+use std::collections::BTreeMap;
+use std::net::{IpAddr, Ipv4Addr};
+
+use model::{BootId, Monotonic, NodeId};
+
+use super::interface::{Effect, Event};
+use super::link::{Cluster, FromNode, Message, Refusal, ToNode};
+use super::report::Pause;
+use super::saved::Saved;
+use super::table::{Action, Entry, Instance, Request, Table};
+use super::{Lockspaces, lockspace_id};
+
+const ME: NodeId = NodeId(1);
+const PEER: NodeId = NodeId(2);
+const BOOT: BootId = BootId(7);
+const ADDRESS: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
+
+/// The daemon of `ME`, with a log that commits its requests at once.
+struct Node {
+    core: Lockspaces,
+    saved: Saved,
+    cluster: Cluster,
+    /// The last request that was sent.
+    request: Option<Request>,
+    /// The effects on the kernel, such as `stop` and `remove host 2`.
+    kernel: Vec<String>,
+}
+
+impl Node {
+    fn new() -> Self {
+        let members = [(ME, BOOT), (PEER, BOOT)].into();
+        let (name, table) = ("shop".to_owned(), Table::default());
+        let cluster =
+            Cluster { name, me: ME, boot: BOOT, address: ADDRESS, quorate: true, members, table };
+        let (core, saved) = (Lockspaces::open(Saved::default(), &mut Vec::new()), Saved::default());
+        let mut node = Self { core, saved, cluster, request: None, kernel: Vec::new() };
+        node.publish();
+        node
+    }
+
+    /// Returns a node that runs the lockspace `g` together with `PEER`.
+    fn running() -> Self {
+        let mut node = Self::new();
+        node.peer(Action::Join { address: ADDRESS });
+        node.handle(Event::Online("g".to_owned()));
+        node.commit();
+        node.peer_confirms();
+        assert_eq!(node.pause(), None);
+        node.kernel.clear();
+        node
+    }
+
+    fn handle(&mut self, event: Event) {
+        let mut out = Vec::new();
+        self.core.handle(Monotonic(0), event, &mut out);
+        for effect in out {
+            let text = match effect {
+                Effect::Save(saved) => {
+                    self.saved = *saved;
+                    continue;
+                }
+                Effect::Node(ToNode::Request(request)) => {
+                    self.request = Some(request);
+                    continue;
+                }
+                Effect::Node(_) | Effect::AddMember { .. } | Effect::SetId { .. } => continue,
+                Effect::AddHost { node, .. } => format!("add host {node}"),
+                Effect::RemoveHost(node) => format!("remove host {node}"),
+                Effect::RemoveMember { node, .. } => format!("remove member {node}"),
+                Effect::Stop(_) => "stop".to_owned(),
+                Effect::Start { members, .. } => format!("start with {}", members.len()),
+                Effect::Finish { result, .. } => format!("finish {result:?}"),
+                Effect::Release(_) => "release".to_owned(),
+            };
+            self.kernel.push(text);
+        }
+    }
+
+    fn publish(&mut self) {
+        self.handle(Event::Node(FromNode::Cluster(Box::new(self.cluster.clone()))));
+    }
+
+    fn apply(&mut self, entry: &Entry) {
+        assert!(self.cluster.table.apply(entry).is_some(), "{entry:?}");
+        self.publish();
+    }
+
+    fn commit(&mut self) {
+        let request = self.request.take().unwrap();
+        self.apply(&Entry::Request { node: ME, boot: BOOT, request });
+    }
+
+    fn peer(&mut self, action: Action) {
+        let request = Request { lockspace: "g".to_owned(), instance: Instance(1), action };
+        self.apply(&Entry::Request { node: PEER, boot: self.cluster.members[&PEER], request });
+    }
+
+    fn peer_confirms(&mut self) {
+        let change = self.cluster.table.lockspaces()["g"].change;
+        let message = Message::Stopped { lockspace: "g".to_owned(), change, is_reply: false };
+        self.handle(Event::Node(FromNode::Message { from: PEER, message }));
+    }
+
+    fn refuse(&mut self, reason: Refusal) {
+        let request = self.request.take().unwrap();
+        self.handle(Event::Node(FromNode::Refused { request, reason }));
+    }
+
+    fn pause(&self) -> Option<Pause> {
+        self.core.report().lockspaces["g"].pause.clone()
+    }
+}
+
+#[test]
+fn the_number_of_a_lockspace_equals_the_original_one() {
+    assert_eq!(lockspace_id("g"), 155_873_284);
+}
+
+#[test]
+fn a_join_finishes_after_all_members_have_stopped() {
+    let mut node = Node::new();
+    node.peer(Action::Join { address: ADDRESS });
+    node.handle(Event::Online("g".to_owned()));
+    node.commit();
+    assert_eq!(node.pause(), Some(Pause::Members(vec![PEER])));
+    node.peer_confirms();
+    assert_eq!(node.kernel, ["add host 1", "stop", "add host 2", "start with 2", "finish Ok(())"]);
+}
+
+#[test]
+fn a_refused_join_fails_the_mount() {
+    let mut node = Node::new();
+    node.handle(Event::Online("g".to_owned()));
+    node.refuse(Refusal::FencingDisabled);
+    assert_eq!(node.kernel[2..], ["release", "finish Err(FencingDisabled)"]);
+    assert!(node.core.is_idle());
+}
+
+#[test]
+fn a_failed_member_loses_its_host_and_one_that_left_keeps_it() {
+    let mut node = Node::running();
+    node.cluster.members.remove(&PEER);
+    node.publish();
+    assert_eq!((node.pause(), &node.request), (Some(Pause::Fencing(vec![PEER])), &None));
+    node.apply(&Entry::Expel { node: PEER, boot: BOOT });
+    assert_eq!(node.kernel, ["stop", "remove host 2", "remove member 2", "start with 1"]);
+
+    let mut node = Node::running();
+    node.peer(Action::Leave);
+    assert_eq!(node.kernel, ["stop", "remove member 2", "start with 1"]);
+}
+
+#[test]
+fn a_member_that_failed_and_returned_between_two_starts_is_made_anew() {
+    let mut node = Node::running();
+    node.cluster.table.apply(&Entry::Expel { node: PEER, boot: BOOT });
+    node.cluster.members.insert(PEER, BootId(8));
+    node.peer(Action::Join { address: ADDRESS });
+    node.peer_confirms();
+    let effects = ["stop", "remove host 2", "add host 2", "remove member 2", "start with 2"];
+    assert_eq!(node.kernel, effects);
+}
+
+#[test]
+fn an_outdated_table_changes_nothing_in_the_kernel() {
+    let mut node = Node::running();
+    let current = std::mem::take(&mut node.cluster.table);
+    node.publish();
+    assert!(matches!(node.request, Some(Request { action: Action::Restart { .. }, .. })));
+    node.cluster.table = current;
+    node.publish();
+    node.peer_confirms();
+    assert_eq!(node.kernel, ["stop"], "a change is started only once");
+    node.commit();
+    node.peer_confirms();
+    assert_eq!(node.kernel, ["stop", "start with 2"]);
+}
+
+#[test]
+fn a_restarted_daemon_continues_in_a_new_change() {
+    let mut node = Node::running();
+    node.core = Lockspaces::open(node.saved.clone(), &mut Vec::new());
+    node.handle(Event::Found([("g".to_owned(), true)].into()));
+    node.publish();
+    node.peer_confirms();
+    assert_eq!(node.pause(), Some(Pause::Log));
+    node.commit();
+    node.peer_confirms();
+    assert_eq!(node.kernel, ["add host 1", "add host 2", "start with 2"]);
+}
+
+#[test]
+fn an_expelled_node_never_continues_but_can_release_its_lockspace() {
+    let mut node = Node::running();
+    node.apply(&Entry::Expel { node: ME, boot: BOOT });
+    node.refuse(Refusal::NotMember);
+    node.handle(Event::NodeDaemonLost);
+    node.publish();
+    assert_eq!((node.pause(), &node.request), (Some(Pause::Expelled), &None));
+    node.handle(Event::Offline("g".to_owned()));
+    assert!(node.kernel.ends_with(&["release".to_owned(), "finish Ok(())".to_owned()]));
+}
+
+#[test]
+fn a_lockspace_that_vanished_without_the_daemon_is_left() {
+    let mut node = Node::running();
+    node.handle(Event::Found(BTreeMap::new()));
+    assert!(!node.core.is_idle());
+    node.commit();
+    assert!(node.core.is_idle());
+    assert_eq!(node.cluster.table.holders().collect::<Vec<_>>(), [(PEER, BOOT)]);
+}

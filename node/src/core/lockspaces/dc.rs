@@ -1,0 +1,123 @@
+//! The DC's decisions on the members of lockspaces.
+//!
+//! A node joins only while its node record says that it may run resources, so that it is fenced if
+//! it is lost. It is expelled only when the log shows that its boot has ended.
+
+use crmd::core::Now;
+use crmd::core::entry::{Entry as LogEntry, RecordState};
+use crmd::core::interface::Duty;
+use dlm::core::link::Refusal;
+use dlm::core::table::{Action, Entry, Request, Table};
+use membership::raft;
+use model::{BootId, NodeId, Safeguard};
+
+use crate::core::node_core::NodeCore;
+use crate::core::state::Pending;
+use crate::core::store;
+
+impl NodeCore {
+    /// Returns `true` if this node is the DC and has applied all committed entries.
+    fn decides_lockspaces(&self) -> bool {
+        self.duty() == Duty::Dc && !self.jobs.is_behind() && !self.is_dc_unconfirmed()
+    }
+
+    /// Proposes a node's request to the log. A request that cannot be decided now is dropped,
+    /// because the node repeats it.
+    ///
+    /// # Errors
+    /// Returns the reason why the request can never succeed.
+    pub(super) fn decide_request(
+        &mut self,
+        now: Now,
+        (node, boot): (NodeId, BootId),
+        request: &Request,
+    ) -> Result<(), Refusal> {
+        if !self.decides_lockspaces() || !self.view.has_boot(node, boot) {
+            return Ok(());
+        }
+        let known = self.store.lockspaces().instance(&request.lockspace, node, boot);
+        let is_member = known == Some(request.instance);
+        let may_propose = match request.action {
+            Action::Join { address } => !is_member && self.may_join((node, boot), address)?,
+            Action::Restart { .. } if !is_member => return Err(Refusal::NotMember),
+            Action::Restart { .. } | Action::Leave => true,
+        };
+        if may_propose {
+            self.propose_lockspace(now, Entry::Request { node, boot, request: request.clone() });
+        }
+        Ok(())
+    }
+
+    /// Checks that no node may run an older version. Returns `false` if that will soon be known.
+    pub(super) fn check_versions(&self) -> Result<bool, Refusal> {
+        match self.require_current_level("lockspaces") {
+            Ok(()) => Ok(true),
+            Err(outcome) if outcome.code == model::ExitCode::TempFail => Ok(false),
+            Err(outcome) => Err(Refusal::OlderNodes(outcome.message)),
+        }
+    }
+
+    fn may_join(
+        &self,
+        (node, boot): (NodeId, BootId),
+        address: std::net::IpAddr,
+    ) -> Result<bool, Refusal> {
+        let is_current = self.check_versions()?;
+        let table = self.store.lockspaces();
+        let record = self.store.records().get(&node).filter(|record| record.boot == boot);
+        let has_moved = table.lockspaces_of(node).next().is_some()
+            && table
+                .hosts()
+                .get(&node)
+                .is_some_and(|one| one.boot == boot && one.address != address);
+        match record.map(|record| record.state) {
+            _ if !self.policy.fencing => Err(Refusal::FencingDisabled),
+            _ if self.controller.is_arbitrator(node) => Err(Refusal::Arbitrator),
+            _ if has_moved => Err(Refusal::AddressChanged),
+            Some(RecordState::Condemned | RecordState::Fenced) => Err(Refusal::Fenced),
+            Some(RecordState::Clean) | None => Ok(false),
+            Some(RecordState::Active) => Ok(is_current && !self.controller.is_becoming_clean(node)),
+        }
+    }
+
+    /// Removes the nodes from all lockspaces whose boot has ended.
+    pub(super) fn expel_ended_boots(&mut self, now: Now) {
+        if !self.decides_lockspaces() {
+            return;
+        }
+        let hosts = self.store.lockspaces().hosts().iter().map(|(node, host)| (*node, host.boot));
+        let ended: Vec<(NodeId, BootId)> =
+            hosts.filter(|host| self.has_boot_ended(*host)).collect();
+        for (node, boot) in ended {
+            if self.dlm.may_propose_expulsion(now.monotonic, node, boot) {
+                self.propose_lockspace(now, Entry::Expel { node, boot });
+            }
+        }
+    }
+
+    /// Returns `true` if a boot of a node can no longer write to shared storage.
+    fn has_boot_ended(&self, (node, boot): (NodeId, BootId)) -> bool {
+        let is_present = self.view.has_boot(node, boot);
+        if !Safeguard::LockspaceAwaitsFencing.is_enabled() && !is_present {
+            return true;
+        }
+        let Some(record) = self.store.records().get(&node) else { return false };
+        match record.state {
+            _ if record.boot == boot => record.state == RecordState::Fenced,
+            RecordState::Fenced | RecordState::Clean => !is_present,
+            RecordState::Active | RecordState::Condemned => self.view.has_boot(node, record.boot),
+        }
+    }
+
+    /// Proposes an entry, unless it would change nothing or is already proposed.
+    fn propose_lockspace(&mut self, now: Now, entry: Entry) {
+        let mut table = Table::clone(self.store.lockspaces());
+        self.requests.lockspace_entries().for_each(|pending| drop(table.apply(pending)));
+        if table.apply(&entry).is_some() {
+            let data = store::encode(&LogEntry::Lockspace(entry.clone()));
+            let id = self.requests.open(Pending::Lockspace(entry));
+            self.publish_lock_holders(now);
+            self.notify_consensus(now, raft::Event::Propose { id, data });
+        }
+    }
+}

@@ -1,0 +1,93 @@
+//! The connection to the local `dlm_controld`, and what others were last told about lockspaces.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use dlm::core::report::Report;
+use dlm::core::table::Table;
+use model::{BootId, Monotonic, NodeId, View};
+
+/// The interval at which the DC repeats an expulsion that the log has rejected.
+const EXPULSION_RETRY_MS: u64 = 100;
+
+#[derive(Debug)]
+struct Connection {
+    address: IpAddr,
+    report: Report,
+    /// The table and the view that `dlm_controld` knows.
+    published: Option<(Arc<Table>, View)>,
+}
+
+/// The node daemon's state about lockspaces, apart from the log.
+#[derive(Debug, Default)]
+pub(in crate::core) struct DlmClient {
+    connection: Option<Connection>,
+    /// The lock holders that the controller knows.
+    holders: BTreeSet<NodeId>,
+    /// The last expulsion of each node that this node has proposed.
+    expulsions: BTreeMap<NodeId, (BootId, Monotonic)>,
+}
+
+impl DlmClient {
+    pub(in crate::core) fn connect(&mut self, address: IpAddr) {
+        self.connection = Some(Connection { address, report: Report::default(), published: None });
+    }
+
+    pub(in crate::core) fn disconnect(&mut self) {
+        self.connection = None;
+    }
+
+    /// Returns this node's address for the kernel, or `None` without a connection.
+    pub(in crate::core) fn address(&self) -> Option<IpAddr> {
+        self.connection.as_ref().map(|connection| connection.address)
+    }
+
+    pub(in crate::core) fn report(&self) -> Option<&Report> {
+        self.connection.as_ref().map(|connection| &connection.report)
+    }
+
+    pub(in crate::core) fn set_report(&mut self, report: Report) {
+        if let Some(connection) = &mut self.connection {
+            connection.report = report;
+        }
+    }
+
+    /// Records the state that is sent to `dlm_controld`. Returns `false` if it already has it.
+    pub(in crate::core) fn note_published(&mut self, table: &Arc<Table>, view: &View) -> bool {
+        let Some(Connection { published, .. }) = &mut self.connection else { return false };
+        let is_known =
+            published.as_ref().is_some_and(|(old, seen)| Arc::ptr_eq(old, table) && seen == view);
+        if !is_known {
+            *published = Some((Arc::clone(table), view.clone()));
+        }
+        !is_known
+    }
+
+    /// Records the lock holders, and returns them if they have changed.
+    pub(in crate::core) fn note_holders(
+        &mut self,
+        nodes: BTreeSet<NodeId>,
+    ) -> Option<BTreeSet<NodeId>> {
+        (nodes != self.holders).then(|| {
+            self.holders.clone_from(&nodes);
+            nodes
+        })
+    }
+
+    /// Records an attempt to expel a boot. Returns `false` if the last one is too recent.
+    pub(in crate::core) fn may_propose_expulsion(
+        &mut self,
+        now: Monotonic,
+        node: NodeId,
+        boot: BootId,
+    ) -> bool {
+        let is_recent =
+            |(last, at): &(BootId, Monotonic)| *last == boot && now.since(*at) < EXPULSION_RETRY_MS;
+        let may_propose = !self.expulsions.get(&node).is_some_and(is_recent);
+        if may_propose {
+            self.expulsions.insert(node, (boot, now));
+        }
+        may_propose
+    }
+}
