@@ -90,6 +90,9 @@ const LONG_TIME_MAX: Duration = Duration::from_secs(1800);
 /// namespaces.
 const RUN_TEST_OPTION: &str = "--tell";
 
+/// The number of other tests that finish during one browser test, roughly.
+const TESTS_PER_BROWSER_TEST: usize = 8;
+
 /// An end-to-end test.
 struct TestCase {
     name: &'static str,
@@ -119,16 +122,6 @@ fn stories() -> Vec<TestCase> {
         half_alive::TESTS,
         quorum::TESTS,
         quorum_device::TESTS,
-        access::TESTS,
-        web_access::TESTS,
-        alerts::TESTS,
-        api::TESTS,
-        actions::TESTS,
-        metrics::TESTS,
-        answers::TESTS,
-        explanations::TESTS,
-        answers_page::TESTS,
-        history::TESTS,
         own_agents::TESTS,
         balancer::TESTS,
         imported::TESTS,
@@ -147,14 +140,29 @@ fn stories() -> Vec<TestCase> {
         isolation::TESTS,
         maintenance::TESTS,
         large::TESTS,
+        // The tests from here on run beside a browser. Add those that measure time further up.
+        access::TESTS,
+        web_access::TESTS,
+        alerts::TESTS,
+        api::TESTS,
+        actions::TESTS,
+        metrics::TESTS,
+        answers::TESTS,
+        explanations::TESTS,
+        answers_page::TESTS,
+        history::TESTS,
         bad_input::TESTS,
         stopping::TESTS,
         on_disk::TESTS,
-        web::TESTS,
-        web::screenshot_tests(),
     ];
-    let all = modules.into_iter().flatten();
-    all.map(|&(name, function)| TestCase { name, function }).collect()
+    let mut all: Vec<_> = modules.into_iter().flatten().collect();
+    // Only one browser runs at a time, so adjacent browser tests would leave the other threads idle.
+    let end = all.len();
+    for (index, test) in web::TESTS.iter().rev().enumerate() {
+        all.insert(end.saturating_sub((index + 1) * TESTS_PER_BROWSER_TEST), test);
+    }
+    all.extend(web::screenshot_tests());
+    all.into_iter().map(|&(name, function)| TestCase { name, function }).collect()
 }
 
 fn main() -> ExitCode {
