@@ -137,6 +137,7 @@ impl World {
         self.close_device_client(&core.device);
         self.break_wires_of(node);
         self.executor_daemon_disconnected(node);
+        self.break_dlm_link(node);
     }
 
     pub(crate) fn kill_daemon(&mut self, node: NodeId, back_after: u64) {
@@ -316,6 +317,7 @@ impl World {
                 }
                 Output::Leave { in_order } => self.leave(node, life, in_order),
                 Output::Reload => self.after(1, SimEvent::Reload { node }),
+                Output::Dlm(message) => self.to_dlm(node, message),
                 Output::Event(_) => {}
                 Output::Warn(text) => self.note(|| format!("n{node} warns: {text}")),
                 Output::SoleVoter => self.group_event(node, Event::WaitForAllSatisfied),

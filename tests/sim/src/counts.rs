@@ -35,11 +35,16 @@ pub struct Counts {
     pub arbitrator_losses: u64,
     /// The number of acknowledged revocations and expiring grants of a ticket.
     pub ticket_losses: u64,
+    /// The number of times that a program left a lockspace.
+    pub lockspace_leaves: u64,
+    /// The number of times that a kernel started a lockspace without a failed member.
+    pub journal_replays: u64,
+    pub dlm_kills: u64,
 }
 
 impl Counts {
     /// Returns the name and the value of each count.
-    pub fn columns(&self) -> [(&'static str, u64); 14] {
+    pub fn columns(&self) -> [(&'static str, u64); 17] {
         [
             ("elections", self.elections),
             ("fencings", self.fencings),
@@ -55,6 +60,9 @@ impl Counts {
             ("device denials", self.device_denials),
             ("losses of an arbitrator", self.arbitrator_losses),
             ("losses of a ticket", self.ticket_losses),
+            ("leaves of a lockspace", self.lockspace_leaves),
+            ("journal replays", self.journal_replays),
+            ("kills of dlm_controld", self.dlm_kills),
         ]
     }
 
@@ -80,6 +88,9 @@ impl AddAssign for Counts {
         self.device_denials += other.device_denials;
         self.arbitrator_losses += other.arbitrator_losses;
         self.ticket_losses += other.ticket_losses;
+        self.lockspace_leaves += other.lockspace_leaves;
+        self.journal_replays += other.journal_replays;
+        self.dlm_kills += other.dlm_kills;
     }
 }
 

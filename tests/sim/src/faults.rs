@@ -490,6 +490,7 @@ impl World {
         }
         if fault == Fault::HostPause && host.powered {
             host.sbd.frozen_until = host.sbd.frozen_until.max(end);
+            host.dlm.frozen_until = host.dlm.frozen_until.max(end);
         }
     }
 

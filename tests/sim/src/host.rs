@@ -16,6 +16,7 @@ use crate::devices::Device;
 use crate::disk::Disk;
 use crate::setting::RESOURCES;
 use crate::state::device::DeviceClient;
+use crate::state::dlm::DlmHost;
 
 /// The time after which a node daemon with a hung main loop stops sending heartbeats.
 pub(crate) const STUCK_MS: u64 = 5_000;
@@ -42,6 +43,7 @@ pub(crate) struct Host {
     /// `true` if a fence device revoked this host's storage access, but no node has learned of it.
     pub(crate) is_cut_off_unnoticed: bool,
     pub(crate) sbd: Sbd,
+    pub(crate) dlm: DlmHost,
     /// The time until which the heuristics for the quorum device fail.
     pub(crate) heuristics_fail_until: u64,
     /// The offset of this host's wall clock from the true time.
@@ -249,6 +251,7 @@ impl Host {
             lost_in_boot: 0,
             is_cut_off_unnoticed: false,
             sbd: Sbd::default(),
+            dlm: DlmHost::default(),
             heuristics_fail_until: 0,
             clock_offset_ms: 0,
             hang: None,

@@ -3,8 +3,8 @@
 //! It runs the production state machines ("cores") with a simulated network, disk, clock, agents
 //! and fence devices. Each host has a heartbeat thread (`membership::core::Group`), a main loop
 //! (`node::core::NodeCore`), an executor (`lrmd::core::Executor`), a scheduler
-//! (`pengine::schedule`), and optionally sbd (`sbd::core::Guard`) and the client of a quorum device
-//! (`qdevice::core::Client`). Only their I/O is simulated.
+//! (`pengine::schedule`), and optionally sbd (`sbd::core::Guard`), the client of a quorum device
+//! (`qdevice::core::Client`) and `dlm_controld` (`dlm::core::Lockspaces`). Only their I/O is simulated.
 //!
 //! A run has two phases. In the fault phase, random faults are injected and nothing unsafe may
 //! happen. In the calm phase that follows, the cluster must become healthy. The module `invariants`
@@ -23,6 +23,7 @@ mod cores;
 pub mod counts;
 mod devices;
 mod disk;
+mod dlm_daemons;
 mod executor;
 mod faults;
 mod fence_agents;
@@ -30,6 +31,8 @@ mod halves;
 mod heartbeats;
 mod host;
 mod invariants;
+mod kernel;
+mod mounts;
 mod network;
 mod power;
 pub mod protection;

@@ -7,6 +7,7 @@ use sbd::core::ClusterState;
 
 use crate::host::Hang;
 use crate::protection::Protection;
+use crate::state::dlm::DlmEvent;
 use crate::world::{SimEvent, World};
 
 /// The time that a node daemon waits during shutdown for its peers to notice that it is leaving.
@@ -53,6 +54,9 @@ impl World {
         let (executor, daemon) = (self.random.between(20, 100), self.random.between(30, 300));
         self.after(delay_ms + executor, SimEvent::StartExecutor { node, boots });
         self.after(delay_ms + daemon, SimEvent::StartDaemon { node, boots });
+        if self.setting.lockspaces > 0 {
+            self.after(delay_ms + executor, SimEvent::Dlm(DlmEvent::Start { node, boots }));
+        }
     }
 
     pub(crate) fn boot_later(&mut self, node: NodeId) {
@@ -74,6 +78,7 @@ impl World {
         self.note(|| format!("n{node} power off: {why}"));
         // Remove the executor first, so that it does not react to the node daemon's exit.
         self.host(node).executor = None;
+        self.lose_lockspaces(node);
         self.end_daemon(node);
         let (now, mut chance) = (self.now, self.random.clone());
         let host = self.host(node);

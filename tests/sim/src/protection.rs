@@ -43,7 +43,7 @@ pub enum Protection {
 
 impl Protection {
     /// All protections with their command-line names.
-    pub const ALL: [(&'static str, Self); 20] = [
+    pub const ALL: [(&'static str, Self); 23] = [
         ("authority", Self::Authority),
         ("persistence", Self::Persistence),
         ("taking-up", Self::TakingUp),
@@ -64,13 +64,24 @@ impl Protection {
         ("problem-withdrawal", Self::Safeguard(Safeguard::ProblemWithdrawal)),
         ("quorum-needs-log", Self::Safeguard(Safeguard::QuorumNeedsLog)),
         ("half-has-met-others", Self::HalfHasMetOthers),
+        ("lockspace-awaits-fencing", Self::Safeguard(Safeguard::LockspaceAwaitsFencing)),
+        ("lockspace-barrier", Self::Safeguard(Safeguard::LockspaceBarrier)),
+        ("lock-holder-never-clean", Self::Safeguard(Safeguard::LockHolderNeverClean)),
     ];
 
     /// Returns `true` if the cluster generated from `seed` can have the failure that this
     /// protection prevents.
     pub fn matters_to(self, seed: u64) -> bool {
-        self != Self::Silence
-            || Setting::draw(&mut Random::new(seed)).fencing == Fencing::WrongOutlet
+        let setting = Setting::draw(&mut Random::new(seed));
+        match self {
+            Self::Silence => setting.fencing == Fencing::WrongOutlet,
+            Self::Safeguard(
+                Safeguard::LockspaceAwaitsFencing
+                | Safeguard::LockspaceBarrier
+                | Safeguard::LockHolderNeverClean,
+            ) => setting.lockspaces > 0 && !setting.fencing.loses_only_power(),
+            _ => true,
+        }
     }
 
     /// Returns the switch in the production code that disables this protection, or `None` if the

@@ -77,9 +77,12 @@ impl World {
         self.resizing.current = next.map(|phase| (node, phase));
     }
 
-    /// Asks `node` to stop if all nodes are online, so that the others keep their quorum.
+    /// Asks `node` to stop if it has left its lockspaces and all nodes are online, so that the others
+    /// keep their quorum.
     fn request_stop(&mut self, node: NodeId) -> Phase {
-        if convergence::is_idle(&self.hosts, |node| self.daemon_clocks(node)) {
+        if self.leave_all_lockspaces(node)
+            && convergence::is_idle(&self.hosts, |node| self.daemon_clocks(node))
+        {
             self.send_request(node, AdminRequest::Leave);
             self.resizing.next_step_at = self.now + STOP_RETRY_MS;
             self.reach_step(Step::Resize, node, node);

@@ -6,7 +6,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use model::Safeguard;
 
 use crate::counts::Counts;
-use crate::invariants::{convergence, kept_writes, problems_end};
+use crate::invariants::{convergence, kept_writes, lockspaces, problems_end};
 use crate::protection::Protection;
 use crate::world::World;
 
@@ -182,5 +182,6 @@ fn whole(world: &World) -> Result<(), String> {
     if !world.have_all_device_vote() {
         return Err("a node lacks the vote of the quorum device".to_owned());
     }
-    convergence::check(&world.hosts, |node| world.daemon_clocks(node))
+    convergence::check(&world.hosts, |node| world.daemon_clocks(node))?;
+    lockspaces::check_running(&world.hosts)
 }

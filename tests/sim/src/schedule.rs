@@ -4,7 +4,7 @@
 use model::NodeId;
 
 use crate::host::Hang;
-use crate::invariants::{can_act, convergence, deadlines, no_quorum, one_side};
+use crate::invariants::{can_act, convergence, deadlines, lockspaces, no_quorum, one_side};
 use crate::setting::{Fencing, Kind, Pace, TieBreaker};
 use crate::step::{COMMON_STEPS, Step};
 use crate::world::{SimEvent, World};
@@ -20,6 +20,7 @@ const OPERATOR_MS: u64 = 12_000;
 impl World {
     /// Injects a fault if one is due, and occasionally sends a configuration write.
     pub(crate) fn disturb(&mut self) {
+        self.disturb_lockspaces();
         let node = self.any_node();
         let has_settled = self.update_settled();
         if self.random.permille(if self.setting.kind == Kind::Plain { 8 } else { 20 }) {
@@ -55,6 +56,7 @@ impl World {
         if self.random.permille(600) {
             let mut steps = [&COMMON_STEPS, further].concat();
             steps.extend((self.setting.fencing == Fencing::Storage).then_some(Step::Unfencing));
+            steps.extend((self.setting.lockspaces > 0).then_some(Step::LockspaceStopped));
             self.schedule.trigger = self.random.pick(&steps).copied();
             self.schedule.skips = match self.schedule.trigger {
                 Some(Step::Resize) => self.random.below(2 * self.hosts.len() as u64 + 1),
@@ -133,6 +135,8 @@ impl World {
         self.continue_resize();
         self.tend_ticket();
         let outcome = can_act::check(self).and_then(|()| one_side::check(self));
+        self.record_check(outcome);
+        let outcome = lockspaces::check(self);
         self.record_check(outcome);
         let outcome = deadlines::check(&self.hosts, self.now, self.schedule.faults_end_at);
         self.record_check(outcome);

@@ -16,6 +16,7 @@ enum Property {
     /// The initial number of nodes.
     Nodes(u32),
     Ticket,
+    Lockspaces,
 }
 
 impl Selector {
@@ -27,6 +28,7 @@ impl Selector {
             Property::Fencing(fencing) => setting.fencing == fencing,
             Property::Nodes(nodes) => setting.nodes == nodes,
             Property::Ticket => setting.has_ticket,
+            Property::Lockspaces => setting.lockspaces > 0,
         }
     }
 }
@@ -43,6 +45,7 @@ impl FromStr for Selector {
             .chain(fencings)
             .chain(sizes)
             .chain([("ticket".to_owned(), Property::Ticket)])
+            .chain([("lockspaces".to_owned(), Property::Lockspaces)])
             .unzip();
         let found = names.iter().zip(properties).find(|(known, _)| *known == name);
         found.map(|(_, one)| Self(one)).ok_or_else(|| format!("use one of {}", names.join(", ")))

@@ -174,6 +174,8 @@ pub struct Setting {
     pub awaits_dc: bool,
     /// `true` if a resource depends on a ticket.
     pub has_ticket: bool,
+    /// The number of lockspaces that programs join and leave.
+    pub lockspaces: usize,
 }
 
 impl Setting {
@@ -234,6 +236,8 @@ impl Setting {
             random_failures: chance.permille(if pace == Pace::Episodes { 200 } else { 700 }),
             awaits_dc: chance.permille(400),
             has_ticket: kind != Kind::Growing && chance.permille(150),
+            // Leave the generator unchanged, so that seeds without lockspaces keep their course.
+            lockspaces: Random::new(chance.clone().number()).weighted(&[(14, 0), (3, 2), (3, 3)]),
         }
     }
 

@@ -18,6 +18,8 @@ pub(crate) enum Step {
     VoteGranted,
     /// A step of adding or removing a node.
     Resize,
+    /// A kernel has stopped a lockspace.
+    LockspaceStopped,
 }
 
 /// The points that every kind of cluster reaches.

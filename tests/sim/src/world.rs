@@ -24,6 +24,7 @@ use crate::protection::Protection;
 use crate::random::Random;
 use crate::setting::{Fencing, Setting};
 use crate::state::device::{DeviceEvent, DeviceHost};
+use crate::state::dlm::{DlmEvent, LockspaceHistory};
 use crate::state::partitions::Leaderless;
 use crate::state::resizing::{LARGEST, Resizing};
 use crate::state::ticket::TicketManager;
@@ -162,6 +163,7 @@ pub(crate) enum SimEvent {
         succeeds: bool,
     },
     Device(DeviceEvent),
+    Dlm(DlmEvent),
     SbdTick {
         node: NodeId,
         boots: u64,
@@ -249,6 +251,7 @@ pub struct World {
     pub(crate) counts: Counts,
     pub(crate) client: Client,
     pub(crate) ticket: TicketManager,
+    pub(crate) lockspaces: LockspaceHistory,
     pub(crate) terms: Terms,
     pub(crate) leaderless: Leaderless,
     /// The highest generation of the log in which a DC has taken office.
@@ -293,6 +296,7 @@ impl World {
             counts: Counts::default(),
             client: Client::default(),
             ticket: TicketManager::default(),
+            lockspaces: LockspaceHistory::default(),
             terms: Terms::default(),
             leaderless: Leaderless::default(),
             generation: Generation::default(),
@@ -448,6 +452,7 @@ impl World {
                 self.end_fence_agent(agent, result);
             }
             SimEvent::Device(event) => self.dispatch_device(event),
+            SimEvent::Dlm(event) => self.dispatch_dlm(event),
             SimEvent::SbdTick { node, boots } => self.sbd_ticks(node, boots),
             SimEvent::WatchdogExpires { node } => self.watchdog_expires(node),
             SimEvent::LoopChecked { node, life } => self.check_loop(node, life),
@@ -476,6 +481,7 @@ impl World {
             SimEvent::DaemonTick { node, .. }
             | SimEvent::Input { node, .. }
             | SimEvent::Reload { node }
+            | SimEvent::Dlm(DlmEvent::AtNode { node, .. })
             | SimEvent::MessageArrives { to: node, .. }
             | SimEvent::FromExecutor { node, .. } => {
                 let core = self.hosts.get(node)?.core.as_ref()?;
@@ -486,6 +492,9 @@ impl World {
             | SimEvent::ExecutorPinged { node, .. }
             | SimEvent::Exited { node, .. } => {
                 self.hosts.get(node)?.executor.as_ref()?.frozen_until
+            }
+            SimEvent::Dlm(DlmEvent::Wake { node, .. } | DlmEvent::Dial { node, .. }) => {
+                self.hosts.get(node)?.dlm.frozen_until
             }
             _ => 0,
         };

@@ -9,6 +9,7 @@ pub(crate) mod deadlines;
 pub(crate) mod healthy_node;
 pub(crate) mod judges;
 pub(crate) mod kept_writes;
+pub(crate) mod lockspaces;
 pub(crate) mod no_quorum;
 pub(crate) mod one_dc;
 pub(crate) mod one_place;

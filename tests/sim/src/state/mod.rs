@@ -2,6 +2,7 @@
 //! world, so they cannot also define its fields.
 
 pub(crate) mod device;
+pub(crate) mod dlm;
 pub(crate) mod partitions;
 pub(crate) mod resizing;
 pub(crate) mod ticket;

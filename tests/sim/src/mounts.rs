@@ -1,0 +1,100 @@
+//! Simulates programs that join and leave lockspaces, like file systems that are mounted by hand,
+//! and the faults of `dlm_controld`.
+//!
+//! These faults are not recorded as causes. So they justify no fencing and no change of a resource.
+
+use model::NodeId;
+
+use crate::kernel::Program;
+use crate::state::dlm::DlmEvent;
+use crate::world::{SimEvent, World};
+
+/// The names of the lockspaces.
+const NAMES: [&str; 3] = ["x", "y", "z"];
+
+impl World {
+    /// Sometimes lets a program join or leave a lockspace, or injects a fault of `dlm_controld`.
+    pub(crate) fn disturb_lockspaces(&mut self) {
+        let Some(names) = NAMES.get(..self.setting.lockspaces).filter(|names| !names.is_empty())
+        else {
+            return;
+        };
+        let (node, name) = (self.any_node(), self.random.pick(names).copied().unwrap_or("x"));
+        let has_joined = self.host(node).dlm.kernel.lockspaces.contains_key(name);
+        if self.random.permille(if has_joined { 40 } else { 120 }) {
+            self.toggle_lockspace(node, name);
+            if self.random.permille(300) {
+                let after = self.random.below(150);
+                self.after(after, SimEvent::Dlm(DlmEvent::Toggle { node, name }));
+            }
+        }
+        let node = self.any_node();
+        match self.random.below(300) {
+            0 => self.kill_dlm(node),
+            1 | 2 => {
+                let effects = self.random.between(1, 25);
+                if let Some(daemon) = &mut self.host(node).dlm.daemon {
+                    daemon.dies_after = Some(effects);
+                }
+            }
+            3 => {
+                self.note(|| format!("FAULT n{node} the link of dlm_controld breaks"));
+                self.break_dlm_link(node);
+            }
+            _ => {}
+        }
+    }
+
+    /// Lets a program on `node` join a lockspace, or leave it if it has joined.
+    pub(crate) fn toggle_lockspace(&mut self, node: NodeId, name: &str) {
+        let is_removed = self.resizing.current.as_ref().is_some_and(|(id, _)| *id == node);
+        let (now, instance) = (self.now, self.number());
+        let host = self.host(node);
+        if host.dlm.saved.is_none() || host.dlm.frozen_until > now {
+            return;
+        }
+        match host.dlm.kernel.lockspaces.get(name).map(|lockspace| lockspace.program) {
+            // A mount reads the disk before it joins.
+            None if host.has_storage && !is_removed => {
+                host.dlm.kernel.create(name, instance);
+                self.note(|| format!("n{node} a program joins {name}"));
+                self.wake_dlm(node);
+            }
+            Some(Program::Joined) => self.leave_lockspace(node, name),
+            None | Some(Program::Joining | Program::Recovering | Program::Leaving) => {}
+        }
+    }
+
+    fn leave_lockspace(&mut self, node: NodeId, name: &str) {
+        self.note(|| format!("n{node} a program leaves {name}"));
+        self.counts.lockspace_leaves += 1;
+        self.host(node).dlm.kernel.release(name);
+        self.wake_dlm(node);
+    }
+
+    /// Leaves the lockspaces of `node`. Returns `true` once the node and the log have none.
+    pub(crate) fn leave_all_lockspaces(&mut self, node: NodeId) -> bool {
+        let lockspaces = self.host(node).dlm.kernel.lockspaces.iter();
+        let joined = lockspaces.filter(|(_, one)| one.program == Program::Joined);
+        for name in joined.map(|(name, _)| name.clone()).collect::<Vec<_>>() {
+            self.leave_lockspace(node, &name);
+        }
+        !self.is_lock_holder(node)
+    }
+
+    /// Returns `true` if `node` has a lockspace, or if its node daemon has not learned of the release.
+    pub(crate) fn is_lock_holder(&mut self, node: NodeId) -> bool {
+        let host = self.host(node);
+        let table = host.core.as_ref().map(|daemon| daemon.core.store().lockspaces());
+        !host.dlm.kernel.lockspaces.is_empty()
+            || table.is_some_and(|table| table.lockspaces_of(node).next().is_some())
+    }
+
+    /// Records the lockspaces that a host loses with its power.
+    pub(crate) fn lose_lockspaces(&mut self, node: NodeId) {
+        let lost = std::mem::take(&mut self.host(node).dlm).kernel.lockspaces.into_values();
+        self.lockspaces
+            .failed
+            .extend(lost.filter(|one| one.may_hold_locks()).map(|one| one.instance));
+    }
+}
