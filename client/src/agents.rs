@@ -157,6 +157,10 @@ impl AgentSource for Agents {
         metadata
     }
 
+    fn device_head(&self, device: &str) -> Option<(String, Vec<u8>)> {
+        crate::device::head(device)
+    }
+
     fn standards(&self) -> Vec<String> {
         self.listed(&["--list-standards"]).unwrap_or_else(crate::agent_files::standards)
     }

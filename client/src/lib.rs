@@ -4,6 +4,7 @@ pub mod agent_files;
 pub mod agent_summary;
 pub mod agents;
 pub mod cib_source;
+mod device;
 pub mod hosts;
 pub mod interrupts;
 pub mod live;

@@ -9,6 +9,7 @@ use model::quorum_device::{DeviceConnection, DeviceStatus, DeviceVote, Heuristic
 use serde_json::json;
 use status::fencings::Outcome;
 use status::history_text::primitive_limit_ms;
+use status::lockspaces::LockspaceState;
 use status::tickets::TicketState;
 
 use crate::family::{Family, flag};
@@ -18,6 +19,7 @@ pub(crate) fn cluster(status: &ClusterStatus) -> Vec<Family> {
     all.extend(operations(&status.state.cib));
     all.extend(status.state.quorum_device().into_iter().flat_map(quorum_device));
     all.extend(tickets(&status.state));
+    all.extend(lockspaces(&status.state));
     all
 }
 
@@ -112,6 +114,23 @@ fn tickets(state: &ClusterState) -> [Family; 4] {
         }
     }
     [granted, standby, holders, remaining]
+}
+
+fn lockspaces(state: &ClusterState) -> [Family; 2] {
+    let mut running = Family::gauge(
+        "systole_lockspace_running",
+        "1 if the lockspace runs or briefly changes its members, and 0 if locking is paused.",
+    );
+    let mut members = Family::gauge(
+        "systole_lockspace_members",
+        "The number of members of the lockspace, including lost ones.",
+    );
+    for lockspace in state.lockspaces().iter().filter(|one| one.state != LockspaceState::Unknown) {
+        let labels = [("lockspace", lockspace.name.as_str())];
+        running.add(&labels, lockspace.is_running());
+        members.add(&labels, lockspace.member_count() as f64);
+    }
+    [running, members]
 }
 
 /// A finished operation in the status section.

@@ -43,6 +43,7 @@ mod rule_check;
 pub mod rule_effect;
 mod rule_parse;
 pub mod schema;
+pub mod shared_storage;
 pub mod stonith;
 pub mod tag;
 pub mod text;

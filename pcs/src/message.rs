@@ -9,6 +9,7 @@ pub use rename::RenameMessage;
 use serde::Serialize;
 
 use crate::removal_text::{References, text_of_dependants, text_of_references};
+use crate::shared_storage::Mismatch;
 use crate::text::{FORCE_MARK, FORCE_NOTE};
 use crate::text::{
     allowed_options, allowed_values, indented, keyword_list, kinds_of, of_member,
@@ -121,6 +122,10 @@ pub enum Message {
         "Setting property stonith-enabled to {value} leaves the cluster with no enabled means to fence nodes, resulting in the cluster not being able to recover from certain failure conditions"
     )]
     StonithDisabledByProperty { value: String },
+    #[error(
+        "Shared storage needs fencing: '{resource}' will not start, no node can mount a shared file system, and after the loss of a node the mounted ones wait for 'pcs stonith confirm'"
+    )]
+    SharedStorageWithoutFencing { resource: String },
     #[error("This command cannot be used for renaming a cluster, use 'pcs cluster rename'")]
     UseClusterRename,
     #[error(
@@ -366,6 +371,10 @@ pub enum Message {
         "booth ticket name '{ticket}' is not valid, use up to 63 alphanumeric characters or dash"
     )]
     InvalidTicketName { ticket: String },
+    #[error(
+        "the file system on {device} {mismatch} (if no host has it mounted, '{command}' adapts it)"
+    )]
+    FileSystemMismatch { device: String, mismatch: Mismatch, command: String },
     #[error("Cannot create an order constraint for resources in the same group")]
     OrderInOneGroup,
     #[error("Adding {first} {then} ({kind}) (Options: {})", .options.join(" "))]

@@ -63,6 +63,11 @@ pub trait AgentSource: fmt::Debug {
     /// Runs the agent's own validation of `parameters`. Returns `None` if the validation cannot be
     /// run.
     fn validate(&self, name: &AgentName, parameters: &[(String, String)]) -> Option<Validation>;
+    /// Returns the path and the first [`HEAD_BYTES`](crate::shared_storage::HEAD_BYTES) of the
+    /// device that an agent's parameter names, or `None` if it cannot be read.
+    fn device_head(&self, _device: &str) -> Option<(String, Vec<u8>)> {
+        None
+    }
 }
 
 /// One parameter of an agent.

@@ -35,6 +35,7 @@ pub(crate) fn collect(paths: &Paths, agents: &str) -> HostFacts {
         has_nftables: Some(admin::director::has_nftables()),
         device_certificate: has_device.then(|| admin::hosts::device_certificate(paths)),
         booth: Some(crate::booth::facts(paths)),
+        storage: None,
     }
 }
 

@@ -25,6 +25,7 @@ mod sbd_daemon;
 mod sbd_state;
 mod services;
 mod settings;
+mod storage_facts;
 mod store;
 mod supervisor;
 mod systemd;

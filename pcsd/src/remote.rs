@@ -213,7 +213,11 @@ impl Remote {
                 if let Some(restriction) = &admitted.restriction {
                     restriction.retain_visible(&mut operations, |one| &one.resource);
                 }
-                json(&HostFacts { slow_operations: operations, ..facts })
+                let storage = match form.get("storage") {
+                    "" => None,
+                    _ => Some(blocking(crate::storage_facts::collect).await?),
+                };
+                json(&HostFacts { slow_operations: operations, storage, ..facts })
             }
             Request::Repetitions => {
                 let mut all = executor::repetitions(&self.paths, form.get("resource")).await?;

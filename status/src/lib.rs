@@ -24,6 +24,7 @@ pub mod last_known;
 pub mod last_operation;
 pub mod left_running;
 pub mod live;
+pub mod lockspaces;
 mod meta_verdict;
 pub mod monitor_html;
 pub mod monitor_text;

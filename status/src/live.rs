@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::events::Departure;
 use crate::fencings::{FencerInfo, Fencing};
+use crate::lockspaces::Lockspace;
 use crate::problem::{Problem, ProblemKind, Severity, Subject};
 use crate::time::Time;
 
@@ -89,6 +90,9 @@ pub struct LiveInfo {
     pub leaving: bool,
     /// Links, votes and quorum, as the heartbeat thread sees them.
     pub membership: GroupStatus,
+    /// The lockspaces of the kernel's lock manager, sorted by name.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub lockspaces: Vec<Lockspace>,
 }
 
 impl LiveInfo {

@@ -43,6 +43,7 @@ mod imported;
 mod isolation;
 mod keepalived;
 mod large;
+mod lockspaces;
 mod maintenance;
 mod metrics;
 mod migration;
@@ -129,6 +130,7 @@ fn stories() -> Vec<TestCase> {
         shared_disk::TESTS,
         status_problems::TESTS,
         tickets::TESTS,
+        lockspaces::TESTS,
         watchdog::TESTS,
         partition::TESTS,
         sites::TESTS,

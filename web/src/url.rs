@@ -42,6 +42,7 @@ pub(crate) fn subject(subject: &Subject) -> Option<String> {
         Subject::Alert(_) => "/cluster/alerts".to_owned(),
         Subject::Server(_) => "/balancers".to_owned(),
         Subject::Ticket(_) => "/#tickets".to_owned(),
+        Subject::Lockspace(_) => "/#lockspaces".to_owned(),
     })
 }
 

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use cib::Element;
 use model::WallTime;
 use pcs::cluster::protocol::HostFacts;
+use pcs::shared_storage::Superblock;
 use pengine::explain::Explanation;
 use pengine::status::{NodeKind, NodeStatus, Status};
 use status::events::Operation;
@@ -38,6 +39,8 @@ pub(super) struct Facts {
     pub(super) operations: Vec<Operation>,
     pub(super) fencing: FenceFacts,
     pub(super) booth: Vec<BoothInstance>,
+    /// The path and the superblock of each GFS2 and OCFS2 that this host can read, by resource.
+    pub(super) superblocks: BTreeMap<String, (String, Superblock)>,
     /// For each node, the facts that its pcsd reported, or the reason why it could not be asked.
     pub(super) hosts: BTreeMap<String, Result<HostReport, Unchecked>>,
     /// Two readings of the local clock: one before the hosts were queried, and one after all of

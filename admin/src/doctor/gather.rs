@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use cib::Element;
 use pcs::cluster::protocol::{HostState, Request};
+use pcs::shared_storage::{Role, Superblock};
 use pengine::explain::{ExplainScope, explain_into};
 use status::events::{Event, Operation};
 use status::{clock, event_files};
@@ -39,7 +40,12 @@ impl Session {
         let (host, (now, options)) = (self.host(), clock::scheduler());
         let conf = host.corosync_conf()?;
         let names = node_names(&conf);
-        let (hosts, asked_ms) = ask_hosts(host, &names, &cib, request.host_timeout)?;
+        let roles = Role::all(&cib);
+        let mut fields = vec![("agents", agents(&cib))];
+        if !roles.is_empty() || !info.lockspaces.is_empty() {
+            fields.push(("storage", "1".to_owned()));
+        }
+        let (hosts, asked_ms) = ask_hosts(host, &names, &fields, request.host_timeout)?;
         let mut fencing = FenceFacts::gather(host, &info, &cib, &names)?;
         for (node, report) in &hosts {
             let missing = report.iter().flat_map(|report| &report.facts.missing_agents);
@@ -50,6 +56,7 @@ impl Session {
             placements: explain_into(&cib, now, &options, ExplainScope::Everything, ()).resources,
             status: pengine::status::read(&cib, now, &options),
             operations: operations(host),
+            superblocks: superblocks(host, &roles),
             is_filtered: self.is_filtered(),
             current: current.problems,
             device_address: conf.quorum.device.as_ref().and_then(|one| resolve_host(&one.host)),
@@ -73,7 +80,7 @@ type Reports = BTreeMap<String, Result<HostReport, Unchecked>>;
 fn ask_hosts(
     host: &Host,
     names: &[String],
-    cib: &Element,
+    fields: &Fields,
     timeout: Duration,
 ) -> Result<(Reports, (i64, i64))> {
     let all = |reason: Unchecked| names.iter().map(move |name| (name.clone(), Err(reason.clone())));
@@ -85,9 +92,8 @@ fn ask_hosts(
         |name: &String| Some(RemoteHost { name: name.clone(), host: known.get(name)?.clone() });
     let mut peers: Vec<RemoteHost> = names.iter().filter_map(peer).collect();
     let mut reports: Reports = all(Unchecked::NoToken).collect();
-    let fields = vec![("agents", agents(cib))];
     let asked = jiff::Timestamp::now().as_millisecond();
-    let responses = host.request_all(&peers, Request::HostFacts, &fields, timeout)?;
+    let responses = host.request_all(&peers, Request::HostFacts, fields, timeout)?;
     let answered = jiff::Timestamp::now().as_millisecond();
     peers.retain(|peer| responses.get(&peer.name).is_some_and(Result::is_ok));
     let ask = |request| host.request_all(&peers, request, &Fields::new(), timeout);
@@ -116,6 +122,14 @@ fn agents(cib: &Element) -> String {
     };
     let names: BTreeSet<String> = cib::resources::primitives(cib).map(name).collect();
     Vec::from_iter(names).join(" ")
+}
+
+fn superblocks(host: &Host, roles: &[(&str, Role)]) -> BTreeMap<String, (String, Superblock)> {
+    let read = |(id, role): &(&str, Role)| {
+        let Role::FileSystem(mount) = role else { return None };
+        Some(((*id).to_owned(), mount.read(&host.agents)?))
+    };
+    roles.iter().filter_map(read).collect()
 }
 
 fn operations(host: &Host) -> Vec<Operation> {

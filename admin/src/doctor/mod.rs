@@ -3,6 +3,7 @@
 //! [`Session::doctor`] gathers the facts once. Each module below derives one group of findings
 //! from them, without any input or output.
 
+mod dependencies;
 mod device;
 mod facts;
 mod fencing;
@@ -14,6 +15,9 @@ mod nodes;
 mod report;
 mod resources;
 mod sbd;
+mod shared_storage;
+#[cfg(test)]
+mod shared_storage_tests;
 #[cfg(test)]
 mod tests;
 mod tickets;
@@ -39,7 +43,7 @@ impl Session {
 /// Runs all checks, and returns their findings together with the problems that `pcs status` shows,
 /// most severe first.
 fn examine(facts: &Facts) -> Vec<Problem> {
-    let checks: [fn(&Facts) -> Vec<Problem>; 10] = [
+    let checks: [fn(&Facts) -> Vec<Problem>; 11] = [
         nodes::check,
         device::check,
         fencing::check,
@@ -49,6 +53,7 @@ fn examine(facts: &Facts) -> Vec<Problem> {
         resources::check,
         timeouts::check,
         tickets::check,
+        shared_storage::check,
         loss::check,
     ];
     let found: Vec<Problem> = checks.iter().flat_map(|check| check(facts)).collect();

@@ -28,7 +28,7 @@ const GOOD: &str = r#"<cib have-quorum="1"><configuration><crm_config><cluster_p
     <node_state id="2" uname="ser2" in_ccm="true" crmd="online" join="member" expected="member"/>
     </status></cib>"#;
 
-fn facts(text: &str) -> Facts {
+pub(super) fn facts(text: &str) -> Facts {
     let (cib, now, options) = (cib::parse(text).unwrap(), WallTime(0), pengine::Options::default());
     let report = HostReport {
         facts: HostFacts { key_digest: Some("aa".to_owned()), ..HostFacts::default() },
@@ -54,6 +54,7 @@ fn facts(text: &str) -> Facts {
         operations: Vec::new(),
         fencing: FenceFacts::default(),
         booth: Vec::new(),
+        superblocks: BTreeMap::new(),
         asked_ms: (0, 100),
         cib,
         now,
@@ -340,15 +341,16 @@ fn with_booth(policy: &str, tickets: &str) -> Facts {
 #[test]
 fn a_ticket_must_exist_in_booth_and_leave_time_for_the_stops() {
     let found = |policy, tickets| texts(&with_booth(policy, tickets)).join("\n");
-    assert_eq!(found("stop", "ticket = T\nacquire-after = 20"), "");
+    assert_eq!(found("stop", "ticket = T\nacquire-after = 40"), "");
     assert_eq!(found("stop", "ticket = T\nmode = manual"), "");
     for (policy, tickets, expected) in [
         (
             "stop",
-            "ticket = T\nacquire-after = 19",
-            "may need 20s to stop (web 20s), but another site waits only 19s",
+            "ticket = T\nacquire-after = 39",
+            "may need 40s to stop (a running start of web 20s, then web 20s), but another site \
+             waits only 39s",
         ),
-        ("stop", "ticket = T", "set 'acquire-after = 20'"),
+        ("stop", "ticket = T", "set 'acquire-after = 40'"),
         ("fence", "ticket = T\nacquire-after = 20", "may need 1m to stop (stonith-timeout)"),
         ("freeze", "ticket = T\nacquire-after = 20", "k has loss-policy=freeze"),
         ("stop", "ticket = U", "need ticket T, which booth does not have"),

@@ -143,8 +143,11 @@ fn overlap(
         ms => interval(ms),
     };
     let path = graph.stop_path(&graph.dependents(ticket));
-    let steps: Vec<String> =
-        path.steps.iter().map(|(id, time)| format!("{id} {}", text(*time))).collect();
+    let busy = path.in_progress.zip(path.steps.first());
+    let busy =
+        busy.map(|((action, time), (id, _))| format!("a running {action} of {id} {}", text(time)));
+    let stops = path.steps.iter().map(|(id, time)| format!("{id} {}", text(*time)));
+    let steps: Vec<String> = busy.into_iter().chain(stops).collect();
     let mut needed = (path.time, steps.join(", then "));
     let fences = facts.property("stonith-enabled").is_none_or(|value| model::is_true(&value));
     if fences && with_policy(facts, ticket, "fence").is_some() {

@@ -6,6 +6,7 @@ mod input;
 mod partial_view;
 mod report;
 mod runtime;
+mod shared_storage;
 mod text;
 
 use std::path::PathBuf;

@@ -3,6 +3,7 @@
 use std::cell::LazyCell;
 
 use cib::Element;
+use crmd::core::journal::base_id;
 use pengine::explain::{Cause, Explanation};
 use pengine::{ActionCause, PlannedAction};
 use schemars::JsonSchema;
@@ -131,6 +132,16 @@ impl ExplainReport {
         for resource in &mut self.resources {
             resource.explanation.nodes.retain(|account| account.node == node);
         }
+    }
+
+    /// Returns the IDs of the explained resources and of the resources that they wait for or depend
+    /// on.
+    pub(super) fn involved(&self) -> impl Iterator<Item = &str> {
+        let names = self.resources.iter().flat_map(|one| {
+            let awaited = one.explanation.prerequisites.iter().map(|action| &action.resource);
+            awaited.chain(&one.depends_on).chain([&one.explanation.resource])
+        });
+        names.map(|name| base_id(name))
     }
 
     /// Returns the lost nodes whose fencing cannot succeed, each with its problem.

@@ -31,6 +31,7 @@ impl Session {
             info.all_waits().into_iter().filter(|wait| report.waits_for(wait)).collect();
         report.problems =
             info.all_problems().into_iter().filter(|one| report.is_affected_by(one)).collect();
+        report.problems.extend(report.storage_problems(self.host(), document, &info));
         let is_active = |name: &&String| {
             report.resources.iter().any(|one| one.explanation.active_on.contains(name))
         };
@@ -52,16 +53,6 @@ impl Session {
 }
 
 impl ExplainReport {
-    /// Returns the IDs of the explained resources and of the resources that they wait for or depend
-    /// on.
-    fn involved(&self) -> impl Iterator<Item = &str> {
-        let names = self.resources.iter().flat_map(|one| {
-            let awaited = one.explanation.prerequisites.iter().map(|action| &action.resource);
-            awaited.chain(&one.depends_on).chain([&one.explanation.resource])
-        });
-        names.map(|name| base_id(name))
-    }
-
     fn is_subject(&self, subject: &Subject) -> bool {
         matches!(subject, Subject::Resource(id) | Subject::FenceDevice(id)
             if self.involved().any(|own| own == base_id(id)))

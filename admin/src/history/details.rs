@@ -151,6 +151,7 @@ impl Known {
             | JournalEvent::LeaveAsked { .. }
             | JournalEvent::SplitHealed { .. }
             | JournalEvent::Ticket { .. }
+            | JournalEvent::Lockspace(_)
             | JournalEvent::QuorumDevice { .. }
             | JournalEvent::AlertFailed { .. } => true,
         }

@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Element;
 use cib::resources::is_resource;
-use crmd::core::journal::{JournalEvent, base_id, mentions};
+use crmd::core::journal::{JournalEvent, LockspaceChange, base_id, mentions};
+use pcs::shared_storage::Role;
 
 use super::entry::Entry;
 use super::error::HistoryError;
@@ -16,6 +17,8 @@ pub(super) struct Scope {
     /// The groups and clones that contain the requested resources, the resources that those depend
     /// on, and the constraints on any of them.
     related: BTreeSet<String>,
+    /// `true` if one of the requested resources uses the kernel's lock manager.
+    uses_lockspaces: bool,
 }
 
 /// The resources and tags of a configuration.
@@ -107,7 +110,9 @@ impl Scope {
             }
         }
         let related = related.difference(&own).map(|id| (*id).to_owned()).collect();
-        Self { own: own.into_iter().map(str::to_owned).collect(), related }
+        let mut elements = own.iter().filter_map(|id| resources.by_id.get(id));
+        let uses_lockspaces = elements.any(|element| Role::of(document, element).is_some());
+        Self { own: own.into_iter().map(str::to_owned).collect(), related, uses_lockspaces }
     }
 
     pub(super) fn is_own(&self, resource: &str) -> bool {
@@ -129,7 +134,7 @@ impl Scope {
     /// resources contains at least one of them.
     pub(super) fn search_words(&self) -> Vec<&str> {
         let names = self.own.iter().chain(&self.related).map(String::as_str);
-        names.chain(["standby"]).collect()
+        names.chain(["standby"]).chain(self.uses_lockspaces.then_some("lockspace")).collect()
     }
 
     /// Keeps the entries that concern the requested names, and the entries that caused them.
@@ -194,6 +199,11 @@ impl Scope {
             | JournalEvent::LeaveAsked { node } => {
                 nodes.contains_key(node.as_str()) || concerns(&self.own)
             }
+            // The operations of a resource already show its joins and leaves.
+            JournalEvent::Lockspace(one) if self.uses_lockspaces => {
+                !matches!(one.change, LockspaceChange::Joined | LockspaceChange::Left)
+                    || concerns(&self.own)
+            }
             _ => concerns(&self.own),
         }
     }
@@ -239,6 +249,8 @@ pub(super) fn check_name(
         known.extend(event.node().map(model::NodeName::as_str));
         if let JournalEvent::Server { server, .. } = event {
             known.insert(server);
+        } else if let JournalEvent::Lockspace(one) = event {
+            known.extend(one.lockspaces.iter().map(String::as_str));
         }
     }
     let similar = model::nearest(name, known).map(str::to_owned);

@@ -9,6 +9,7 @@ use status::exit_codes::exit_status;
 use status::failures::{self, FailCount, FailedAction};
 use status::fencings::{Fencing, Outcome, Resolution};
 use status::live::{LiveInfo, LiveNode};
+use status::lockspaces::Lockspace;
 use status::problem::Problem;
 use status::summary::Summary;
 use status::summary_text;
@@ -30,6 +31,8 @@ pub struct StatusView<'a> {
     failcounts: Vec<FailCountView>,
     fencings: Vec<FencingView<'a>>,
     tickets: &'a [Ticket],
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    lockspaces: &'a [Lockspace],
     quorum_device: Option<&'a DeviceStatus>,
     services: &'a [Service],
     live: Option<LiveView<'a>>,
@@ -106,6 +109,7 @@ impl Serialize for ClusterStatus {
             failcounts: fail_counts(state),
             fencings: state.snapshot.fencings.iter().map(|one| fencing(one, state)).collect(),
             tickets: &state.snapshot.tickets,
+            lockspaces: state.lockspaces(),
             quorum_device: state.quorum_device(),
             services: &self.services,
             live: state.live.as_ref().map(live),

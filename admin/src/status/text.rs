@@ -31,6 +31,10 @@ impl ClusterStatus {
             lines.push("\nQuorum Device:".to_owned());
             lines.extend(status::device_text::summary(device));
         }
+        if !self.state.lockspaces().is_empty() {
+            lines.push("\nLockspaces:".to_owned());
+            lines.extend(self.state.lockspaces().iter().map(|one| format!("  * {}", one.line())));
+        }
         let tickets = &self.state.snapshot.tickets;
         if self.state.live.is_some() && !tickets.is_empty() {
             lines.push("\nTickets:".to_owned());

@@ -28,6 +28,11 @@ impl ClusterState {
         self.live.as_ref()?.membership.device.as_ref()
     }
 
+    /// Returns the lockspaces of the running cluster.
+    pub fn lockspaces(&self) -> &[status::lockspaces::Lockspace] {
+        self.live.as_ref().map_or(&[], |info| &info.lockspaces)
+    }
+
     /// Returns the lost nodes that must be fenced before their resources can start elsewhere.
     pub fn nodes_to_fence(&self) -> Vec<&str> {
         let lost = status::facts::lost_nodes(&self.snapshot.status).into_iter();

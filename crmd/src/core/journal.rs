@@ -1,6 +1,7 @@
 //! The entries of the cluster's event journal. They are structured for searching, and `Display`
 //! formats them for users.
 
+mod lockspace;
 mod quorum_device;
 mod text;
 
@@ -12,6 +13,7 @@ use model::{BootId, ExecStatus, NodeName, ResourceId, WallTime};
 
 use super::ticket_entry::TicketEvent;
 
+pub use lockspace::{LockspaceChange, LockspaceEvent};
 pub use quorum_device::DeviceEvent;
 pub use text::list_within;
 
@@ -188,6 +190,8 @@ pub enum JournalEvent {
         /// The originating node and tool, such as `ser1/crm_ticket`.
         client: String,
     },
+    /// The members of lockspaces have changed, or locking has paused or resumed.
+    Lockspace(LockspaceEvent),
 }
 
 /// An operation in the action list of a [`JournalEvent::Plan`], stored as `start web:1 on ser2`.
@@ -273,6 +277,7 @@ impl JournalEvent {
             | Self::Server { node, .. }
             | Self::QuorumDevice { node, .. }
             | Self::AlertFailed { node, .. } => Some(node),
+            Self::Lockspace(event) => event.nodes.first().filter(|_| event.nodes.len() == 1),
             Self::Plan { .. }
             | Self::Aborted { .. }
             | Self::Finished { .. }
@@ -310,6 +315,7 @@ impl JournalEvent {
                 Self::QuorumDevice { device, .. } => device == name,
                 Self::AlertFailed { alert, .. } => alert == name,
                 Self::Ticket { ticket, user, .. } => ticket == name || user == name,
+                Self::Lockspace(event) => event.concerns(name),
                 Self::TookOver { .. }
                 | Self::Joined { .. }
                 | Self::Silent { .. }

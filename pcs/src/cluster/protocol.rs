@@ -241,6 +241,18 @@ pub struct HostFacts {
     /// The files of booth, by the name of the instance.
     #[serde(default)]
     pub booth: Option<BTreeMap<String, BoothFacts>>,
+    /// The software for shared storage that the host lacks, if the request has asked for it.
+    #[serde(default)]
+    pub storage: Option<StorageFacts>,
+}
+
+/// The kernel modules and programs for shared storage that are not installed on a host.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StorageFacts {
+    /// The release of the running kernel.
+    pub kernel: String,
+    pub missing_modules: Vec<String>,
+    pub missing_programs: Vec<String>,
 }
 
 /// The files of one instance of booth on a host.

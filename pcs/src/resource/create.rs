@@ -13,6 +13,7 @@ use crate::metadata::{AgentMetadata, OptionClass};
 use crate::nvset::{self, Pairs};
 use crate::operations;
 use crate::report::{Failed, Outcome};
+use crate::shared_storage;
 
 /// The settings of a new resource.
 #[derive(Clone, Debug, Default)]
@@ -235,6 +236,12 @@ fn check_parameters(
     check_deprecated(env, metadata, &request.parameters, kind, request.force);
     let parameters = (&request.parameters, &request.parameters);
     check_unique(env, agent, metadata, parameters, &request.id, request.force);
+    let is_cloned = match &request.target {
+        Target::Clone { .. } => true,
+        Target::Group { group, .. } => shared_storage::is_cloned(&env.cib, group),
+        Target::Alone | Target::Bundle { .. } => false,
+    };
+    shared_storage::check_file_system(env, agent, &request.parameters, is_cloned, request.force);
     if !env.has_errors() {
         let strict = request.agent_validation;
         let validation = env.validation(agent, &request.parameters);

@@ -15,6 +15,7 @@ use crate::operations;
 use crate::options;
 use crate::references;
 use crate::report::{Failed, Outcome};
+use crate::shared_storage;
 
 /// The changes to make to a resource.
 #[derive(Clone, Debug, Default)]
@@ -113,6 +114,11 @@ fn check_parameters(
     }
     check_deprecated(env, &metadata, &given, kind, request.force);
     check_unique(env, agent, &metadata, (&given, &after), &request.id, request.force);
+    let is_given = |name: &&str| nvset::get(&request.parameters, name).is_some();
+    if ["device", "fstype", "options"].iter().any(is_given) {
+        let is_cloned = element.id().is_some_and(|id| shared_storage::is_cloned(&env.cib, id));
+        shared_storage::check_file_system(env, agent, &after, is_cloned, request.force);
+    }
     if env.has_errors() {
         return;
     }

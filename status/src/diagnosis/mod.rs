@@ -16,6 +16,7 @@ pub use nodes::HostReport;
 pub use resources::{restart_loop, stopped_until_return};
 
 use crate::live::LiveInfo;
+use crate::lockspaces;
 use crate::problem::{Problem, ProblemKind, Subject};
 use crate::seen::ClusterSnapshot;
 use crate::summary_text;
@@ -75,6 +76,7 @@ impl Diagnosis {
             let absent = nodes::problems(status, info, hosts, &reported);
             diagnosis.add(quorum, Listing::Plain);
             diagnosis.add(quorum::log_obstacle(info, &reported), Listing::Plain);
+            diagnosis.add(lockspaces::problems(&info.lockspaces, status.fencing), Listing::Plain);
             diagnosis.add(waits, Listing::Wait);
             diagnosis.add(absent, Listing::Plain);
             diagnosis.add(reported, Listing::WithTime);

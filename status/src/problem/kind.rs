@@ -69,6 +69,8 @@ pub enum ProblemKind {
     UncleanLeave,
     /// An alert agent failed.
     AlertFailed,
+    /// The cluster has refused to let a node join a lockspace, so a mount has failed.
+    LockspaceRefused,
 
     // The following kinds, and `NoQuorum`, are reported by the controller as conditions that it
     // waits for.
@@ -151,6 +153,17 @@ pub enum ProblemKind {
     TicketInStandby,
     /// A resource is active although its ticket is not granted, or is in standby.
     ActiveWithoutTicket,
+    /// Locking is paused until a lost node is confirmed off.
+    LockspaceAwaitsFencing,
+    /// Locking is paused because the partition has no quorum.
+    LockspaceWithoutQuorum,
+    /// Locking is paused because a member's `dlm_controld` is not running or does not respond, or
+    /// because the replicated log cannot be written.
+    LockspaceStalled,
+    /// A node still has a lockspace from which the cluster has removed it, and must reboot.
+    LockspaceExpelled,
+    /// Lockspaces exist while `stonith-enabled` is false.
+    LockspaceWithoutFencing,
 
     // The following kinds are found by `pcs cluster doctor`.
     /// `stonith-enabled` is false.
@@ -223,6 +236,15 @@ pub enum ProblemKind {
     BoothKeyMismatch,
     /// A site or an arbitrator sends malformed messages, or has other tickets.
     BoothInvalidMessages,
+    /// A cluster property, the number of nodes or the links do not suit shared storage.
+    SharedStorageSetting,
+    /// The controld resource is missing or is no interleaved clone, or a resource that needs it is
+    /// not ordered after it and colocated with it.
+    SharedStorageDependency,
+    /// A host lacks a kernel module or a program that shared storage needs.
+    SharedStorageSoftware,
+    /// A file system was made for another cluster or for a single host.
+    FileSystemMismatch,
     /// A problem that was reported by another version and whose kind this version does not know.
     #[serde(other)]
     Other,

@@ -55,6 +55,8 @@ pub enum Subject {
     /// A real server of a load balancer, by its address.
     Server(String),
     Ticket(String),
+    /// A lockspace. If the problem affects several, this is the first of them.
+    Lockspace(String),
 }
 
 /// An action that resolves a problem. If no command can resolve the problem, the action shows its

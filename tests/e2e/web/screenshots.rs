@@ -24,6 +24,9 @@ pub(super) const TESTS: &[(&str, fn() -> TestResult)] = &[
     ("screenshots_device", || {
         World::with_fencing(2, |world| perform(world, &[("device", quorum_device)]))
     }),
+    ("screenshots_storage", || {
+        World::with_fencing(3, |world| perform(world, &[("storage", shared_storage)]))
+    }),
     ("screenshots_arbitrator", || {
         World::with_hosts(3, 1, |world| {
             world.cluster.set_up_with("mycluster", 2, "")?;
@@ -134,6 +137,15 @@ fn quorum_device(world: &mut World, browser: &mut Browser) -> TestResult {
     device.must(&world.cluster, "pcs qdevice kill net")?;
     world.until_output(0, "pcs status", &["gives no vote"])?;
     capture_all(browser, "device-away", &[("overview", "/"), ("node-loss", "/nodes/ser1/loss")])
+}
+
+/// Saves the screens of a lockspace that waits for a fencing.
+fn shared_storage(world: &mut World, browser: &mut Browser) -> TestResult {
+    crate::lockspaces::mount(world)?;
+    world.power.set_broken(true)?;
+    world.crash(2)?;
+    world.until_output(0, "pcs status", &["its fencing has failed"])?;
+    capture_all(browser, "storage", &[("overview", "/"), ("resource", "/resources/fs")])
 }
 
 /// Adds an arbitrator with the form, and saves the screens that show it.

@@ -4,6 +4,7 @@ mod balancers;
 mod cluster;
 mod fencing;
 mod history;
+mod lockspaces;
 mod nodes;
 mod overview;
 mod placement;

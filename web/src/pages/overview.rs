@@ -5,7 +5,7 @@ use admin::status::ClusterStatus;
 use maud::{Markup, html};
 use status::problem::Severity;
 
-use super::{history, placement, quorum_device, setup, tickets};
+use super::{history, lockspaces, placement, quorum_device, setup, tickets};
 use crate::context::Context;
 use crate::failure::{FailureKind, Result};
 use crate::reply::{Page, Reply, Section};
@@ -40,6 +40,7 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
         }
         @if instances.is_empty() && !is_filtered { (first_steps(context)) }
         (tickets::render(&status.state.snapshot.tickets))
+        (lockspaces::render(status.state.lockspaces()))
         (placement::render(context, &status.state, &instances))
         (not_running)
         (quorum_device::render(status.state.live.as_ref()))

@@ -195,6 +195,7 @@ impl fmt::Display for JournalEvent {
             Self::Ticket { ticket, change, user, client } => {
                 change.describe(f, ticket, (user, client))
             }
+            Self::Lockspace(event) => event.fmt(f),
             Self::AlertFailed { alert, node, reason } => {
                 write!(f, "alert {alert} failed on {node}: {reason}")
             }

@@ -8,6 +8,7 @@
 mod conditions;
 mod conf_mismatch;
 mod incidents;
+mod lockspaces;
 mod network;
 mod obstacle;
 mod quorum_device;

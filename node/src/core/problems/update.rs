@@ -23,6 +23,7 @@ impl NodeCore {
         }
         self.problems.host.update(now, of_host);
         self.expire_alert_failures(now);
+        self.problems.refused_joins.expire(now.monotonic);
 
         let mut of_partition = self.partition_conditions();
         of_partition.extend(self.conf_mismatch(now, facts));
@@ -64,8 +65,8 @@ impl NodeCore {
     }
 
     fn host_problems(&self) -> Vec<SharedProblem> {
-        let tracked = self.problems.host.current().cloned();
-        tracked.chain(self.alert_problems()).map(SharedProblem::from).collect()
+        let tracked = self.problems.host.current().chain(self.problems.refused_joins.problems());
+        tracked.cloned().chain(self.alert_problems()).map(SharedProblem::from).collect()
     }
 
     /// Sets or deletes a private node attribute (one that is not written to the CIB), unless it

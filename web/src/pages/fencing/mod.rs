@@ -110,6 +110,8 @@ fn concerns_fencing(problem: &Problem) -> bool {
                 | ProblemKind::FencingBlocked
                 | ProblemKind::FencedNodeRunning
                 | ProblemKind::FencingFailed
+                | ProblemKind::LockspaceAwaitsFencing
+                | ProblemKind::LockspaceWithoutFencing
                 | ProblemKind::SbdSetting
         )
 }

@@ -86,6 +86,9 @@ fn alarm(event: &JournalEvent) -> Option<(State, &'static str)> {
         JournalEvent::QuorumDevice { change, .. } if change.is_warning() => {
             Some((State::Warning, "Warning"))
         }
+        JournalEvent::Lockspace(one) if one.change.is_warning() => {
+            Some((State::Warning, "Warning"))
+        }
         _ => None,
     }
 }
