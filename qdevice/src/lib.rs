@@ -8,3 +8,4 @@ pub mod core;
 mod shell;
 
 pub use shell::Handle;
+pub use shell::probe::probe;

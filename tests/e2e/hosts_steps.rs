@@ -207,7 +207,7 @@ const QUORUM: &[Step] = &[
          exec_a=/bin/true",
         &["ser3: Succeeded", "does not vote for ser3"],
     ),
-    succeeds(0, "pcs quorum device update model port=2", &["ser3: Succeeded"]).then(
+    succeeds(0, "pcs quorum device update model port=2 --force", &["ser3: Succeeded"]).then(
         2,
         SHOW_COROSYNC_CONF,
         &["port: 2"],

@@ -117,6 +117,13 @@ const SHOW: &[Step] = &[
 ];
 
 const UPDATE: &[Step] = &[
+    fails(0, "pcs quorum device update model host=127.0.0.1", &["it refuses", "--force"]).then(
+        1,
+        CONF,
+        &["host: ser3"],
+    ),
+    // This check of the new address includes the TLS handshake.
+    succeeds(0, "pcs quorum device update model force_ip_version=4", &[VOTES]),
     succeeds(
         0,
         "pcs quorum device update model algorithm=lms heuristics mode=on exec_disk=/bin/false",

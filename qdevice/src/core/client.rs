@@ -37,6 +37,15 @@ const KEY_LOAD_MS: u64 = 7_000;
 const PREINIT_SEQ: u32 = 1;
 const START_TLS_SEQ: u32 = 2;
 
+/// Returns `true` if a connection uses TLS. Fails if the settings of the two ends exclude each other.
+pub(crate) fn uses_tls(wanted: DeviceTls, offered: DeviceTls) -> Result<bool, DeviceFailure> {
+    match (wanted, offered) {
+        (DeviceTls::Off, DeviceTls::Required) => Err(DeviceFailure::TlsRequiredByServer),
+        (DeviceTls::Required, DeviceTls::Off) => Err(DeviceFailure::TlsNotOffered),
+        _ => Ok(wanted != DeviceTls::Off && offered != DeviceTls::Off),
+    }
+}
+
 /// The progress of the connection.
 #[derive(Clone, Debug)]
 enum Stage {
@@ -486,13 +495,7 @@ impl Link {
         heuristics: &mut Heuristics,
         out: &mut Vec<Effect>,
     ) -> Result<(), DeviceFailure> {
-        self.tls = match (self.settings.device.tls, offered) {
-            (DeviceTls::Off, DeviceTls::Required) => {
-                return Err(DeviceFailure::TlsRequiredByServer);
-            }
-            (DeviceTls::Required, DeviceTls::Off) => return Err(DeviceFailure::TlsNotOffered),
-            (wanted, offered) => wanted != DeviceTls::Off && offered != DeviceTls::Off,
-        };
+        self.tls = uses_tls(self.settings.device.tls, offered)?;
         self.client_certificate = self.tls && client_certificate_required;
         if self.tls {
             let deadline = now + KEY_LOAD_MS + self.settings.connect_timeout_ms();

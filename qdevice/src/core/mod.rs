@@ -9,6 +9,7 @@ mod session;
 mod settings;
 
 pub use client::Client;
+pub(crate) use client::uses_tls;
 pub use event::{Effect, Event, Notice};
 pub use message::{ClientMessage, InitReply, NodeList, RingId, ServerMessage, Vote};
 pub use settings::Settings;

@@ -4,6 +4,7 @@
 mod commands;
 mod connection;
 mod dial;
+pub(crate) mod probe;
 mod tls;
 
 use std::io;

@@ -1,5 +1,6 @@
 //! The errors of operations on the quorum device.
 
+use model::quorum_device::DeviceFailure;
 use pcs::text::quoted;
 
 use crate::hosts::HostFailure;
@@ -30,6 +31,12 @@ pub enum DeviceError {
         quoted(missing)
     )]
     QuorumLoss { missing: Vec<String> },
+    /// The device cannot be used at its new address.
+    #[error(
+        "The quorum device on '{host}', port {port}, cannot be used: {failure}. Nothing was changed. \
+         Check the address and that corosync-qnetd runs there, or use --force to override"
+    )]
+    Unusable { host: String, port: u16, failure: DeviceFailure },
     /// The host of the device did not issue a certificate.
     #[error(
         "Unable to get a certificate from the quorum device: {0}\nNothing was changed. The \

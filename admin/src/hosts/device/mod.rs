@@ -16,7 +16,7 @@ pub use self::error::DeviceError;
 pub use self::progress::DeviceProgress;
 use super::conf::update_steps;
 use super::requests::names;
-use super::{ConfChange, HostProgress, HostsError, Offline, RemoteHost};
+use super::{ConfChange, HostProgress, HostsError, Offline, RemoteHost, run};
 use crate::plan::HostStep;
 use crate::{Result, Session};
 
@@ -51,8 +51,9 @@ impl Session {
     /// then votes.
     ///
     /// # Errors
-    /// Unless `force` is set, fails if the running nodes could lose quorum by the change. An error
-    /// before corosync.conf is sent leaves the nodes as they were.
+    /// Unless `force` is set, fails if the running nodes could lose quorum by the change, or if
+    /// the device does not answer at its new address. An error before corosync.conf is sent leaves
+    /// the nodes as they were.
     pub fn change_quorum_device(
         &mut self,
         change: &DeviceChange,
@@ -80,6 +81,7 @@ impl Session {
         let after = load(&document)?;
         if !force {
             self.require_quorum_under(&after, &peers)?;
+            self.check_new_address(&before, &after, issuer.is_none())?;
         }
         let removes = *change == DeviceChange::Remove;
         if self.plan_on_hosts(|| steps(issuer.as_ref(), removes, &peers, &before, &after)) {
@@ -146,6 +148,26 @@ impl Session {
             }
             found => found.map(Some),
         }
+    }
+
+    /// Fails if the device moves to an address at which this node gets no connection.
+    fn check_new_address(
+        &self,
+        before: &Conf,
+        after: &Conf,
+        keeps_certificates: bool,
+    ) -> Result<(), HostsError> {
+        let (Some(old), Some(new)) = (&before.quorum.device, &after.quorum.device) else {
+            return Ok(());
+        };
+        if (&old.host, old.port, old.ip_version) == (&new.host, new.port, new.ip_version) {
+            return Ok(());
+        }
+        let cluster = after.totem.cluster_name.as_deref().unwrap_or_default();
+        let database = keeps_certificates.then(|| self.host().paths.qdevice_nssdb());
+        run(qdevice::probe(new, cluster, database))?.map_err(|failure| {
+            DeviceError::Unusable { host: new.host.clone(), port: new.port, failure }.into()
+        })
     }
 
     fn require_device_support(&self, peers: &[RemoteHost]) -> Result<(), HostsError> {
