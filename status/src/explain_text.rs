@@ -299,7 +299,7 @@ pub fn inaction_reason(why: &InactionReason, explanation: &Explanation) -> Strin
             crate::left_running::remedy(node)
         ),
         InactionReason::Unmanaged => "it is not managed".to_owned(),
-        InactionReason::Blocked => "a failure blocks it; 'pcs resource cleanup' after its repair lets it go on".to_owned(),
+        InactionReason::Blocked => "it is blocked until its failure is cleaned up or, with loss-policy=freeze, until its ticket is granted".to_owned(),
         InactionReason::NoQuorum => "this partition has no quorum".to_owned(),
         InactionReason::NoNode => no_node_reason(&explanation.nodes),
         InactionReason::Waiting { cause: None, .. } => "an action that must come first is not possible".to_owned(),

@@ -465,6 +465,9 @@ fn reason(explanation: &Explanation, cib: &IndexedCib<'_>) -> Verdict {
         }
         InactionReason::Unmanaged => meta_verdict::unmanaged(explanation, cib),
         InactionReason::Blocked => {
+            if let Some(verdict) = crate::tickets::verdict::frozen(explanation, cib) {
+                return verdict;
+            }
             let nodes = explanation.active_on.iter().map(String::as_str);
             let text = match describe_failures(cib, &explanation.resource, nodes) {
                 Some(how) => format!("{how}; repair that by hand first"),

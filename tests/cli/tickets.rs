@@ -8,6 +8,9 @@ fn ticket(home: &TestDir, arguments: &str) -> String {
     home.tool(&format!("crm_ticket {arguments}"), &[])
 }
 
+const NEW_T: &str =
+    "crm_ticket: no constraint names the new ticket 'T', so it affects no resource\n";
+
 #[test]
 fn the_calls_of_booth_work() {
     let home = TestDir::new();
@@ -16,7 +19,7 @@ fn the_calls_of_booth_work() {
     assert!(!home.document().contains("ticket"));
     assert_eq!(
         ticket(&home, "-t T -g --force -S owner -v-5 -S expires -v1900000000 -S term -v3"),
-        ""
+        NEW_T
     );
     let last = ticket(&home, "-t T -G last-granted --quiet");
     let state = |granted, owner| {
@@ -46,6 +49,8 @@ fn all_changes_of_one_call_are_applied_or_none() {
         ("-a -S 1<2 -v x", "not a valid attribute name", 64),
         ("-g -f -S expires -v soon", "must be a number of seconds", 64),
         ("-a -l", "--info cannot be combined with a change", 64),
+        ("-g -r -f", "--grant cannot be combined with --revoke", 64),
+        ("-a -s", "--standby cannot be combined with --activate", 64),
         ("-a -C", "--cleanup cannot be combined", 64),
         ("-a -S granted -v true", "please specify --force", 4),
         ("-a -D granted", "please specify --force", 4),
@@ -60,10 +65,21 @@ fn all_changes_of_one_call_are_applied_or_none() {
 fn only_a_granted_ticket_needs_force_to_be_cleaned_up() {
     let home = TestDir::new();
     assert!(ticket(&home, "-t T -C").ends_with("No such ticket 'T'\nexit 105\n"));
-    assert_eq!(ticket(&home, "-t T -g -f") + &ticket(&home, "-t U -s"), "");
+    assert_eq!(ticket(&home, "-t T -g -f") + &ticket(&home, "-t U -s"), NEW_T);
     assert!(ticket(&home, "-t T -C").ends_with("exit 4\n"));
     assert_eq!(ticket(&home, "-t U -C"), "Cleaned up U\n");
     assert_eq!(ticket(&home, "-w"), "T\n");
     assert_eq!(ticket(&home, "-t T -C -f"), "Cleaned up T\n");
     assert_eq!(ticket(&home, "-w"), "");
+}
+
+#[test]
+fn a_grant_or_revocation_of_an_unknown_ticket_suggests_a_known_one() {
+    let home = TestDir::new();
+    assert_eq!(ticket(&home, "-t shop -s") + &ticket(&home, "-t shop -g -f"), "");
+    for arguments in ["-t shpo -g -f", "-t shops -r -f"] {
+        let output = ticket(&home, arguments);
+        assert!(output.ends_with("affects no resource; did you mean 'shop'?\n"), "{output}");
+    }
+    assert_eq!(ticket(&home, "-w"), "shop\nshops\nshpo\n");
 }

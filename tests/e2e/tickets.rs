@@ -68,6 +68,7 @@ fn loss_policies(world: &mut World) -> TestResult {
     world.until_output(0, "pcs status", &["Unpromoted: [ ser1 ser2 ser3 ]"])?;
     world.until_idle(0)?;
     ensure(world.journal.count("frozen", "stop begin")? == 0, || "frozen was stopped".into())?;
+    world.expect_output(0, "pcs resource explain frozen", &["freeze leaves it running"])?;
 
     // Standby stops a resource in order, whatever its loss policy.
     world.run_ok(0, "crm_ticket -t F --standby")?;

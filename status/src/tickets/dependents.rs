@@ -22,6 +22,9 @@ pub struct Dependents<'a> {
 pub struct StopPath<'a> {
     /// The sum of the timeouts.
     pub time: Duration,
+    /// The start or promotion of the first primitive that its stop may have to wait for, with its
+    /// timeout.
+    pub in_progress: Option<(&'static str, Duration)>,
     /// Each primitive with its timeouts, in the order in which they stop.
     pub steps: Vec<(&'a str, Duration)>,
 }
@@ -72,6 +75,11 @@ fn set_side<'a>(set: &'a Element, role: &str) -> Side<'a> {
 
 fn side<'a>(constraint: &'a Element, id: &str, role: &str) -> Side<'a> {
     (Vec::from_iter(constraint.get(id)), is_promoted(constraint.get(role)))
+}
+
+fn ticket_sides(constraint: &Element) -> impl Iterator<Item = Side<'_>> {
+    let sets = constraint.children_named("resource_set").map(|set| set_side(set, "role"));
+    sets.chain([side(constraint, "rsc", "rsc-role")])
 }
 
 impl<'a> DependencyGraph<'a> {
@@ -197,8 +205,7 @@ impl<'a> DependencyGraph<'a> {
             if one.get("ticket") != Some(ticket) {
                 continue;
             }
-            let sets = one.children_named("resource_set").map(|set| set_side(set, "role"));
-            for (ids, promoted) in sets.chain([side(one, "rsc", "rsc-role")]) {
+            for (ids, promoted) in ticket_sides(one) {
                 let only_demotes = promoted && one.get("loss-policy") != Some("stop");
                 open.extend(self.primitives_of(&ids).into_iter().map(|id| (id, only_demotes)));
             }
@@ -216,7 +223,8 @@ impl<'a> DependencyGraph<'a> {
         found
     }
 
-    /// Returns the longest sequence of stops and demotions of `dependents`, by their timeouts.
+    /// Returns the longest sequence of stops and demotions of `dependents`, by their timeouts. It
+    /// begins with a start or promotion that is in progress.
     pub fn stop_path(&self, dependents: &Dependents<'a>) -> StopPath<'a> {
         let all = || dependents.stopped.iter().chain(&dependents.demoted).copied();
         let mut awaited: BTreeMap<&str, usize> = all().map(|id| (id, 0)).collect();
@@ -235,7 +243,12 @@ impl<'a> DependencyGraph<'a> {
         let mut longest = StopPath::default();
         while let Some(id) = ready.pop() {
             let mut path = before.remove(id).unwrap_or_default();
-            let time = self.timeouts(id, dependents.stopped.contains(id));
+            let stops = dependents.stopped.contains(id);
+            // The primitives that stop earlier do not wait for an operation of this one.
+            if let Some(busy) = self.longest_start(id, stops).filter(|busy| busy.1 > path.time) {
+                path = StopPath { time: busy.1, in_progress: Some(busy), steps: Vec::new() };
+            }
+            let time = self.timeouts(id, stops);
             path.time = path.time.saturating_add(time);
             path.steps.push((id, time));
             for waiter in waiters.remove(id).unwrap_or_default() {
@@ -251,6 +264,26 @@ impl<'a> DependencyGraph<'a> {
             }
         }
         longest
+    }
+
+    /// Returns the longest operation that a primitive must finish before it gives up the ticket.
+    fn longest_start(&self, id: &str, stops: bool) -> Option<(&'static str, Duration)> {
+        let primitive = effective::expanded(self.cib, self.primitives.get(id)?);
+        [("promote", self.promotable.contains(id)), ("start", stops)]
+            .into_iter()
+            .filter(|(_, matters)| *matters)
+            .map(|(action, _)| (action, effective::operation_timeout(self.cib, &primitive, action)))
+            .max_by_key(|(_, timeout)| *timeout)
+    }
+
+    /// Returns `true` if a constraint freezes `primitive` in its present role when `ticket` is lost.
+    pub(crate) fn freezes(&self, ticket: &str, primitive: &str, role: &str) -> bool {
+        let all = constraints(self.cib, "rsc_ticket").filter(|one| {
+            one.get("ticket") == Some(ticket) && one.get("loss-policy") == Some("freeze")
+        });
+        all.flat_map(ticket_sides).any(|(ids, promoted)| {
+            (!promoted || is_promoted(Some(role))) && self.primitives_of(&ids).contains(&primitive)
+        })
     }
 
     /// Returns the time that a primitive may take to be demoted and, if `stops`, to stop.
@@ -273,6 +306,8 @@ mod tests {
         let primitive = |id: &str, stop: u32| {
             format!(
                 r#"<primitive id="{id}" class="ocf" provider="x" type="y"><operations>
+                <op id="{id}-b" name="start" interval="0" timeout="1ms"/>
+                <op id="{id}-p" name="promote" interval="0" timeout="1ms"/>
                 <op id="{id}-s" name="stop" interval="0" timeout="{stop}s"/></operations></primitive>"#
             )
         };
@@ -327,6 +362,27 @@ mod tests {
             <rsc_order id="p" first="db-clone" then="d"/>"#;
         assert_eq!(effect(text), "c|db|c db|24");
         assert_eq!(effect(r#"<rsc_ticket id="t" ticket="T" rsc="db-clone"/>"#), "db||db|36");
+    }
+
+    #[test]
+    fn a_start_or_promotion_in_progress_delays_the_stops_that_follow_it() {
+        let promoted = r#"<rsc_ticket id="t" ticket="T" rsc="db-clone" rsc-role="Promoted"/>"#;
+        for (constraint, operation, timeout, expected) in [
+            (ON_A, "b-b", "30s", ("start", "b", 33)),
+            (ON_A, "a-b", "30s", ("start", "a", 31)),
+            (ON_A, "a-b", "1s", ("start", "b", 3)),
+            (promoted, "db-p", "30s", ("promote", "db", 50)),
+            (promoted, "db-b", "30s", ("promote", "db", 20)),
+        ] {
+            let text = document(constraint).to_xml();
+            let line = text.lines().find(|line| line.contains(&format!(r#"id="{operation}""#)));
+            let line = line.unwrap();
+            let cib = cib::parse(&text.replace(line, &line.replace("1ms", timeout))).unwrap();
+            let graph = DependencyGraph::of(&cib);
+            let path = graph.stop_path(&graph.dependents("T"));
+            let found = (path.in_progress.unwrap().0, path.steps[0].0, path.time.as_secs());
+            assert_eq!(found, expected, "{operation} {timeout}");
+        }
     }
 
     #[test]

@@ -5,6 +5,7 @@ use model::WallTime;
 use super::*;
 use crate::indexed_cib::IndexedCib;
 use crate::problem::ProblemKind;
+use crate::root_cause::RootCause;
 use crate::seen::ClusterSnapshot;
 use crate::verdict::{StateSource, Verdicts};
 
@@ -128,11 +129,30 @@ fn a_verdict_names_the_ticket_and_the_remedy() {
     );
 }
 
+const DB_STARTED: &str = r#"<lrm id="1"><lrm_resources><lrm_resource id="db" class="ocf" provider="heartbeat" type="Dummy">
+    <lrm_rsc_op id="db_last_0" operation="start" call-id="1" rc-code="0" op-status="0" interval="0"
+    transition-key="1:1:0:x"/></lrm_resource></lrm_resources></lrm>"#;
+
+#[test]
+fn a_frozen_resource_is_explained_by_its_ticket() {
+    for (state, remedy) in [(r#"owner="-1""#, "ticket grant T"), (THERE, "loss-policy=stop")] {
+        let mut document = document(&format!(r#"granted="false" {state}"#));
+        let constraint = document.at_mut(&["configuration", "constraints", "rsc_ticket"]).unwrap();
+        constraint.set("loss-policy", "freeze");
+        document.at_mut(&["status", "node_state"]).unwrap().push(cib::parse(DB_STARTED).unwrap());
+        let explained =
+            pengine::explain::explain(&document, WallTime(0), &pengine::Options::default());
+        let cib = IndexedCib::new(&document).with_tickets(of_document(&document));
+        let verdict =
+            Verdicts::new(&explained, &cib, StateSource::Now).of(explained.of("db").remove(0));
+        assert!(matches!(verdict.cause, RootCause::Ticket { .. }), "{verdict:?}");
+        assert!(verdict.text.contains("loss-policy=freeze leaves it running"), "{verdict:?}");
+        assert!(verdict.first_remedy().unwrap().contains(remedy), "{verdict:?}");
+    }
+}
+
 #[test]
 fn a_resource_that_is_active_without_its_ticket_is_a_problem() {
-    let history = r#"<lrm id="1"><lrm_resources><lrm_resource id="db" class="ocf" provider="heartbeat" type="Dummy">
-        <lrm_rsc_op id="db_last_0" operation="start" call-id="1" rc-code="0" op-status="0" interval="0"
-        transition-key="1:1:0:x"/></lrm_resource></lrm_resources></lrm>"#;
     for (state, is_problem) in [
         (r#"granted="true""#, false),
         (r#"granted="false""#, true),
@@ -140,7 +160,7 @@ fn a_resource_that_is_active_without_its_ticket_is_a_problem() {
     ] {
         let mut document = document(state);
         let node = document.at_mut(&["status", "node_state"]).unwrap();
-        node.push(cib::parse(history).unwrap());
+        node.push(cib::parse(DB_STARTED).unwrap());
         let seen = ClusterSnapshot::of(&document, WallTime::from_secs(1000), &Default::default());
         let kind = seen.tickets[0].problem().map(|problem| problem.kind);
         assert_eq!(kind, is_problem.then_some(ProblemKind::ActiveWithoutTicket), "{state}");

@@ -1,9 +1,11 @@
-//! Explains a resource that a ticket keeps from running.
+//! Explains a resource that a ticket keeps from running, or has frozen.
 
 use pengine::explain::{BuiltIn, Cause, Explanation};
 
-use super::Ticket;
+use super::dependents::DependencyGraph;
+use super::{Ticket, TicketState};
 use crate::indexed_cib::IndexedCib;
+use crate::problem::Remedy;
 use crate::remedies::base_id;
 use crate::root_cause::{RootCause, Verdict};
 
@@ -18,6 +20,27 @@ pub(crate) fn without_ticket(subject: &Explanation, cib: &IndexedCib<'_>) -> Opt
     let ticket = missing(&subject.resource, cib)?;
     let cause = RootCause::Ticket { ticket: ticket.id.clone(), state: ticket.state };
     Some(Verdict::new(cause, ticket.obstacle()).with_remedies(ticket.remedies()))
+}
+
+/// Returns the verdict for a resource that `loss-policy=freeze` has left running.
+pub(crate) fn frozen(subject: &Explanation, cib: &IndexedCib<'_>) -> Option<Verdict> {
+    let graph = std::cell::LazyCell::new(|| DependencyGraph::of(cib.document));
+    let mut lost = cib.tickets().iter().filter(|one| !one.granted && !subject.active_on.is_empty());
+    let ticket =
+        lost.find(|one| graph.freezes(&one.id, base_id(&subject.resource), &subject.role))?;
+    let text = format!(
+        "{}, and loss-policy=freeze leaves it running unmanaged, so another site may run it too",
+        ticket.obstacle()
+    );
+    let cause = RootCause::Ticket { ticket: ticket.id.clone(), state: ticket.state };
+    // The advice for a passive site does not apply, because the resource runs here.
+    let remedies = match ticket.state {
+        TicketState::Elsewhere => vec![Remedy::manual(
+            "To stop it here, create its ticket constraint again with loss-policy=stop",
+        )],
+        TicketState::Granted | TicketState::Expired | TicketState::Revoked => ticket.remedies(),
+    };
+    Some(Verdict::new(cause, text).with_remedies(remedies))
 }
 
 /// Returns a ticket that a primitive needs and that this site may not use.
