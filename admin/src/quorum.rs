@@ -90,11 +90,14 @@ fn unblock_refusal(info: &LiveInfo) -> Option<String> {
 }
 
 /// Returns the warning that the missing nodes may have a newer configuration than `cib`.
-pub fn age_warning(cib: &Element) -> Option<String> {
-    let at = cib.get("cib-last-written")?;
-    Some(format!(
-        "The configuration of this node was changed last on {at} (UTC); newer changes that only the missing nodes have are given up"
-    ))
+pub fn age_warning(cib: &Element) -> String {
+    let lost = "changes that only the missing nodes have are given up";
+    match cib.get("cib-last-written") {
+        Some(at) => {
+            format!("The configuration of this node was changed last on {at} (UTC); newer {lost}")
+        }
+        None => format!("Newer configuration {lost}"),
+    }
 }
 
 /// Returns `true` if the missing nodes should be fenced before the cluster stops waiting for them.

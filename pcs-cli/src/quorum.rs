@@ -79,10 +79,10 @@ fn act(context: &mut Context, kind: Kind, attempt: &str) -> Cli {
 fn unblock(context: &mut Context) -> Cli {
     context.supports(&["--force", "--yes"])?;
     let missing = context.session.check_unblock().map_err(|error| error.to_string())?;
+    warn_of_config_age(context)?;
     if !context.force() && !context.has("--yes") && fence(context, &missing)? {
         return stop_waiting(context);
     }
-    warn_of_config_age(context)?;
     let names = pcs::text::quoted(&missing);
     let node = pcs::text::plural(missing.len(), "node", "nodes");
     context.warn(&format!(
@@ -121,9 +121,8 @@ fn fence(context: &mut Context, missing: &[String]) -> Cli<bool> {
 /// Warns that the missing nodes may have a newer configuration, and shows when the local one last
 /// changed.
 fn warn_of_config_age(context: &mut Context) -> Cli {
-    if let Some(warning) = admin::quorum::age_warning(&context.cib()?) {
-        context.warn(&warning);
-    }
+    let warning = admin::quorum::age_warning(&context.cib()?);
+    context.warn(&warning);
     Ok(())
 }
 

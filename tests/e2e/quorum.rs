@@ -25,6 +25,8 @@ pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
     }),
 ];
 
+const GIVEN_UP: &str = "changes that only the missing nodes have are given up";
+
 fn both_off(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs resource create one ocf:test:journal")?;
     world.wait_started(0, "one")?;
@@ -39,7 +41,7 @@ fn both_off(world: &mut World) -> TestResult {
     world.expect_output(
         0,
         "pcs quorum unblock",
-        &["Fencing ser2", "Waiting for nodes canceled"],
+        &[GIVEN_UP, "Fencing ser2", "Waiting for nodes canceled"],
     )?;
     world.wait_started_on(0, "one", 0)?;
     world.run_ok(0, "pcs resource create two ocf:test:journal")?;
@@ -58,7 +60,7 @@ fn nobody_to_ask(world: &mut World) -> TestResult {
     world.power.set_broken(true)?;
     world.cluster.reboot(0)?;
     world.until_output(0, "pcs status", &["WITHOUT quorum", "ser2"])?;
-    let why = ["Unable to fence 'ser2'", "the power switch does not answer", "--force"];
+    let why = [GIVEN_UP, "Unable to fence 'ser2'", "the power switch does not answer", "--force"];
     world.expect_failure(0, "pcs quorum unblock", &why)?;
     ensure(world.journal.count("one", "start end")? == 1, || "it was started again".to_owned())?;
     world.expect_output(0, "pcs quorum unblock --force", &["Waiting for nodes canceled"])?;

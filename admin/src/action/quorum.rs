@@ -76,9 +76,7 @@ impl Session {
     /// Simulates that the nodes count as off, and that this partition has quorum.
     fn simulate_quorum(&mut self, nodes: &[String]) -> Result {
         let mut after = self.cib()?;
-        if let Some(warning) = quorum::age_warning(&after) {
-            self.warn(Progress::Action(format!("Warning: {warning}.")));
-        }
+        self.warn(Progress::Action(format!("Warning: {}.", quorum::age_warning(&after))));
         simulate_lost(&mut after, nodes, |_| true)?;
         after.set("have-quorum", "1");
         self.simulate_event(|cib| *cib = after)
