@@ -545,10 +545,10 @@ impl Cluster {
         let incarnation = self.host(id).incarnation;
         let mut own = Vec::new();
         for output in outputs {
-            match &output {
-                Output::PingExecutor => {}
-                Output::Send { message, .. } if message.is_routine() => {}
-                _ => self.last_work = self.now,
+            let is_routine = matches!(output, Output::PingExecutor)
+                || matches!(&output, Output::Send { message, .. } if message.is_routine());
+            if !is_routine {
+                self.last_work = self.now;
             }
             match output {
                 Output::Send { to, message, snapshot } => {

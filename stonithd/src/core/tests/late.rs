@@ -3,7 +3,7 @@
 use model::{BootId, NodeId};
 
 use crate::core::testing::{TestCluster, config, request, target};
-use crate::core::{Action, Event};
+use crate::core::{Action, Event, Message};
 
 const ANY: &[(&str, &str)] = &[("f", "pcmk_host_check=none")];
 
@@ -365,4 +365,28 @@ fn an_unfencing_that_a_node_has_missed_voids_its_proof() {
     assert!(world.fencers[&NodeId(1)].storage_fencing(&target(3)).is_some());
     world.connect(1, 2);
     assert!(world.fencers[&NodeId(1)].storage_fencing(&target(3)).is_none());
+}
+
+#[test]
+fn the_record_of_a_recent_fencing_is_refuted_only_if_its_target_stays_a_member() {
+    for (age_ms, stays, is_refuted) in [(0, false, false), (0, true, true), (2_000, false, true)] {
+        let mut world = TestCluster::new(3, &config(ANY, ""));
+        world.send_event(NodeId(2), Event::Token(1_000));
+        // `n2` misses the fencing, and has not noticed the loss of `n3` yet.
+        world.cut_off.insert(NodeId(2));
+        members(&mut world, &[1]);
+        world.wrong.insert("f".to_owned());
+        world.fence(1, request(3, Action::Reboot, true));
+        world.run(100 + age_ms);
+        let records = world.ended[&NodeId(1)].clone();
+        assert!(records[0].proves_off());
+        let message = Message::Records(records);
+        world.send_event(NodeId(2), Event::Message { from: NodeId(1), message });
+        if !stays {
+            members(&mut world, &[1, 2]);
+        }
+        world.run(3_000);
+        let record = world.fencers[&NodeId(2)].records()[0].clone();
+        assert_eq!(record.refuted, is_refuted, "{age_ms} ms old, stays: {stays}");
+    }
 }
