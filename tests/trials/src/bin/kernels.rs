@@ -8,14 +8,14 @@ use lab::LabError;
 use lab::console::{own_arguments, report_error, run_in_lab};
 use trials::kernels::{
     balancer, imported_servers, keepalived, make_system, missing, package, power, quorum_device,
-    services, storage, watchdog,
+    services, shared, storage, watchdog,
 };
 
 /// Tries on hosts with kernels of their own what namespaces cannot show. Needs root.
 #[derive(Debug, Parser)]
 #[command(name = "kernels")]
 enum Command {
-    /// Download a small Debian for the hosts (1 GB, some minutes)
+    /// Download a small Debian for the hosts (1.5 GB, some minutes)
     Make { directory: PathBuf },
     #[command(flatten)]
     Story(KernelTest),
@@ -53,6 +53,13 @@ enum KernelTest {
         hosts: Hosts,
         /// Try only this service
         name: Option<String>,
+    },
+    /// GFS2, OCFS2, a shared volume group and cluster MD on three hosts with shared disks
+    SharedStorage {
+        #[command(flatten)]
+        hosts: Hosts,
+        #[command(flatten)]
+        options: shared::Options,
     },
     /// A database on a replicated disk, whose host fails again and again
     Storage {
@@ -111,6 +118,9 @@ fn run(test: KernelTest) -> Result<(), LabError> {
         }
         KernelTest::Services { hosts, name } => {
             services::run_test(&hosts.directory, &hosts.package, &name.unwrap_or_default())
+        }
+        KernelTest::SharedStorage { hosts, options } => {
+            shared::run_test(&hosts.directory, &hosts.package, &options)
         }
         KernelTest::Storage { hosts, times } => {
             storage::run_test(&hosts.directory, &hosts.package, times)

@@ -31,7 +31,7 @@ cat >$root/etc/systemd/system/lab.service <<'U'
 Description=Runs what the lab leaves in /lab
 After=basic.target dbus.service
 [Service]
-ExecStart=/bin/sh /lab/serve.sh
+ExecStart=/bin/bash /lab/serve.sh
 KillMode=process
 [Install]
 WantedBy=multi-user.target

@@ -12,6 +12,7 @@ pub mod package;
 pub mod power;
 pub mod quorum_device;
 pub mod services;
+pub mod shared;
 pub mod storage;
 mod traced;
 pub mod watchdog;
@@ -73,7 +74,7 @@ pub fn missing(system: &Path) -> Option<String> {
     (!system.join(COMPLETE_MARKER).exists()).then(|| {
         format!(
             "{0} has no system for the hosts; 'cargo run --bin kernels -- make {0}' downloads \
-             one (1 GB, some minutes)",
+             one (1.5 GB, some minutes)",
             system.display()
         )
     })
@@ -103,8 +104,25 @@ pub struct KernelHost {
     address: Ipv4Addr,
     system: PathBuf,
     directory: PathBuf,
+    hardware: Hardware,
     kernel: Option<Child>,
     commands: u32,
+}
+
+/// The memory of a host, and the disks that it shares with the other hosts.
+#[derive(Clone, Debug)]
+struct Hardware {
+    memory_megabytes: u32,
+    /// The files behind `/dev/ubdc`, `/dev/ubdd` and so on.
+    shared_disks: Vec<PathBuf>,
+}
+
+/// A command that has been started on a host.
+#[derive(Debug)]
+struct Job {
+    line: String,
+    number: u32,
+    began: Instant,
 }
 
 /// Boots the hosts `ser1`, `ser2`, … on one bridge and waits until all are up.
@@ -115,11 +133,17 @@ pub struct KernelHost {
 /// # Errors
 /// Returns an error if the setup fails or a host does not boot.
 pub fn boot_all(count: u8, system: &Path, directory: &Path) -> Result<Vec<KernelHost>, LabError> {
-    // Write the hosts' init program into their root file system, where the kernel looks for it.
-    let first = system.join("first");
-    let written = fs::write(&first, include_str!("first.sh"));
-    let made = written.and_then(|()| fs::set_permissions(&first, PermissionsExt::from_mode(0o755)));
-    made.map_err(io_error(format!("write {}", first.display())))?;
+    let hardware = Hardware { memory_megabytes: 400, shared_disks: Vec::new() };
+    boot_all_with(count, system, directory, &hardware)
+}
+
+fn boot_all_with(
+    count: u8,
+    system: &Path,
+    directory: &Path,
+    hardware: &Hardware,
+) -> Result<Vec<KernelHost>, LabError> {
+    write_init(system)?;
     ip("link set lo up")?;
     ip("link add br0 address 02:00:00:00:00:01 type bridge forward_delay 0")?;
     ip("address add 172.25.0.254/24 dev br0")?;
@@ -139,15 +163,15 @@ pub fn boot_all(count: u8, system: &Path, directory: &Path) -> Result<Vec<Kernel
         };
         write("hosts", &format!("127.0.0.1 localhost\n{names}"))?;
         write("serve.sh", include_str!("serve.sh"))?;
-        let disk = directory.join("disk").display().to_string();
-        run("mkfs.ext4", &["-q", "-F", disk.as_str(), DISK_SIZE])?;
+        format_disk(&directory)?;
         let data =
             fs::File::create(directory.join("data")).and_then(|file| file.set_len(DATA_DISK_BYTES));
         data.map_err(io_error("make a second disk"))?;
-        let system = system.to_owned();
+        let (system, hardware) = (system.to_owned(), hardware.clone());
         ip(&format!("tuntap add tap-{name} mode tap"))?;
         ip(&format!("link set tap-{name} master br0 up"))?;
-        let mut host = KernelHost { name, address, system, directory, kernel: None, commands: 0 };
+        let mut host =
+            KernelHost { name, address, system, directory, hardware, kernel: None, commands: 0 };
         host.switch_on()?;
         hosts.push(host);
     }
@@ -155,6 +179,20 @@ pub fn boot_all(count: u8, system: &Path, directory: &Path) -> Result<Vec<Kernel
         host.wait_for_boot(None)?;
     }
     Ok(hosts)
+}
+
+/// Writes the hosts' init program into their root file system, where the kernel looks for it.
+fn write_init(system: &Path) -> Result<(), LabError> {
+    let first = system.join("first");
+    let written = fs::write(&first, include_str!("first.sh"));
+    let made = written.and_then(|()| fs::set_permissions(&first, PermissionsExt::from_mode(0o755)));
+    made.map_err(io_error(format!("write {}", first.display())))
+}
+
+/// Makes an empty main disk in the directory of a host.
+fn format_disk(directory: &Path) -> Result<(), LabError> {
+    let disk = directory.join("disk").display().to_string();
+    run("mkfs.ext4", &["-q", "-F", disk.as_str(), DISK_SIZE]).map(drop)
 }
 
 impl KernelHost {
@@ -201,13 +239,17 @@ impl KernelHost {
                 let _gone_already = fs::remove_file(file.path());
             }
         }
+        // The flag `c` keeps the kernel from locking the file.
+        let shared_disks = self.hardware.shared_disks.iter().zip(2..);
         let child = Command::new(kernel)
             .arg(format!("umid={}", self.name))
             .arg(format!("uml_dir={}", self.directory.display()))
-            .args(["mem=400M", "rootfstype=hostfs", "ro", "init=/first"])
+            .arg(format!("mem={}M", self.hardware.memory_megabytes))
+            .args(["rootfstype=hostfs", "ro", "init=/first"])
             .arg(format!("rootflags={}", self.system.display()))
             .arg(format!("ubd0={}", self.directory.join("disk").display()))
             .arg(format!("ubd1={}", self.directory.join("data").display()))
+            .args(shared_disks.map(|(file, number)| format!("ubd{number}c={}", file.display())))
             .arg(format!("vec0:transport=tap,ifname=tap-{},depth=64", self.name))
             .args(["quiet", "systemd.show_status=0", "con=null", "con0=fd:0,fd:1"])
             .arg(format!("host={}", self.name))
@@ -317,27 +359,41 @@ impl KernelHost {
     /// # Errors
     /// Returns an error if the command times out, for example because the host went down.
     pub fn run(&mut self, line: &str, timeout: Duration) -> Result<CommandOutput, LabError> {
+        let job = self.start(line)?;
+        self.finish(&job, timeout)
+    }
+
+    /// Starts a shell command on the host.
+    fn start(&mut self, line: &str) -> Result<Job, LabError> {
         self.commands += 1;
-        let (shared, number) = (self.shared(), self.commands);
-        let file = |kind: &str| shared.join(format!("{kind}-{number}"));
-        let began = Instant::now();
-        let asked = fs::write(file("new"), line).and_then(|()| fs::rename(file("new"), file("do")));
+        let job = Job { line: line.to_owned(), number: self.commands, began: Instant::now() };
+        let new = self.job_file(&job, "new");
+        let asked = fs::write(&new, line).and_then(|()| fs::rename(new, self.job_file(&job, "do")));
         asked.map_err(io_error(format!("ask {}", self.name)))?;
+        Ok(job)
+    }
+
+    fn job_file(&self, job: &Job, kind: &str) -> PathBuf {
+        self.shared().join(format!("{kind}-{}", job.number))
+    }
+
+    /// Returns the output of a command so far.
+    fn job_output(&self, job: &Job) -> String {
+        let output = fs::read(self.job_file(job, "out")).unwrap_or_default();
+        String::from_utf8_lossy(&output).into_owned()
+    }
+
+    /// Waits for a command to finish. The timeout counts from the start of the command.
+    fn finish(&self, job: &Job, timeout: Duration) -> Result<CommandOutput, LabError> {
         loop {
-            let end = fs::read_to_string(file("end"));
+            let end = fs::read_to_string(self.job_file(job, "end"));
             if let Some(code) = end.ok().and_then(|text| text.trim().parse().ok()) {
-                let output = fs::read(file("out")).unwrap_or_default();
-                let stdout = String::from_utf8_lossy(&output).into_owned();
-                return Ok(CommandOutput {
-                    stdout,
-                    stderr: String::new(),
-                    code,
-                    took: began.elapsed(),
-                });
+                let (stdout, took) = (self.job_output(job), job.began.elapsed());
+                return Ok(CommandOutput { stdout, stderr: String::new(), code, took });
             }
-            if began.elapsed() > timeout {
+            if job.began.elapsed() > timeout {
                 return Err(LabError::Command {
-                    command: line.to_owned(),
+                    command: job.line.clone(),
                     reason: format!("{} has not answered for {} s", self.name, timeout.as_secs()),
                 });
             }

@@ -1,6 +1,8 @@
 # Runs each script /lab/do-N on this host; /lab/out-N gets what it says, and /lab/end-N its exit status.
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/root
 cd /
+# Reading from an idle pipe waits without starting a process, which is expensive on these hosts.
+mkfifo /run/lab-idle
 cat /proc/sys/kernel/random/boot_id >/lab/new-boot && mv /lab/new-boot /lab/boot
 while :; do
     for script in /lab/do-*; do
@@ -12,5 +14,5 @@ while :; do
             mv "/lab/new-end-$number" "/lab/end-$number"
         } &
     done
-    sleep 0.1
+    read -r -t 0.1 <>/run/lab-idle
 done
