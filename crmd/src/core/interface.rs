@@ -156,6 +156,9 @@ pub enum Event {
     /// The nodes that are members of a lockspace, whose join is proposed to the replicated log, or
     /// that were expelled from one and have not rebooted since.
     LockHolders(BTreeSet<NodeId>),
+    /// The absent nodes that are recorded as fenced, but have voted since. This partition can write
+    /// the replicated log only after they are fenced again.
+    ReturnedVoters(BTreeSet<NodeId>),
     /// A node requests a clean shutdown.
     LeaveAsked { node: NodeId },
     /// A node withdrew its shutdown request.

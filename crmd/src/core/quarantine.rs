@@ -10,6 +10,9 @@
 //! 2. The scheduler sees the node in standby and probes the resources without history, which a
 //!    restarted executor may not know. The plan's unfencing is skipped.
 //! 3. The replicated log records the node as active, and the next plan unfences it.
+//!
+//! A node that had a lockspace never reaches the last stage. Its kernel keeps locks and unwritten
+//! data of file systems that the other nodes have recovered, so it must reboot.
 
 use std::collections::BTreeSet;
 
@@ -39,7 +42,8 @@ impl Controller {
     /// also active elsewhere, and unfencing would give them access to the storage.
     pub fn must_stay_cut_off(&self, node: NodeId) -> bool {
         let is_cut_off = self.config.options().unfencing && self.is_cut_off(node);
-        self.is_quarantined(node) || (is_cut_off && self.may_run_anything(node))
+        let may_write = || self.may_run_anything(node) || self.lock_holders.contains(node);
+        self.is_quarantined(node) || (is_cut_off && may_write())
     }
 
     /// Returns `true` if any resource may be active on a node. A resource counts as inactive only
@@ -98,6 +102,7 @@ impl Controller {
                     format!("{name} is probed before it is unfenced"),
                 );
             }
+            (Some(Stage::Probing { .. }), false) if self.lock_holders.contains(node) => {}
             (Some(Stage::Probing { unknown }), false) => {
                 let is_known = |id: &String| scheduler_input::has_history(self.status(), node, id);
                 let is_idle = !self.in_flight.iter().any(|(key, _)| key.node == node);
@@ -129,6 +134,16 @@ impl Controller {
                     planned.map(|key| key.resource.to_string()).collect();
                 self.quarantines.set(node, Stage::Probing { unknown: Some(unknown) });
             }
+        }
+    }
+
+    /// Updates the absent nodes that must be fenced again, and plans for those that are new.
+    pub(super) fn returned_voters_changed(&mut self, now: Now, nodes: BTreeSet<NodeId>) {
+        let former = std::mem::replace(&mut self.returned_voters, nodes);
+        if let Some(node) = self.returned_voters.difference(&former).next().copied() {
+            let reason =
+                format!("{} has returned from a fencing and is lost again", self.name(node));
+            self.want_plan(now, Urgency::Now, reason);
         }
     }
 

@@ -75,6 +75,13 @@ impl Controller {
             let mark = StatusChange::Attribute { node, set: None, name, value };
             status::apply(Arc::make_mut(&mut section), &mark);
         }
+        for node in self.returned_voters.iter().copied() {
+            let (name, presence) = (self.name(node), Presence::Lost);
+            status::apply(
+                Arc::make_mut(&mut section),
+                &StatusChange::Node { node, name, presence },
+            );
+        }
         let is_out = |node: &NodeId| self.is_cut_off(*node) || self.is_quarantined(*node);
         for node in self.view.members.keys().copied().filter(is_out) {
             let section = Arc::make_mut(&mut section);

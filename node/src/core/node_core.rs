@@ -344,6 +344,7 @@ impl NodeCore {
             self.update_duty(now, out);
             self.update_lockspaces(now, out);
             self.watch_lockspaces(now, out);
+            self.publish_returned_voters(now);
             self.update_dispensable(now);
             self.resume_postponed(now, out);
             self.continue_leaving(now, out);

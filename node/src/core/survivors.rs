@@ -75,6 +75,21 @@ impl NodeCore {
             || (self.has_record(node, RecordState::Clean) && is_orderly())
     }
 
+    /// Tells the controller which missing voters it must have fenced again. They were cut off from
+    /// their storage and have taken part in the log since, so that fencing allows no half to
+    /// continue.
+    pub(super) fn publish_returned_voters(&mut self, now: Now) {
+        let mut nodes = self.missing_half().filter(|_| self.is_survivor()).unwrap_or_default();
+        nodes.retain(|node| {
+            self.has_record(*node, RecordState::Fenced)
+                && !self.has_ended(*node)
+                && self.fencer.storage_fencing(&self.target(&self.name_of(*node))).is_some()
+        });
+        if self.going_alone.note_returned(&nodes) {
+            self.notify_controller(now, crmd::core::Event::ReturnedVoters(nodes));
+        }
+    }
+
     fn has_record(&self, node: NodeId, state: RecordState) -> bool {
         self.store.records().get(&node).is_some_and(|record| record.state == state)
     }

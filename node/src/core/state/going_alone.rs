@@ -1,5 +1,6 @@
 //! The state of a node that continues after it has lost half of the log's voters.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use cib::Element;
@@ -16,6 +17,8 @@ pub(in crate::core) struct GoingAlone {
     why_not: Option<String>,
     /// The missing voter that was fenced last, until it is seen again or this node has continued.
     fenced: Option<NodeId>,
+    /// The missing voters that must be fenced again, as the controller knows them.
+    returned: BTreeSet<NodeId>,
     /// `true` if the membership layer has been notified that this node is the only voter.
     reported_sole_voter: bool,
     /// The CIB at the time when this node started to run without the other node.
@@ -73,6 +76,11 @@ impl GoingAlone {
 
     pub(in crate::core) fn fenced(&self) -> Option<NodeId> {
         self.fenced
+    }
+
+    /// Records the missing voters that must be fenced again. Returns `true` if they have changed.
+    pub(in crate::core) fn note_returned(&mut self, nodes: &BTreeSet<NodeId>) -> bool {
+        std::mem::replace(&mut self.returned, nodes.clone()) != *nodes
     }
 
     /// Records whether this node is the only voter. Returns `true` if it has just become the only

@@ -136,6 +136,49 @@ fn a_node_that_was_cut_off_from_the_disks_is_unfenced_only_when_it_runs_nothing(
 }
 
 #[test]
+fn a_node_that_was_cut_off_with_a_lockspace_is_unfenced_only_after_a_reboot() {
+    use dlm::core::link::ToNode;
+    use dlm::core::table::{Action as LockspaceAction, Instance, Request};
+
+    use crate::core::{DlmInput, Input};
+
+    for count in [2, 3] {
+        let (mut cluster, home) = with_shared_disks(count);
+        let action = LockspaceAction::Join { address: std::net::Ipv4Addr::LOCALHOST.into() };
+        let join = Request { lockspace: "data".to_owned(), instance: Instance(1), action };
+        cluster.input(home, Input::Dlm(DlmInput::Message(ToNode::Request(join))));
+        cluster.run(100);
+        cluster.host(home).stalled = true;
+        cluster.view(&without(&nodes(count), home), true);
+        cluster.run(5_000);
+        resume(&mut cluster, home, count);
+        let dc = cluster.dc();
+        assert_eq!(cluster.core(dc).store().lockspaces().expelled().count(), 1);
+        let waiting = cluster.waiting(dc).join("\n");
+        assert!(waiting.contains(&format!("Reboot n{home} to bring it back")), "{waiting}");
+        assert_eq!(actions_on(&cluster, home), ["reboot"], "{count} nodes");
+
+        cluster.power_off(home);
+        cluster.start(home, false);
+        resume(&mut cluster, home, count);
+        assert_eq!(actions_on(&cluster, home), ["reboot", "on"], "{count} nodes");
+    }
+}
+
+#[test]
+fn a_pair_continues_when_a_node_is_lost_again_before_it_is_unfenced() {
+    let (mut cluster, home) = cut_off_while_paused(2);
+    cluster.host(home).executor.unstoppable.insert("a".into());
+    resume(&mut cluster, home, 2);
+    let rest = without(&nodes(2), home);
+    cluster.power_off(home);
+    cluster.view(&rest, true);
+    cluster.run(5_000);
+    assert_eq!(actions_on(&cluster, home), ["reboot", "reboot"]);
+    assert_eq!([cluster.dc()], rest[..]);
+}
+
+#[test]
 fn a_node_that_was_cut_off_from_the_disks_serves_again_without_a_reboot() {
     for (count, forgets) in [(2, false), (2, true), (3, false), (3, true)] {
         let (mut cluster, home) = cut_off_while_paused(count);
