@@ -79,15 +79,10 @@ impl World {
         for name in joined.map(|(name, _)| name.clone()).collect::<Vec<_>>() {
             self.leave_lockspace(node, &name);
         }
-        !self.is_lock_holder(node)
-    }
-
-    /// Returns `true` if `node` has a lockspace, or if its node daemon has not learned of the release.
-    pub(crate) fn is_lock_holder(&mut self, node: NodeId) -> bool {
         let host = self.host(node);
         let table = host.core.as_ref().map(|daemon| daemon.core.store().lockspaces());
-        !host.dlm.kernel.lockspaces.is_empty()
-            || table.is_some_and(|table| table.lockspaces_of(node).next().is_some())
+        host.dlm.kernel.lockspaces.is_empty()
+            && table.is_none_or(|table| table.lockspaces_of(node).next().is_none())
     }
 
     /// Records the lockspaces that a host loses with its power.

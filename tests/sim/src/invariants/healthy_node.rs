@@ -8,6 +8,8 @@
 //! Exemptions:
 //! - Until the cluster first settles, all nodes count as affected. A node that is late for the
 //!   first start is fenced by design.
+//! - A node that cannot leave in order is affected, such as one that stops its cluster services
+//!   while it has a lockspace.
 //! - A split into two equal sides affects both, because neither can be identified as the faulty
 //!   one.
 //! - Network cuts affect every node that they separate from the majority, because such a node
