@@ -19,7 +19,7 @@ use model::Paths;
 use super::error::{ControlError, cannot};
 use super::kernel::Kernel;
 use super::process::{self, Role};
-use super::signals::{Signals, wait};
+use super::signals::{Order, Signals, wait};
 use super::status::Detail;
 use super::uevent::Uevents;
 
@@ -72,9 +72,10 @@ impl Keeper {
         let mut failures = 0;
         loop {
             let began = Instant::now();
-            if let Some(worker) = self.worker.take() {
-                let Some(cause) = self.watch(worker)? else { return Ok(()) };
-                tracing::warn!("dlm_controld has ended ({cause}); starting it again");
+            if let Some(worker) = self.worker.take()
+                && self.watch(worker)?
+            {
+                return Ok(());
             }
             failures = if began.elapsed() < STABLE_TIME { failures + 1 } else { 0 };
             if self.is_stopped_within(delay(failures))? {
@@ -105,9 +106,9 @@ impl Keeper {
         Ok(())
     }
 
-    /// Waits for the end of a worker, and passes requests to stop on to it. Returns the cause of
-    /// its end, or `None` if it has stopped in order.
-    fn watch(&self, worker: Worker) -> io::Result<Option<String>> {
+    /// Waits for the end of a worker, and passes signals on to it. Returns `true` if it has
+    /// stopped for good.
+    fn watch(&self, worker: Worker) -> io::Result<bool> {
         loop {
             let fds = [worker.pidfd.as_fd(), self.signals.as_fd()];
             let mut polled = fds.map(|fd| PollFd::new(fd, PollFlags::POLLIN));
@@ -115,24 +116,28 @@ impl Keeper {
             if polled[0].any() == Some(true) {
                 break;
             }
-            if self.signals.asks_to_stop()? {
-                let _already_gone = pidfd_send_signal(&worker.pidfd, Signal::TERM);
-            }
+            let signal = match self.signals.take()? {
+                Some(Order::Stop) => Signal::TERM,
+                Some(Order::Restart) => Signal::USR1,
+                None => continue,
+            };
+            let _already_gone = pidfd_send_signal(&worker.pidfd, signal);
         }
-        Ok(match worker.child {
-            Some(mut child) => {
-                Some(child.wait()?).filter(|end| !end.success()).map(|end| end.to_string())
-            }
-            // A worker removes its socket when it stops in order.
-            None => Detail::Lockspaces.socket(&self.paths).exists().then(|| "unknown cause".into()),
-        })
+        let status = worker.child.map(|mut child| child.wait()).transpose()?;
+        if let Some(status) = status.filter(|status| !status.success()) {
+            tracing::warn!("dlm_controld has died ({status}); starting it again");
+            return Ok(false);
+        }
+        // A worker removes its socket when it stops for good.
+        Ok(!Detail::Lockspaces.socket(&self.paths).exists())
     }
 
     /// Waits for `time`. Returns `true` if the keeper may and should stop.
     fn is_stopped_within(&self, time: Duration) -> io::Result<bool> {
         let mut polled = [PollFd::new(self.signals.as_fd(), PollFlags::POLLIN)];
         wait(&mut polled, PollTimeout::try_from(time).unwrap_or(PollTimeout::MAX))?;
-        Ok(self.signals.asks_to_stop()? && Kernel::new(&self.paths).lockspaces()?.is_empty())
+        Ok(self.signals.take()? == Some(Order::Stop)
+            && Kernel::new(&self.paths).lockspaces()?.is_empty())
     }
 }
 

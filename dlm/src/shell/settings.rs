@@ -44,7 +44,8 @@ Refused:
   nodir=1 and master
 
 The process dlm-keeper starts dlm_controld again if it dies; locking only pauses meanwhile.
-SIGTERM ends both, but is ignored while a lockspace exists.
+SIGTERM ends both, but is ignored while a lockspace exists. SIGUSR1 restarts dlm_controld
+from the installed program, as after an upgrade.
 
 Exit status: 0 running, 1 failed, 2 invalid settings, 5 no lock manager in the kernel
 ";

@@ -10,23 +10,35 @@ use nix::sys::signalfd::{SfdFlags, SignalFd};
 
 use super::error::cannot;
 
-/// SIGTERM and SIGINT, which ask the daemon to stop.
+/// The meaning of a signal.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Order {
+    /// SIGTERM or SIGINT: end both processes, unless a lockspace is in use.
+    Stop,
+    /// SIGUSR1: end the worker between two requests, so that the keeper starts the installed
+    /// program.
+    Restart,
+}
+
+/// The signals that carry an [`Order`].
 #[derive(Debug)]
 pub(super) struct Signals(SignalFd);
 
 impl Signals {
     /// Blocks these signals, and SIGHUP for good. Call this before starting any thread.
     pub(super) fn block() -> io::Result<Self> {
-        let stop = Signal::SIGTERM | Signal::SIGINT;
-        let blocked = SigSet::thread_block(&(stop | Signal::SIGHUP)).and_then(|()| {
-            SignalFd::with_flags(&stop, SfdFlags::SFD_NONBLOCK | SfdFlags::SFD_CLOEXEC)
+        let orders = Signal::SIGTERM | Signal::SIGINT | Signal::SIGUSR1;
+        let blocked = SigSet::thread_block(&(orders | Signal::SIGHUP)).and_then(|()| {
+            SignalFd::with_flags(&orders, SfdFlags::SFD_NONBLOCK | SfdFlags::SFD_CLOEXEC)
         });
         blocked.map(Self).map_err(cannot("receive signals"))
     }
 
-    /// Takes a pending signal, and returns `true` if there was one.
-    pub(super) fn asks_to_stop(&self) -> io::Result<bool> {
-        Ok(self.0.read_signal().map_err(cannot("receive signals"))?.is_some())
+    /// Takes a pending signal.
+    pub(super) fn take(&self) -> io::Result<Option<Order>> {
+        let signal = self.0.read_signal().map_err(cannot("receive signals"))?;
+        let is_restart = signal.map(|signal| signal.ssi_signo == Signal::SIGUSR1 as u32);
+        Ok(is_restart.map(|is_restart| if is_restart { Order::Restart } else { Order::Stop }))
     }
 }
 

@@ -140,14 +140,19 @@ impl<F: Files> Kernel<F> {
         mark: Option<u32>,
     ) -> io::Result<()> {
         let directory = self.host(node);
-        let listed = read(&directory.join("addr_list")).unwrap_or_default();
-        let known = listed.split_whitespace().next().map(str::parse::<IpAddr>);
-        if known.as_ref().is_some_and(|known| known != &Ok(address)) {
+        let list = directory.join("addr_list");
+        // The kernel lists each address after its family, as in "AF_INET\t10.0.0.1".
+        let listed = read(&list).unwrap_or_default();
+        let known = listed.split_whitespace().find_map(|word| word.parse::<IpAddr>().ok());
+        // Another program can leave a host behind. Its removal would break a running lockspace.
+        if known.is_some_and(|known| known != address)
+            && !self.lockspaces()?.into_values().any(|has_id| has_id)
+        {
             self.remove(&directory)?;
         }
         self.make(&directory)?;
         // A second write to `addr` would add a second address.
-        if known != Some(Ok(address)) {
+        if fs::read(&list).map_err(|error| file_error("read", &list, error))?.is_empty() {
             self.write(&directory.join("nodeid"), node.0.to_string().as_bytes())?;
             self.write(&directory.join("addr"), &socket_address(address))?;
         }

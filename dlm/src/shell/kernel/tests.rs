@@ -55,8 +55,12 @@ impl Files for Imitation {
         }
         assert_eq!(bytes.len(), 128);
         let line = match u16::from_ne_bytes([bytes[0], bytes[1]]) {
-            2 => format!("\t{}\n", IpAddr::from(<[u8; 4]>::try_from(&bytes[4..8]).unwrap())),
-            10 => format!("\t{}\n", IpAddr::from(<[u8; 16]>::try_from(&bytes[8..24]).unwrap())),
+            2 => format!("AF_INET\t{}\n", IpAddr::from(<[u8; 4]>::try_from(&bytes[4..8]).unwrap())),
+            10 => {
+                let groups =
+                    bytes[8..24].chunks(2).map(|two| format!("{:02x}{:02x}", two[0], two[1]));
+                format!("AF_INET6\t{}\n", groups.collect::<Vec<_>>().join(":"))
+            }
             family => panic!("family {family}"),
         };
         let list = file.with_file_name("addr_list");
@@ -109,9 +113,9 @@ fn an_interrupted_set_up_can_be_repeated() {
             for (file, text) in [
                 ("recover_callbacks", "1"),
                 ("comms/1/nodeid", "1"),
-                ("comms/1/addr_list", "\t10.0.0.1"),
+                ("comms/1/addr_list", "AF_INET\t10.0.0.1"),
                 ("comms/2/nodeid", "2"),
-                ("comms/2/addr_list", "\tfd00::2"),
+                ("comms/2/addr_list", "AF_INET6\tfd00:0000:0000:0000:0000:0000:0000:0002"),
                 ("comms/2/local", "0"),
                 ("comms/2/mark", "7"),
                 ("spaces/data/nodes/1/nodeid", "1"),
@@ -131,11 +135,29 @@ fn an_interrupted_clearing_can_be_repeated() {
 }
 
 #[test]
+fn a_repetition_keeps_the_hosts_and_their_connections() {
+    let (_root, kernel) = kernel();
+    set_up(&kernel).unwrap();
+    let connections = [1, 2].map(|node| kernel.host(NodeId(node)).join("connection"));
+    connections.iter().for_each(|file| fs::write(file, "").unwrap());
+    set_up(&kernel).unwrap();
+    fs::create_dir_all(kernel.lockspaces.join("data")).unwrap();
+    fs::write(kernel.lockspaces.join("data/id"), "7").unwrap();
+    kernel.add_host(NodeId(2), "10.0.0.9".parse().unwrap(), false, None).unwrap();
+    assert!(connections.iter().all(|file| file.exists()));
+}
+
+#[test]
 fn a_leftover_host_gets_the_new_address_only() {
     interrupt_everywhere(
         set_up,
         |kernel| kernel.add_host(NodeId(2), "10.0.0.9".parse().unwrap(), false, None),
-        |kernel| assert_eq!(read(&kernel.host(NodeId(2)).join("addr_list")).unwrap(), "\t10.0.0.9"),
+        |kernel| {
+            assert_eq!(
+                read(&kernel.host(NodeId(2)).join("addr_list")).unwrap(),
+                "AF_INET\t10.0.0.9"
+            )
+        },
     );
 }
 

@@ -19,7 +19,7 @@ use super::error::ControlError;
 use super::node_link::NodeLink;
 use super::process::Role;
 use super::settings::{Settings, SettingsError};
-use super::signals::{Signals, wait};
+use super::signals::{Order, Signals, wait};
 use super::status::{Detail, Status, StatusSocket};
 use super::uevent::{Peeked, Uevents};
 use steering::Steering;
@@ -78,7 +78,7 @@ impl Worker {
         Ok(worker)
     }
 
-    /// Serves until a signal asks for the end and no lockspace is left.
+    /// Serves until a signal asks for a restart, or for the end while no lockspace is left.
     pub(super) fn run(mut self) -> io::Result<()> {
         loop {
             self.connect();
@@ -96,8 +96,13 @@ impl Worker {
             }
             self.steering.tick()?;
             self.respond(readable.status);
-            if readable.signals && self.signals.asks_to_stop()? && self.steering.try_close()? {
-                break;
+            match if readable.signals { self.signals.take()? } else { None } {
+                Some(Order::Stop) if self.steering.try_close()? => break,
+                Some(Order::Restart) => {
+                    tracing::info!("dlm_controld restarts on request");
+                    return self.flush();
+                }
+                Some(Order::Stop) | None => {}
             }
         }
         for (detail, _) in &self.sockets {

@@ -2,13 +2,15 @@
 
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
-use std::fs::{self, File, OpenOptions};
+use std::fs::{File, OpenOptions};
 use std::io::{self, Write as _};
 use std::os::fd::{AsFd as _, BorrowedFd};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use nix::errno::Errno;
+use nix::sys::socket::{getsockopt, sockopt};
+use socket2::{Domain, SockAddr, Socket, Type};
 
 use model::{Monotonic, Paths};
 
@@ -28,8 +30,8 @@ use crate::shell::state::StateFile;
 use crate::shell::status::{Detail, Status};
 use crate::shell::uevent::{self, Action, Uevent, Uevents};
 
-/// The abstract socket of the original `dlm_controld`, as `/proc/net/unix` shows it.
-const ORIGINAL_SOCKET: &str = "@dlmc_sock";
+/// The abstract socket of the original `dlm_controld`.
+const ORIGINAL_SOCKET: &str = "\0dlmc_sock";
 
 /// The core with the kernel that it steers.
 #[derive(Debug)]
@@ -69,8 +71,8 @@ impl Steering {
                 .inspect_err(|error| tracing::error!("{error}; the kernel keeps its settings"))
                 .ok(),
         };
-        refuse_original(paths)?;
         module::prepare(paths)?;
+        refuse_original()?;
         let monitor_path = module::device(paths, MONITOR_DEVICE)?;
         let state = StateFile::new(paths, exec::boot_id(&paths.boot_id())?);
         let joined = found.iter().filter(|(_, has_id)| **has_id);
@@ -127,7 +129,7 @@ impl Steering {
 
     /// Makes the kernel refuse new lockspaces until the cluster is back, unless it has some.
     pub(super) fn refuse_joins_if_unused(&mut self) {
-        if self.core.is_idle() {
+        if self.core.report().lockspaces.is_empty() {
             self.monitor = None;
         }
     }
@@ -416,9 +418,12 @@ impl Steering {
 }
 
 /// Fails if the original `dlm_controld` steers the kernel.
-fn refuse_original(paths: &Paths) -> Result<(), ControlError> {
-    let sockets = fs::read(paths.at("/proc/net/unix")).unwrap_or_default();
-    if String::from_utf8_lossy(&sockets).lines().any(|line| line.ends_with(ORIGINAL_SOCKET)) {
+fn refuse_original() -> Result<(), ControlError> {
+    let socket = Socket::new(Domain::UNIX, Type::STREAM.nonblocking(), None)?;
+    // Any user can take an abstract name.
+    if socket.connect(&SockAddr::unix(ORIGINAL_SOCKET)?).is_ok()
+        && getsockopt(&socket, sockopt::PeerCredentials).is_ok_and(|peer| peer.uid() == 0)
+    {
         return Err(ControlError::Failed(
             "the dlm_controld of the package dlm is running; unmount the shared file systems and \
              stop it first"
