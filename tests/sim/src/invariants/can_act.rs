@@ -66,7 +66,8 @@ fn must_elect(world: &World, view: &View) -> bool {
         let may_be_outdated = daemon.conf.is_two_node(&world.setting)
             && view.members.len() == 1
             && daemon.core.consensus().claim().is_some_and(|claim| {
-                matches!(claim.judge(&[*node]).share, Share::Minority | Share::DoubtfulHalf)
+                let share = claim.judge(&[*node]).share;
+                matches!(share, Share::NoLog | Share::Minority | Share::DoubtfulHalf)
             });
         daemon.core.view() == view
             && !may_be_outdated
