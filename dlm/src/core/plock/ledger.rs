@@ -54,6 +54,8 @@ pub(crate) enum Entry {
     Held(u32, Lock),
     /// Part of a snapshot: an unanswered request.
     Open(RequestId, Open),
+    /// Part of a snapshot: an answer that may not have reached the kernel.
+    Doubtful(Record),
 }
 
 #[derive(Debug, Default)]
@@ -69,6 +71,8 @@ pub(crate) struct Ledger {
     in_order: BTreeSet<(u32, RequestId)>,
     /// The decided requests that may be answered now.
     ready: BTreeSet<RequestId>,
+    /// The answers that are assumed to have been written before a kill.
+    doubtful: Vec<Record>,
 }
 
 impl Ledger {
@@ -80,13 +84,14 @@ impl Ledger {
             last = Some(entry);
         }
         // An answer whose write was begun is repeated, unless the kernel could give a duplicate to
-        // the next request. In that case it counts as written: a signal takes effect when a system
-        // call returns, and only a few instructions lie between the entry and the call.
+        // the next request. In that case it counts as written, which is wrong only if the kill came
+        // in the few instructions between the entry and the system call. See `realign`.
         if let Some(Entry::Answering(id)) = last
             && let Some(Open { record, .. }) = ledger.open.get(&id)
             && !record.waits
             && ledger.ordered(record.lockspace).nth(1).is_some()
         {
+            ledger.doubtful.push(*record);
             ledger.remove(id);
         }
         ledger
@@ -98,7 +103,13 @@ impl Ledger {
             table.locks().map(|lock| Entry::Held(*lockspace, *lock))
         });
         let open = self.open.iter().map(|(id, open)| Entry::Open(*id, *open));
-        [Entry::NextId(self.next_id)].into_iter().chain(held).chain(open)
+        let doubtful = self.doubtful.iter().copied().map(Entry::Doubtful);
+        [Entry::NextId(self.next_id)].into_iter().chain(held).chain(open).chain(doubtful)
+    }
+
+    /// Returns the answers that are assumed to have been written before a kill.
+    pub(crate) fn doubtful(&self) -> &[Record] {
+        &self.doubtful
     }
 
     /// Applies an entry, and returns the request that the master must get because of it.
@@ -114,6 +125,7 @@ impl Ledger {
                 self.granted.entry(lockspace).or_default().acquire(&lock);
             }
             Entry::Open(id, open) => self.insert(id, open),
+            Entry::Doubtful(record) => self.doubtful.push(record),
         }
         None
     }
@@ -293,6 +305,21 @@ impl Ledger {
         let next = self.ordered(record.lockspace).next();
         let is_decided = |id: &_| self.open.get(id).is_some_and(|one| one.stage == Stage::Decided);
         self.ready.extend(next.filter(is_decided));
+        if next.is_none() {
+            self.realign(record.lockspace);
+        }
+    }
+
+    /// Adds an extra error answer for a doubtful one, once no other request could receive it.
+    ///
+    /// If the doubtful answer was written, the kernel ignores the extra one. Otherwise each answer
+    /// since then has gone to the preceding request, and the extra one ends that shift.
+    fn realign(&mut self, lockspace: u32) {
+        if let Some(at) = self.doubtful.iter().position(|one| one.lockspace == lockspace) {
+            let record = Record { result: -ENOLCK, ..self.doubtful.remove(at) };
+            self.insert(self.next_id, Open { record, stage: Stage::Decided });
+            self.next_id += 1;
+        }
     }
 }
 

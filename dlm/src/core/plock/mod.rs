@@ -71,6 +71,11 @@ impl Locks {
         Self { lockspaces: lockspaces.collect(), ledger, entries: Vec::new() }
     }
 
+    /// Returns the answers that an earlier process may have failed to write.
+    pub(crate) fn doubtful(&self) -> &[Record] {
+        self.ledger.doubtful()
+    }
+
     /// Releases all lockspaces except `ids`, and accepts requests for those.
     pub(crate) fn set_known(&mut self, ids: &BTreeSet<u32>) {
         let gone = self.lockspaces.keys().filter(|id| !ids.contains(id));

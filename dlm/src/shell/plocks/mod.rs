@@ -61,6 +61,15 @@ impl<D: Read + Write> Plocks<D> {
         let path = state_dir.join(JOURNAL);
         let failed = |error| with_path(&path, &error);
         let locks = Locks::recover(Journal::load(&path).map_err(failed)?);
+        for answer in locks.doubtful() {
+            tracing::warn!(
+                "dlm_controld was killed while it answered a request for a POSIX lock on inode {} \
+                 in lockspace {:#010x}, and assumes that the answer arrived. If the kernel now \
+                 logs a warning in dev_write, restart the programs that lock files there",
+                answer.inode,
+                answer.lockspace,
+            );
+        }
         let journal = Journal::create(&path, locks.snapshot(), spare).map_err(failed)?;
         let mut plocks = Self { device, locks, journal, spare };
         plocks.commit()?;

@@ -5,6 +5,7 @@ use std::collections::VecDeque;
 use std::io::{self, Read, Write};
 use std::rc::Rc;
 
+use crate::core::plock::ledger::ENOLCK;
 use crate::core::plock::record::{CANCEL, CLOSED, QUERY, Record};
 
 thread_local! {
@@ -33,6 +34,8 @@ pub(super) struct Kernel {
     /// The last answer, which the daemon may repeat after a kill if it has read nothing since.
     repeatable: Option<Record>,
     last_answer: Option<Record>,
+    /// The last answer before each kill, which the daemon may repeat later as an error.
+    doubtful: Vec<Record>,
 }
 
 impl Kernel {
@@ -53,6 +56,7 @@ impl Kernel {
 
     pub(super) fn note_kill(&mut self) {
         self.repeatable = self.last_answer;
+        self.doubtful.extend(self.last_answer.map(|one| Record { result: -ENOLCK, ..one }));
     }
 
     fn answer(&mut self, answer: Record) {
@@ -63,7 +67,9 @@ impl Kernel {
         });
         self.last_answer = Some(answer);
         let Some(position) = position else {
-            let is_expected = self.repeatable == Some(answer) || self.abandoned.contains(&request);
+            let is_expected = self.repeatable == Some(answer)
+                || self.abandoned.contains(&request)
+                || self.doubtful.contains(&answer);
             return assert!(is_expected, "no request for {answer:?}");
         };
         let open = self.unanswered.remove(position);
