@@ -19,16 +19,10 @@ struct Node {
 
 impl Node {
     fn boot(spare: usize) -> Self {
-        let directory = tempfile::tempdir_in("/dev/shm")
-            .or_else(|_| tempfile::tempdir())
-            .unwrap();
+        let directory = tempfile::tempdir_in("/dev/shm").or_else(|_| tempfile::tempdir()).unwrap();
         let device = Device::default();
         let daemon = Plocks::with_device(directory.path(), device.clone(), spare).unwrap();
-        Self {
-            daemon,
-            device,
-            directory,
-        }
+        Self { daemon, device, directory }
     }
 }
 
@@ -62,18 +56,9 @@ impl Cluster {
     /// Starts lockspaces on all nodes. Node 0 is the master, and its number in messages is 1.
     pub(super) fn new(size: usize, lockspaces: &[u32], spare: usize) -> Self {
         let nodes = (0..size).map(|_| Node::boot(spare)).collect();
-        let lockspaces = lockspaces
-            .iter()
-            .map(|id| (*id, Change::default()))
-            .collect();
-        let mut cluster = Self {
-            nodes,
-            lockspaces,
-            links: BTreeMap::new(),
-            spare,
-            sent: 0,
-            kills: 0,
-        };
+        let lockspaces = lockspaces.iter().map(|id| (*id, Change::default())).collect();
+        let mut cluster =
+            Self { nodes, lockspaces, links: BTreeMap::new(), spare, sent: 0, kills: 0 };
         (0..size).for_each(|node| cluster.join_all(node));
         cluster.settle();
         cluster
@@ -88,9 +73,7 @@ impl Cluster {
     }
 
     pub(super) fn is_member(&self, node: usize, id: u32) -> bool {
-        self.lockspaces
-            .get(&id)
-            .is_some_and(|change| change.members.contains(&node))
+        self.lockspaces.get(&id).is_some_and(|change| change.members.contains(&node))
     }
 
     pub(super) fn read(&mut self, node: usize) {
@@ -104,10 +87,7 @@ impl Cluster {
                 Output::Send { to, text } => {
                     assert!(text.len() <= 48 * 1024);
                     self.sent += 1;
-                    self.links
-                        .entry((node, to.0 as usize - 1))
-                        .or_default()
-                        .push_back(text);
+                    self.links.entry((node, to.0 as usize - 1)).or_default().push_back(text);
                 }
                 Output::Resync(id) => self.change(id),
             }
@@ -144,18 +124,12 @@ impl Cluster {
             change.unstarted.retain(|other| *other != node);
             let members: Vec<NodeId> = change.members.iter().copied().map(node_id).collect();
             let number = change.number;
-            self.call(node, |daemon| {
-                daemon.started(id, number, node_id(node), &members)
-            });
+            self.call(node, |daemon| daemon.started(id, number, node_id(node), &members));
         }
     }
 
     pub(super) fn leave(&mut self, node: usize, id: u32) {
-        self.lockspaces
-            .get_mut(&id)
-            .unwrap()
-            .members
-            .retain(|other| *other != node);
+        self.lockspaces.get_mut(&id).unwrap().members.retain(|other| *other != node);
         self.change(id);
         self.call(node, |daemon| daemon.released(id));
     }
@@ -175,9 +149,7 @@ impl Cluster {
         let fuse = FUSE.take();
         self.nodes[node] = Node::boot(self.spare);
         FUSE.set(fuse);
-        self.lockspaces
-            .values_mut()
-            .for_each(|one| one.members.retain(|other| *other != node));
+        self.lockspaces.values_mut().for_each(|one| one.members.retain(|other| *other != node));
         self.join_all(node);
     }
 
@@ -185,11 +157,7 @@ impl Cluster {
     pub(super) fn restart(&mut self, node: usize) {
         self.kernel(node).note_kill();
         self.change_all();
-        let known = self
-            .ids()
-            .into_iter()
-            .filter(|id| self.is_member(node, *id))
-            .collect();
+        let known = self.ids().into_iter().filter(|id| self.is_member(node, *id)).collect();
         let (directory, spare) = (self.nodes[node].directory.path().to_owned(), self.spare);
         let device = self.nodes[node].device.clone();
         self.call(node, |daemon| {
@@ -211,10 +179,7 @@ impl Cluster {
                 self.flush(node);
             }
             if self.links.values().all(VecDeque::is_empty)
-                && self
-                    .lockspaces
-                    .values()
-                    .all(|change| change.unstarted.is_empty())
+                && self.lockspaces.values().all(|change| change.unstarted.is_empty())
             {
                 return;
             }
@@ -231,11 +196,7 @@ impl Cluster {
             assert_eq!(error.kind(), KILLED, "{error}");
             self.kills += 1;
             // Kill every third new daemon during its recovery.
-            FUSE.set(
-                self.kills
-                    .is_multiple_of(3)
-                    .then(|| u32::try_from(self.kills % 7).unwrap()),
-            );
+            FUSE.set(self.kills.is_multiple_of(3).then(|| u32::try_from(self.kills % 7).unwrap()));
             self.restart(node);
         }
     }

@@ -82,10 +82,7 @@ struct Run {
 
 impl Run {
     fn step(&mut self) {
-        let (node, other) = (
-            self.random.usize(..self.size),
-            self.random.usize(..self.size),
-        );
+        let (node, other) = (self.random.usize(..self.size), self.random.usize(..self.size));
         let id = LOCKSPACES[usize::from(self.random.u8(..5) == 0)];
         FUSE.set((self.random.u8(..60) == 0).then(|| self.random.u32(..7)));
         match self.random.u16(..1_000) {
@@ -118,25 +115,12 @@ impl Run {
         let first = self.random.u64(..BYTES as u64);
         let last = self.random.u64(first..BYTES as u64);
         let lock = request(LOCK, self.random.u64(..2), first, last);
-        let lock = Record {
-            lockspace,
-            is_exclusive: self.random.bool(),
-            ..lock
-        };
+        let lock = Record { lockspace, is_exclusive: self.random.bool(), ..lock };
         let request = match self.random.u8(..16) {
             0 => close(lock),
-            1 => Record {
-                operation: QUERY,
-                ..lock
-            },
-            2..6 => Record {
-                operation: UNLOCK,
-                ..lock
-            },
-            6..10 => Record {
-                waits: true,
-                ..lock
-            },
+            1 => Record { operation: QUERY, ..lock },
+            2..6 => Record { operation: UNLOCK, ..lock },
+            6..10 => Record { waits: true, ..lock },
             _ => lock,
         };
         self.submit(node, request);
@@ -155,10 +139,7 @@ impl Run {
                 bounds.lower[byte] = bounds.lower[byte].min(Level::of(by));
             }
         };
-        let mut concurrent = Bounds {
-            lower: [Level::Exclusive; BYTES],
-            ..Bounds::default()
-        };
+        let mut concurrent = Bounds { lower: [Level::Exclusive; BYTES], ..Bounds::default() };
         for open in self.open.iter_mut().filter(|open| open.holder == holder) {
             limit(&mut open.concurrent, &request);
             limit(&mut concurrent, &open.request);
@@ -186,11 +167,7 @@ impl Run {
         let Some(at) = self.random.choice(waiting) else {
             return;
         };
-        let Open {
-            holder: (_, node, _),
-            request,
-            ..
-        } = self.open[at];
+        let Open { holder: (_, node, _), request, .. } = self.open[at];
         if node % 2 == 1 {
             self.open.remove(at);
             self.cluster.kernel(node).abandon(request);
@@ -210,11 +187,7 @@ impl Run {
     fn leave(&mut self, node: usize, id: u32) {
         let is_affected = |holder: &Holder| (holder.0, holder.1) == (id, node);
         self.held.retain(|holder, _| !is_affected(holder));
-        for open in self
-            .open
-            .iter_mut()
-            .filter(|open| is_affected(&open.holder))
-        {
+        for open in self.open.iter_mut().filter(|open| is_affected(&open.holder)) {
             (open.may_be_released, open.concurrent.lower) = (true, Default::default());
         }
         self.cluster.leave(node, id);
@@ -234,11 +207,7 @@ impl Run {
         for (holder, held) in &self.held {
             for byte in 0..BYTES {
                 let other = self.others(*holder, byte, |other| other.lower);
-                assert!(
-                    !held.lower[byte].conflicts(other),
-                    "conflicting locks: {:?}",
-                    self.held
-                );
+                assert!(!held.lower[byte].conflicts(other), "conflicting locks: {:?}", self.held);
             }
         }
     }
@@ -257,24 +226,16 @@ impl Run {
         };
         assert!(is_allowed, "{open:?} has the result {result}");
         if result == 0 && request.operation == CANCEL {
-            self.open
-                .retain(|target| cancel(target.request) != *request);
+            self.open.retain(|target| cancel(target.request) != *request);
         }
         if result != 0 || !changes_locks(request) {
             return;
         }
-        let (level, held) = (
-            Level::of(request),
-            self.held.entry(open.holder).or_default(),
-        );
+        let (level, held) = (Level::of(request), self.held.entry(open.holder).or_default());
         for byte in bytes(request) {
             held.lower[byte] = held.lower[byte].max(level.min(open.concurrent.lower[byte]));
             held.upper[byte] = level.max(open.concurrent.upper[byte]);
-            for other in self
-                .open
-                .iter_mut()
-                .filter(|other| other.holder == open.holder)
-            {
+            for other in self.open.iter_mut().filter(|other| other.holder == open.holder) {
                 other.concurrent.upper[byte] = other.concurrent.upper[byte].max(level);
             }
         }
@@ -282,14 +243,8 @@ impl Run {
 
     /// Returns the strongest bound that any other holder in the lockspace has on a byte.
     fn others(&self, holder: Holder, byte: usize, bound: fn(&Bounds) -> [Level; BYTES]) -> Level {
-        let others = self
-            .held
-            .iter()
-            .filter(|(one, _)| one.0 == holder.0 && **one != holder);
-        others
-            .map(|(_, held)| bound(held)[byte])
-            .max()
-            .unwrap_or_default()
+        let others = self.held.iter().filter(|(one, _)| one.0 == holder.0 && **one != holder);
+        others.map(|(_, held)| bound(held)[byte]).max().unwrap_or_default()
     }
 
     /// Ends all faults, and checks that only blocked requests are open and that the master's table
@@ -306,39 +261,18 @@ impl Run {
             let level = Level::of(&open.request);
             let is_blocked = bytes(&open.request)
                 .any(|byte| level.conflicts(self.others(open.holder, byte, |held| held.upper)));
-            assert!(
-                open.request.waits && is_blocked && !open.was_interrupted,
-                "{open:?} hangs"
-            );
+            assert!(open.request.waits && is_blocked && !open.was_interrupted, "{open:?} hangs");
         }
-        for (id, byte) in LOCKSPACES
-            .iter()
-            .flat_map(|id| (0..BYTES).map(move |byte| (*id, byte)))
-        {
+        for (id, byte) in LOCKSPACES.iter().flat_map(|id| (0..BYTES).map(move |byte| (*id, byte))) {
             let (node, owner) = (self.random.usize(..self.size), 9);
             let query = request(QUERY, owner, byte as u64, byte as u64);
-            self.cluster.kernel(node).submit(Record {
-                lockspace: id,
-                is_exclusive: true,
-                ..query
-            });
+            self.cluster.kernel(node).submit(Record { lockspace: id, is_exclusive: true, ..query });
             self.cluster.settle();
             let answer = self.cluster.kernel(node).take_answers()[0].1;
-            let found = if answer.result == 1 {
-                Level::of(&answer)
-            } else {
-                Level::Free
-            };
+            let found = if answer.result == 1 { Level::of(&answer) } else { Level::Free };
             let bound = |bound| self.others((id, node, owner), byte, bound);
-            assert!(
-                found >= bound(|held| held.lower),
-                "lost lock on {byte}: {:?}",
-                self.held
-            );
-            assert!(
-                found <= bound(|held| held.upper),
-                "phantom lock: {answer:?}"
-            );
+            assert!(found >= bound(|held| held.lower), "lost lock on {byte}: {:?}", self.held);
+            assert!(found <= bound(|held| held.upper), "phantom lock: {answer:?}");
         }
     }
 
@@ -347,13 +281,7 @@ impl Run {
         for _ in 0..=self.open.len() {
             let is_last = self.open.is_empty();
             for (lockspace, node, owner) in self.held.keys().copied().collect::<Vec<_>>() {
-                self.submit(
-                    node,
-                    Record {
-                        lockspace,
-                        ..request(UNLOCK, owner, 0, END)
-                    },
-                );
+                self.submit(node, Record { lockspace, ..request(UNLOCK, owner, 0, END) });
             }
             self.cluster.settle();
             self.collect_answers();
@@ -376,15 +304,8 @@ fn locks_stay_exclusive_and_all_requests_are_answered_despite_faults() {
         let size = random.usize(1..=4);
         let cluster = Cluster::new(size, &LOCKSPACES, random.usize(..4_000));
         let (held, open) = Default::default();
-        let mut run = Run {
-            random,
-            size,
-            cluster,
-            held,
-            open,
-            last_pid: 0,
-            has_lost_message: false,
-        };
+        let mut run =
+            Run { random, size, cluster, held, open, last_pid: 0, has_lost_message: false };
         for _ in 0..4 {
             (0..400).for_each(|_| run.step());
             run.settle();
