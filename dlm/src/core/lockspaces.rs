@@ -109,9 +109,12 @@ impl Lockspaces {
         self.cluster.as_ref()
     }
 
-    /// Returns `true` if the daemon may end, because it has no lockspace and no open request.
+    /// Returns `true` if the daemon may end, because neither the kernel nor the log has a lockspace
+    /// for this node.
     pub fn is_idle(&self) -> bool {
-        self.saved.lockspaces.is_empty() && self.requests.is_empty()
+        self.saved.lockspaces.is_empty()
+            && self.saved.vanished.is_none()
+            && self.requests.is_empty()
     }
 
     pub fn report(&self) -> Report {
@@ -165,7 +168,10 @@ impl Lockspaces {
 
     /// Forgets a lockspace, and gives `result` to the program that waits for it.
     fn release(&mut self, name: &str, result: Option<Result<(), Refusal>>, out: &mut Vec<Effect>) {
-        if self.saved.lockspaces.remove(name).is_some() {
+        if let Some(released) = self.saved.lockspaces.remove(name) {
+            if result.is_none() {
+                self.saved.vanished = self.saved.vanished.max(Some(released.confirmed));
+            }
             self.progress.remove(name);
             out.push(Effect::Release(name.to_owned()));
             out.extend(result.map(|result| Effect::Finish { lockspace: name.to_owned(), result }));
@@ -263,6 +269,10 @@ impl Lockspaces {
         for request in requests.iter().filter(|one| is_due || !self.requests.contains(one)) {
             out.push(Effect::Node(ToNode::Request(request.clone())));
         }
+        let is_current = |change: &mut u64| cluster.table.change() >= *change;
+        if requests.is_empty() && self.saved.vanished.take_if(is_current).is_some() {
+            self.save(out);
+        }
         self.requests = requests;
         let awaits_members = |one: &Progress| matches!(one.pause, Some(Pause::Members(_)));
         let waits = !self.requests.is_empty() || self.progress.values().any(awaits_members);
@@ -286,8 +296,10 @@ impl Lockspaces {
         let logged = cluster.table.lockspaces().get(name).filter(|_| is_member);
         let obstacle = obstacle(cluster);
         let restart = request(Action::Restart { after: saved.confirmed });
+        let is_absence_certain =
+            cluster.table.change() >= saved.confirmed || progress.pause == Some(Pause::Expelled);
         let request = match logged {
-            None if saved.phase == Phase::Leaving => {
+            None if saved.phase == Phase::Leaving && is_absence_certain => {
                 self.release(name, Some(Ok(())), out);
                 return None;
             }

@@ -16,6 +16,10 @@ pub struct Saved {
     /// The hosts for which the kernel has a directory, including this one.
     pub(super) hosts: BTreeMap<NodeId, Host>,
     pub(super) lockspaces: BTreeMap<String, SavedLockspace>,
+    /// The last confirmed change of the lockspaces that the kernel released without waiting, until
+    /// the log is known to list none of them.
+    #[serde(default)]
+    pub(super) vanished: Option<u64>,
 }
 
 /// One lockspace in the local kernel.

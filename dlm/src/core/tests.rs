@@ -207,8 +207,25 @@ fn an_expelled_node_never_continues_but_can_release_its_lockspace() {
 fn a_lockspace_that_vanished_without_the_daemon_is_left() {
     let mut node = Node::running();
     node.handle(Event::Found(BTreeMap::new()));
-    assert!(!node.core.is_idle());
+    node.handle(Event::NodeDaemonLost);
+    let current = std::mem::take(&mut node.cluster.table);
+    node.publish();
+    assert!(!node.core.is_idle(), "an outdated table proves nothing");
+    node.cluster.table = current;
     node.commit();
     assert!(node.core.is_idle());
     assert_eq!(node.cluster.table.holders().collect::<Vec<_>>(), [(PEER, BOOT)]);
+}
+
+#[test]
+fn an_unmount_waits_for_a_current_table() {
+    let mut node = Node::running();
+    let current = std::mem::take(&mut node.cluster.table);
+    node.publish();
+    node.handle(Event::Offline("g".to_owned()));
+    assert_eq!(node.kernel, ["stop"]);
+    node.cluster.table = current;
+    node.publish();
+    node.commit();
+    assert_eq!(node.kernel, ["stop", "release", "finish Ok(())"]);
 }

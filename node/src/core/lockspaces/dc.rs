@@ -73,6 +73,7 @@ impl NodeCore {
         match record.map(|record| record.state) {
             _ if !self.policy.fencing => Err(Refusal::FencingDisabled),
             _ if self.controller.is_arbitrator(node) => Err(Refusal::Arbitrator),
+            _ if table.expelled().any(|one| one == (node, boot)) => Err(Refusal::Fenced),
             _ if has_moved => Err(Refusal::AddressChanged),
             Some(RecordState::Condemned | RecordState::Fenced) => Err(Refusal::Fenced),
             Some(RecordState::Clean) | None => Ok(false),
@@ -103,6 +104,10 @@ impl NodeCore {
         }
         let Some(record) = self.store.records().get(&node) else { return false };
         match record.state {
+            // Forget a host that has left in order, because another node may get its address.
+            RecordState::Clean if record.boot == boot => {
+                !is_present && self.store.lockspaces().lockspaces_of(node).next().is_none()
+            }
             _ if record.boot == boot => record.state == RecordState::Fenced,
             RecordState::Fenced | RecordState::Clean => !is_present,
             RecordState::Active | RecordState::Condemned => self.view.has_boot(node, record.boot),

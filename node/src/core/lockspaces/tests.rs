@@ -74,6 +74,13 @@ fn a_member_that_has_rebooted_is_expelled_and_cannot_continue() {
 }
 
 #[test]
+fn a_join_waits_while_the_node_has_no_log() {
+    let mut cluster = Cluster::switched_off(3);
+    cluster.start(NodeId(1), false);
+    assert_eq!(ask(&mut cluster, NodeId(1), JOIN), None);
+}
+
+#[test]
 fn a_join_is_refused_without_fencing() {
     let mut cluster = Cluster::with(3, UNFENCED, &[]);
     for node in [cluster.dc(), cluster.follower()] {
@@ -95,7 +102,7 @@ fn a_node_leaves_in_order_only_without_a_lockspace() {
         assert!(cluster.host(node).left);
         assert_eq!(cluster.host(node).left_in_order, !has_lockspace);
         assert_eq!(cluster.fenced.len(), usize::from(has_lockspace), "{nodes} nodes");
-        assert!(!members(&cluster, cluster.dc()).contains(&node.0));
+        assert!(!cluster.core(cluster.dc()).store().lockspaces().hosts().contains_key(&node));
     }
 }
 
