@@ -85,6 +85,17 @@ pub(crate) fn count(wanted: &[String], comparison: Comparison) -> std::io::Resul
     Ok(processes.filter(|entry| comparison.matches(wanted, &entry.path()) == Some(true)).count())
 }
 
+/// Returns `true` if a process has this name and this real user ID. Any user can choose the name.
+pub(crate) fn runs_as(name: &str, uid: u32) -> bool {
+    let (wanted, owner) = ([name.to_owned()], format!("Uid:\t{uid}\t"));
+    let mut processes = fs::read_dir("/proc").into_iter().flatten().flatten();
+    processes.any(|process| {
+        Comparison::Name.matches(&wanted, &process.path()) == Some(true)
+            && fs::read_to_string(process.path().join("status"))
+                .is_ok_and(|status| status.lines().any(|line| line.starts_with(&owner)))
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use super::Comparison::{Command, Exact, Initial, Name, Partial};
@@ -114,6 +125,8 @@ mod tests {
     #[test]
     fn a_process_is_found_by_its_name() {
         let own = fs::read_to_string("/proc/self/comm").unwrap().trim().to_owned();
+        let uid = nix::unistd::getuid().as_raw();
+        assert!(runs_as(&own, uid) && !runs_as(&own, uid + 4321));
         assert!(count(&[own], Name).unwrap() >= 1);
         assert_eq!(count(&["no-such-name".to_owned()], Name).unwrap(), 0);
     }

@@ -1,14 +1,16 @@
 //! The access of the `controld` agent to the daemon, the kernel and the cluster's properties.
 
+use std::collections::BTreeSet;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use dlm::control::{self, ControlError};
+use dlm::core::link::Cluster;
 use dlm::core::report::Pause;
 use model::{OcfCode, Paths};
 
 use crate::call::{Failure, fail, note, sleep, with_context};
-use crate::processes::{self, Comparison};
+use crate::processes;
 use crate::state::State;
 
 /// The file that exists from a successful start to a successful stop, or to the next boot.
@@ -24,6 +26,9 @@ pub(super) struct Daemon {
     pub(super) problem: Option<String>,
     /// The lockspaces that can never run on this node again.
     pub(super) expelled: Vec<String>,
+    /// The lockspaces of which the log or the daemon counts this boot as a member. `None` without a
+    /// connection to the node daemon.
+    pub(super) memberships: Option<Vec<String>>,
 }
 
 /// The node on which the agent acts.
@@ -100,11 +105,7 @@ impl Host for LocalHost {
 
     fn original_runs(&self) -> bool {
         // Our own process has that name for a moment before it takes its lock and after it ends.
-        let is_found = || {
-            !self.is_running()
-                && processes::count(&["dlm_controld".to_owned()], Comparison::Name)
-                    .is_ok_and(|count| count > 0)
-        };
+        let is_found = || !self.is_running() && processes::runs_as("dlm_controld", 0);
         (0..10).all(|attempt| {
             sleep(Duration::from_millis(attempt * 20));
             is_found()
@@ -130,6 +131,12 @@ impl Host for LocalHost {
 
     fn status(&self, timeout: Duration) -> Result<Option<Daemon>, ControlError> {
         Ok(control::status(&self.paths, timeout)?.map(|status| {
+            let memberships = status.cluster.map(|Cluster { table, me, boot, .. }| {
+                let logged = table.lockspaces().keys();
+                let joined = logged.filter(|name| table.instance(name, me, boot).is_some());
+                let all: BTreeSet<_> = joined.chain(status.report.lockspaces.keys()).collect();
+                all.into_iter().cloned().collect()
+            });
             let lockspaces = status.report.lockspaces.into_iter();
             let expelled = lockspaces.filter(|(_, one)| one.pause == Some(Pause::Expelled));
             Daemon {
@@ -137,6 +144,7 @@ impl Host for LocalHost {
                 is_ready: status.is_ready,
                 problem: status.problem,
                 expelled: expelled.map(|(name, _)| name).collect(),
+                memberships,
             }
         }))
     }

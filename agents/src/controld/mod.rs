@@ -18,6 +18,9 @@ use crate::call::{Call, Failure, fail, note};
 /// The interval at which waits check their condition.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
+/// The pause after a failed start of the daemon, before the stop tries again.
+const RESTART_INTERVAL: Duration = Duration::from_secs(1);
+
 /// The longest time for which the daemon may be silent before it is replaced.
 const RESPONSE_TIMEOUT_MAX: Duration = Duration::from_secs(10);
 
@@ -141,7 +144,7 @@ impl<H: Host> Controld<'_, H> {
                 false => Ok(OcfCode::NotRunning),
             };
         }
-        if !was_started && !self.host.is_running() && self.host.lockspaces()?.is_empty() {
+        if !self.is_active()? {
             return Ok(OcfCode::NotRunning);
         }
         // Any other code would keep the resource off all nodes, or off this one after its reboot.
@@ -165,52 +168,64 @@ impl<H: Host> Controld<'_, H> {
         if self.other_daemon().is_some() {
             return Ok(OcfCode::Ok);
         }
-        if !self.host.original_runs() {
-            self.wait_for_lockspaces()?;
+        if !self.host.original_runs() && self.is_active()? {
             self.end_daemon()?;
         }
         self.host.set_started(false)?;
         Ok(OcfCode::Ok)
     }
 
-    fn wait_for_lockspaces(&self) -> Result<(), Failure> {
-        // An unmount waits for the daemon.
-        if !self.host.lockspaces()?.is_empty()
-            && let Err(error) = self.ensure_running()
-        {
-            self.host.warn(&format!("dlm_controld cannot be restarted: {error}"));
-        }
+    /// Returns `true` if the daemon runs or should run.
+    fn is_active(&self) -> Result<bool, Failure> {
+        Ok(self.host.was_started() || self.host.is_running() || !self.host.lockspaces()?.is_empty())
+    }
+
+    /// Runs the daemon until this node has left all lockspaces, in the kernel and in the log.
+    ///
+    /// A program can release a lockspace while the daemon is dead. The other members then wait
+    /// until a new daemon has told the cluster.
+    fn end_daemon(&self) -> Result<(), Failure> {
+        let mut has_signalled = false;
         loop {
-            let names = self.host.lockspaces()?;
-            if names.is_empty() {
-                return Ok(());
+            let daemon = self.ensure_running();
+            let in_kernel = self.host.lockspaces()?;
+            if let Ok(daemon) = &daemon
+                && in_kernel.is_empty()
+            {
+                let grace = self.response_timeout().min(self.time_left()).max(self.timeout / 40);
+                if has_signalled && daemon.memberships.as_ref().is_some_and(Vec::is_empty) {
+                    self.host.warn("killing dlm_controld, which has no lockspace and does not end");
+                    let killed = self.host.kill(grace);
+                    return killed.or_else(|error| fail(OcfCode::UnknownError, error.to_string()));
+                }
+                if self.host.stop(grace).is_ok() {
+                    return Ok(());
+                }
+                has_signalled = true;
             }
             if self.time_left().is_zero() {
-                return self.in_use(&names);
+                return fail(OcfCode::UnknownError, self.stop_obstacle(&in_kernel, daemon));
             }
-            self.host.sleep(POLL_INTERVAL);
+            let pause = if daemon.is_ok() { POLL_INTERVAL } else { RESTART_INTERVAL };
+            self.host.sleep(pause.min(self.time_left()));
         }
     }
 
-    fn end_daemon(&self) -> Result<(), Failure> {
-        let grace = self.response_timeout().min(self.time_left()).max(self.timeout / 40);
-        let Err(error) = self.host.stop(grace) else { return Ok(()) };
-        let names = self.host.lockspaces()?;
-        if !names.is_empty() {
-            return self.in_use(&names);
+    fn stop_obstacle(&self, in_kernel: &[String], daemon: Result<Daemon, ControlError>) -> String {
+        match daemon.map(|daemon| daemon.memberships.unwrap_or_default()) {
+            Err(error) => format!("dlm_controld cannot be restarted to leave in order: {error}"),
+            Ok(_) if !in_kernel.is_empty() => format!(
+                "this node still uses {}; unmount the file systems and stop the volume groups and \
+                 arrays first, or order their resources after {}",
+                describe(in_kernel),
+                self.call.resource()
+            ),
+            Ok(names) => format!(
+                "the cluster has not recorded that this node left {}; that needs quorum and the \
+                 node daemon",
+                if names.is_empty() { "its lockspaces".to_owned() } else { describe(&names) }
+            ),
         }
-        self.host.warn(&format!("killing dlm_controld, which has no lockspace: {error}"));
-        self.host.kill(grace).or_else(|error| fail(OcfCode::UnknownError, error.to_string()))
-    }
-
-    fn in_use(&self, names: &[String]) -> Result<(), Failure> {
-        let reason = format!(
-            "this node still uses {}; unmount the file systems and stop the volume groups and \
-             arrays first, or order their resources after {}",
-            describe(names),
-            self.call.resource()
-        );
-        fail(OcfCode::UnknownError, reason)
     }
 
     /// Starts the daemon if it is not running, replaces it if it hangs, and returns its state.

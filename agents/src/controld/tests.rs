@@ -28,6 +28,9 @@ struct Node {
     ready_at: Duration,
     /// The time until which the kernel has the lockspaces `data` and `lvm_global`.
     in_use_until: Duration,
+    /// The time until which the log has this node as a member of `data`.
+    member_until: Duration,
+    ignores_sigterm: bool,
     expelled: Vec<String>,
 }
 
@@ -38,6 +41,10 @@ impl Node {
 
     fn run(&self, action: &str, parameters: &[(&str, &str)]) -> Result<OcfCode, Failure> {
         act_on(&call("controld", action, parameters), self)
+    }
+
+    fn is_member(&self) -> bool {
+        self.now.get() < self.member_until
     }
 
     fn has_logged(&self, text: &str) -> bool {
@@ -102,6 +109,7 @@ impl Host for Node {
             is_ready: self.now.get() >= self.ready_at,
             problem: None,
             expelled: self.expelled.clone(),
+            memberships: Some(Vec::from_iter(self.is_member().then(|| "data".to_owned()))),
         }))
     }
 
@@ -117,7 +125,7 @@ impl Host for Node {
     }
 
     fn stop(&self, timeout: Duration) -> Result<(), ControlError> {
-        if self.process.get() == Process::Hung {
+        if self.process.get() == Process::Hung || self.ignores_sigterm || self.is_member() {
             self.sleep(timeout);
             return Err(ControlError::Unresponsive);
         }
@@ -230,8 +238,24 @@ fn stop_keeps_the_daemon_until_the_lockspaces_are_gone() {
 }
 
 #[test]
-fn stop_kills_a_hung_daemon_without_lockspaces() {
-    let node = Node::started(Process::Hung);
+fn stop_succeeds_only_after_the_cluster_knows_that_the_node_has_left() {
+    for process in [Process::Absent, Process::Hung] {
+        let node = Node { member_until: Duration::from_secs(40), ..Node::started(process) };
+        assert_eq!(node.run("stop", &[]), Ok(OcfCode::Ok));
+        assert!(node.has_logged("start [") && !node.is_member() && !node.is_running());
+    }
+
+    let node = Node { member_until: Duration::MAX, ..Node::started(Process::Absent) };
+    assert_fails(node.run("stop", &[]), OcfCode::UnknownError, "node left the lockspace data");
+    assert!(node.is_running() && node.now.get() < Duration::from_secs(100));
+
+    let node = Node { cannot_start: true, ..Node::started(Process::Absent) };
+    assert_fails(node.run("stop", &[]), OcfCode::UnknownError, "dlm.conf is wrong");
+}
+
+#[test]
+fn stop_kills_a_daemon_that_is_no_member_and_does_not_end() {
+    let node = Node { ignores_sigterm: true, ..Node::started(Process::Running) };
     assert_eq!(node.run("stop", &[]), Ok(OcfCode::Ok));
     assert_eq!(node.process.get(), Process::Absent);
 }
