@@ -81,6 +81,7 @@ pub fn set(env: &mut Environment<'_>, pairs: &Pairs, force: bool, sbd: Sbd) -> O
     check_values(env, &given, &known, force);
     check_watchdog_timeout(env, pairs, force, sbd);
     warn_stonith_disabled(env, &given);
+    warn_of_shared_storage(env, &given);
     env.checked()?;
     if set_of(&env.cib, &set_id).is_none() {
         let new = Element::new("cluster_property_set").with("id", set_id.as_str());
@@ -218,6 +219,19 @@ fn check_watchdog_timeout(env: &mut Environment<'_>, pairs: &Pairs, force: bool,
         Sbd::Watchdog if zero => env.forceable(Message::WatchdogTimeoutCannotBeUnset, force),
         Sbd::Off if !zero => env.forceable(Message::WatchdogTimeoutWithoutSbd, force),
         _ => {}
+    }
+}
+
+/// Warns if fencing is switched off in a cluster that has the lock manager.
+fn warn_of_shared_storage(env: &mut Environment<'_>, given: &Pairs) {
+    use crate::shared_storage::Role;
+    let is_off = |name| nvset::get(given, name).and_then(model::read_boolean) == Some(false);
+    if env.has_errors() || !(is_off("stonith-enabled") || is_off("fencing-enabled")) {
+        return;
+    }
+    let controld = Role::all(&env.cib).into_iter().find(|(_, role)| *role == Role::Controld);
+    if let Some(resource) = controld.map(|(id, _)| id.to_owned()) {
+        env.warn(Message::SharedStorageWithoutFencing { resource });
     }
 }
 

@@ -123,3 +123,19 @@ fn a_property_is_named_once_unless_it_is_forced() {
     home.assert_silent(&["property unset stonith-enabled stonith-enabled --force"]);
     assert!(!home.document().contains("stonith-enabled"), "{}", home.document());
 }
+
+#[test]
+fn switching_fencing_off_warns_of_shared_storage_only_where_there_is_some() {
+    let home = TestDir::new();
+    let warns = |value: &str| {
+        let output = home.pcs(&format!("property set stonith-enabled={value}"));
+        output.contains("Warning: Shared storage needs fencing: 'dlm'")
+    };
+    assert!(!warns("false"));
+    let created = home.pcs(
+        "resource create dlm ocf:pacemaker:controld op monitor interval=30s on-fail=fence clone \
+         interleave=true ordered=true",
+    );
+    assert!(!created.contains("Error"), "{created}");
+    assert!(!warns("true") && warns("no"));
+}

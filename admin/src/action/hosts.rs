@@ -66,7 +66,7 @@ impl Session {
             Action::ClusterSync {} => self.distribute_corosync_conf(offline).map(drop),
             Action::ClusterDestroy { name } => {
                 self.require_name(name)?;
-                self.destroy_cluster(&Nodes::All)
+                self.destroy_cluster(&Nodes::All, force)
             }
             Action::SbdEnable { watchdog, devices } => {
                 let settings = sbd_request(watchdog.as_ref(), devices);

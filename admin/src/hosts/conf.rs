@@ -55,6 +55,24 @@ impl Session {
         Ok(ConfChange::Distributed(names(&peers)))
     }
 
+    /// Runs an edit of the links like [`Self::change_corosync_conf`]. Without `force`, it fails if
+    /// it changes the addresses that existing lockspaces use.
+    pub fn change_links(
+        &mut self,
+        force: bool,
+        offline: Offline,
+        edit: impl Fn(&mut Document, &mut Vec<Report>) -> Outcome<()>,
+    ) -> Result<ConfChange> {
+        let before = self.host().corosync_conf()?.document;
+        let mut after = before.clone();
+        // An invalid edit is reported below.
+        let is_valid = edit(&mut after, &mut Vec::new()).is_ok();
+        if is_valid && !force && !self.host().conf_file.is_detached() {
+            self.require_first_link_kept(&before, &after)?;
+        }
+        self.change_corosync_conf(offline, edit)
+    }
+
     /// Copies this host's corosync.conf to all nodes, without making them reload it. Returns the
     /// nodes that received it.
     pub fn distribute_corosync_conf(&self, offline: Offline) -> Result<Vec<String>> {
@@ -82,6 +100,9 @@ impl Session {
         offline: Offline,
     ) -> Result<ConfChange> {
         self.require_stopped(OfflineChange::RenameCluster)?;
+        if !force && !self.host().conf_file.is_detached() {
+            self.require_name_unused()?;
+        }
         // The quorum device accepts only a certificate with the cluster's name. An invalid name is
         // reported below.
         let mut renamed = self.host().corosync_conf()?.document;

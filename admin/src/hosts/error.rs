@@ -13,6 +13,7 @@ use pcs::text::quoted;
 
 use super::device::error::DeviceError;
 use super::external::ProgramError;
+use super::lockspace_error::LockspaceError;
 use super::{ActionFailure, CheckFailure, HostFailure, LateNode, LocalAction, OfflineChange};
 
 /// Corosync's limits for the length of a key, in bytes.
@@ -58,6 +59,8 @@ pub enum HostsError {
     Program(#[from] ProgramError),
     #[error(transparent)]
     Device(#[from] DeviceError),
+    #[error(transparent)]
+    Lockspace(#[from] LockspaceError),
     /// These hosts could not be reached before a change. Nothing was changed.
     #[error("{}", self.messages().join("\n"))]
     Unreachable(BTreeMap<String, PcsdError>),

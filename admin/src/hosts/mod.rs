@@ -16,6 +16,8 @@ mod external;
 mod failure;
 mod files;
 mod joining;
+mod lockspace_error;
+mod lockspaces;
 mod nodes;
 mod progress;
 mod quorum_loss;
@@ -44,6 +46,7 @@ pub use failure::{
     OfflineChange,
 };
 pub use joining::JoinedNode;
+pub use lockspace_error::LockspaceError;
 pub use nodes::{AddNodeRequest, NodeRemoval, RemoveNodesRequest};
 pub use progress::HostProgress;
 pub use random::{fill_random, new_key, new_uuid};

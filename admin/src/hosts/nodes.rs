@@ -57,7 +57,7 @@ impl AddNodeRequest {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RemoveNodesRequest {
     pub nodes: Vec<String>,
-    /// `true` to proceed although the other nodes lose quorum.
+    /// `true` to proceed although the other nodes lose quorum, or a node keeps a lockspace.
     pub force: bool,
     pub offline: Offline,
 }
@@ -148,6 +148,7 @@ impl Session {
         let reached = names(&leaving);
         if !request.force {
             self.require_quorum_without(&reached)?;
+            self.require_lockspaces_released(&Nodes::Named(request.nodes.clone()), true)?;
         }
         let not_destroyed: Vec<String> =
             request.nodes.iter().filter(|name| !reached.contains(name)).cloned().collect();

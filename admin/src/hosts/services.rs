@@ -33,7 +33,7 @@ pub struct StartRequest {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StopRequest {
     pub target: Nodes,
-    /// `true` to proceed even if the other nodes would lose quorum.
+    /// `true` to proceed even if the other nodes would lose quorum, or a node keeps a lockspace.
     pub force: bool,
 }
 
@@ -62,6 +62,9 @@ impl Session {
     pub fn stop_cluster(&mut self, request: &StopRequest) -> Result {
         if self.is_dry_run() {
             return self.simulate_node_event(NodeEvent::Stop, &request.target);
+        }
+        if !request.force {
+            self.require_lockspaces_released(&request.target, false)?;
         }
         let Some(peers) = self.remote_hosts(&request.target)? else {
             if !request.force {
@@ -101,10 +104,14 @@ impl Session {
         self.run_on(target, HostAction::Disable { all: *target == Nodes::All })
     }
 
-    /// Stops the cluster and deletes its files for good.
-    pub fn destroy_cluster(&mut self, target: &Nodes) -> Result {
+    /// Stops the cluster and deletes its files for good. Without `force`, it fails if a node would
+    /// keep a lockspace.
+    pub fn destroy_cluster(&mut self, target: &Nodes, force: bool) -> Result {
         if self.is_dry_run() {
             return self.simulate_node_event(NodeEvent::Stop, target);
+        }
+        if !force {
+            self.require_lockspaces_released(target, false)?;
         }
         self.disconnect();
         self.invalidate_cache();

@@ -165,8 +165,8 @@ fn destroy(context: &mut Context, words: &[String]) -> Cli {
     if !context.is_plan() {
         confirm_destroy(context)?;
     }
-    let target = target(context, words)?;
-    context.call(|session| session.destroy_cluster(&target))
+    let (target, force) = (target(context, words)?, context.force());
+    context.call(|session| session.destroy_cluster(&target, force))
 }
 
 /// Prompts for confirmation if standard input is a terminal. Scripts are not prompted.

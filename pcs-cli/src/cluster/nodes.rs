@@ -7,7 +7,6 @@ use pcs::cluster::members;
 use pcs::cluster::options::Pairs;
 use pcs::cluster::setup::NewNode;
 
-use super::config::change;
 use crate::context::{Cli, Context, Failure, fail};
 use crate::hosts;
 use crate::words::sorted_pairs as pairs;
@@ -96,12 +95,20 @@ pub(crate) fn link(context: &mut Context, words: &[String]) -> Cli {
     }
 }
 
+fn change_links(
+    context: &mut Context,
+    edit: impl Fn(&mut corosync_conf::Document, &mut Vec<pcs::Report>) -> pcs::Outcome,
+) -> Cli {
+    let (force, offline) = (context.force(), hosts::offline(context));
+    context.call(|session| session.change_links(force, offline, edit)).map(drop)
+}
+
 fn remove_links(context: &mut Context, words: &[String], command: &'static str) -> Cli {
-    context.supports(&["--plan", "--request-timeout", "--skip-offline"])?;
+    context.supports(&["--force", "--plan", "--request-timeout", "--skip-offline"])?;
     if words.is_empty() {
         return Err(Failure::Usage { area: "cluster", command });
     }
-    change(context, |document, reports| members::remove_links(document, words, reports))
+    change_links(context, |document, reports| members::remove_links(document, words, reports))
 }
 
 /// Parses `NODE=ADDRESS… [options OPTION=VALUE…]`.
@@ -118,7 +125,7 @@ fn update_link(context: &mut Context, words: &[String]) -> Cli {
         return Err(Failure::Usage { area: "cluster", command: "link update" });
     }
     let (addresses, options) = link_words(&words[1..])?;
-    change(context, |document, reports| {
+    change_links(context, |document, reports| {
         members::update_link(document, &words[0], &addresses, &options, reports)
     })
 }
@@ -129,5 +136,5 @@ fn add_link(context: &mut Context, words: &[String]) -> Cli {
         return Err(Failure::Usage { area: "cluster", command: "link add" });
     }
     let (addresses, options) = link_words(words)?;
-    change(context, |document, reports| members::add_link(document, &addresses, &options, reports))
+    change_links(context, |document, reports| members::add_link(document, &addresses, &options, reports))
 }
