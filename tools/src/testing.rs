@@ -1,6 +1,14 @@
-//! A sample CIB for the tools' tests, with three nodes and one resource of each kind.
+//! Fixtures for the tools' tests: a CIB with three nodes and one resource of each kind, and
+//! lockspaces.
 
 use cib::Element;
+
+/// Makes a lockspace in the sysfs below `root`.
+pub(crate) fn add_lockspace(root: &std::path::Path, name: &str) {
+    let directory = root.join("sys/kernel/dlm").join(name);
+    std::fs::create_dir_all(&directory).expect("the root is writable");
+    std::fs::write(directory.join("id"), "1\n").expect("the root is writable");
+}
 
 /// Builds the sample CIB.
 pub(crate) fn document() -> Element {

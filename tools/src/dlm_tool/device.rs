@@ -127,7 +127,7 @@ mod tests {
         let make = |directory: &str| fs::create_dir_all(paths.at(directory)).unwrap();
         assert!(matches!(leave(&paths, "../a"), Err(DeviceError::Name)));
         assert!(matches!(leave(&paths, "a"), Err(DeviceError::Missing(_))));
-        make("/sys/kernel/dlm/a");
+        crate::testing::add_lockspace(root.path(), "a");
         assert!(matches!(leave(&paths, "a"), Err(DeviceError::OfKernel(_))));
 
         ["/sys/class/misc/dlm_a", "/proc/7/fd", "/dev"].into_iter().for_each(make);

@@ -226,7 +226,7 @@ mod tests {
         let empty = run("ls");
         assert_eq!((empty.out.as_str(), empty.err.as_str(), empty.code), ("", "", None));
         for name in ["g", "lvm_global"] {
-            std::fs::create_dir_all(root.path().join("sys/kernel/dlm").join(name)).unwrap();
+            crate::testing::add_lockspace(root.path(), name);
         }
         let all = run("ls").out;
         assert!(all.starts_with("dlm lockspaces\nname          g\nid            0x094a7004\n"));

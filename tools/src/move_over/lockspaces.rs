@@ -139,7 +139,7 @@ mod tests {
         assert_eq!(on_host(&document("-s 0", 7), &paths), []);
         let found = on_host(&document("-f 0", 7), &paths);
         assert!(found[0].text.starts_with("dlm_controld would not start"), "{found:?}");
-        std::fs::create_dir_all(paths.at("/sys/kernel/dlm/data")).unwrap();
+        crate::testing::add_lockspace(root.path(), "data");
         assert_eq!(on_host(&document("", 7), &paths)[0].text, "lockspaces are in use: data");
     }
 }
