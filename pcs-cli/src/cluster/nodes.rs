@@ -136,5 +136,7 @@ fn add_link(context: &mut Context, words: &[String]) -> Cli {
         return Err(Failure::Usage { area: "cluster", command: "link add" });
     }
     let (addresses, options) = link_words(words)?;
-    change_links(context, |document, reports| members::add_link(document, &addresses, &options, reports))
+    change_links(context, |document, reports| {
+        members::add_link(document, &addresses, &options, reports)
+    })
 }
