@@ -9,32 +9,82 @@ use crate::world::{TestResult, World, ensure};
 pub(crate) const TESTS: &[(&str, fn() -> TestResult)] =
     &[("a_paused_lockspace_names_the_fencing_that_it_awaits", || World::with_fencing(3, pause))];
 
-/// Returns a command that writes the superblock of a GFS2 for `cluster` to `/run/disk`.
-fn make_file_system(cluster: &str) -> String {
-    let fields = [(65_536, r"\1\26\31\160\0\0\0\1"), (65_632, "lock_dlm"), (65_696, cluster)];
+/// Returns a command that writes a GFS2 superblock with the lock table `table` to `/run/disk`.
+fn make_file_system(table: &str) -> String {
+    let fields = [(65_536, r"\1\26\31\160\0\0\0\1"), (65_632, "lock_dlm"), (65_696, table)];
     let write =
         |(at, text)| format!("printf '{text}' | dd of=/run/disk bs=1 seek={at} status=none");
     format!("{} && truncate -s 1M /run/disk", fields.map(write).join(" && "))
 }
 
-/// Configures the file system `fs`, and lets all hosts join its lockspace `web`.
-pub(crate) fn mount(world: &World) -> TestResult {
-    let create = "pcs resource create fs ocf:heartbeat:Filesystem device=/run/disk \
-                  directory=/run/web fstype=gfs2 --disabled clone";
-    world.run_ok(0, &make_file_system("other:web"))?;
-    let error = ["made for the cluster 'other'", "locktable=mycluster:web", "--force"];
-    world.expect_failure(0, create, &error)?;
-    world.run_ok(0, &make_file_system("mycluster:web"))?;
-    world.run_ok(0, create)?;
+/// A stand-in for the agent `Filesystem`. Like the kernel, it refuses another cluster's device.
+const AGENT: &str = r#"#!/bin/sh
+case $1 in
+meta-data) echo '<resource-agent name="Filesystem"><version>1.0</version><parameters>
+  <parameter name="device"><content type="string"/></parameter>
+  <parameter name="fstype"><content type="string"/></parameter></parameters></resource-agent>' ;;
+start) grep -q mycluster: /run/disk && touch /run/mounted ;;
+stop) rm -f /run/mounted ;;
+monitor) test -e /run/mounted || exit 7 ;;
+esac
+"#;
+
+const CREATE: &str =
+    "pcs resource create fs ocf:test:Filesystem device=/run/disk fstype=gfs2 clone";
+
+const JOIN: &str = "python3 /run/lockspaces.py web";
+
+/// Gives each host the agent, the script, and a device with the lock table `table`.
+fn prepare(world: &World, table: &str) -> TestResult {
+    let install = "cd /usr/lib/ocf/resource.d && mount -t tmpfs tmpfs test && \
+                   install /run/agent test/Filesystem";
     for host in 0..world.count() {
         world.host(host).write_file("/run/lockspaces.py", include_str!("lockspaces.py"))?;
-        world.run_ok(host, "setsid -f python3 /run/lockspaces.py web >/run/lockspaces.log 2>&1")?;
+        world.host(host).write_file("/run/agent", AGENT)?;
+        world.run_ok(host, &format!("{install} && {}", make_file_system(table)))?;
     }
-    world.until_output(0, "pcs status", &["* web: running; members: ser1, ser2, ser3"])
+    Ok(())
+}
+
+fn join_all(world: &World) -> TestResult {
+    for host in 0..world.count() {
+        world.run_ok(host, &format!("setsid -f {JOIN} >/run/lockspaces.log 2>&1"))?;
+    }
+    let running = ["* web: running; members: ser1, ser2, ser3", "Started: [ ser1 ser2 ser3 ]"];
+    world.until_output(0, "pcs status", &running)
+}
+
+/// Starts the file system `fs`, and lets all hosts join its lockspace `web`.
+pub(crate) fn mount(world: &World) -> TestResult {
+    prepare(world, "mycluster:web")?;
+    world.run_ok(0, CREATE)?;
+    join_all(world)
+}
+
+/// Like [`mount`], after attempts with another cluster's device and without fencing.
+fn mount_after_mistakes(world: &World) -> TestResult {
+    prepare(world, "other:web")?;
+    let mismatch = ["made for the cluster 'other'", "tunegfs2 -o locktable=mycluster:web"];
+    world.expect_failure(0, CREATE, &mismatch)?;
+    world.run_ok(0, &format!("{CREATE} --force"))?;
+    world.until_output(1, "pcs resource explain fs", &mismatch)?;
+    world.until_idle(0)?;
+
+    world.run_ok(0, "pcs property set stonith-enabled=false")?;
+    world.expect_failure(0, JOIN, &["refused"])?;
+    let refusal = "ser1: joining lockspace web was refused: fencing is switched off";
+    world.until_output(1, "pcs resource explain fs", &[refusal])?;
+
+    for host in 0..world.count() {
+        world.run_ok(host, &make_file_system("mycluster:web"))?;
+    }
+    world.run_ok(0, "pcs property set stonith-enabled=true && pcs resource cleanup fs")?;
+    join_all(world)?;
+    world.until_absent(1, "pcs status", refusal)
 }
 
 fn pause(world: &mut World) -> TestResult {
-    mount(world)?;
+    mount_after_mistakes(world)?;
     let doctor = ["fs needs dlm_controld", "no-quorum-policy=freeze"];
     world.expect_output(0, "pcs cluster doctor || true", &doctor)?;
 

@@ -3,7 +3,6 @@
 //! [`Session::doctor`] gathers the facts once. Each module below derives one group of findings
 //! from them, without any input or output.
 
-mod dependencies;
 mod device;
 mod facts;
 mod fencing;
@@ -16,8 +15,6 @@ mod report;
 mod resources;
 mod sbd;
 mod shared_storage;
-#[cfg(test)]
-mod shared_storage_tests;
 #[cfg(test)]
 mod tests;
 mod tickets;

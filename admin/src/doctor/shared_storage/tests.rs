@@ -4,9 +4,9 @@ use pcs::cluster::protocol::StorageFacts;
 use pcs::shared_storage::{FileSystemType, Locking, Superblock};
 use status::live::LiveNode;
 
-use super::facts::Facts;
-use super::shared_storage::check;
-use super::tests::facts;
+use super::check;
+use crate::doctor::facts::Facts;
+use crate::doctor::tests::facts;
 
 const GOOD: &str = r#"<cib have-quorum="1"><configuration><crm_config><cluster_property_set id="o">
     <nvpair id="o1" name="no-quorum-policy" value="freeze"/></cluster_property_set></crm_config>

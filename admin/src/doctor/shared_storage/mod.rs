@@ -1,12 +1,16 @@
 //! Checks the set-up of GFS2, OCFS2, shared volume groups and cluster MD.
 
+mod dependencies;
+#[cfg(test)]
+mod tests;
+
 use cib::Element;
 use pcs::cluster::protocol::StorageFacts;
 use pcs::shared_storage::{FileSystemType, Locking, Mismatch, Role, is_cloned};
 use status::effective::{effective, expanded};
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 
-use super::dependencies::{Dependencies, Relation, outermost};
+use self::dependencies::{Dependencies, Relation, outermost};
 use super::facts::Facts;
 
 /// The largest cluster for which the vendors of GFS2 support the lock manager.
