@@ -295,11 +295,6 @@ impl Cluster {
         }
     }
 
-    /// Gives a node another name in the views that follow.
-    pub(super) fn rename(&mut self, id: NodeId, name: &str) {
-        self.names.insert(id, name.into());
-    }
-
     /// Kills a node daemon. Its resources keep running.
     pub(crate) fn kill_daemon(&mut self, id: NodeId) {
         self.messages.retain(|(from, to), _| *from != id && *to != id);

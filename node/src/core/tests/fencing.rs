@@ -556,7 +556,11 @@ fn a_removed_node_whose_name_is_lost_is_not_fenced_under_its_id() {
         let (lost, rest) = (NodeId(3), [NodeId(1), NodeId(2)]);
         let mut cluster = Cluster::with(3, FENCED, &["a", "b", "c"]);
         cluster.devices_work = false;
-        cluster.rename(lost, name);
+        for node in [rest[0], rest[1], lost] {
+            let mut names = cluster.core(node).settings().nodelist.clone();
+            names.insert(lost, name.into());
+            cluster.input(node, Input::Nodelist(names.into()));
+        }
         cluster.view(&[rest[0], rest[1], lost], true);
         cluster.run(1_000);
         cluster.power_off(lost);

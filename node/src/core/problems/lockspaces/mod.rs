@@ -23,7 +23,7 @@ use crate::core::node_core::NodeCore;
 
 /// The private node attribute that holds the report of a node's `dlm_controld` as JSON. It is absent
 /// if that daemon does not run, or if the node has no lockspace.
-const ATTRIBUTE: &str = "#lockspaces";
+const ATTRIBUTE: &str = "#dlm-report";
 
 type Reports = BTreeMap<NodeId, Report>;
 
