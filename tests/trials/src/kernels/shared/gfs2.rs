@@ -114,8 +114,8 @@ fn kill_daemons(writers: &mut Writers<'_>) -> Result<(), LabError> {
 
 fn kill(writers: &mut Writers<'_>, host: usize, daemons: &[(&str, &str)]) -> Result<(), LabError> {
     let (names, searches): (Vec<_>, Vec<_>) = daemons.iter().copied().unzip();
-    // The scheduler runs only after a change.
-    let change = "attrd_updater --name killed --update $(date +%s%N)";
+    // The scheduler starts only when a change needs a plan.
+    let change = "pcs resource meta power killed=$(date +%s%N)";
     let wake = if names == ["pengine"] { change } else { "true" };
     let all_run = format!("{wake} && {}", searches.join(" && "));
     writers.testbed.until(host, &all_run)?;

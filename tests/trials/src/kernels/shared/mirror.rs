@@ -10,13 +10,17 @@ use lab::{LabError, io_error};
 
 const ARRAY: &str = "/dev/md0";
 
-/// The command that makes the array. One bit of each host's bitmap covers all of it.
+/// The command that makes the array. It needs several bitmap chunks, because the kernel does not
+/// resynchronize a lost host's bitmap in which only the first bit is set.
 const CREATE: &str = "mdadm --create /dev/md0 --run --bitmap=clustered --level=mirror \
-    --raid-devices=2 --assume-clean --data-offset=1M --size=128M --bitmap-chunk=128M \
+    --raid-devices=2 --assume-clean --data-offset=1M --size=128M --bitmap-chunk=16M \
     /dev/ubdc /dev/ubdd";
 
 /// The bytes of each leg that hold the data of the array.
 const DATA: std::ops::Range<usize> = 1 << 20..129 << 20;
+
+/// The command that writes the last block of the array, which marks it in this host's bitmap.
+const WRITE_LAST_BLOCK: &str = "dd if=/dev/zero of=/dev/md0 bs=4K seek=32767 count=1 oflag=direct";
 
 const RESOURCE: &str = "resource create array ocf:heartbeat:Raid1 raidconf=/etc/mdadm/mdadm.conf \
     raiddev=/dev/md0 force_clones=true op monitor interval=60s timeout=120s start timeout=120s \
@@ -35,6 +39,7 @@ pub(super) fn run(testbed: &mut Testbed, losses: u32) -> Result<(), LabError> {
     let mut writers = Writers::start(testbed, FileSystem::Gfs2)?;
     for round in 0..losses {
         let host = writers.testbed.choose(round % 2 == 0, "loses its power")?;
+        writers.testbed.run(host, WRITE_LAST_BLOCK)?;
         let loss = writers.prepare_loss(host)?;
         writers.testbed.hosts[host].power_off();
         tear_write()?;
@@ -55,7 +60,7 @@ pub(super) fn run(testbed: &mut Testbed, losses: u32) -> Result<(), LabError> {
     Ok(())
 }
 
-/// Changes a free block of one leg, like a write that a power loss has interrupted. Only the
+/// Changes the last block of one leg, like a write that a power loss has interrupted. Only the
 /// resynchronization of the lost host's bitmap makes the legs equal again.
 fn tear_write() -> Result<(), LabError> {
     let [_, leg] = shared_disks();
