@@ -179,13 +179,21 @@ pub fn cause(cause: &Cause) -> String {
         }
         Cause::Group { with } => format!("in one group with {with}"),
         Cause::Container { with } => format!("runs in {with}"),
-        Cause::FailCount { count, threshold } => match *count {
-            1 => format!("it failed here once, migration-threshold is {threshold}"),
-            count if count >= i64::from(Score::INFINITY.value()) => {
-                "its fail count here is INFINITY, so it may not start here".to_owned()
+        Cause::FailCount { count, threshold, resource } => {
+            let (subject, owner) = match resource {
+                Some(id) => (id.as_str(), format!("{id}'s")),
+                None => ("it", "its".to_owned()),
+            };
+            match *count {
+                1 => format!("{subject} failed here once, migration-threshold is {threshold}"),
+                count if count >= i64::from(Score::INFINITY.value()) => {
+                    format!("{owner} fail count here is INFINITY, so it may not start here")
+                }
+                count => format!(
+                    "{subject} failed here {count} times, migration-threshold is {threshold}"
+                ),
             }
-            count => format!("it failed here {count} times, migration-threshold is {threshold}"),
-        },
+        }
         Cause::Health => "health of the node".to_owned(),
         Cause::Capacity { name, shortages } if shortages.is_empty() => (*name).to_owned(),
         Cause::Capacity { shortages, .. } => {

@@ -1,6 +1,7 @@
 //! Describes a resource's history: its failures and their expiry, and its operation durations
 //! compared with their timeouts.
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::time::Duration;
 
@@ -59,7 +60,10 @@ impl NodeFailures {
         };
         let own =
             status.fail_counts.iter().filter(|one| one.resource == *id || one.resource == base);
+        // An instance of a clone can be listed both with and without its number.
+        let mut seen = BTreeSet::new();
         own.filter(|one| failure_nodes(subject).any(|node| node == one.node))
+            .filter(|one| seen.insert(&one.node))
             .map(|one| {
                 let time = one.last_failure.map(Time::from_unix_secs);
                 let expiry =

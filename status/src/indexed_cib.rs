@@ -22,6 +22,7 @@ pub struct IndexedCib<'a> {
     standby_until_reboot: OnceCell<Vec<&'a str>>,
     orders: OnceCell<BTreeMap<&'a str, Vec<&'a Element>>>,
     tickets: OnceCell<Vec<Ticket>>,
+    can_fence: OnceCell<bool>,
     /// The absent nodes that were fenced. The CIB does not distinguish them from nodes that were
     /// stopped.
     pub(crate) fenced: Vec<String>,
@@ -37,6 +38,7 @@ impl<'a> IndexedCib<'a> {
             standby_until_reboot: OnceCell::new(),
             orders: OnceCell::new(),
             tickets: OnceCell::new(),
+            can_fence: OnceCell::new(),
             fenced: Vec::new(),
         }
     }
@@ -87,6 +89,14 @@ impl<'a> IndexedCib<'a> {
     /// Returns the value of a cluster property.
     pub(crate) fn property(&self, name: &str) -> Option<&'a str> {
         value(self.document.at(&["configuration", "crm_config"])?, name)
+    }
+
+    /// Returns `true` if the cluster has a watchdog or an enabled fence device.
+    pub(crate) fn can_fence(&self) -> bool {
+        *self.can_fence.get_or_init(|| {
+            self.property("have-watchdog").is_some_and(model::is_true)
+                || !pengine::fence_devices(self.document, crate::clock::scheduler().0).is_empty()
+        })
     }
 
     /// Returns `true` if resources run only where a location constraint allows it.

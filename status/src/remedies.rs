@@ -87,7 +87,10 @@ pub(crate) fn for_node(why: Unavailable, node: &str, cib: &IndexedCib<'_>) -> Op
         Unavailable::Standby => run("End the standby", "node", "unstandby"),
         Unavailable::Maintenance => run("End the maintenance", "node", "unmaintenance"),
         Unavailable::Offline => run("Start the cluster there", "cluster", "start"),
-        Unavailable::Unclean => run("Fence the node", "stonith", "fence"),
+        Unavailable::Unclean if cib.can_fence() => run("Fence the node", "stonith", "fence"),
+        Unavailable::Unclean => {
+            run("No fence device is enabled. Switch the node off first", "stonith", "confirm")
+        }
         Unavailable::Pending | Unavailable::ShuttingDown | Unavailable::Arbitrator => return None,
     })
 }
@@ -102,6 +105,7 @@ pub(crate) fn for_cause(cause: &Cause, id: &str, node: &str, cib: &IndexedCib<'_
         Cause::Capacity { shortages, .. } => for_capacity(shortages, node, cib),
         Cause::Colocation { constraint, with } => for_colocation(constraint, id, with, cib),
         Cause::Health => vec![show_attributes("Repair what the #health attributes report")],
+        Cause::FailCount { resource: Some(failed), .. } => vec![cleanup(failed)],
         _ if is_failure(cause) => vec![cleanup(id)],
         _ => Vec::new(),
     }

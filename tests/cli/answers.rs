@@ -5,11 +5,17 @@ use crate::home::TestDir;
 
 /// Returns a two-node cluster in which `web` has the fail count `count` on `ser1`.
 fn failed(count: &str) -> TestDir {
+    failed_after(count, &[])
+}
+
+/// Like [`failed`], with further `commands` for the configuration.
+fn failed_after(count: &str, commands: &[&str]) -> TestDir {
     let home = TestDir::new();
     home.assert_silent(&[
         "resource create web ocf:test:Address ip=10.0.0.1",
         "resource meta web migration-threshold=1",
     ]);
+    home.assert_silent(commands);
     let status = format!(
         r#"<status><node_state id="1" uname="ser1" in_ccm="true" crmd="online" join="member" expected="member">
         <transient_attributes id="1"><instance_attributes id="s1">
@@ -18,6 +24,41 @@ fn failed(count: &str) -> TestDir {
     );
     home.set_cib(&home.document().replace("<status/>", &status));
     home
+}
+
+#[test]
+fn a_member_of_a_cloned_group_names_the_member_that_failed() {
+    let commands = [
+        "resource create disk ocf:test:Address ip=10.0.0.2",
+        "resource group add pair disk web",
+        "resource clone pair",
+    ];
+    let text = failed_after("2", &commands).pcs("resource explain disk");
+    assert!(text.contains("web failed here 2 times, migration-threshold is 1"), "{text}");
+    assert!(text.contains("pcs resource cleanup web"), "{text}");
+    assert!(!text.contains("cleanup disk") && !text.contains("it failed here"), "{text}");
+    let lines: Vec<&str> = text.lines().filter(|line| !line.is_empty()).collect();
+    assert!(lines.windows(2).all(|pair| pair[0] != pair[1]), "{text}");
+}
+
+#[test]
+fn a_lost_node_is_confirmed_by_hand_if_no_device_can_fence_it() {
+    let explained = |role: &str| {
+        let home = failed_after("0", &["resource clone web"]);
+        let device = format!(
+            "<resources><primitive id='power' class='stonith' type='fence_test'><meta_attributes \
+             id='m'><nvpair id='r' name='target-role' value='{role}'/></meta_attributes></primitive>"
+        );
+        let lost = r#"uname="ser2" in_ccm="false" crmd="offline" join="down""#;
+        let up = r#"uname="ser2" in_ccm="true" crmd="online" join="member""#;
+        home.set_cib(&home.document().replace("<resources>", &device).replace(up, lost));
+        home.assert_silent(&["property set stonith-enabled=true --force"]);
+        home.pcs("resource explain web")
+    };
+    let (enabled, disabled) = (explained("Started"), explained("Stopped"));
+    assert!(enabled.contains("pcs stonith fence ser2"), "{enabled}");
+    assert!(disabled.contains("pcs stonith confirm ser2"), "{disabled}");
+    assert!(!disabled.contains("pcs stonith fence"), "{disabled}");
 }
 
 #[test]

@@ -1,9 +1,12 @@
 //! Applies location constraints and other node criteria, such as stickiness and shutdown locks.
 
+use std::collections::BTreeSet;
+
 use cib::Element;
 use model::Score;
 
 use crate::basics::built_in::BuiltIn;
+use crate::basics::entry::base_name;
 use crate::basics::index::{NodeIx, ResourceIx};
 use crate::basics::role::Role;
 use crate::basics::rules::{self, Context};
@@ -223,6 +226,8 @@ pub(crate) fn apply_node_criteria(all: &mut Constrained) {
     for node in all.cluster.node_order.clone() {
         let any_failed = crate::read::fail_count::any(&all.cluster, node);
         for rsc in all.cluster.top.clone() {
+            // The instances of an anonymous clone share their failures, so ban the clone only once.
+            let mut bans = BTreeSet::new();
             for part in all.cluster.family(rsc) {
                 // Ban a primitive that has reached its `migration-threshold` on this node, unless
                 // its fail count is about to be cleared.
@@ -232,6 +237,7 @@ pub(crate) fn apply_node_criteria(all: &mut Constrained) {
                     && all.book.matching_exactly(part, clear, node).is_none()
                     && let Some(banned) =
                         crate::read::fail_count::threshold_reached(&mut all.cluster, part, node)
+                    && bans.insert((banned, base_name(&all.cluster[part].id).to_owned()))
                 {
                     add_score(
                         &all.cluster,
@@ -239,7 +245,7 @@ pub(crate) fn apply_node_criteria(all: &mut Constrained) {
                         banned,
                         node,
                         Score::MINUS_INFINITY,
-                        Cause::FailCount,
+                        Cause::FailCount(part),
                     );
                 }
             }

@@ -59,6 +59,9 @@ pub enum Cause {
         count: i64,
         /// The value of `migration-threshold`.
         threshold: i64,
+        /// The id of the resource that failed, if it is another member of the same clone.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        resource: Option<String>,
     },
     /// The node's health attributes, weighted according to `node-health-strategy`.
     Health,
@@ -146,10 +149,13 @@ impl<'a> Origins<'a> {
                     _ => Cause::Colocation { constraint: id.clone(), with },
                 }
             }
-            ledger::Cause::FailCount => Cause::FailCount {
+            ledger::Cause::FailCount(failed) => Cause::FailCount {
                 count: node
-                    .map_or(0, |node| crate::read::fail_count::raw(cluster, rsc, node).count),
-                threshold: cluster[rsc].migration_threshold,
+                    .map_or(0, |node| crate::read::fail_count::raw(cluster, failed, node).count),
+                threshold: cluster[failed].migration_threshold,
+                resource: Some(base_name(&cluster[failed].id))
+                    .filter(|id| *id != base_name(&cluster[rsc].id))
+                    .map(str::to_owned),
             },
             ledger::Cause::HardError => built_in(BuiltIn::HardError),
             ledger::Cause::FatalError => built_in(BuiltIn::FatalError),

@@ -19,8 +19,8 @@ pub(crate) enum Cause {
     Stickiness,
     /// A colocation, and the other resource that the score came from.
     Colocation(ColocationIx, ResourceIx),
-    /// Fail counts at or above `migration-threshold`.
-    FailCount,
+    /// The fail count of this primitive has reached its `migration-threshold`.
+    FailCount(ResourceIx),
     /// A hard error, which bans the resource from this node.
     HardError,
     /// A fatal error, which bans the resource from all nodes.

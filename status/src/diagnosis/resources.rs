@@ -41,7 +41,15 @@ pub(super) fn problems(status: &Status, now: Time) -> Vec<Problem> {
         return Vec::new();
     }
     for count in &status.fail_counts {
-        failed.entry(base_id(&count.resource)).and_modify(|failures| failures.counts.push(count));
+        let Some(Failures { counts, .. }) = failed.get_mut(base_id(&count.resource)) else {
+            continue;
+        };
+        // Each instance of a clone lists the count of each node. Keep the highest of a node.
+        match counts.iter_mut().find(|known| known.node == count.node) {
+            Some(known) if known.count < count.count => *known = count,
+            Some(_) => {}
+            None => counts.push(count),
+        }
     }
     let mut open: Vec<&ResourceStatus> = status.resources.iter().collect();
     while let Some(resource) = open.pop() {
@@ -178,13 +186,20 @@ mod tests {
 
     use super::*;
 
+    const WEB: &str = "<primitive id='web' class='ocf' provider='pacemaker' type='Dummy'/>";
+
     /// Returns the kinds of problems at second `now`, after `web` last failed at second 1,000.
     fn kinds(operation: &str, interval: u32, count: &str, now: i64) -> Vec<ProblemKind> {
+        let found = problems_of(WEB, (operation, interval), count, now);
+        found.iter().map(|problem| problem.kind).collect()
+    }
+
+    fn problems_of(resources: &str, failed: (&str, u32), count: &str, now: i64) -> Vec<Problem> {
+        let (operation, interval) = failed;
         let text = format!(
             "<cib have-quorum='1'><configuration><crm_config><cluster_property_set id='s'>\
              <nvpair id='f' name='stonith-enabled' value='false'/></cluster_property_set></crm_config>\
-             <nodes><node id='1' uname='n1'/></nodes><resources>\
-             <primitive id='web' class='ocf' provider='pacemaker' type='Dummy'/></resources></configuration>\
+             <nodes><node id='1' uname='n1'/></nodes><resources>{resources}</resources></configuration>\
              <status><node_state id='1' uname='n1' in_ccm='true' crmd='online' join='member' expected='member'>\
              <transient_attributes id='1'><instance_attributes id='a'>\
              <nvpair id='c' name='fail-count-web#{operation}_{interval}' value='{count}'/>\
@@ -199,7 +214,7 @@ mod tests {
         let cib = cib::parse(&text).unwrap();
         let status =
             pengine::status::read(&cib, WallTime::from_secs(now), &pengine::Options::default());
-        problems(&status, Time::from_unix_secs(now)).iter().map(|problem| problem.kind).collect()
+        problems(&status, Time::from_unix_secs(now))
     }
 
     #[test]
@@ -208,6 +223,16 @@ mod tests {
         assert_eq!(kinds("monitor", 1_000, "3", 1_001), [ProblemKind::RestartLoop]);
         assert_eq!(kinds("monitor", 1_000, "3", 2_000), [ProblemKind::ResourceFailed]);
         assert_eq!(kinds("monitor", 600_000, "3", 2_000), [ProblemKind::RestartLoop]);
+    }
+
+    #[test]
+    fn a_node_is_named_once_for_all_instances_of_a_clone() {
+        let clone = format!(
+            "<clone id='c'><meta_attributes id='m'><nvpair id='n' name='clone-max' value='3'/>\
+             </meta_attributes><group id='g'>{WEB}</group></clone>"
+        );
+        let found = problems_of(&clone, ("start", 0), "INFINITY", 1_001);
+        assert!(found[0].message.contains("is kept off n1 by its failures"), "{found:?}");
     }
 
     #[test]

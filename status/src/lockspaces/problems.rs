@@ -109,8 +109,7 @@ fn no_quorum(paused: &[&Lockspace]) -> Option<Problem> {
 
 fn no_daemon(node: &str, paused: &[&Lockspace]) -> Problem {
     let cause = format!(" on {node}, where dlm_controld is not running");
-    let advice =
-        "The monitor of the controld resource restarts it. Without that resource, start it";
+    let advice = "dlm-keeper or the controld resource restarts it. If neither runs, start it";
     pause(ProblemKind::LockspaceStalled, Subject::Node(node.to_owned()), paused, &cause)
         .with_remedy(Remedy::run(advice, ["dlm_controld"]).on_node(node))
 }

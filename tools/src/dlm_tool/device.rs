@@ -34,7 +34,7 @@ pub(super) enum DeviceError {
     InUse(String, String),
     #[error("only root can join or leave a lockspace")]
     Denied,
-    #[error("the kernel refuses: {0}; the log of dlm_controld has the reason")]
+    #[error("the kernel refuses: {0}; 'pcs status' or the log of dlm_controld has the reason")]
     Refused(io::Error),
 }
 

@@ -25,6 +25,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
+use nix::sched::{CpuSet, sched_getaffinity};
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
 
@@ -61,7 +62,9 @@ pub fn missing(system: &Path) -> Option<String> {
     if !lab::enter::is_root() {
         return Some("hosts with kernels of their own need root".to_owned());
     }
-    for (program, package) in [(KERNEL, "user-mode-linux"), ("mkfs.ext4", "e2fsprogs")] {
+    let programs =
+        [(KERNEL, "user-mode-linux"), ("mkfs.ext4", "e2fsprogs"), ("taskset", "util-linux")];
+    for (program, package) in programs {
         if find_program(program).is_none() {
             return Some(format!(
                 "`{program}` is not installed; on Debian: apt-get install {package}"
@@ -241,7 +244,9 @@ impl KernelHost {
         }
         // The flag `c` keeps the kernel from locking the file.
         let shared_disks = self.hardware.shared_disks.iter().zip(2..);
-        let child = Command::new(kernel)
+        let child = Command::new("taskset")
+            .args(["--cpu-list", &self.processor()?.to_string()])
+            .arg(kernel)
             .arg(format!("umid={}", self.name))
             .arg(format!("uml_dir={}", self.directory.display()))
             .arg(format!("mem={}M", self.hardware.memory_megabytes))
@@ -268,6 +273,15 @@ impl KernelHost {
         self.kernel = Some(child);
         let known = lab::power::connect(self.lab(), &self.name, group, &[cable]);
         known.map_err(io_error("tell the power switch"))
+    }
+
+    /// Returns the processor for this host. Its kernel and its processes take turns at each system
+    /// call, which is several times slower across two processors of a virtual machine.
+    fn processor(&self) -> Result<usize, LabError> {
+        let allowed = sched_getaffinity(Pid::this());
+        let allowed = allowed.map_err(|errno| io_error("list the processors")(errno.into()))?;
+        let all = (0..CpuSet::count()).filter(|index| allowed.is_set(*index) == Ok(true));
+        Ok(all.cycle().nth(self.address.octets()[3].into()).unwrap_or(0))
     }
 
     fn lab(&self) -> &Path {

@@ -115,7 +115,7 @@ fn kill_daemons(writers: &mut Writers<'_>) -> Result<(), LabError> {
 fn kill(writers: &mut Writers<'_>, host: usize, daemons: &[(&str, &str)]) -> Result<(), LabError> {
     let (names, searches): (Vec<_>, Vec<_>) = daemons.iter().copied().unzip();
     // The scheduler starts only when a change needs a plan.
-    let change = "pcs resource meta power killed=$(date +%s%N)";
+    let change = "pcs stonith meta power killed=$(date +%s%N)";
     let wake = if names == ["pengine"] { change } else { "true" };
     let all_run = format!("{wake} && {}", searches.join(" && "));
     writers.testbed.until(host, &all_run)?;

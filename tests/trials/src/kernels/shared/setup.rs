@@ -53,15 +53,31 @@ impl FileSystem {
 
     /// Returns the command that adds the file system to the group `storage`.
     pub(super) fn resource(self, device: &str) -> String {
-        let name = match self {
-            Self::Gfs2 => "gfs2",
-            Self::Ocfs2 => "ocfs2",
+        let (name, options) = match self {
+            // Only `write_summary` and an unmount write the summary of free space.
+            Self::Gfs2 => ("gfs2", "noatime,statfs_quantum=36000"),
+            Self::Ocfs2 => ("ocfs2", "noatime"),
         };
         format!(
             "resource create files ocf:heartbeat:Filesystem device={device} \
-             directory={MOUNT_POINT} fstype={name} options=noatime \
+             directory={MOUNT_POINT} fstype={name} options={options} \
              op monitor interval=60s timeout=120s on-fail=fence --group storage"
         )
+    }
+
+    /// Makes a host add its changes to GFS2's summary of free space. Call this on a host before its
+    /// loss, and on the host that has replayed its journal.
+    ///
+    /// After a replay, Linux 6.1 keeps the summary cached, and overwrites with it what another host
+    /// writes first. `fsck.gfs2` then reports a wrong statfs file, also with Debian's `dlm_controld`.
+    pub(super) fn write_summary(self, testbed: &mut Testbed, host: usize) -> Result<(), LabError> {
+        let line = format!(
+            "grep -q ' {MOUNT_POINT} ' /proc/mounts && echo 1 > /sys/fs/gfs2/alpha:data/statfs_sync"
+        );
+        match self {
+            Self::Gfs2 => testbed.until(host, &line).map(drop),
+            Self::Ocfs2 => Ok(()),
+        }
     }
 
     /// Returns the text with which other kernels report the replay of a host's journal, given the

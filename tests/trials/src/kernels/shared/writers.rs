@@ -88,7 +88,8 @@ impl<'a> Writers<'a> {
     }
 
     /// Notes the state before a host fails.
-    pub(super) fn prepare_loss(&self, host: usize) -> Result<Loss, LabError> {
+    pub(super) fn prepare_loss(&mut self, host: usize) -> Result<Loss, LabError> {
+        self.kind.write_summary(self.testbed, host)?;
         let replay = self.kind.replay_message(&self.testbed.kernel_log(host));
         let replay = replay.ok_or_else(|| failure("the kernel log names no journal"))?;
         let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_millis();
@@ -135,8 +136,12 @@ impl<'a> Writers<'a> {
     }
 
     /// Waits until another host has replayed the journal of a lost host, and returns its name.
-    pub(super) fn wait_for_replay(&self, loss: &Loss) -> Result<String, LabError> {
-        self.wait_for_log(loss, &loss.replay)
+    pub(super) fn wait_for_replay(&mut self, loss: &Loss) -> Result<String, LabError> {
+        let name = self.wait_for_log(loss, &loss.replay)?;
+        if let Some(host) = self.witness(loss, &loss.replay) {
+            self.kind.write_summary(self.testbed, host)?;
+        }
+        Ok(name)
     }
 
     /// Waits until the kernel of another host has logged `text` since a loss, and returns its name.
