@@ -122,7 +122,9 @@ fn kill(writers: &mut Writers<'_>, host: usize, daemons: &[(&str, &str)]) -> Res
     let old = writers.testbed.run(host, &searches.join(" && "))?.replace('\n', " ");
     let began = Instant::now();
     writers.testbed.run(host, &format!("kill -KILL {old}"))?;
-    writers.testbed.until(host, &format!("! ps -p '{}' && {all_run}", old.trim()))?;
+    // A killed scheduler stays a zombie until the next plan, so the change must come first.
+    let old_ended = format!("! ps -p '{}'", old.trim());
+    writers.testbed.until(host, &format!("{wake} && {old_ended} && {}", searches.join(" && ")))?;
     writers.check()?;
     let (names, seconds) = (names.join(" and "), began.elapsed().as_secs_f64());
     writers.testbed.say(&format!("  {names}: all locks were confirmed after {seconds:.1} s"));
