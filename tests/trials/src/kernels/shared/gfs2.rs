@@ -117,14 +117,14 @@ fn kill(writers: &mut Writers<'_>, host: usize, daemons: &[(&str, &str)]) -> Res
     // The scheduler starts only when a change needs a plan.
     let change = "pcs stonith meta power killed=$(date +%s%N)";
     let wake = if names == ["pengine"] { change } else { "true" };
-    let all_run = format!("{wake} && {}", searches.join(" && "));
-    writers.testbed.until(host, &all_run)?;
-    let old = writers.testbed.run(host, &searches.join(" && "))?.replace('\n', " ");
+    let search = searches.join(" && ");
+    writers.testbed.until(host, &format!("{wake} && {search}"))?;
+    let old = writers.testbed.run(host, &search)?.replace('\n', " ");
     let began = Instant::now();
     writers.testbed.run(host, &format!("kill -KILL {old}"))?;
     // A killed scheduler stays a zombie until the next plan, so the change must come first.
     let old_ended = format!("! ps -p '{}'", old.trim());
-    writers.testbed.until(host, &format!("{wake} && {old_ended} && {}", searches.join(" && ")))?;
+    writers.testbed.until(host, &format!("{wake} && {old_ended} && {search}"))?;
     writers.check()?;
     let (names, seconds) = (names.join(" and "), began.elapsed().as_secs_f64());
     writers.testbed.say(&format!("  {names}: all locks were confirmed after {seconds:.1} s"));
