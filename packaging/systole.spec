@@ -89,8 +89,8 @@ rm -f /run/systole-upgrade /run/systole-sbd-enabled
 %preun
 # Before removal this node leaves the cluster in order. An upgrade leaves everything running.
 if [ "$1" = 0 ]; then
-    [ ! -d /run/systemd/system ] || systemctl stop pacemaker.service pcsd.service
-    systemctl disable --no-reload --quiet pacemaker.service pcsd.service sbd.service || :
+    [ ! -d /run/systemd/system ] || systemctl stop pacemaker.service pacemaker_remote.service pcsd.service
+    systemctl disable --no-reload --quiet pacemaker.service pacemaker_remote.service pcsd.service sbd.service || :
 fi
 
 %postun

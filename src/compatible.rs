@@ -5,7 +5,7 @@ use std::ffi::{OsStr, OsString};
 use std::process::ExitCode;
 
 /// The name and a short description of each tool that is installed as a link to this program.
-pub(crate) const LINKS: [(&str, &str); 36] = [
+pub(crate) const LINKS: [(&str, &str); 37] = [
     ("attrd_updater", "set and query transient node attributes"),
     ("cibadmin", "query and edit the cluster's configuration as XML"),
     ("cibsecret", "keep resource parameters out of the cluster's configuration"),
@@ -36,6 +36,7 @@ pub(crate) const LINKS: [(&str, &str); 36] = [
     ("pacemaker-based", "print the cluster options of the configuration store"),
     ("pacemaker-controld", "print the cluster options of the controller"),
     ("pacemaker-fenced", "print the options of fence devices"),
+    ("pacemaker-remoted", "run resource agents on a remote node or in a container"),
     ("pacemaker-schedulerd", "print the cluster options of the scheduler"),
     ("pacemakerd", "print the version and features, or stop this node"),
     ("pcs", "control and configure a cluster"),
@@ -60,6 +61,7 @@ pub(crate) fn run(words: &[OsString]) -> Option<ExitCode> {
         "pcs" => pcs_cli::run(&arguments),
         "pcsd" if has("--version") => print(&pcs_cli::version(has("--full"))),
         "dlm_controld" => dlm::run(&arguments),
+        model::remote::PROGRAM => lrmd::remote::program::run(&arguments),
         "sbd" => sbd::command::run(&arguments),
         "crm_report" => tools::crm_report::run(&arguments, pcs_cli::run).code(),
         other => tools::find(other)?(&arguments).code(),

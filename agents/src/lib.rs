@@ -25,6 +25,7 @@ mod netlink;
 mod ping;
 mod processes;
 mod realserver;
+mod remote;
 mod route;
 mod script;
 mod smart;
@@ -52,7 +53,7 @@ struct Agent {
     act: fn(&Call) -> Result<OcfCode, Failure>,
 }
 
-const AGENTS: [Agent; 20] = [
+const AGENTS: [Agent; 21] = [
     Agent {
         provider: "heartbeat",
         kind: "Dummy",
@@ -132,6 +133,12 @@ const AGENTS: [Agent; 20] = [
         act: ping::act,
     },
     Agent {
+        provider: "pacemaker",
+        kind: "remote",
+        metadata: include_str!("metadata/pacemaker-remote.xml"),
+        act: remote::act,
+    },
+    Agent {
         provider: "systole",
         kind: "check",
         metadata: include_str!("metadata/systole-check.xml"),
@@ -183,9 +190,9 @@ pub fn metadata(provider: &str, kind: &str) -> Option<&'static str> {
 /// Returns `true` if the built-in agent must run even where a file of its name is installed.
 ///
 /// Pacemaker's `controld` has its node fenced when `dlm_controld` ends, which Systole's daemon
-/// survives.
+/// survives. Its `remote` has only metadata.
 pub fn overrides_installed(provider: &str, kind: &str) -> bool {
-    (provider, kind) == ("pacemaker", "controld")
+    provider == "pacemaker" && matches!(kind, "controld" | "remote")
 }
 
 /// Returns the provider and name of each built-in agent.

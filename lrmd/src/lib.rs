@@ -15,6 +15,7 @@ mod load;
 pub mod manual_run;
 pub mod metadata;
 mod paths;
+pub mod remote;
 pub mod runner;
 mod server;
 pub mod shell;
@@ -36,8 +37,7 @@ pub fn main(options: &Options) -> ExitCode {
     let setup = exec::log::Setup::shared("systole-lrmd", &NAMES, &settings, &paths);
     let _log = exec::log::start(&setup);
     let config = configure(options, &settings);
-    // Agents create files that other users must read, so do not inherit the parent's umask.
-    nix::sys::stat::umask(nix::sys::stat::Mode::from_bits_truncate(0o022));
+    use_agents_umask();
     // One thread is enough, because the agents do the work.
     let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
         Ok(runtime) => runtime,
@@ -55,6 +55,11 @@ pub fn main(options: &Options) -> ExitCode {
             ExitCode::FAILURE
         }
     }
+}
+
+/// Replaces the inherited umask, because agents create files that other users must read.
+fn use_agents_umask() {
+    nix::sys::stat::umask(nix::sys::stat::Mode::from_bits_truncate(0o022));
 }
 
 /// Pacemaker's names for the executor, as used in `PCMK_debug`.

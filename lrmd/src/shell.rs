@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use model::{ExecutorCommand, ExecutorId, ExecutorReport, Monotonic, WallTime};
+use model::{BootId, ExecutorCommand, ExecutorId, ExecutorReport, Monotonic, WallTime};
 use tokio::net::UnixListener;
 use tokio::sync::{mpsc, oneshot};
 
@@ -82,55 +82,85 @@ pub(crate) enum Input {
     DaemonDisconnected { daemon: u64 },
     /// A client requests the timing statistics of a resource's recurring operations.
     RepetitionsQuery { resource: String, answer: oneshot::Sender<Vec<Repetition>> },
+    /// Asks whether any resource may be active.
+    ActivityQuery { answer: oneshot::Sender<bool> },
 }
 
 /// Runs the executor until it receives SIGTERM or SIGINT.
 ///
 /// Resources and operations in progress keep running, and the next executor takes them over.
 pub async fn serve(config: Config) -> Result<(), LrmdError> {
-    let paths = Arc::new(config.paths);
-    let _lock = prepare(&paths)?;
-    let boot = exec::boot_id(&paths.boot_id()).map_err(at(&paths.boot_id()))?;
-    let executor = ExecutorId(exec::random_id().map_err(at(Path::new("/dev/urandom")))?);
-    let load = Load::new();
-    let settings = Settings {
-        boot,
-        executor,
-        cores: load.cores,
-        processes_max: config.processes_max,
-        next_call: 1,
-        repeat_failures: false,
-    };
-    let (events, mut event_rx) = mpsc::channel(EVENTS_MAX);
-    let (inputs, mut input_rx) = mpsc::channel(EVENTS_MAX);
-    let mut shell = Shell {
-        executor: Executor::new(settings),
-        launcher: Launcher::new(Arc::clone(&paths), config.quick_monitors, events),
-        paths: Arc::clone(&paths),
-        daemon: None,
-        load,
-    };
-    shell.resume()?;
+    let (process, inputs) = Process::open(config)?;
     // Open the socket only after the previous executor's state has been loaded, so that the first
     // command already sees all of it.
-    let listener = listen(&paths.socket())?;
-    let mut server = tokio::spawn(server::run(listener, inputs));
+    let listener = listen(&process.shell.paths.socket())?;
+    let server = tokio::spawn(server::run(listener, inputs));
     tracing::info!("the executor has started");
     exec::notify::ready("running agents");
-    let mut end = Box::pin(shutdown_signal());
-    loop {
-        let wake = shell.executor.next_wake();
+    let end = async {
         tokio::select! {
-            biased;
-            () = &mut end => break,
-            Some(event) = event_rx.recv() => shell.event(event),
-            Some(input) = input_rx.recv() => shell.input(input),
-            () = sleep_until(wake) => shell.event(Event::Tick),
-            _ = &mut server => break,
+            () = shutdown_signal() => {}
+            _ = server => {}
         }
-    }
-    tracing::info!("the executor exits; resources and running operations continue");
+    };
+    process.run(end).await;
     Ok(())
+}
+
+/// An executor that has taken over from its predecessor and is ready to run.
+pub(crate) struct Process {
+    shell: Shell,
+    boot: BootId,
+    events: mpsc::Receiver<Event>,
+    inputs: mpsc::Receiver<Input>,
+    _lock: File,
+}
+
+impl Process {
+    /// Loads the state of the previous executor. Also returns the queue for the inputs.
+    pub(crate) fn open(config: Config) -> Result<(Self, mpsc::Sender<Input>), LrmdError> {
+        let paths = Arc::new(config.paths);
+        let _lock = prepare(&paths)?;
+        let boot = exec::boot_id(&paths.boot_id()).map_err(at(&paths.boot_id()))?;
+        let executor = ExecutorId(exec::random_id().map_err(at(Path::new("/dev/urandom")))?);
+        let load = Load::new();
+        let settings = Settings {
+            boot,
+            executor,
+            cores: load.cores,
+            processes_max: config.processes_max,
+            next_call: 1,
+            repeat_failures: false,
+        };
+        let (event_sender, events) = mpsc::channel(EVENTS_MAX);
+        let (input_sender, inputs) = mpsc::channel(EVENTS_MAX);
+        let launcher = Launcher::new(Arc::clone(&paths), config.quick_monitors, event_sender);
+        let mut shell =
+            Shell { executor: Executor::new(settings), launcher, paths, daemon: None, load };
+        shell.resume()?;
+        Ok((Self { shell, boot, events, inputs, _lock }, input_sender))
+    }
+
+    pub(crate) fn boot(&self) -> BootId {
+        self.boot
+    }
+
+    /// Runs the executor until `end` completes, and returns its result.
+    pub(crate) async fn run<T>(mut self, end: impl Future<Output = T>) -> T {
+        let mut end = std::pin::pin!(end);
+        let result = loop {
+            let wake = self.shell.executor.next_wake();
+            tokio::select! {
+                biased;
+                result = &mut end => break result,
+                Some(event) = self.events.recv() => self.shell.event(event),
+                Some(input) = self.inputs.recv() => self.shell.input(input),
+                () = sleep_until(wake) => self.shell.event(Event::Tick),
+            }
+        };
+        tracing::info!("the executor exits; resources and running operations continue");
+        result
+    }
 }
 
 /// Creates the runtime directories and takes the lock that excludes other executors.
@@ -168,7 +198,7 @@ fn prepare(paths: &Paths) -> Result<File, LrmdError> {
     Ok(lock)
 }
 
-fn listen(path: &Path) -> Result<UnixListener, LrmdError> {
+pub(crate) fn listen(path: &Path) -> Result<UnixListener, LrmdError> {
     match fs::remove_file(path) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(at(path)(error)),
         _ => {}
@@ -195,7 +225,7 @@ async fn sleep_until(wake: Option<Monotonic>) {
     }
 }
 
-async fn shutdown_signal() {
+pub(crate) async fn shutdown_signal() {
     use tokio::signal::unix::{SignalKind, signal};
     let (Ok(mut terminate), Ok(mut interrupt)) =
         (signal(SignalKind::terminate()), signal(SignalKind::interrupt()))
@@ -208,7 +238,7 @@ async fn shutdown_signal() {
     }
 }
 
-fn wall_time() -> WallTime {
+pub(crate) fn wall_time() -> WallTime {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     WallTime(i64::try_from(since.as_millis()).unwrap_or(i64::MAX))
 }
@@ -287,6 +317,9 @@ impl Shell {
                 self.event(Event::Disconnected);
             }
             Input::DaemonDisconnected { .. } => {}
+            Input::ActivityQuery { answer } => {
+                let _told = answer.send(self.executor.has_active_resources());
+            }
             Input::RepetitionsQuery { resource, answer } => {
                 let (now, wall) = (Monotonic(monotonic_ms()), wall_time());
                 // Ignore a send error, because the client may have disconnected.

@@ -22,6 +22,7 @@ pub mod operation;
 pub mod paths;
 pub mod quorum_device;
 pub mod real_server;
+pub mod remote;
 pub mod safeguard;
 pub mod score;
 pub mod secret;

@@ -95,6 +95,10 @@ paths! {
     node_socket = "run/systole/node.sock";
     /// The executor's socket for the node daemon.
     lrmd_socket = "run/systole/lrmd.sock";
+    /// The node daemon's socket for the agent `ocf:pacemaker:remote`.
+    remotes_socket = "run/systole/remotes.sock";
+    /// The directory with one file for each started connection to a remote node.
+    remotes_dir = "run/systole/remotes";
     /// The node daemon's socket for `dlm_controld`.
     dlm_socket = "run/systole/dlm.sock";
     /// The directory with the state of `dlm_controld` and its socket for `dlm_tool`.

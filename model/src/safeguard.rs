@@ -51,6 +51,10 @@ pub enum Safeguard {
     LockspaceBarrier,
     /// A node that has a lockspace is never recorded as having left in order.
     LockHolderNeverClean,
+    /// A node reports the loss of a remote node only after a majority has responded to it.
+    RouterAsksMajority,
+    /// A new DC starts nothing before it knows what runs on the remote nodes.
+    AwaitRemoteNodes,
 }
 
 impl Safeguard {

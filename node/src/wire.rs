@@ -247,6 +247,7 @@ pub fn message_to_wire(message: PeerMessage) -> peer::message::Kind {
         PeerMessage::Decisions(decisions) => Kind::Decisions(json(&decisions)),
         PeerMessage::TicketLeases(leases) => Kind::TicketLeases(json(&leases)),
         PeerMessage::Lockspaces(message) => Kind::Lockspaces(json(&message)),
+        PeerMessage::Remotes(message) => Kind::Remotes(json(&message)),
     }
 }
 
@@ -310,6 +311,9 @@ pub fn message_from_wire(kind: peer::message::Kind) -> Result<PeerMessage, Unkno
         }
         Kind::Lockspaces(bytes) => {
             PeerMessage::Lockspaces(serde_json::from_slice(&bytes).map_err(|e| unknown(&e))?)
+        }
+        Kind::Remotes(bytes) => {
+            PeerMessage::Remotes(serde_json::from_slice(&bytes).map_err(|e| unknown(&e))?)
         }
         Kind::TicketLeases(bytes) => {
             PeerMessage::TicketLeases(serde_json::from_slice(&bytes).map_err(|e| unknown(&e))?)

@@ -159,6 +159,7 @@ pub(crate) fn destroy(paths: &Paths) -> Result<(), StoreError> {
         paths.cib_dir(),
         paths.pengine_dir(),
         paths.events_dir(),
+        paths.remotes_dir(),
         paths.pcsd_disaster_recovery(),
     ] {
         store::remove(&path)?;

@@ -142,6 +142,10 @@ impl Services {
             )));
         };
         match self {
+            // Only a remote node's executor is controlled from another host.
+            Self::Systemd(systemd) if service == Service::Remote => {
+                systemd.run(&[verb, unit]).await.map(drop).map_err(RequestError::Host)
+            }
             Self::Systemd(_) => Err(RequestError::Refused(format!(
                 "systemd manages {service} on this host, use 'systemctl {action} {service}'"
             ))),

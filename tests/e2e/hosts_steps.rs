@@ -228,12 +228,12 @@ const QUORUM: &[Step] = &[
         SHOW_COROSYNC_CONF,
         "device",
     ),
-    fails(0, "pcs cluster node add-remote far", &["-f"]),
-    fails(0, "pcs cluster node delete-remote far", &["-f"]),
-    fails(0, "pcs cluster node add-guest far D", &["-f"]),
-    fails(0, "pcs cluster node delete-guest far", &["-f"]),
-    fails(0, "pcs cluster node remove-remote far", &["-f"]),
-    fails(0, "pcs cluster node remove-guest far", &["-f"]),
+    fails(0, "pcs cluster node add-remote far", &["far", "auth"]),
+    fails(0, "pcs cluster node delete-remote far", &["far"]),
+    fails(0, "pcs cluster node add-guest far D", &["far", "auth"]),
+    fails(0, "pcs cluster node delete-guest far", &["far"]),
+    fails(0, "pcs cluster node remove-remote far", &["far"]),
+    fails(0, "pcs cluster node remove-guest far", &["far"]),
 ];
 
 const DAEMONS: &[Step] = &[

@@ -55,6 +55,7 @@ mod plans;
 mod program;
 mod quorum;
 mod quorum_device;
+mod remote_nodes;
 mod reported_problems;
 mod shared_disk;
 mod sites;
@@ -120,6 +121,7 @@ fn stories() -> Vec<TestCase> {
         plans::TESTS,
         fence_agents::TESTS,
         fencing::TESTS,
+        remote_nodes::TESTS,
         half_alive::TESTS,
         quorum::TESTS,
         quorum_device::TESTS,

@@ -57,9 +57,9 @@ fn tested(world: &mut World) -> TestResult {
     let mut failed = Vec::new();
     for (provider, name) in agents::list() {
         // Skip agents that cannot start on this host: `connections` needs IPVS, `HealthSMART` needs
-        // a disk, and `controld` needs a kernel of its own.
+        // a disk, `controld` needs a kernel of its own, and `remote` needs a remote node.
         let needs = match name {
-            "controld" => "false",
+            "controld" | "remote" => "false",
             "connections" => "test -e /proc/net/ip_vs",
             "HealthSMART" => "command -v smartctl && test -b /dev/sda",
             _ => "true",

@@ -137,11 +137,19 @@ fn change_matching(
 /// string means the local node.
 pub(crate) fn node_of(options: &Options) -> String {
     match options.value("node") {
-        None | Some("" | "auto" | "localhost") => {
-            std::env::var("OCF_RESKEY_CRM_meta_on_node").unwrap_or_default()
-        }
+        None | Some("" | "auto" | "localhost") => agents_node().unwrap_or_default(),
         Some(node) => node.to_owned(),
     }
+}
+
+/// Returns the node whose attributes a calling resource agent means. With
+/// `container-attribute-target=host` that is the host of its container.
+pub(crate) fn agents_node() -> Option<String> {
+    let meta = |name: &str| {
+        std::env::var(format!("OCF_RESKEY_CRM_meta_{name}")).ok().filter(|text| !text.is_empty())
+    };
+    let is_for_host = meta("container_attribute_target").is_some_and(|target| target == "host");
+    meta("physical_host").filter(|_| is_for_host).or_else(|| meta("on_node"))
 }
 
 fn request(

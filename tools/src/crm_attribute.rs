@@ -170,9 +170,7 @@ fn node_name(options: &Options, live: bool) -> Result<String, ToolOutput> {
     if let Some(node) = given.filter(|node| !matches!(*node, "" | "auto" | "localhost")) {
         return Ok(node.to_owned());
     }
-    if let Ok(node) = std::env::var("OCF_RESKEY_CRM_meta_on_node")
-        && !node.is_empty()
-    {
+    if let Some(node) = crate::attrd_updater::agents_node() {
         return Ok(node);
     }
     if live {

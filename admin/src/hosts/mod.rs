@@ -22,6 +22,7 @@ mod nodes;
 mod progress;
 mod quorum_loss;
 mod random;
+mod remote_nodes;
 mod requests;
 mod restore;
 mod sbd;

@@ -5,6 +5,7 @@ use std::fmt;
 use client::peers::PcsdError;
 use pcs::cluster::protocol::FileKind;
 use pcs::cluster::sbd_settings::{PAIR_LIMIT, PAIR_REMEDY, WATCHDOG, nowayout_warning};
+use pcs::cluster::service::{Service, ServiceAction};
 use pcs::text::quoted;
 
 use super::device::progress::DeviceProgress;
@@ -119,6 +120,15 @@ pub enum HostProgress {
     EnablingTieBreaker,
     /// A new arbitrator makes `auto_tie_breaker` unnecessary.
     DisablingTieBreaker,
+    /// An action is carried out on the executor of remote nodes.
+    ControllingRemote {
+        action: ServiceAction,
+        hosts: Vec<String>,
+    },
+    /// The hosts of remote nodes are skipped, because this host has no token for them.
+    RemoteHostsUnknown {
+        hosts: Vec<String>,
+    },
     /// A two-node cluster uses SBD without disks, so it survives the loss of one particular node
     /// but not of the other.
     SbdPairWithoutDisks,
@@ -221,6 +231,16 @@ impl fmt::Display for HostProgress {
             Self::WatchdogCannotStop { host, watchdog } => {
                 write!(f, "Warning: {}", nowayout_warning(host, watchdog))
             }
+            Self::ControllingRemote { action, hosts } => {
+                write!(f, "Requesting '{} {action}' on {}", Service::Remote, quoted(hosts))
+            }
+            Self::RemoteHostsUnknown { hosts } => write!(
+                f,
+                "Warning: {} is not authenticated, so take care of {} and /etc/pacemaker/authkey \
+                 there yourself",
+                quoted(hosts),
+                Service::Remote
+            ),
             Self::DisablingTieBreaker => {
                 f.write_str("The arbitrator replaces auto_tie_breaker, which will be disabled.")
             }

@@ -75,6 +75,8 @@ pub enum Event {
     Received(Vec<AttributeChange>),
     /// The membership changed.
     View(View),
+    /// A remote node is connected in this boot.
+    RemoteBoot { node: NodeId, boot: BootId },
     /// A timer expired.
     Tick,
 }
@@ -189,6 +191,7 @@ impl Attributes {
                 }
             }
             Event::View(view) => self.view(now, &view, out),
+            Event::RemoteBoot { node, boot } => self.note_boots(now, [(node, boot)], out),
             Event::Tick => self.report_due(now, out),
         }
     }
@@ -268,11 +271,16 @@ impl Attributes {
         }
     }
 
-    fn view(&mut self, now: Monotonic, view: &View, out: &mut Vec<Effect>) {
-        for (id, member) in &view.members {
-            let before = self.boots.insert(*id, member.boot);
-            if before != Some(member.boot) {
-                self.clear_other_boots(*id, member.boot, out);
+    /// Deletes the attributes of earlier boots, and applies the changes that waited for these boots.
+    fn note_boots(
+        &mut self,
+        now: Monotonic,
+        boots: impl IntoIterator<Item = (NodeId, BootId)>,
+        out: &mut Vec<Effect>,
+    ) {
+        for (node, boot) in boots {
+            if self.boots.insert(node, boot) != Some(boot) {
+                self.clear_other_boots(node, boot, out);
             }
         }
         for change in std::mem::take(&mut self.deferred).into_values() {
@@ -280,6 +288,10 @@ impl Attributes {
                 self.apply_change(now, change, out);
             }
         }
+    }
+
+    fn view(&mut self, now: Monotonic, view: &View, out: &mut Vec<Effect>) {
+        self.note_boots(now, view.members.values().map(|member| (member.id, member.boot)), out);
         let seen: BTreeMap<NodeId, (BootId, Incarnation)> =
             view.members.iter().map(|(id, m)| (*id, (m.boot, m.incarnation))).collect();
         let everything: Vec<AttributeChange> = self.everything().cloned().collect();

@@ -67,9 +67,11 @@ impl Controller {
         let limits = self.limits(&transition);
         let (number, plan) = (transition.number, transition.plan);
         let holds_starts = self.awaits_unplanned_stops(&mut transition);
+        let held = self.held_for_remotes(now, transition.runner.graph());
         let is_held = |action: &GraphAction| {
             use AgentAction::{Promote, Start};
-            holds_starts && matches!(action.task, Task::Agent(Start | Promote))
+            (holds_starts && matches!(action.task, Task::Agent(Start | Promote)))
+                || held.contains(&action.id)
         };
         let early_results = &mut transition.early_results;
         // Postpone shutdowns and promotions to a second pass, after any probes are sent, because
@@ -208,7 +210,10 @@ impl Controller {
         out: &mut Vec<Effect>,
     ) -> StartOutcome {
         match (action.kind, &action.task) {
-            (ActionKind::Pseudo, _) => StartOutcome::Done,
+            (ActionKind::Pseudo, _) => {
+                self.apply_pseudo_action(now, action, out);
+                StartOutcome::Done
+            }
             (_, Task::Delete | Task::DeleteHistory) => self.forget_resource(now, action, out),
             (ActionKind::Resource, _) => {
                 self.begin_operation(now, transition, action, early_results, out)
@@ -294,6 +299,9 @@ impl Controller {
         let transition_key = format!("{}:{transition}:{target}:{uuid}", action.id.0);
         if key.is_cancellation {
             return self.begin_cancellation(now, action.id, key, transition_key, out);
+        }
+        if key.is(&AgentAction::Start) {
+            self.container_starts(now, &key.resource, out);
         }
         let mut parameters = action.attributes.clone();
         parameters

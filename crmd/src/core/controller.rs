@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cib::Element;
-use model::{Authority, ExecutorCommand, Monotonic, NodeId, NodeName, View};
+use model::{Authority, ExecutorCommand, ExecutorReport, Monotonic, NodeId, NodeName, View};
 
 use super::attributes::{Changed, SetAttribute};
 use super::entry::{NodeRecord, RecordState, Watchdog};
@@ -18,7 +18,7 @@ use super::interface::{Duty, Effect, Event, Identity, Now, RequiredEntry};
 use super::journal::{CONFIGURATION_CHANGED, JournalEntry, JournalEvent};
 use super::state::{
     Configuration, Fencings, LockHolders, Mandate, Members, NodeAttributes, Planning, Quarantines,
-    Records, Reunion, SHUTDOWN, StatusSection, Transition, Urgency,
+    Records, Remotes, Reunion, SHUTDOWN, StatusSection, Transition, Urgency,
 };
 use super::status::{StatusChange, StatusUpdate};
 use super::unresponsive::Treatment;
@@ -30,7 +30,11 @@ use super::waiting::{self, Waiting};
 pub struct Controller {
     pub(super) identity: Identity,
     pub(super) mandate: Mandate,
+    /// The members of the cluster, and the remote nodes to which they have a connection.
     pub(super) view: View,
+    /// The members of the cluster.
+    pub(super) cluster_view: View,
+    pub(super) remotes: Remotes,
     /// `true` if this node has ever had quorum. After it loses quorum, other nodes may take over
     /// its resources.
     pub(super) had_quorum: bool,
@@ -74,6 +78,8 @@ impl Controller {
             identity,
             mandate: Mandate::default(),
             view: View::default(),
+            cluster_view: View::default(),
+            remotes: Remotes::default(),
             had_quorum: false,
             nodelist: BTreeMap::new(),
             arbitrators: BTreeSet::new(),
@@ -101,11 +107,17 @@ impl Controller {
 
     /// Processes one event and appends the resulting effects to `out`.
     pub fn handle(&mut self, now: Now, event: Event, out: &mut Vec<Effect>) {
+        let changes_remotes =
+            matches!(event, Event::Config(_) | Event::NodeRecords(_) | Event::RemoteLinks { .. });
+        // Results are frequent, and the next tick acts on what they mean for remote nodes.
+        let is_result =
+            matches!(event, Event::Executor { report: ExecutorReport::Result { .. }, .. });
         match event {
+            Event::RemoteLinks { router, links } => self.remotes.note_links(router, links),
             Event::Nodelist(nodelist) => self.nodelist = nodelist,
             // Wait for the node list that belongs to these arbitrators.
             Event::Arbitrators(nodes) => return self.arbitrators = nodes,
-            Event::View(view) => self.view_changed(now, view, out),
+            Event::View(view) => self.cluster_view_changed(now, view, out),
             Event::Config(config) => self.config_changed(now, config),
             Event::Tickets(tickets) => self.tickets_changed(now, tickets),
             Event::NodeRecords(records) => self.records_changed(now, records, out),
@@ -120,7 +132,10 @@ impl Controller {
                 }
             }
             Event::Executor { node, report } => self.handle_executor_report(now, node, report, out),
-            Event::Reconnected { node } => self.reconnected(now, node, out),
+            Event::Reconnected { node } => {
+                self.reconnected(now, node, out);
+                self.router_reconnected(now, node, out);
+            }
             Event::ServedAlone { node } => self.served_alone(node),
             Event::Unresponsive { node, fault } => self.unresponsive(now, node, fault, out),
             Event::Attribute(changed) => self.attribute_changed(now, changed, out),
@@ -148,6 +163,12 @@ impl Controller {
             Event::Fail { node, resource } => self.inject_failure(now, node, &resource, out),
             Event::Replan { reason } => self.want_plan(now, Urgency::Soon, reason),
             Event::Tick => self.ask_again_for_status(now, out),
+        }
+        if changes_remotes {
+            self.update_remotes(now, out);
+        }
+        if !is_result && self.decides() {
+            self.watch_remotes(now, out);
         }
         self.proceed(now, out);
     }
@@ -185,6 +206,7 @@ impl Controller {
             .chain(self.watchdog_due)
             .chain(self.fencings.deadline())
             .chain(self.members_deadline())
+            .chain(self.remotes_deadline())
             .chain(self.planning_deadline())
             .min()
     }
@@ -290,6 +312,7 @@ impl Controller {
         // attention and some displays show only one entry.
         let leaving = stuck.into_iter().chain(others);
         list.extend(leaving.map(|(node, stuck)| Waiting::Leaving { node, stuck }));
+        list.extend(self.remote_waits(now));
         list.extend(self.awaited_fencings(now));
         list.extend(self.long_operations(now));
         list
@@ -376,6 +399,7 @@ impl Controller {
         let member = self.view.members.get(&node).map(|member| &member.name);
         member
             .or_else(|| self.nodelist.get(&node))
+            .or_else(|| self.remote_name(node))
             .or_else(|| self.config.options().nodes.get(&node))
             .cloned()
             .or_else(|| self.seen_nodes().find(|seen| seen.0 == node).map(|(_, name)| name.into()))
@@ -480,7 +504,7 @@ impl Controller {
                 value: value.to_owned(),
             })
             .collect();
-        let members = self.view.members.values().map(|member| (&member.id, &member.name));
+        let members = self.cluster_view.members.values().map(|member| (&member.id, &member.name));
         for (id, name) in self.nodelist.iter().chain(members) {
             let request_config_updates = RequiredEntry::Node { id: *id, name: name.clone() };
             if options.nodes.get(id) != Some(name) && !wishes.contains(&request_config_updates) {
@@ -503,7 +527,8 @@ impl Controller {
     }
 
     /// Returns `record` with `readmissions`, the number of times that the node returned from being
-    /// fenced in this boot, updated from the node's previous record.
+    /// fenced in this boot, updated from the node's previous record, and with the name of a
+    /// remote node.
     pub(super) fn with_readmissions(&self, record: NodeRecord) -> NodeRecord {
         let former = self.records.proposed(record.node).or_else(|| self.records.get(record.node));
         let readmissions = former.filter(|former| former.boot == record.boot).map_or(0, |former| {
@@ -511,7 +536,7 @@ impl Controller {
                 former.state == RecordState::Fenced && record.state != RecordState::Fenced;
             former.readmissions.saturating_add(is_readmitted.into())
         });
-        NodeRecord { readmissions, ..record }
+        NodeRecord { readmissions, name: self.remote_name(record.node).cloned(), ..record }
     }
 
     fn repeat_proposals(&mut self, now: Now, out: &mut Vec<Effect>) {

@@ -3,7 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use model::{AgentSpec, BootId, Incarnation, NodeId, ResourceId, WallTime};
+use model::{AgentSpec, BootId, Incarnation, NodeId, NodeName, ResourceId, WallTime};
 
 use super::ticket_entry::TicketEntry;
 
@@ -68,6 +68,9 @@ pub struct NodeRecord {
     /// from before the last such return no longer proves anything.
     #[serde(default, skip_serializing_if = "model::is_default")]
     pub readmissions: u32,
+    /// The name of a remote node, which corosync.conf does not list. It needs feature level 3.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub name: Option<NodeName>,
 }
 
 /// A resource that was still active when its node shut down cleanly.
@@ -121,6 +124,7 @@ impl NodeRecord {
             stays: false,
             left_running,
             readmissions: 0,
+            name: None,
         }
     }
 

@@ -150,6 +150,10 @@ impl Controller {
                 });
             }
         }
+        if self.remotes.id(resource.as_str()).is_some() {
+            // A plan that clears a connection's failure does not always start it again.
+            self.want_plan(now, Urgency::Soon, format!("failures of {resource} are forgotten"));
+        }
         self.journal_cleared(now, node, resource, "plan", out);
         StartOutcome::Done
     }
@@ -263,7 +267,7 @@ impl Controller {
         });
         let mut targets = Vec::new();
         for state in self.status().children() {
-            let Some(node) = state.id().and_then(|id| id.parse().ok()).map(NodeId) else {
+            let Some(node) = status::node_of(state) else {
                 continue;
             };
             if cleanup.node.is_some_and(|only| only != node) {
@@ -297,13 +301,26 @@ impl Controller {
         if !self.decides() {
             return;
         }
-        let Some(history) = self.resource_history(node, resource) else { return };
+        if let Some(record) = self.reported_failure(now, node, resource) {
+            self.operation_ended(now, node, &record, out);
+        }
+    }
+
+    /// Builds the record of a failure that no operation has found. Returns `None` if the resource
+    /// has no history on the node.
+    pub(super) fn reported_failure(
+        &self,
+        now: Now,
+        node: NodeId,
+        resource: &ResourceId,
+    ) -> Option<OpRecord> {
+        let history = self.resource_history(node, resource)?;
         let text = |name: &str| history.get(name).unwrap_or_default().to_owned();
         // Reuse the existing digest, or the scheduler would assume that the resource's definition
         // has changed.
         let op_digest = history.children().find_map(|entry| entry.get("op-digest"));
         let op_digest = op_digest.unwrap_or_default().to_owned();
-        let record = OpRecord {
+        Some(OpRecord {
             resource: resource.clone(),
             agent: AgentSpec {
                 class: text("class"),
@@ -328,8 +345,7 @@ impl Controller {
             restart: None,
             secure: None,
             origin: "controld_fail_resource".to_owned(),
-        };
-        self.operation_ended(now, node, &record, out);
+        })
     }
 }
 

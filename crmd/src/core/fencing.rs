@@ -38,6 +38,11 @@ impl Controller {
     ) -> StartOutcome {
         let Some(node) = executing_node(action) else { return StartOutcome::Failed };
         let verb = action.meta("stonith_action").unwrap_or("reboot").to_owned();
+        if verb != "on"
+            && let Some(outcome) = self.skip_remote_fencing(now, node, out)
+        {
+            return outcome;
+        }
         if verb != "on" && self.has_booted_since(node) {
             // The node seems to have rebooted, which makes fencing unnecessary. Wait for its
             // executor to confirm the boot ID, because the membership may be older than the boot ID
@@ -153,7 +158,7 @@ impl Controller {
             // An operator has fenced an arbitrator. A record would make it wait for an unfencing.
             return Self::journal(now, JournalEvent::Fenced { node: self.name(node), proof }, out);
         }
-        let stays = self.view.has_boot(node, boot);
+        let stays = self.cluster_view.has_boot(node, boot);
         let record =
             NodeRecord { proof, stays, ..NodeRecord::new(node, boot, RecordState::Fenced) };
         let record = self.with_readmissions(record);
@@ -190,7 +195,14 @@ impl Controller {
             let what = JournalEvent::Fenced { node: name.clone(), proof: record.proof.clone() };
             Self::journal(now, what, out);
         }
-        if !self.view.members.contains_key(&node) {
+        let is_here = self.view.members.contains_key(&node);
+        if !is_here && !self.config.options().unfencing {
+            // A device that only cuts off storage leaves the guests running.
+            self.end_guests_of(now, node, out);
+        }
+        if self.remotes.contains(node) && (!is_here || self.view.has_boot(node, record.boot)) {
+            self.mark_remote_off(now, node, out);
+        } else if !is_here {
             self.mark_down(node, out);
         }
         if !self.confirm_fencing(node, true) {

@@ -14,6 +14,7 @@ use model::{
 use super::attributes::{Changed, SetAttribute};
 use super::entry::{NodeRecord, Watchdog};
 use super::journal::JournalEntry;
+use super::link::Links;
 use super::status::StatusUpdate;
 
 /// The retry interval for requests to the replicated log, the DC or the configuration, in
@@ -159,6 +160,8 @@ pub enum Event {
     /// The absent nodes that are recorded as fenced, but have voted since. This partition can write
     /// the replicated log only after they are fenced again.
     ReturnedVoters(BTreeSet<NodeId>),
+    /// A member has reported its connections to remote nodes. Every member receives this event.
+    RemoteLinks { router: NodeId, links: Links },
     /// A node requests a clean shutdown.
     LeaveAsked { node: NodeId },
     /// A node withdrew its shutdown request.

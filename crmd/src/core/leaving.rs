@@ -101,7 +101,7 @@ impl Controller {
             self.records.proposed(*node).is_none()
                 && (is_recorded || self.lock_holders.is_drained(*node))
         };
-        let mut members = self.view.members.keys();
+        let mut members = self.cluster_view.members.keys();
         let all_leave = members.clone().all(|node| self.members.is_leaving(*node));
         if self.records.has_proposed_clean() || (all_leave && !members.all(clean)) {
             return;
@@ -123,14 +123,15 @@ impl Controller {
         out: &mut Vec<Effect>,
     ) {
         let node = record.node;
-        if !self.view.members.contains_key(&node) {
+        let is_deleted = self.remotes.get(node).is_some_and(|remote| !remote.is_listed);
+        if !self.view.members.contains_key(&node) && !is_deleted {
             self.mark_down(node, out);
             self.show_left_running(node, out);
             self.want_plan(now, Urgency::Soon, format!("{} left", self.name(node)));
         }
     }
 
-    fn may_leave(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
+    pub(super) fn may_leave(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
         if self.members.get_mut(node).is_some_and(MemberState::dismiss) {
             Self::journal(now, JournalEvent::MayLeave { node: self.name(node) }, out);
             out.push(Effect::MayLeave { node });

@@ -50,6 +50,7 @@ impl Controller {
         for member in members {
             self.ask_to_join(now, &member, out);
         }
+        self.update_remote_states(now, out);
         self.rebuild_status(now, out);
         let recorded: Vec<NodeId> = self.records.all().map(|record| record.node).collect();
         for node in recorded {
@@ -58,7 +59,7 @@ impl Controller {
         self.clear_absent_shutdown_requests(out);
         let reason = match (duty, quorate) {
             (Duty::Dc, _) => "there is a new DC",
-            (_, true) if self.view.members.len() > 1 => "half of the nodes are lost",
+            (_, true) if self.cluster_view.members.len() > 1 => "half of the nodes are lost",
             (_, true) => "the other node of this pair is lost",
             (_, false) => "there is no quorum",
         };
@@ -76,6 +77,7 @@ impl Controller {
         self.quarantines = Quarantines::default();
         self.reunion = Reunion::None;
         self.returning.clear();
+        self.remotes.end_watch();
         self.lock_holders.forget_drained();
         // Rebuild the set of leaving nodes from the replicated `shutdown` attribute.
         let attributes = &self.attributes;
@@ -105,8 +107,8 @@ impl Controller {
         let known: BTreeSet<NodeId> = self
             .status()
             .children()
-            .filter_map(|state| state.id()?.parse().ok().map(NodeId))
-            .chain(self.records.all().map(|record| record.node))
+            .filter_map(status::node_of)
+            .chain(self.records.all().filter(|one| one.name.is_none()).map(|one| one.node))
             .chain(self.view.members.keys().copied())
             .collect();
         let presences: Vec<_> = known
@@ -148,7 +150,7 @@ impl Controller {
         match self.records.get(node) {
             Some(record) if record.may_run() => Presence::Lost,
             Some(_) => Presence::Down,
-            None if self.is_arbitrator(node) => Presence::Down,
+            None if self.is_arbitrator(node) || self.remotes.contains(node) => Presence::Down,
             // The replicated log has no record of this node. Treat it as lost, so that the
             // scheduler decides whether to fence it (`startup-fencing`).
             None => Presence::Lost,
@@ -222,14 +224,11 @@ impl Controller {
 
     fn lose(&mut self, now: Now, member: &Member, out: &mut Vec<Effect>) {
         let node = member.id;
-        let was_never_active = self.was_never_active(member);
-        self.lock_holders.stay(node);
-        self.members.remove(node);
-        let operations: Vec<_> =
-            self.in_flight.keys().filter(|key| key.node == node).cloned().collect();
-        for key in operations {
-            self.drop_operation(&key);
+        if self.remotes.contains(node) && !self.view.members.contains_key(&node) {
+            return self.lose_route(now, member, out);
         }
+        let was_never_active = self.was_never_active(member);
+        self.forget_member(node);
         let record = self.records.get(node);
         let orderly = record.is_some_and(|r| !r.may_run() && r.boot == member.boot);
         // If the node is still a member, it rebooted before its loss was detected, so its resources
@@ -254,6 +253,17 @@ impl Controller {
         self.want_plan(now, Urgency::Now, format!("{} {what}", member.name));
     }
 
+    /// Stops tracking a node that has left the view, and its operations.
+    pub(super) fn forget_member(&mut self, node: NodeId) {
+        self.lock_holders.stay(node);
+        self.members.remove(node);
+        let operations: Vec<_> =
+            self.in_flight.keys().filter(|key| key.node == node).cloned().collect();
+        for key in operations {
+            self.drop_operation(&key);
+        }
+    }
+
     /// Returns `true` if a member was fenced, has rebooted, and has not reported to the DC since,
     /// so that it cannot have started any resource. The same fencing may have hit the new boot too.
     ///
@@ -269,7 +279,7 @@ impl Controller {
             && !self.members.get(member.id).is_some_and(MemberState::has_joined)
     }
 
-    fn clear_attributes(&mut self, node: NodeId, out: &mut Vec<Effect>) {
+    pub(super) fn clear_attributes(&mut self, node: NodeId, out: &mut Vec<Effect>) {
         let names: Vec<String> = self.attributes.names(node).map(str::to_owned).collect();
         for name in names {
             self.set_attribute(node, &name, None, out);
@@ -290,7 +300,7 @@ impl Controller {
             self.emit(StatusChange::ForgetHistory { node }, out);
         }
         self.emit(StatusChange::Node { node, name, presence }, out);
-        if node != self.identity.me {
+        if node != self.identity.me && !self.remotes.contains(node) {
             out.push(Effect::Snapshot { node, update: self.snapshot() });
         }
     }
@@ -309,7 +319,7 @@ impl Controller {
         let decides = self.decides();
         let Some(member) = self.members.get_mut(node).filter(|_| decides) else { return };
         member.note_join_sent(now.monotonic);
-        if node != self.identity.me {
+        if node != self.identity.me && !self.remotes.contains(node) {
             out.push(Effect::Snapshot { node, update: self.snapshot() });
         }
         self.command(node, out, |authority| ExecutorCommand::Join { authority });
@@ -384,7 +394,7 @@ impl Controller {
     /// nodes that were fenced and arbitrators are excluded.
     pub(super) fn not_joined(&self) -> impl Iterator<Item = NodeId> {
         let all: BTreeSet<NodeId> =
-            self.nodelist.keys().chain(self.view.members.keys()).copied().collect();
+            self.nodelist.keys().chain(self.cluster_view.members.keys()).copied().collect();
         let is_expected = |node: &NodeId| {
             let record = self.records.get(*node);
             let is_off = !self.view.members.contains_key(node)
@@ -415,6 +425,7 @@ impl Controller {
         let first = member.record_join_response(executor);
         let presence = Presence::Member(member.since());
         self.quarantined_node_joined(node);
+        self.remote_joined(node);
         let name = self.name(node);
         let before = self.history_of(node);
         let failures = self.uncounted_failures(node, boot, &records);

@@ -4,7 +4,8 @@
 //! [`controller`] is the state machine. It joins nodes ([`members`]), requests plans ([`planning`])
 //! and executes them ([`carrying`]). It also fences nodes ([`fencing`]), readmits fenced nodes that
 //! return without a reboot ([`quarantine`]), records results ([`results`]) and handles shutdowns
-//! ([`leaving`]). It keeps resources away from [`arbitrators`].
+//! ([`leaving`]). It keeps resources away from [`arbitrators`], and reaches [`remotes`] through
+//! other members.
 //!
 //! [`state`] and [`in_flight`] hold its data. The [`runner`] walks a plan's [`graph`]. [`status`]
 //! and [`history`] write the status section. [`waiting`] and [`journal`] produce reports for users.
@@ -26,10 +27,12 @@ pub mod interface;
 pub mod journal;
 mod leaving;
 mod left_running;
+pub mod link;
 mod members;
 pub mod options;
 mod planning;
 mod quarantine;
+mod remotes;
 mod results;
 mod reunion;
 pub mod runner;

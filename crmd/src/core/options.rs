@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Element;
-use model::{Interval, NodeId, NodeName, WallTime};
+use model::{Interval, NodeId, NodeName, ResourceId, WallTime};
 
 /// The cluster options that affect the controller.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -42,6 +42,8 @@ pub struct Options {
     pub properties: BTreeMap<String, String>,
     /// The configured nodes, excluding those whose name is not unique.
     pub nodes: BTreeMap<NodeId, NodeName>,
+    /// The configured remote nodes, each with the resource that contains it if it is a guest.
+    pub remotes: BTreeMap<NodeName, Option<ResourceId>>,
 }
 
 impl Options {
@@ -91,6 +93,7 @@ impl Options {
             transition_delay_ms: span("transition-delay", 0),
             attributes: pengine::AttributeNames::of(config),
             nodes: nodes_named_once(config),
+            remotes: pengine::remote_nodes(config),
             properties: options.values,
         }
     }

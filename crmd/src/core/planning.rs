@@ -26,6 +26,7 @@
 //! - With fencing, a new DC starts and promotes nothing until every member that may run resources
 //!   has sent its history, because the previous DC may have started anything there. If a history
 //!   arrives during planning, the plan is discarded.
+//! - The same holds for remote nodes without a connection, except for what their connections need.
 //! - A promotion waits for the probes of its resource on all nodes, because a probe may find a
 //!   promoted instance. The scheduler does not add this ordering itself.
 //! - A node leaves only when no operation is running on it. If its history has been cleaned up,
@@ -155,7 +156,7 @@ impl Controller {
         let is_new = |member: &&Member| {
             !known.contains_key(&member.id) && known.values().all(|name| *name != member.name)
         };
-        for member in self.view.members.values().filter(is_new) {
+        for member in self.cluster_view.members.values().filter(is_new) {
             let node = Element::new("node").with("id", member.id.to_string());
             let nodes = document.child_or_insert("configuration").child_or_insert("nodes");
             nodes.push(node.with("uname", member.name.as_str()));
@@ -190,7 +191,7 @@ impl Controller {
         severity: Severity,
         out: &mut Vec<Effect>,
     ) {
-        let graph = match TransitionGraph::from_xml(graph) {
+        let mut graph = match TransitionGraph::from_xml(graph) {
             Ok(graph) => graph,
             Err(error) => {
                 self.plan_failed(now, plan, format!("its graph is unusable: {error}"), out);
@@ -198,6 +199,7 @@ impl Controller {
             }
         };
         let Some(mut asked) = self.planning.take_asked(plan) else { return };
+        self.identify_remotes(&mut graph);
         let (document, wall) = (Arc::clone(&asked.document), asked.wall);
         out.push(Effect::SaveInput { plan, severity, document, now: wall });
         self.planning.succeeded();

@@ -42,7 +42,7 @@ impl Controller {
     /// Prepares to resolve duplicate resources if `node` is a returning peer in a two-node cluster
     /// without fencing.
     pub(super) fn expect_reunion(&mut self, node: NodeId) {
-        let is_unfenced = !self.config.options().fencing;
+        let is_unfenced = !self.config.options().fencing && !self.remotes.contains(node);
         if is_unfenced && self.duty() == Duty::Dc && self.members.get(node).is_none() {
             self.returning.insert(node);
             if self.nodelist.len() == 2 {

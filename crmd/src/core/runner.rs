@@ -397,7 +397,7 @@ impl Runner {
 }
 
 fn executing_node(action: &GraphAction) -> Option<&str> {
-    action.router_node.as_deref().or(action.node.as_deref())
+    action.node.as_deref()
 }
 
 fn migrates(action: &GraphAction) -> bool {

@@ -48,6 +48,12 @@ impl Controller {
         for (node, member) in self.members.all().filter(|(_, member)| member.is_silent()) {
             let (presence, flag) = match self.treatment(node, member) {
                 Treatment::Wait => (Presence::Member(member.since()), Some("maintenance")),
+                Treatment::Ignore if self.remotes.contains(node) => {
+                    (Presence::Member(member.since()), Some("maintenance"))
+                }
+                Treatment::Fence if self.remotes.contains(node) => {
+                    (Presence::Lost, Some(pengine::UNREACHABLE_ATTRIBUTE))
+                }
                 Treatment::Fence => (Presence::Member(member.since()), Some("terminate")),
                 Treatment::Ignore => (Presence::Down, None),
             };
@@ -107,6 +113,7 @@ impl Controller {
         // nor fenced. A coordinator starts nothing, and other starts still wait for the fencing.
         let is_coordinator = self.duty() == Duty::Coordinator;
         let lacks_quorum = is_coordinator && !self.view.quorate && stops_resources;
+        self.show_absent_remotes(&mut section, lacks_quorum);
         let awaits_fencing =
             |node: NodeId| (is_coordinator && self.view.quorate) || self.fencings.is_awaited(node);
         for node in self.nodelist.keys().copied() {
@@ -209,7 +216,7 @@ pub(super) fn has_history(section: &Element, node: NodeId, resource: &str) -> bo
 /// Returns the operation history of a resource on a node.
 fn history<'a>(section: &'a Element, node: NodeId, resource: &str) -> Option<&'a Element> {
     let id = node.to_string();
-    let state = section.children().find(|state| state.id() == Some(&id))?;
+    let state = section.children().find(|state| status::is_state_of(state, &id))?;
     status::history_of(state, resource)
 }
 
@@ -219,8 +226,8 @@ fn history_mut<'a>(
     resource: &str,
 ) -> Option<&'a mut Element> {
     let id = node.to_string();
-    let all =
-        find_mut(section, |state| state.id() == Some(&id))?.at_mut(&["lrm", "lrm_resources"])?;
+    let all = find_mut(section, |state| status::is_state_of(state, &id))?
+        .at_mut(&["lrm", "lrm_resources"])?;
     find_mut(all, |one| one.id() == Some(resource))
 }
 

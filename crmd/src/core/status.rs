@@ -4,7 +4,7 @@
 //! The DC owns the section. Every member applies the same [`StatusChange`] values with [`apply`],
 //! so that any member can serve `cibadmin -Q` locally.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
@@ -34,6 +34,36 @@ pub enum Presence {
     Lost,
     /// The node is not a member and is known to run no resources.
     Down,
+}
+
+/// The attribute of a remote node's `<node_state>` that has its [`NodeId`]. The `id` is its name.
+const REMOTE_ID: &str = "remote-id";
+
+/// A fact in the `<node_state>` of a remote node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum RemoteMark {
+    /// The node was confirmed off at this time, and has not been connected since.
+    Fenced(WallTime),
+    /// The node's connection resource was stopped while the link worked.
+    Closed,
+    /// Whether the scheduler leaves the node alone.
+    Maintenance(bool),
+}
+
+impl RemoteMark {
+    fn attribute(self) -> (&'static str, String) {
+        match self {
+            Self::Fenced(time) => ("node_fenced", time.secs().to_string()),
+            Self::Closed => ("closed", "true".to_owned()),
+            Self::Maintenance(is_on) => ("node_in_maintenance", u8::from(is_on).to_string()),
+        }
+    }
+
+    /// Returns `true` if a `<node_state>` has this mark.
+    pub(super) fn is_on(self, state: &Element) -> bool {
+        let (name, value) = self.attribute();
+        state.get(name) == Some(&value)
+    }
 }
 
 /// A change of the status section.
@@ -74,6 +104,8 @@ pub enum StatusChange {
     ForgetHistory { node: NodeId },
     /// Removes a node that is no longer part of the cluster.
     ForgetNode { node: NodeId },
+    /// Marks a remote node. It needs feature level 3.
+    Remote { node: NodeId, mark: RemoteMark },
     /// Sets a transient attribute, or removes it if `value` is `None`.
     Attribute {
         node: NodeId,
@@ -133,19 +165,48 @@ pub fn apply(status: &mut Element, change: &StatusChange) {
         }
         StatusChange::ForgetNode { node } => {
             let id = node.to_string();
-            status.retain_children(|old| old.id() != Some(&id));
+            status.retain_children(|old| !is_state_of(old, &id));
         }
         StatusChange::Attribute { node, set, name, value } => {
             let state = node_state(status, *node);
-            set_attribute(state, &node.to_string(), set.as_deref(), name, value.as_deref());
+            let id = state.id().unwrap_or_default().to_owned();
+            set_attribute(state, &id, set.as_deref(), name, value.as_deref());
+        }
+        StatusChange::Remote { node, mark } => {
+            let (name, value) = mark.attribute();
+            find_node(status, *node).into_iter().for_each(|state| state.set(name, value.as_str()));
         }
     }
+}
+
+/// Returns the ID of the node that a `<node_state>` describes.
+pub(super) fn node_of(state: &Element) -> Option<NodeId> {
+    state.get(REMOTE_ID).or_else(|| state.id())?.parse().ok().map(NodeId)
+}
+
+/// Returns `true` if a `<node_state>` describes the node whose ID is written `id`.
+pub(super) fn is_state_of(state: &Element, id: &str) -> bool {
+    state.get(REMOTE_ID).or_else(|| state.id()) == Some(id)
+}
+
+/// Returns the remote nodes that have a `<node_state>`.
+pub(super) fn remote_nodes(status: &Element) -> BTreeSet<NodeId> {
+    status.children().filter(|state| state.get(REMOTE_ID).is_some()).filter_map(node_of).collect()
+}
+
+/// Adds the `<node_state>` of a remote node that is not connected.
+pub(super) fn add_remote(status: &mut Element, node: NodeId, name: &NodeName) {
+    apply(status, &StatusChange::ForgetNode { node });
+    let state = Element::new("node_state").with("id", name.as_str()).with("remote_node", "true");
+    let mut state = state.with(REMOTE_ID, node.to_string());
+    set_presence(&mut state, name, Presence::Down);
+    status.push(state);
 }
 
 /// Returns the `<node_state>` element of a node.
 pub(super) fn state_of(status: &Element, node: NodeId) -> Option<&Element> {
     let id = node.to_string();
-    status.children().find(|state| state.id() == Some(&id))
+    status.children().find(|state| is_state_of(state, &id))
 }
 
 /// Sets or removes the mark by which the scheduler and the tools recognize an arbitrator.
@@ -161,13 +222,13 @@ pub(super) fn mark_arbitrator(status: &mut Element, node: NodeId, is_arbitrator:
 /// Returns a mutable reference to a node's `<node_state>` element, if it exists.
 fn find_node(status: &mut Element, node: NodeId) -> Option<&mut Element> {
     let id = node.to_string();
-    history::find_mut(status, |child| child.id() == Some(&id))
+    history::find_mut(status, |child| is_state_of(child, &id))
 }
 
 /// Returns a mutable reference to a node's `<node_state>` element, creating it if necessary.
 fn node_state(status: &mut Element, node: NodeId) -> &mut Element {
     let id = node.to_string();
-    if status.children().all(|child| child.id() != Some(&id)) {
+    if status.children().all(|child| !is_state_of(child, &id)) {
         let before = |child: &Element| child.id().and_then(|id| id.parse().ok()) < Some(node.0);
         let at = status.children().take_while(|child| before(child)).count();
         let made = Element::new("node_state").with("id", id);
@@ -187,6 +248,15 @@ fn set_presence(state: &mut Element, name: &NodeName, presence: Presence) {
         Presence::Down => (0, "down", "down"),
     };
     state.set("uname", name.as_str());
+    if state.get(REMOTE_ID).is_some() {
+        let is_connected = matches!(presence, Presence::Member(_) | Presence::Pending(_));
+        state.set("in_ccm", is_connected.to_string());
+        if is_connected {
+            state.set("node_fenced", "0");
+            state.unset(RemoteMark::Closed.attribute().0);
+        }
+        return;
+    }
     state.set("in_ccm", since.to_string());
     state.set("crmd", since.to_string());
     state.set("crm-debug-origin", "do_state_transition");

@@ -77,6 +77,12 @@ pub enum Waiting {
         /// The resources whose stop failed and will not be retried.
         stuck: Vec<String>,
     },
+    /// A remote node may run resources, and no member has a connection to it.
+    RemoteNode {
+        node: NodeName,
+        /// The time until the node is fenced, in milliseconds.
+        remaining_ms: u64,
+    },
     /// The whole cluster is in maintenance mode.
     Maintenance,
 }

@@ -628,8 +628,20 @@ impl Executor {
         token
     }
 
+    /// Returns `true` if any resource may be active.
+    pub fn has_active_resources(&self) -> bool {
+        self.lanes
+            .values()
+            .any(|lane| lane.activity != lane::Activity::Inactive || lane.active.is_some())
+    }
+
     fn can_start_requested(&self) -> bool {
-        self.running.len() - self.repeats_running < self.capacity.current_limit()
+        // A connection to a remote node only waits, perhaps for a minute, so it takes no slot.
+        let takes_slot =
+            |one: &&Running| !one.repeat && !model::remote::is_connection(&one.job.operation.agent);
+        let limit = self.capacity.current_limit();
+        self.running.len() - self.repeats_running < limit
+            || self.running.values().filter(takes_slot).count() < limit
     }
 
     fn can_start_repeat(&self) -> bool {

@@ -7,6 +7,7 @@ use crmd::core::attributes::{self, Changed, SetAttribute};
 use crmd::core::interface::{Duty, RequiredEntry};
 use crmd::core::{self as controller, Now};
 use membership::raft::{self, Rejection, RequestId};
+use model::remote::ToRemote;
 use model::{ExitCode, NodeId};
 use status::problem::ProblemKind;
 
@@ -326,6 +327,12 @@ impl NodeCore {
         out: &mut Vec<Output>,
     ) {
         match effect {
+            controller::Effect::Executor { node, command } if self.is_remote(node) => {
+                self.send_through_router(now, node, ToRemote::Command(command), out);
+            }
+            controller::Effect::MayLeave { node } if self.is_remote(node) => {
+                self.send_through_router(now, node, ToRemote::MayLeave, out);
+            }
             controller::Effect::Executor { node, command } => {
                 if node == self.settings.me {
                     self.command_own_executor(command, out);
@@ -423,7 +430,8 @@ impl NodeCore {
                     self.notify_attributes(now, attributes::Event::Set(stay));
                     return;
                 }
-                if changed.node == self.settings.me && !changed.name.starts_with('#') {
+                let router = self.controller.router(changed.node).unwrap_or(changed.node);
+                if router == self.settings.me && !changed.name.starts_with('#') {
                     self.record_server_state(now, &changed, out);
                     let happened = AlertEvent::Attribute {
                         node: self.name_of(changed.node),
@@ -529,7 +537,7 @@ impl NodeCore {
     /// Returns a node's name, or `node <ID>` if the name is unknown.
     pub fn name_of(&self, node: NodeId) -> String {
         let removed = || self.controller.seen_nodes().find(|seen| seen.0 == node);
-        match self.settings.nodelist.get(&node) {
+        match self.settings.nodelist.get(&node).or_else(|| self.controller.remote_name(node)) {
             Some(name) => name.to_string(),
             None => removed().map_or_else(|| format!("node {node}"), |(_, name)| name.to_owned()),
         }

@@ -225,7 +225,8 @@ impl NodeCore {
         // A node that was removed from corosync.conf may still run resources.
         let removed = || self.controller.seen_nodes().find(|seen| seen.1 == name);
         let known = by_name.or_else(by_id).map(|(node, name)| (*node, name.as_str()));
-        match known.or_else(removed) {
+        let remote = || Some((self.controller.remote_id(name)?, name));
+        match known.or_else(remote).or_else(removed) {
             Some((node, name)) => {
                 let boot = self.controller.boot_to_fence(node);
                 Target { name: name.to_owned(), node: Some(node), boot: Some(boot) }
@@ -276,7 +277,9 @@ impl NodeCore {
             let text = format!("{name} is no node of this cluster");
             return Outcome::refused(ExitCode::NoSuch, text);
         };
-        if self.view.members.contains_key(&node) {
+        if self.view.members.contains_key(&node)
+            || self.controller.remote_boots().any(|one| one.0 == node)
+        {
             let text = format!(
                 "{name} is not off: its heartbeats arrive; 'pcs stonith fence {name}' switches it off"
             );
@@ -381,6 +384,12 @@ impl NodeCore {
             .iter()
             .filter(|(node, _)| !self.view.members.contains_key(*node))
             .map(|(node, name)| (*node, name.clone()))
+            .chain(
+                self.controller
+                    .remote_nodes()
+                    .filter(|one| !one.is_connected)
+                    .map(|one| (one.id, one.name)),
+            )
             .collect();
         for (node, name) in absent {
             let target = self.target(name.as_str());

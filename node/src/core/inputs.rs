@@ -123,6 +123,7 @@ impl NodeCore {
                 if matches!(command, ExecutorCommand::Join { .. }) {
                     // A DC treats a lease as forgotten if no member that has joined knows it.
                     self.send_leases(now, from, out);
+                    self.send_links(now, from, out);
                 }
                 self.handle_executor_command(from, command, out);
             }
@@ -133,6 +134,7 @@ impl NodeCore {
             PeerMessage::Lockspaces(message) => {
                 self.handle_lockspace_message(now, from, message, out);
             }
+            PeerMessage::Remotes(message) => self.handle_remote_message(now, from, message, out),
             PeerMessage::Report(report) => {
                 if matches!(report, ExecutorReport::History { .. }) {
                     // An executor sends its history in response to this node's join command, so the
@@ -263,6 +265,7 @@ impl NodeCore {
         self.links.insert(node);
         self.tell_dlm(dlm::core::link::FromNode::Interrupted(node), out);
         self.send(node, PeerMessage::ping(), out);
+        self.send_links(now, node, out);
         self.send_leases(now, node, out);
         self.notify_fencer(now, stonithd::core::Event::Connected { node });
         self.resend_responses(node, out);

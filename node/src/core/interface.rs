@@ -19,6 +19,7 @@ use super::alerts::AlertCall;
 use super::host_facts::{HostFacts, Incident};
 use super::message::{DlmInput, Outcome, PeerMessage, ToolId, ToolRequest};
 use super::names::Nodelist;
+use super::remote_io::{RemoteInput, RemoteOutput};
 use super::tickets::TicketFile;
 use super::work::{Job, JobDone};
 
@@ -194,6 +195,8 @@ pub enum Input {
     WatchdogExpected,
     /// An event on the connection to the local `dlm_controld`.
     Dlm(DlmInput),
+    /// An event on a connection to a remote node, or a request of its agent.
+    Remote(RemoteInput),
     /// A periodic timer tick.
     Tick,
 }
@@ -238,6 +241,8 @@ pub enum Output {
     SuspendHeartbeats(bool),
     /// Send a message to the local `dlm_controld`.
     Dlm(dlm::core::link::FromNode),
+    /// Act on a connection to a remote node.
+    Remote(RemoteOutput),
     /// Send a response to a tool.
     Reply { id: ToolId, outcome: Outcome },
     /// Run the scheduler.

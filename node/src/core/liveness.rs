@@ -161,6 +161,7 @@ impl NodeCore {
     pub(super) fn handle_ping_response(&mut self, now: Now, from: NodeId, outcome: &Outcome) {
         self.pings.peer_responded(from);
         self.peer_reports.note(from, outcome);
+        self.remote_links.links.values_mut().for_each(|link| link.note_witness(from));
         if outcome.code == ExitCode::Unavailable {
             self.report_fault(now, from, Fault::Executor);
         }

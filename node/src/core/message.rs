@@ -5,9 +5,11 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use crmd::core::attributes::{AttributeChange, SetAttribute};
+use crmd::core::link::Links;
 use crmd::core::status::StatusUpdate;
 use dlm::core::{link, table};
-use model::{BootId, ExecutorCommand, ExecutorReport, ExitCode, NodeId, ResourceId};
+use model::remote::ToRemote;
+use model::{BootId, ExecutorCommand, ExecutorReport, ExitCode, NodeId, NodeName, ResourceId};
 
 use super::decisions::{Decision, Subject};
 use super::journal::JournalMessage;
@@ -65,6 +67,20 @@ pub enum PeerMessage {
     TicketLeases(Vec<LeaseReport>),
     /// A message about lockspaces. It needs feature level 3.
     Lockspaces(LockspaceMessage),
+    /// A message about remote nodes. It needs feature level 3.
+    Remotes(RemoteMessage),
+}
+
+/// A message between node daemons about remote nodes.
+#[allow(clippy::large_enum_variant, reason = "commands and reports are most of them")]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum RemoteMessage {
+    /// All connections of the sender.
+    Links(Links),
+    /// A message of the DC for a remote node to which the receiver has the connection.
+    Forward { name: NodeName, message: ToRemote },
+    /// A report of a remote node's executor for the DC.
+    Report { name: NodeName, report: ExecutorReport },
 }
 
 /// A message between node daemons about lockspaces.

@@ -48,6 +48,8 @@ mod names;
 pub mod node_core;
 mod peer_reports;
 mod problems;
+mod remote_io;
+mod remotes;
 pub mod sbd_report;
 mod size;
 mod state;
@@ -70,6 +72,7 @@ pub use interface::{DocumentParts, Input, LogProgress, Output, Settings};
 pub use message::DlmInput;
 pub use names::Nodelist;
 pub use node_core::NodeCore;
+pub use remote_io::{LinkEvent, RemoteInput, RemoteOutput};
 
 /// The time within which a restarted node daemon in a two-node cluster keeps the quorum that it had
 /// before the restart. After a longer absence, the other node may have changed the configuration on

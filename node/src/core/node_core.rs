@@ -15,7 +15,7 @@ use crmd::core::interface::{Duty, Identity};
 use crmd::core::{Controller, Now};
 use membership::raft::record::Base;
 use membership::raft::{self, Consensus, Leadership};
-use model::{NodeId, NodeName, View};
+use model::{BootId, NodeId, NodeName, View};
 use stonithd::core::Fencer;
 
 use super::alerts::AlertEvent;
@@ -24,10 +24,11 @@ use super::journal::Journal;
 use super::message::PeerMessage;
 use super::names::Nodelist;
 use super::peer_reports::PeerReports;
+use super::remotes::Terms;
 use super::state::{
     Admitted, AlertedFencings, DlmClient, GoingAlone, KeptAttributes, Leaving, Listening,
     LogRequests, Mandate, OwnExecutor, PendingDecisions, PendingRequests, Pings, Policy, Postponed,
-    Problems, SmallQuorum, StoppedLog, Succession, Withdrawal,
+    Problems, RemoteLinks, SmallQuorum, StoppedLog, Succession, Withdrawal,
 };
 use super::store::Store;
 use super::tickets::Tickets;
@@ -78,6 +79,11 @@ pub struct NodeCore {
     pub(super) unwritten: PendingDecisions,
     pub(super) tickets: Tickets,
     pub(super) dlm: DlmClient,
+    pub(super) remote_links: RemoteLinks,
+    /// What this node has last told its remote nodes.
+    pub(super) remote_terms: Terms,
+    /// The boots of remote nodes that the attribute store knows.
+    pub(super) remote_boots: BTreeMap<NodeId, BootId>,
     pub(super) peer_reports: PeerReports,
     /// The earliest time at which this node, as the DC, proposes a higher feature level.
     pub(super) raise_level_at: model::Monotonic,
@@ -172,6 +178,9 @@ impl NodeCore {
             unwritten: PendingDecisions::default(),
             tickets: Tickets::default(),
             dlm: DlmClient::default(),
+            remote_links: RemoteLinks::default(),
+            remote_terms: Terms::default(),
+            remote_boots: BTreeMap::new(),
             peer_reports: PeerReports::default(),
             raise_level_at: now.monotonic,
             offers_refused: BTreeSet::new(),
@@ -293,6 +302,7 @@ impl NodeCore {
             }
             Input::WatchdogExpected => self.expect_watchdog(now),
             Input::Dlm(input) => self.handle_dlm_input(now, input, out),
+            Input::Remote(input) => self.handle_remote_input(now, input, out),
             Input::Tick => {
                 self.notify_consensus(now, raft::Event::Tick);
                 self.notify_controller(now, crmd::core::Event::Tick);
@@ -344,6 +354,8 @@ impl NodeCore {
             self.update_duty(now, out);
             self.update_lockspaces(now, out);
             self.watch_lockspaces(now, out);
+            self.update_remote_links(now, out);
+            self.publish_remote_boots(now);
             self.publish_returned_voters(now);
             self.update_dispensable(now);
             self.resume_postponed(now, out);

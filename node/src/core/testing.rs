@@ -629,6 +629,7 @@ impl Cluster {
                 Output::SaveDocument(_) => self.host(id).documents += 1,
                 Output::Dlm(message) => self.host(id).for_dlm.push(message),
                 Output::StopFenceAgent { .. }
+                | Output::Remote(_)
                 | Output::Archive { .. }
                 | Output::KeepBeforeSplit(_)
                 | Output::Alert(_)

@@ -241,7 +241,7 @@ impl NodeCore {
 
     fn node_named(&self, name: &str) -> Option<NodeId> {
         let by_name = self.settings.nodelist.iter().find(|(_, known)| known.as_str() == name);
-        by_name.map(|(id, _)| *id).or_else(|| {
+        by_name.map(|(id, _)| *id).or_else(|| self.controller.remote_id(name)).or_else(|| {
             let id = NodeId(name.parse().ok()?);
             self.settings.nodelist.contains_key(&id).then_some(id)
         })

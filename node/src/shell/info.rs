@@ -125,7 +125,7 @@ pub(super) fn resolve(core: &NodeCore, text: &str) -> Option<NodeId> {
         return Some(settings.me);
     }
     let by_name = settings.nodelist.iter().find(|(_, name)| name.as_str() == text);
-    by_name.map(|(id, _)| *id).or_else(|| {
+    by_name.map(|(id, _)| *id).or_else(|| core.controller().remote_id(text)).or_else(|| {
         let id = NodeId(text.parse().ok()?);
         settings.nodelist.contains_key(&id).then_some(id)
     })
@@ -154,7 +154,10 @@ pub(super) fn attributes(
         .filter(|change| wanted.is_none_or(|id| id == change.node))
         .filter(|change| name.is_none_or(|name| name == change.name))
         .filter_map(|change| {
-            let node = nodelist.get(&change.node)?.to_string();
+            let node = nodelist
+                .get(&change.node)
+                .or_else(|| core.controller().remote_name(change.node))?
+                .to_string();
             Some((node, change.name.clone(), change.value.clone()?))
         })
         .collect())

@@ -31,6 +31,7 @@ mod publisher;
 mod quorum_device;
 mod quorum_memory;
 mod reload;
+mod remote_links;
 mod restricted;
 mod run;
 mod sbd_report;

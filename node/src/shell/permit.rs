@@ -12,32 +12,54 @@ use tonic::transport::server::UdsConnectInfo;
 
 use cib::Element;
 use cib::acl::{self, Permissions};
+use model::NodeName;
 use wire::tools::Caller;
 
 /// The user who owns the cluster's files.
 const OWNER: &str = "hacluster";
 
-/// A local user who has connected to the tools' socket.
+/// The group that access lists see for a user on a remote node.
+const REMOTE_GROUP: &str = "pacemaker-remote";
+
+/// A user who has connected to the tools' socket of a remote node.
+#[derive(Clone, Debug)]
+pub(crate) struct RemoteUser {
+    pub(crate) node: NodeName,
+    pub(crate) uid: u32,
+}
+
+/// A user who has connected to the tools' socket, here or on a remote node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct LocalUser {
     uid: u32,
     /// The user name, or the UID if it has no name.
     name: String,
+    remote_node: Option<NodeName>,
 }
 
 impl LocalUser {
     /// Identifies the user from the connection's peer credentials.
     pub(crate) fn of(extensions: &tonic::Extensions) -> Result<Self, Status> {
+        if let Some(RemoteUser { node, uid }) = extensions.get().cloned() {
+            let name = if uid == 0 { "root".to_owned() } else { uid.to_string() };
+            return Ok(Self { uid, name, remote_node: Some(node) });
+        }
         let credentials = extensions.get::<UdsConnectInfo>().and_then(|info| info.peer_cred);
         let Some(credentials) = credentials else {
             return Err(Status::unauthenticated("the kernel does not say who asks"));
         };
         let uid = credentials.uid();
         if uid == 0 {
-            return Ok(Self { uid, name: "root".to_owned() });
+            return Ok(Self { uid, name: "root".to_owned(), remote_node: None });
         }
         let user = User::from_uid(Uid::from_raw(uid)).ok().flatten();
-        Ok(Self { uid, name: user.map_or_else(|| uid.to_string(), |user| user.name) })
+        let name = user.map_or_else(|| uid.to_string(), |user| user.name);
+        Ok(Self { uid, name, remote_node: None })
+    }
+
+    /// Returns the remote node on which the user is, if any.
+    pub(crate) fn remote_node(&self) -> Option<&NodeName> {
+        self.remote_node.as_ref()
     }
 
     /// Returns `true` if this user may act as other users. That applies to root, hacluster and the
@@ -50,6 +72,11 @@ impl LocalUser {
     /// user.
     pub(crate) fn caller(&self, claimed: Option<Caller>, document: &Element) -> Caller {
         let claimed = claimed.unwrap_or_default();
+        if let Some(node) = self.remote_node.as_ref().filter(|_| acl::enabled(document)) {
+            // The cluster does not trust the user accounts of a remote node.
+            let groups = vec![REMOTE_GROUP.to_owned()];
+            return Caller { user: node.to_string(), client: claimed.client, groups };
+        }
         let user = if !self.is_trusted() {
             self.name.clone()
         } else if claimed.user.is_empty() {
@@ -141,7 +168,7 @@ mod tests {
     }
 
     fn peer(uid: u32, name: &str) -> LocalUser {
-        LocalUser { uid, name: name.to_owned() }
+        LocalUser { uid, name: name.to_owned(), remote_node: None }
     }
 
     fn claims(user: &str) -> Option<Caller> {

@@ -31,6 +31,7 @@ use super::peers::PeerInput;
 use super::planner::Planner;
 use super::publisher::Publisher;
 use super::reload::{ReloadOrigin, Reread, Rereads};
+use super::remote_links::RemoteLinks;
 use super::sbd_report::SbdClient;
 use super::storage::Storage;
 use super::ticks::Ticks;
@@ -58,6 +59,7 @@ pub(super) struct Components {
     pub(super) storage: Storage,
     pub(super) executor: ExecutorLink,
     pub(super) dlm: DlmLink,
+    pub(super) remotes: RemoteLinks,
     pub(super) planner: Planner,
     pub(super) fence_agents: FenceAgents,
     pub(super) checks: LivenessChecks,
@@ -156,6 +158,7 @@ impl Daemon {
                 }
                 Some(inputs) = self.io.planner.next() => inputs.into_iter().for_each(|input| self.step(input)),
                 Some(input) = self.io.dlm.next() => self.step(Input::Dlm(input)),
+                Some(input) = self.io.remotes.next() => self.step(Input::Remote(input)),
                 Some(input) = self.io.alerts.next() => self.step(input),
                 Some(input) = self.io.fence_agents.next() => self.step(input),
                 Some(input) = self.io.checks.next() => self.step(input),
@@ -442,6 +445,7 @@ impl Daemon {
                 }
                 Output::Executor(command) => self.io.executor.send(command),
                 Output::Dlm(message) => self.io.dlm.send(&message),
+                Output::Remote(output) => self.io.remotes.carry_out(output),
                 Output::PingExecutor => self.io.checks.ping_executor(),
                 Output::RestartExecutor => self.io.checks.restart_executor(),
                 Output::TestOwnPort => self.io.checks.test_own_port(),

@@ -25,7 +25,7 @@ use membership::raft::log_store::LogStore;
 use membership::seal::AuthKey;
 use model::{Incarnation, NodeName, Paths};
 
-use crate::core::{NodeCore, Settings};
+use crate::core::{Input, NodeCore, Settings};
 
 use super::alerts::Alerts;
 use super::bootstrap::Bootstrap;
@@ -55,6 +55,7 @@ use super::peers::Peers;
 use super::publisher::Publisher;
 use super::quorum_memory::QuorumMemory;
 use super::reload::Rereads;
+use super::remote_links::RemoteLinks;
 use super::run::{Components, Daemon, End};
 use super::sbd_report::SbdClient;
 use super::scheduler::Scheduler;
@@ -356,12 +357,20 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
     super::deleted_files::watch(paths, &conf, tool_sender.clone())
         .map_err(|e| cannot("the thread that restores deleted files", &e))?;
     let _of_tools = large.enter();
-    tools::serve(&paths.node_socket(), &paths.uidgid_dir(), tool_sender, published)
-        .map_err(|e| fatal(format!("cannot listen on {}: {e}", paths.node_socket().display())))?;
+    let remote_tools =
+        tools::serve(&paths.node_socket(), &paths.uidgid_dir(), tool_sender, published).map_err(
+            |e| fatal(format!("cannot listen on {}: {e}", paths.node_socket().display())),
+        )?;
     core.note_conf_warnings(now, conf.warnings.iter().map(|warning| warning.in_file(&conf.file)));
     let files = (file_writer.sender, file_writer.write_error);
     let dlm = DlmLink::bind(&paths.dlm_socket(), own_addresses.first().map(SocketAddr::ip))
         .map_err(|e| fatal(format!("cannot listen on {}: {e}", paths.dlm_socket().display())))?;
+    let (remotes, restored) = RemoteLinks::bind(paths, remote_tools).map_err(|e| {
+        fatal(format!("cannot listen on {}: {e}", paths.remotes_socket().display()))
+    })?;
+    for input in restored {
+        core.handle(clock.now(), Input::Remote(input), &mut first);
+    }
     let components = Components {
         network: Network::new(me.id, &conf, paths, heartbeats, (peers, peer_inputs)),
         storage: Storage::new(
@@ -374,6 +383,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
         ),
         executor,
         dlm,
+        remotes,
         planner,
         fence_agents: FenceAgents::new(paths),
         checks: LivenessChecks::new(paths.lrmd_socket(), own_addresses),

@@ -9,6 +9,7 @@ use tokio::net::{UnixListener, UnixStream};
 use tokio::sync::{mpsc, oneshot};
 use tokio_stream::wrappers::{ReceiverStream, UnixListenerStream};
 use tokio_stream::{Stream, StreamExt as _};
+use tonic::service::interceptor::InterceptedService;
 use tonic::transport::Server;
 use tonic::{Request, Response, Status};
 
@@ -21,8 +22,9 @@ use wire::tools::{
     QueryRequest, WatchRequest,
 };
 
-use super::permit::{self, LocalUser};
+use super::permit::{self, LocalUser, RemoteUser};
 use super::publisher::Published;
+use super::remote_links::RemoteTools;
 use super::restricted::{self, Visibility};
 use crate::core::host_facts::Incident;
 use crate::core::message::{self, ToolId, ToolRequest};
@@ -56,13 +58,14 @@ pub(crate) enum ToolInput {
     Resolve { node: String, reply: oneshot::Sender<Option<model::NodeId>> },
 }
 
-/// Spawns the server on the tools' socket. It runs until the process exits.
+/// Spawns the server on the tools' socket. It runs until the process exits. Returns the
+/// queue for the connections of tools on remote nodes.
 pub(crate) fn serve(
     socket: &Path,
     uidgid_dir: &Path,
     inputs: mpsc::Sender<ToolInput>,
     published: Published,
-) -> std::io::Result<()> {
+) -> std::io::Result<RemoteTools> {
     match std::fs::remove_file(socket) {
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => return Err(error),
         _ => {}
@@ -74,6 +77,8 @@ pub(crate) fn serve(
     let service = ClusterServer::new(tools)
         .max_decoding_message_size(MESSAGE_MAX)
         .max_encoding_message_size(MESSAGE_MAX);
+    let (remote_tools, streams) = mpsc::unbounded_channel();
+    tokio::spawn(serve_remote_tools(service.clone(), streams));
     tokio::spawn(async move {
         let incoming =
             UnixListenerStream::new(listener).map(|tool| tool.inspect(enlarge_send_buffer));
@@ -82,7 +87,24 @@ pub(crate) fn serve(
             tracing::error!("the node daemon no longer accepts pcs and the other tools: {error}");
         }
     });
-    Ok(())
+    Ok(remote_tools)
+}
+
+async fn serve_remote_tools(
+    service: ClusterServer<Tools>,
+    mut streams: mpsc::UnboundedReceiver<(RemoteUser, tokio::io::DuplexStream)>,
+) {
+    while let Some((user, stream)) = streams.recv().await {
+        let identified =
+            InterceptedService::new(service.clone(), move |mut request: Request<()>| {
+                request.extensions_mut().insert(user.clone());
+                Ok(request)
+            });
+        let incoming = tokio_stream::once(std::io::Result::Ok(stream));
+        if let Err(error) = Server::builder().serve_with_incoming(identified, incoming).await {
+            tracing::warn!("cannot serve a tool on a remote node: {error}");
+        }
+    }
 }
 
 /// Removes all operation histories from the CIB except those of the given primitives and their
@@ -307,8 +329,21 @@ impl Cluster for Tools {
         use wire::tools::action::Kind;
         let peer = LocalUser::of(request.extensions())?;
         let mut request = request.into_inner();
+        let is_remote = peer.remote_node().is_some();
         let (caller, document) = self.resolve_caller(peer, request.caller.take()).await?;
         match &request.kind {
+            // These would act on the node that holds the connection.
+            Some(
+                Kind::Leave(_)
+                | Kind::Reload(_)
+                | Kind::ExpectedVotes(_)
+                | Kind::Unblock(_)
+                | Kind::Recover(_),
+            ) if is_remote => {
+                return Err(Status::permission_denied(
+                    "this is a remote node; run the command on a cluster node",
+                ));
+            }
             Some(
                 Kind::Leave(_)
                 | Kind::Reload(_)
@@ -352,6 +387,9 @@ impl Cluster for Tools {
     ) -> Result<Response<AttributeReply>, Status> {
         let peer = LocalUser::of(request.extensions())?;
         let mut request = request.into_inner();
+        if let Some(node) = peer.remote_node().filter(|_| request.node.is_empty()) {
+            request.node = node.to_string();
+        }
         let (caller, document) = self.resolve_caller(peer, request.caller.take()).await?;
         let query = i32::from(wire::tools::attribute_request::Verb::Query as u8);
         if request.verb == query {
@@ -393,13 +431,20 @@ impl Cluster for Tools {
 
     async fn info(&self, request: Request<InfoRequest>) -> Result<Response<Json>, Status> {
         let peer = LocalUser::of(request.extensions())?;
+        let remote_node = peer.remote_node().cloned();
         let (caller, document) = self.resolve_caller(peer, request.into_inner().caller).await?;
         permit::may_see_status(&caller, &document)?;
         let mut text = live_info(self.inputs.clone()).await.ok_or_else(|| ending(()))?;
-        if let Some(readable) = permit::readable(&caller, &document)? {
+        let readable = permit::readable(&caller, &document)?;
+        if readable.is_some() || remote_node.is_some() {
             let invalid = |error: serde_json::Error| Status::internal(error.to_string());
-            let mut info = serde_json::from_str(&text).map_err(invalid)?;
-            Visibility::of(&document, &readable).filter_info(&mut info);
+            let mut info: status::live::LiveInfo = serde_json::from_str(&text).map_err(invalid)?;
+            if let Some(readable) = readable {
+                Visibility::of(&document, &readable).filter_info(&mut info);
+            }
+            if let Some(node) = remote_node {
+                (info.local_node, info.local_id) = (node.to_string(), 0);
+            }
             text = serde_json::to_string(&info).map_err(invalid)?;
         }
         Ok(Response::new(Json { text }))

@@ -27,14 +27,23 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     }
 }
 
-/// Fails on a live cluster, because remote and guest nodes are supported only in CIB files (`-f`).
-fn check_live(context: &Context) -> Cli {
-    if context.is_live() {
-        return fail(
-            "remote and guest nodes do not work on a running cluster yet; with -f they can be written into a file",
-        );
+/// Adds the node `name` to the CIB with `change`. In a running cluster, also sets up its host.
+fn add(
+    context: &mut Context,
+    name: &str,
+    change: impl Fn(&mut pcs::Environment<'_>) -> pcs::Outcome,
+) -> Cli {
+    let (names, offline) = ([name.to_owned()], crate::hosts::offline(context));
+    let hosts = match context.is_live() {
+        true => context.call(|session| session.hosts_of_remote_nodes(&names, offline))?,
+        false => Vec::new(),
+    };
+    if hosts.is_empty() {
+        return context.change(change);
     }
-    Ok(())
+    let key = context.call(|session| session.prepare_remote_hosts(&hosts, offline))?;
+    context.change(change)?;
+    context.call(|session| session.start_remote_hosts(&hosts, key))
 }
 
 fn add_remote(context: &mut Context, words: &[String]) -> Cli {
@@ -65,8 +74,7 @@ fn add_remote(context: &mut Context, words: &[String]) -> Cli {
         ..Request::default()
     };
     let wait = context.wait()?;
-    check_live(context)?;
-    context.change(|env| remote::add_remote(env, name, address, &request))?;
+    add(context, name, |env| remote::add_remote(env, name, address, &request))?;
     context.wait_until_done(wait)
 }
 
@@ -82,8 +90,7 @@ fn add_guest(context: &mut Context, words: &[String]) -> Cli {
     let [name, id, rest @ ..] = words else { return Err(usage("node add-guest")) };
     let options = words::pairs(rest)?;
     let wait = context.wait()?;
-    check_live(context)?;
-    context.change(|env| remote::add_guest(env, name, id, &options))?;
+    add(context, name, |env| remote::add_guest(env, name, id, &options))?;
     context.wait_until_done(wait)
 }
 
@@ -100,10 +107,22 @@ fn remove(context: &mut Context, words: &[String], command: &'static str, remove
     ])?;
     let [name] = words else { return Err(usage(command)) };
     let wait = super::cib::wait(context)?;
-    check_live(context)?;
     let force = context.force();
+    if !context.is_live() || context.is_plan() {
+        context.change(|env| remove(env, name, force))?;
+        return context.wait_until_done(wait);
+    }
+    let mut removed = remote::names(&context.cib()?);
     context.change(|env| remove(env, name, force))?;
-    context.wait_until_done(wait)
+    let remaining = remote::names(&context.cib()?);
+    removed.retain(|node| !remaining.contains(node));
+    // The executor must run until the cluster has stopped the node's resources.
+    context.wait_until_done(wait.or(Some(admin::DEFAULT_WAIT_TIMEOUT)))?;
+    let offline = crate::hosts::offline(context);
+    context.call(|session| {
+        let hosts = session.hosts_of_remote_nodes(&removed, offline)?;
+        if hosts.is_empty() { Ok(()) } else { session.stop_remote_hosts(&hosts) }
+    })
 }
 
 /// Runs `pcs cluster node rename-cib OLD NEW`.

@@ -1,14 +1,16 @@
-//! The daemons of other packages that `pcs` starts and stops on a host outside the cluster.
+//! The daemons that `pcs` starts and stops on a host outside the cluster.
 
 use std::fmt;
 
-/// A daemon of another package.
+/// A daemon that runs without a node daemon.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Service {
     /// The server of a quorum device.
     Qnetd,
     /// A booth arbitrator with the configuration of this name.
     Booth(String),
+    /// The executor of a remote node.
+    Remote,
 }
 
 impl Service {
@@ -16,7 +18,7 @@ impl Service {
     pub fn named(unit: &str) -> Option<Self> {
         match unit.strip_prefix("booth@") {
             Some(name) => crate::booth::is_instance_name(name).then(|| Self::Booth(name.into())),
-            None => (unit == "corosync-qnetd").then_some(Self::Qnetd),
+            None => [Self::Qnetd, Self::Remote].into_iter().find(|one| one.to_string() == unit),
         }
     }
 
@@ -24,6 +26,7 @@ impl Service {
         match self {
             Self::Qnetd => "corosync-qnetd",
             Self::Booth(_) => "boothd",
+            Self::Remote => model::remote::PROGRAM,
         }
     }
 
@@ -32,6 +35,7 @@ impl Service {
         match self {
             Self::Qnetd => "corosync-qnetd",
             Self::Booth(_) => "booth",
+            Self::Remote => "systole",
         }
     }
 }
@@ -41,6 +45,7 @@ impl fmt::Display for Service {
         match self {
             Self::Qnetd => f.write_str("corosync-qnetd"),
             Self::Booth(name) => write!(f, "booth@{name}"),
+            Self::Remote => f.write_str("pacemaker_remote"),
         }
     }
 }

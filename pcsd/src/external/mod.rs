@@ -1,4 +1,5 @@
-//! Supervises corosync-qnetd and booth arbitrators on a host without systemd.
+//! Supervises corosync-qnetd, booth arbitrators and the executor of a remote node on a host without
+//! systemd.
 //!
 //! The daemons outlive pcsd, and the next pcsd adopts them.
 
@@ -32,6 +33,8 @@ const RESTART_DELAY_MAX: Duration = Duration::from_secs(10);
 
 /// The time between SIGTERM and SIGKILL.
 const STOP_TIMEOUT: Duration = Duration::from_secs(10);
+/// The same for the executor of a remote node, which waits until its resources have moved.
+const REMOTE_STOP_TIMEOUT: Duration = Duration::from_secs(30 * 60);
 
 /// The supervisor of the daemons of other packages. Cloning it is cheap.
 #[derive(Clone, Debug)]
@@ -151,11 +154,12 @@ async fn keep_running(
     mut stopped: oneshot::Receiver<Signal>,
 ) {
     let mut delay = RESTART_DELAY_FIRST;
+    let timeout = if *service == Service::Remote { REMOTE_STOP_TIMEOUT } else { STOP_TIMEOUT };
     loop {
         if let Some(mut running) = process.take() {
             tokio::select! {
                 signal = &mut stopped => match signal {
-                    Ok(signal) => return running.end(signal, STOP_TIMEOUT).await,
+                    Ok(signal) => return running.end(signal, timeout).await,
                     // pcsd exits. The daemon and its pid file stay for the next pcsd.
                     Err(_) => return std::future::pending().await,
                 },

@@ -99,6 +99,9 @@ impl Launcher {
     }
 
     pub(super) fn find_program(&self, service: &Service) -> Result<PathBuf, RequestError> {
+        if *service == Service::Remote {
+            return Ok(self.own_program.clone());
+        }
         let (program, package) = (service.program(), service.package());
         let search_path = exec::agent_environment().remove("PATH").unwrap_or_default();
         let mut candidates = search_path.split(':').map(|place| self.paths.at(place).join(program));
@@ -128,7 +131,7 @@ impl Launcher {
             tracing::warn!("a new pcsd cannot adopt {service}: {}", model::with_causes(&error));
         }
         let timeout = match service {
-            Service::Qnetd => READY_TIMEOUT,
+            Service::Qnetd | Service::Remote => READY_TIMEOUT,
             Service::Booth(_) => BOOTH_READY_TIMEOUT,
         };
         tokio::select! {
@@ -150,6 +153,11 @@ impl Launcher {
     fn command(&self, service: &Service) -> Result<Command, RequestError> {
         let program = self.find_program(service)?;
         match service {
+            Service::Remote => {
+                let mut command = Command::new(program);
+                command.arg0(service.program());
+                Ok(command)
+            }
             Service::Booth(name) => {
                 let mut command = Command::new(program);
                 command.args(["daemon", "-S", "-c", name]);

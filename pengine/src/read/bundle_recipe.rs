@@ -168,13 +168,18 @@ impl Recipe {
         Some(Element::new("clone").with("id", id).with_child(set).with_child(inner.clone()))
     }
 
+    /// Returns the ID of the resource that runs a replica's container.
+    pub(crate) fn container_id(&self, place: &ReplicaAddress) -> String {
+        sanitized(&format!("{}-{}-{}", self.name, self.launcher.name(), place.number))
+    }
+
     /// Builds the resource that runs a replica's container.
     pub(crate) fn container_element(
         &self,
         place: &ReplicaAddress,
         all: &[ReplicaAddress],
     ) -> Element {
-        let id = sanitized(&format!("{}-{}-{}", self.name, self.launcher.name(), place.number));
+        let id = self.container_id(place);
         let (volumes, directories) = self.volumes(place);
         let mut parameters = vec![
             ("image", self.image.clone()),

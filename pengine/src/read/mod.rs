@@ -10,5 +10,6 @@ pub(crate) mod migration_history;
 pub(crate) mod node_status;
 pub(crate) mod playback;
 pub(crate) mod remote;
+pub(crate) mod remote_names;
 pub(crate) mod resource_options;
 pub(crate) mod unpacked;

@@ -14,6 +14,10 @@ use crate::basics::values;
 use crate::read::unpacked::Unpacked;
 use crate::state::cluster::{Cluster, QuorumPolicy};
 
+/// The node attribute with which the controller marks a remote node that may run resources and has
+/// had no connection for too long. It is fenced without further attempts to connect.
+pub const UNREACHABLE_ATTRIBUTE: &str = "#unreachable";
+
 /// Unpacks the whole status section.
 pub(crate) fn unpack(unpacked: &mut Unpacked) {
     crate::read::unpacked::tickets(&mut unpacked.cluster);
@@ -303,10 +307,20 @@ fn unpack_histories(unpacked: &mut Unpacked, status: &Element, all: bool) -> boo
             remote_attributes(cluster, node, state);
         }
         crate::read::history::unpack_node(unpacked, node, state);
+        fence_if_unreachable(unpacked, node);
         unpacked.cluster[node].unpacked = true;
         any = true;
     }
     any
+}
+
+fn fence_if_unreachable(unpacked: &mut Unpacked, node: NodeIx) {
+    let Unpacked { cluster, book, .. } = unpacked;
+    if cluster[node].remote && cluster.attribute(node, UNREACHABLE_ATTRIBUTE).is_some() {
+        book.fence_node(cluster, node, "it may run resources and cannot be reached", false);
+        cluster[node].unseen = false;
+        cluster[node].online = false;
+    }
 }
 
 fn remote_attributes(cluster: &mut Cluster, node: NodeIx, state: &Element) {

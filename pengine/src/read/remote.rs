@@ -10,7 +10,7 @@ use crate::state::cluster::{Cluster, Node};
 
 /// Returns an element's meta-attributes, ignoring rules and scores, which must not affect whether a
 /// node exists. The last value of a name wins.
-fn meta(document: &Element, element: &Element) -> Pairs {
+pub(super) fn meta(document: &Element, element: &Element) -> Pairs {
     let context = Context { document: Some(document), ..Context::default() };
     let sets = element.children_named("meta_attributes").filter_map(|set| context.resolve(set));
     let all = sets.flat_map(Element::children).filter_map(|pair| context.resolve(pair));
@@ -19,7 +19,7 @@ fn meta(document: &Element, element: &Element) -> Pairs {
 }
 
 /// Returns the top-level and grouped primitives, which are the only ones that can define nodes.
-fn primitives(document: &Element) -> Vec<&Element> {
+pub(super) fn primitives(document: &Element) -> Vec<&Element> {
     let Some(resources) = document.at(&["configuration", "resources"]) else { return Vec::new() };
     let mut found = Vec::new();
     for element in resources.children() {

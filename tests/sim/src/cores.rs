@@ -336,6 +336,7 @@ impl World {
                 | Output::KeepBeforeSplit(_)
                 | Output::KeepDecisions(_)
                 | Output::Alert(_)
+                | Output::Remote(_)
                 | Output::SaveInput { .. }
                 | Output::Announce(_) => {}
             }

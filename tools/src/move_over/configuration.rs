@@ -8,6 +8,10 @@ use super::finding::Finding;
 
 const NOT_YET: &str = "Systole does not run this yet; remove it, or stay with Pacemaker";
 
+/// The remedy for a node or container that runs Pacemaker's executor.
+const OTHER_PROTOCOL: &str = "remove it before the move; afterwards install Systole on that host or \
+                              in the image, and add it again";
+
 /// The agents whose daemons need corosync's libraries, each with the remedy.
 const NEED_COROSYNC: [(&str, &str); 2] = [
     ("o2cb", "remove it; OCFS2 needs only ocf:pacemaker:controld since Linux 3.14"),
@@ -26,22 +30,25 @@ pub(super) fn unsupported(document: &Element, conf: &Conf) -> Vec<Finding> {
         let text = format!("the quorum device would not vote: {error}");
         all.push(Finding::blocker(text, "correct the section 'device' of corosync.conf"));
     }
-    let mut lacks = |text: String| all.push(Finding::blocker(text, NOT_YET));
+    let mut lacks = |text: String, remedy| all.push(Finding::blocker(text, remedy));
     for element in document.child("configuration").into_iter().flat_map(Element::descendants) {
         let id = element.id().unwrap_or_default();
         match element.name() {
-            "bundle" => lacks(format!("{id} is a bundle")),
+            "bundle" => lacks(format!("{id} is a bundle"), OTHER_PROTOCOL),
             "nvpair" if element.get("name") == Some("remote-node") => {
-                lacks(format!("{} is a guest node", element.get("value").unwrap_or(id)));
+                lacks(
+                    format!("{} is a guest node", element.get("value").unwrap_or(id)),
+                    OTHER_PROTOCOL,
+                );
             }
             _ => {}
         }
     }
     for (agent, id) in agents(document) {
         if agent.is_remote() {
-            lacks(format!("{id} is a remote node"));
+            lacks(format!("{id} is a remote node"), OTHER_PROTOCOL);
         } else if ["nagios", "upstart"].contains(&agent.standard.as_str()) {
-            lacks(format!("{id} has an agent of the class {}", agent.standard));
+            lacks(format!("{id} has an agent of the class {}", agent.standard), NOT_YET);
         }
     }
     for (agent, id) in agents(document).into_iter().filter(|(agent, _)| agent.standard == "ocf") {
@@ -117,7 +124,8 @@ mod tests {
         found
             .into_iter()
             .filter(|finding| {
-                finding.remedy == NOT_YET || finding.text.ends_with("corosync itself")
+                [NOT_YET, OTHER_PROTOCOL].contains(&&*finding.remedy)
+                    || finding.text.ends_with("corosync itself")
             })
             .map(|finding| finding.text)
             .collect()

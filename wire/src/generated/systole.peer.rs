@@ -14,7 +14,7 @@ pub struct Hello {
 pub struct Message {
     #[prost(
         oneof = "message::Kind",
-        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19"
+        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20"
     )]
     pub kind: ::core::option::Option<message::Kind>,
 }
@@ -108,6 +108,9 @@ pub mod message {
         /// A `node::core::lockspaces::LockspaceMessage` as JSON.
         #[prost(bytes, tag = "19")]
         Lockspaces(::prost::alloc::vec::Vec<u8>),
+        /// A `node::core::message::RemoteMessage` as JSON.
+        #[prost(bytes, tag = "20")]
+        Remotes(::prost::alloc::vec::Vec<u8>),
     }
 }
 /// Generated client implementations.

@@ -12,6 +12,7 @@ mod plan_requests;
 mod quarantine;
 mod records;
 mod rejoin;
+mod remotes;
 mod status_section;
 mod transition;
 
@@ -27,5 +28,6 @@ pub(super) use plan_requests::{Planning, Urgency};
 pub(super) use quarantine::{Quarantines, Stage as QuarantineStage};
 pub(super) use records::Records;
 pub(super) use rejoin::Reunion;
+pub(super) use remotes::{Remote, Remotes, Route};
 pub(super) use status_section::StatusSection;
 pub(super) use transition::Transition;

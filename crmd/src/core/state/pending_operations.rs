@@ -58,7 +58,7 @@ impl PendingOperations {
             | StatusChange::ForgetResource { node, resource } => {
                 self.read_again(section, *node, resource);
             }
-            StatusChange::Attribute { .. } => {}
+            StatusChange::Attribute { .. } | StatusChange::Remote { .. } => {}
         }
     }
 
@@ -72,7 +72,7 @@ impl PendingOperations {
     }
 
     fn read_node(&mut self, state: &Element) {
-        let Some(node) = state.id().and_then(|id| id.parse().ok()).map(NodeId) else { return };
+        let Some(node) = status::node_of(state) else { return };
         for history in state.at(&["lrm", "lrm_resources"]).into_iter().flat_map(Element::children) {
             self.read_history(node, state, history);
         }

@@ -175,6 +175,15 @@ impl NodeCore {
             )
             .with_remedy(Remedy::manual(format!("If one cannot be stopped, reboot {node}"))),
             Waiting::Leaving { node, stuck } => leaving(node.as_str(), &stuck),
+            Waiting::RemoteNode { node, remaining_ms } => {
+                end_time = Some(after(remaining_ms));
+                let message = format!(
+                    "{node} may run resources and has no connection; it is fenced in {} s unless \
+                     a node connects to it",
+                    remaining_ms.div_ceil(1000)
+                );
+                of_node(ProblemKind::NodeUnresponsive, &node, message)
+            }
             Waiting::Maintenance => of_cluster(
                 ProblemKind::MaintenanceMode,
                 Severity::Notice,

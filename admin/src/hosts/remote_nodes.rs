@@ -1,0 +1,78 @@
+//! Sets up and takes down the hosts of remote nodes and guest nodes.
+
+use std::io::ErrorKind;
+
+use pcs::cluster::protocol::{FileKind, Request};
+use pcs::cluster::service::{Service, ServiceAction};
+
+use super::random::new_key;
+use super::requests::names;
+use super::{HostProgress, HostsError, Offline, RemoteHost, peers};
+use crate::{Result, Session};
+
+impl Session {
+    /// Returns those hosts of remote nodes that respond. A dry run returns none.
+    ///
+    /// # Errors
+    /// Fails for a host that is not authenticated or does not respond, unless `offline` skips it.
+    pub fn hosts_of_remote_nodes(
+        &self,
+        nodes: &[String],
+        offline: Offline,
+    ) -> Result<Vec<RemoteHost>> {
+        if self.is_dry_run() {
+            return Ok(Vec::new());
+        }
+        let known = self.host().known_hosts()?;
+        let (mut found, unknown): (Vec<String>, Vec<String>) =
+            nodes.iter().cloned().partition(|name| known.known_hosts.contains_key(name));
+        if offline == Offline::Refuse {
+            found.extend(unknown);
+        } else if !unknown.is_empty() {
+            self.notify(HostProgress::RemoteHostsUnknown { hosts: unknown });
+        }
+        Ok(self.reachable(peers(&known, &found)?, offline)?)
+    }
+
+    /// Checks that `hosts` belong to no cluster, and returns the key for them. If the cluster has no
+    /// key for remote nodes, all its nodes get a new one.
+    pub fn prepare_remote_hosts(&self, hosts: &[RemoteHost], offline: Offline) -> Result<Vec<u8>> {
+        self.check_new_hosts(hosts, false)?;
+        let path = self.host().paths.pacemaker_authkey();
+        match std::fs::read(&path) {
+            Ok(key) => Ok(key),
+            Err(error) if error.kind() == ErrorKind::NotFound => {
+                let members = self.reachable(self.host().cluster_peers()?, offline)?;
+                let key = new_key()?;
+                self.write_files(&members, &[(FileKind::PacemakerAuthkey, key.clone())])?;
+                Ok(key)
+            }
+            Err(source) => Err(HostsError::Read { path, source }.into()),
+        }
+    }
+
+    /// Gives `hosts` the key, and enables and starts their executor.
+    pub fn start_remote_hosts(&self, hosts: &[RemoteHost], key: Vec<u8>) -> Result {
+        self.write_files(hosts, &[(FileKind::PacemakerAuthkey, key)])?;
+        self.control_executors(hosts, [ServiceAction::Enable, ServiceAction::Start])
+    }
+
+    /// Stops and disables the executor of `hosts`, and removes their key.
+    pub fn stop_remote_hosts(&self, hosts: &[RemoteHost]) -> Result {
+        self.control_executors(hosts, [ServiceAction::Disable, ServiceAction::Stop])?;
+        Ok(self.remove_file(hosts, FileKind::PacemakerAuthkey)?)
+    }
+
+    fn control_executors(&self, hosts: &[RemoteHost], actions: [ServiceAction; 2]) -> Result {
+        for action in actions {
+            self.notify(HostProgress::ControllingRemote { action, hosts: names(hosts) });
+            let fields =
+                vec![("service", Service::Remote.to_string()), ("action", action.to_string())];
+            let failures = self.send_quietly(hosts, Request::ControlService, &fields)?;
+            if !failures.is_empty() {
+                return Err(HostsError::Requests(failures).into());
+            }
+        }
+        Ok(())
+    }
+}

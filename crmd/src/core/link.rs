@@ -1,0 +1,54 @@
+//! What a router tells the other members about its connections to remote nodes.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use model::remote::{Greeting, Session};
+use model::{Incarnation, NodeId, NodeName, ResourceId};
+
+/// All connections of one router.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Links {
+    /// The run of the router's node daemon that holds the connections.
+    pub incarnation: Incarnation,
+    pub links: BTreeMap<NodeName, Link>,
+}
+
+/// A router's connection to one remote node.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Link {
+    pub state: LinkState,
+    pub session: Session,
+    /// The remote node's last greeting, or `None` if this daemon has not reached it yet.
+    pub greeting: Option<Greeting>,
+    /// A number that changes when the connection is made again, which may lose messages.
+    pub number: u64,
+    /// `true` if the remote node asks to shut down.
+    pub is_leaving: bool,
+}
+
+/// The state of a connection to a remote node.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum LinkState {
+    /// The connection works, or has broken only recently.
+    Alive,
+    /// The remote node is lost, for the given reason.
+    Failed(String),
+    /// Another router has taken the remote node over.
+    Displaced,
+}
+
+/// A remote node, guest node or bundle node, as any member knows it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RemoteNode {
+    pub id: NodeId,
+    pub name: NodeName,
+    /// The resource that contains a guest node or bundle node.
+    pub container: Option<ResourceId>,
+    /// The member that holds the connection, even if that has failed.
+    pub router: Option<NodeId>,
+    pub is_connected: bool,
+    /// The reason why the connection has failed.
+    pub failure: Option<String>,
+}

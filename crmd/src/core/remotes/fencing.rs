@@ -1,0 +1,113 @@
+//! Decides whether a remote node needs a fence device, and records the end of guest nodes.
+
+use model::{NodeId, ResourceId};
+
+use crate::core::controller::Controller;
+use crate::core::entry::{NodeRecord, RecordState};
+use crate::core::graph::GraphAction;
+use crate::core::in_flight::executing_node;
+use crate::core::interface::{Effect, Now};
+use crate::core::runner::StartOutcome;
+use crate::core::scheduler_input::is_active;
+use crate::core::status::{RemoteMark, StatusChange};
+use crate::core::task::Task;
+
+impl Controller {
+    /// Returns the outcome of a remote node's fencing if no device may or need be used.
+    pub(in crate::core) fn skip_remote_fencing(
+        &mut self,
+        now: Now,
+        node: NodeId,
+        out: &mut Vec<Effect>,
+    ) -> Option<StartOutcome> {
+        self.remotes.get(node)?;
+        if self.config.options().ignores_quorum() {
+            // Resources may have started without a record.
+            return None;
+        }
+        if !self.view.quorate {
+            // The majority may be using the node.
+            return Some(StartOutcome::Failed);
+        }
+        let mut records = self.records.get(node).into_iter().chain(self.records.proposed(node));
+        if records.any(NodeRecord::may_run) || self.view.members.contains_key(&node) {
+            return None;
+        }
+        self.mark_remote_off(now, node, out);
+        Some(StartOutcome::Done)
+    }
+
+    /// Carries out what a pseudo-action means for remote nodes.
+    pub(in crate::core) fn apply_pseudo_action(
+        &mut self,
+        now: Now,
+        action: &GraphAction,
+        out: &mut Vec<Effect>,
+    ) {
+        self.note_maintenance(&action.maintenance, out);
+        let node = executing_node(action).filter(|_| action.task == Task::Fence);
+        if let Some(node) = node
+            && let Some(container) = self.remotes.get(node).and_then(|one| one.container.clone())
+        {
+            self.guest_ended(now, node, format!("{container} was stopped"), out);
+        }
+    }
+
+    /// Records the end of the guests of a host that was fenced. Call this before the host's history
+    /// is erased.
+    pub(in crate::core) fn end_guests_of(&mut self, now: Now, host: NodeId, out: &mut Vec<Effect>) {
+        let is_only_there = |container: &ResourceId| {
+            let runs_on = |node: NodeId| is_active(self.status(), node, container.as_str());
+            runs_on(host) && !self.view.members.keys().any(|other| runs_on(*other))
+        };
+        let guests = self
+            .remotes
+            .listed()
+            .filter(|(_, one)| one.container.as_ref().is_some_and(is_only_there));
+        for node in guests.map(|(node, _)| node).collect::<Vec<_>>() {
+            self.guest_ended(now, node, format!("its host {} was fenced", self.name(host)), out);
+        }
+    }
+
+    /// Records that nothing runs in a guest whose resource is about to start. Otherwise a guest
+    /// that boots slowly would count as unreachable.
+    pub(in crate::core) fn container_starts(
+        &mut self,
+        now: Now,
+        resource: &ResourceId,
+        out: &mut Vec<Effect>,
+    ) {
+        let guest = self.remotes.listed().find(|(_, one)| one.container.as_ref() == Some(resource));
+        let Some(node) = guest.map(|(node, _)| node) else { return };
+        let record = self.records.proposed(node).or_else(|| self.records.get(node));
+        if record.is_some_and(NodeRecord::may_run) && !self.view.members.contains_key(&node) {
+            let clean = NodeRecord::new(node, self.boot_to_fence(node), RecordState::Clean);
+            self.propose(now, clean, out);
+        }
+    }
+
+    fn guest_ended(&mut self, now: Now, node: NodeId, proof: String, out: &mut Vec<Effect>) {
+        let record = self.records.proposed(node).or_else(|| self.records.get(node));
+        if record.is_some_and(NodeRecord::may_run) {
+            let fenced = NodeRecord::new(node, self.boot_to_fence(node), RecordState::Fenced);
+            self.propose(now, NodeRecord { proof, ..fenced }, out);
+        }
+        self.mark_remote_off(now, node, out);
+    }
+
+    /// Removes a remote node that is confirmed off from the view, and erases its history.
+    pub(in crate::core) fn mark_remote_off(
+        &mut self,
+        now: Now,
+        node: NodeId,
+        out: &mut Vec<Effect>,
+    ) {
+        let Some(remote) = self.remotes.get_mut(node) else { return };
+        remote.fenced_session = remote.route.as_ref().map(|route| route.link.session);
+        if self.view.members.contains_key(&node) {
+            self.update_remotes(now, out);
+        }
+        self.mark_down(node, out);
+        self.emit(StatusChange::Remote { node, mark: RemoteMark::Fenced(now.wall) }, out);
+    }
+}

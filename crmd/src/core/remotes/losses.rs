@@ -1,0 +1,248 @@
+//! Tells the scheduler about lost remote nodes, and holds back actions while their state is unknown.
+//!
+//! A failed link becomes a failure of the connection resource. A node that may run resources and
+//! has had no router for `dc-deadtime` is fenced without waiting for the connection's timeouts.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use cib::Element;
+use model::{
+    AgentAction, BootId, ExecStatus, Monotonic, NodeId, OcfCode, OpRecord, ResourceId, Safeguard,
+};
+
+use crate::core::controller::Controller;
+use crate::core::entry::{NodeRecord, RecordState};
+use crate::core::graph::{ActionId, GraphAction, TransitionGraph};
+use crate::core::in_flight::executing_node;
+use crate::core::interface::{Duty, Effect, Now};
+use crate::core::link::LinkState;
+use crate::core::scheduler_input::is_active;
+use crate::core::state::{Remote, Urgency};
+use crate::core::status::{self, RemoteMark, StatusChange};
+use crate::core::task::Task;
+use crate::core::waiting::Waiting;
+
+/// The time that a partition without quorum leaves the majority for taking over its remote nodes,
+/// before it stops their resources.
+const TAKEOVER_MS: u64 = 3_000;
+
+impl Controller {
+    /// Acts on the state of each remote node.
+    pub(in crate::core) fn watch_remotes(&mut self, now: Now, out: &mut Vec<Effect>) {
+        let is_displaced = |(node, remote): (NodeId, &Remote)| {
+            remote.route.as_ref().is_some_and(|route| route.link.state == LinkState::Displaced)
+                && self.view.members.contains_key(&node)
+        };
+        if self.remotes.listed().any(is_displaced) {
+            self.update_remotes(now, out);
+        }
+        let may_judge = self.duty() == Duty::Dc || self.ignores_missing_quorum();
+        for node in self.remotes.listed().map(|(node, _)| node).collect::<Vec<_>>() {
+            if self.members.is_responsive(node) {
+                self.follow_shutdown(now, node, out);
+            } else if may_judge && !self.view.members.contains_key(&node) {
+                self.record_moved_over(now, node, out);
+                self.fail_connection(now, node, out);
+            }
+            let is_missing = may_judge && self.is_missing(node);
+            self.time_absence(now, node, is_missing);
+        }
+    }
+
+    /// Records that a remote node may run resources which Pacemaker has started.
+    fn record_moved_over(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
+        let is_unknown = self.records.get(node).or_else(|| self.records.proposed(node)).is_none();
+        let mark = |config: &Arc<Element>| cib::move_over::Mark::of(config);
+        if is_unknown && self.config.document().and_then(mark).is_some() {
+            self.propose(now, NodeRecord::new(node, BootId(0), RecordState::Active), out);
+        }
+    }
+
+    /// Records a failed link as a failure of its connection resource, unless that is done.
+    fn fail_connection(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
+        let Some(remote) = self.remotes.get(node) else { return };
+        let (Some(route), Some(reason)) = (&remote.route, self.link_failure(node, remote)) else {
+            return;
+        };
+        let (router, resource) = (route.router, ResourceId::from(remote.name.as_str()));
+        // Another member may have a newer connection, and reports that when it joins.
+        let mut members = self.cluster_view.members.keys();
+        let all_answered =
+            members.all(|one| self.members.get(*one).is_some_and(|m| !m.is_joining()));
+        if !all_answered
+            || !self.members.is_responsive(router)
+            || self.is_in_maintenance(node)
+            || !is_active(self.status(), router, resource.as_str())
+            || self.is_moving(remote)
+        {
+            return;
+        }
+        let Some(mut record) = self.reported_failure(now, router, &resource) else { return };
+        record.exit_reason = format!("lost the connection to {resource}: {reason}");
+        let entries =
+            || self.resource_history(router, &resource).into_iter().flat_map(Element::children);
+        let number = |entry: &Element, name: &str| entry.get(name)?.parse::<i64>().ok();
+        let newest = entries().filter_map(|entry| number(entry, "call-id")).max();
+        let is_recorded = self.last_failure(router, &resource).is_some_and(|entry| {
+            number(entry, "call-id") >= newest && number(entry, "rc-code") != Some(0)
+        });
+        if is_recorded {
+            return;
+        }
+        // Report it as a result of the recurring monitor, if there is one, so that its `on-fail`
+        // applies.
+        let is_monitor = |entry: &&Element| {
+            number(entry, "interval") > Some(0) && number(entry, "call-id") == newest
+        };
+        if let Some(monitor) = entries().find(is_monitor) {
+            let text = |name: &str| monitor.get(name).unwrap_or_default().to_owned();
+            record = OpRecord {
+                action: AgentAction::Monitor,
+                interval_ms: text("interval").parse().unwrap_or_default(),
+                call_id: newest.unwrap_or_default(),
+                transition_key: text("transition-key"),
+                op_digest: text("op-digest"),
+                rc: OcfCode::UnknownError.code(),
+                status: ExecStatus::Done,
+                ..record
+            };
+        }
+        self.operation_ended(now, router, &record, out);
+    }
+
+    /// Returns `true` if a remote node may run resources, and only a connection or a fencing can
+    /// tell.
+    fn is_missing(&self, node: NodeId) -> bool {
+        let Some(remote) = self.remotes.get(node) else { return false };
+        let record = self.records.proposed(node).or_else(|| self.records.get(node));
+        let exists = |container: &ResourceId| {
+            self.view.members.keys().any(|host| is_active(self.status(), *host, container.as_str()))
+        };
+        !self.view.members.contains_key(&node)
+            && record.is_some_and(NodeRecord::may_run)
+            && self.config.options().fencing
+            && self.config.options().remotes.contains_key(&remote.name)
+            && !self.is_in_maintenance(node)
+            && !self.has_mark(node, RemoteMark::Closed)
+            && remote.container.as_ref().is_none_or(exists)
+    }
+
+    fn time_absence(&mut self, now: Now, node: NodeId, is_missing: bool) {
+        let limit_ms = self.config.options().dc_deadtime_ms;
+        let Some(Remote { name, watch, .. }) = self.remotes.get_mut(node) else { return };
+        if !is_missing {
+            (watch.due, watch.is_overdue) = (None, false);
+        } else if now.monotonic >= *watch.due.get_or_insert(now.monotonic + limit_ms)
+            && !std::mem::replace(&mut watch.is_overdue, true)
+        {
+            let reason = format!("{name} cannot be reached");
+            self.planning.discard_pending_plan();
+            self.want_plan(now, Urgency::Now, reason);
+        }
+    }
+
+    /// Returns the remote nodes that will be fenced unless a connection is made, with the time.
+    fn awaited_remotes(&self) -> impl Iterator<Item = (&Remote, Monotonic)> {
+        let waiting = self.remotes.listed().filter(|(_, remote)| !remote.watch.is_overdue);
+        waiting.filter_map(|(_, remote)| Some((remote, remote.watch.due?)))
+    }
+
+    pub(in crate::core) fn remotes_deadline(&self) -> Option<Monotonic> {
+        self.awaited_remotes().map(|(_, due)| due).min()
+    }
+
+    pub(in crate::core) fn remote_waits(&self, now: Now) -> impl Iterator<Item = Waiting> {
+        let without_router = self.awaited_remotes().filter(|(remote, _)| remote.route.is_none());
+        without_router.map(move |(remote, due)| Waiting::RemoteNode {
+            node: remote.name.clone(),
+            remaining_ms: due.since(now.monotonic),
+        })
+    }
+
+    /// Returns the actions of a plan that must wait because of a remote node.
+    ///
+    /// A former DC may have started anything on a node that has not joined this DC. Until it joins
+    /// or is fenced, only connections and what they need may start.
+    pub(in crate::core) fn held_for_remotes(
+        &self,
+        now: Now,
+        graph: &TransitionGraph,
+    ) -> BTreeSet<ActionId> {
+        let select = |is_held: &dyn Fn(&GraphAction) -> bool| {
+            graph
+                .actions
+                .values()
+                .filter(|action| is_held(action))
+                .map(|action| action.id)
+                .collect()
+        };
+        if self.remotes.is_empty() {
+            return BTreeSet::new();
+        }
+        let options = self.config.options();
+        if !self.view.quorate && !options.ignores_quorum() {
+            if !options.fencing || now.monotonic >= self.mandate.since() + TAKEOVER_MS {
+                return BTreeSet::new();
+            }
+            return select(&|action| {
+                executing_node(action).is_some_and(|node| self.remotes.contains(node))
+            });
+        }
+        let is_unknown = self.awaited_remotes().any(|(remote, _)| !remote.watch.has_joined);
+        if !is_unknown || !Safeguard::AwaitRemoteNodes.is_enabled() {
+            return BTreeSet::new();
+        }
+        let needed = self.needed_for_connections(graph);
+        select(&|action| {
+            use AgentAction::{MigrateTo, Promote, Start};
+            matches!(action.task, Task::Agent(Start | Promote | MigrateTo))
+                && action.resource.as_ref().is_some_and(|resource| resource.class != "stonith")
+                && !needed.contains(&action.id)
+        })
+    }
+
+    /// Returns the starts of connections, and all actions that precede them.
+    fn needed_for_connections(&self, graph: &TransitionGraph) -> BTreeSet<ActionId> {
+        let inputs: BTreeMap<ActionId, &[ActionId]> = graph
+            .synapses
+            .iter()
+            .flat_map(|synapse| synapse.actions.iter().map(|id| (*id, synapse.inputs.as_slice())))
+            .collect();
+        let connects = |action: &&GraphAction| {
+            action.task == Task::Agent(AgentAction::Start)
+                && action.resource.as_ref().is_some_and(|one| self.remotes.id(&one.id).is_some())
+        };
+        let mut open: Vec<ActionId> =
+            graph.actions.values().filter(connects).map(|one| one.id).collect();
+        let mut needed = BTreeSet::new();
+        while let Some(id) = open.pop() {
+            if needed.insert(id) {
+                open.extend(inputs.get(&id).copied().unwrap_or_default());
+            }
+        }
+        needed
+    }
+
+    /// Adjusts the scheduler's input for the remote nodes without a connection. With
+    /// `lacks_quorum`, resources here must stop, and must not wait for actions on those nodes.
+    pub(in crate::core) fn show_absent_remotes(
+        &self,
+        section: &mut Arc<Element>,
+        lacks_quorum: bool,
+    ) {
+        for (node, remote) in self.remotes.listed() {
+            let (name, value) = if remote.watch.is_overdue {
+                (pengine::UNREACHABLE_ATTRIBUTE, "true")
+            } else if lacks_quorum && !self.view.members.contains_key(&node) {
+                status::apply(Arc::make_mut(section), &StatusChange::ForgetHistory { node });
+                ("resource-discovery-enabled", "false")
+            } else {
+                continue;
+            };
+            let (name, value) = (name.to_owned(), Some(value.to_owned()));
+            let mark = StatusChange::Attribute { node, set: None, name, value };
+            status::apply(Arc::make_mut(section), &mark);
+        }
+    }
+}

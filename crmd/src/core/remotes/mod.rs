@@ -1,0 +1,11 @@
+//! Remote nodes, guest nodes and bundle nodes.
+//!
+//! The controller's view has the members of the cluster and each remote node to which a member has
+//! a connection. Such a node joins, gets a record in the replicated log and runs operations like a
+//! member. A remote node that merely loses its router keeps its history and its attributes.
+//!
+//! [`routes`] keeps the view, [`losses`] notices lost nodes, and [`fencing`] records their end.
+
+mod fencing;
+mod losses;
+mod routes;

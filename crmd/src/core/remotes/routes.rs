@@ -1,0 +1,246 @@
+//! Adds remote nodes to the controller's view and removes them, as the routers report.
+
+use model::{BootId, Incarnation, Member, NodeId, NodeName, View};
+
+use crate::core::controller::Controller;
+use crate::core::entry::{NodeRecord, RecordState};
+use crate::core::graph::TransitionGraph;
+use crate::core::interface::{Effect, Now};
+use crate::core::journal::JournalEvent;
+use crate::core::link::{LinkState, RemoteNode};
+use crate::core::state::{Remote, Route, SHUTDOWN, Urgency};
+use crate::core::status::{self, Presence, RemoteMark, StatusChange};
+
+/// The incarnation of every remote node, which has no node daemon.
+const INCARNATION: Incarnation = Incarnation(1);
+
+impl Controller {
+    /// Returns all remote nodes, including guest nodes and bundle nodes.
+    pub fn remote_nodes(&self) -> impl Iterator<Item = RemoteNode> {
+        self.remotes.listed().map(|(id, remote)| RemoteNode {
+            id,
+            name: remote.name.clone(),
+            container: remote.container.clone(),
+            router: remote.route.as_ref().map(|route| route.router),
+            is_connected: self.view.members.contains_key(&id),
+            failure: self.link_failure(id, remote),
+        })
+    }
+
+    /// Returns the ID of the remote node with this name.
+    pub fn remote_id(&self, name: &str) -> Option<NodeId> {
+        self.remotes.id(name)
+    }
+
+    /// Returns the name of `node` if it is a remote node.
+    pub fn remote_name(&self, node: NodeId) -> Option<&NodeName> {
+        self.remotes.get(node).map(|remote| &remote.name)
+    }
+
+    /// Returns the member that holds the connection to a remote node.
+    pub fn router(&self, node: NodeId) -> Option<NodeId> {
+        Some(self.remotes.get(node)?.route.as_ref()?.router)
+    }
+
+    /// Returns the connected remote nodes with their boots.
+    pub fn remote_boots(&self) -> impl Iterator<Item = (NodeId, BootId)> {
+        let remotes = self.view.members.values().filter(|one| self.remotes.contains(one.id));
+        remotes.map(|one| (one.id, one.boot))
+    }
+
+    /// Returns the reason why the connection to a remote node no longer counts.
+    pub(super) fn link_failure(&self, node: NodeId, remote: &Remote) -> Option<String> {
+        let link = &remote.route.as_ref()?.link;
+        match &link.state {
+            LinkState::Failed(reason) => Some(reason.clone()),
+            _ if remote.fenced_session >= Some(link.session) => Some("it was fenced".to_owned()),
+            LinkState::Alive => None,
+            // While a connection migrates, the report of its new router may arrive second.
+            LinkState::Displaced
+                if self.view.members.contains_key(&node) && self.is_moving(remote) =>
+            {
+                None
+            }
+            LinkState::Displaced => Some("a node outside this partition has connected".to_owned()),
+        }
+    }
+
+    /// Returns `true` if an operation other than a monitor is in flight for a remote node's
+    /// connection or container.
+    pub(super) fn is_moving(&self, remote: &Remote) -> bool {
+        let ids = [Some(remote.name.as_str().into()), remote.container.clone()];
+        let mut hosts = self.view.members.keys();
+        hosts.any(|host| {
+            let mut keys = ids.iter().flatten().flat_map(|id| self.in_flight.of(*host, id));
+            keys.any(|(key, _)| key.runs_once() && !key.is_probe())
+        })
+    }
+
+    /// Installs a view of the cluster's members together with the remote nodes that they reach.
+    pub(in crate::core) fn cluster_view_changed(
+        &mut self,
+        now: Now,
+        view: View,
+        out: &mut Vec<Effect>,
+    ) {
+        self.cluster_view = view;
+        self.update_view(now, true, out);
+    }
+
+    /// Updates the view after a change of the configuration, the records or the connections.
+    pub(in crate::core) fn update_remotes(&mut self, now: Now, out: &mut Vec<Effect>) {
+        self.update_view(now, false, out);
+    }
+
+    fn update_view(&mut self, now: Now, is_new: bool, out: &mut Vec<Effect>) {
+        let connection = |route: &Route| (route.router, route.link.number);
+        let before: Vec<_> = self
+            .remotes
+            .all()
+            .filter_map(|(node, one)| Some((node, connection(one.route.as_ref()?))))
+            .collect();
+        let (options, nodelist) = (self.config.options(), &self.nodelist);
+        let is_taken = |id| nodelist.contains_key(&id) || options.nodes.contains_key(&id);
+        self.remotes.update(&options.remotes, self.records.all(), &self.cluster_view, is_taken);
+        if self.decides() {
+            self.update_remote_states(now, out);
+        }
+        let mut view = self.cluster_view.clone();
+        for (id, remote) in self.remotes.listed() {
+            let greeting = remote.route.as_ref().and_then(|route| route.link.greeting);
+            if let Some(greeting) = greeting.filter(|_| self.link_failure(id, remote).is_none()) {
+                let (name, boot) = (remote.name.clone(), greeting.boot);
+                view.members.insert(id, Member { id, name, boot, incarnation: INCARNATION });
+            }
+        }
+        let has_moved = |(node, old): &(NodeId, (NodeId, u64))| {
+            let route = self.remotes.get(*node).and_then(|remote| remote.route.as_ref());
+            view.members.get(node).is_some_and(|member| self.view.has_boot(*node, member.boot))
+                && route.is_some_and(|route| connection(route) != *old)
+        };
+        let moved: Vec<NodeId> =
+            before.into_iter().filter(has_moved).map(|(node, _)| node).collect();
+        if is_new || view != self.view {
+            self.view_changed(now, view, out);
+        }
+        for node in moved {
+            self.reconnected(now, node, out);
+        }
+    }
+
+    /// Gives each remote node a state in the status section, and removes those of deleted nodes.
+    pub(in crate::core) fn update_remote_states(&mut self, now: Now, out: &mut Vec<Effect>) {
+        if self.remotes.is_empty() {
+            return;
+        }
+        let shown = status::remote_nodes(self.status());
+        let is_wrong =
+            |(node, remote): &(NodeId, &Remote)| remote.is_listed != shown.contains(node);
+        let wrong = self.remotes.all().filter(is_wrong);
+        let (new, deleted): (Vec<_>, Vec<_>) = wrong
+            .map(|(node, one)| (node, one.name.clone()))
+            .partition(|one| !shown.contains(&one.0));
+        for (node, name) in deleted {
+            self.clear_attributes(node, out);
+            self.emit(StatusChange::ForgetNode { node }, out);
+            self.want_plan(now, Urgency::Soon, format!("{name} was removed"));
+        }
+        if !new.is_empty() {
+            // Send the whole section, which members with an older version can read, too.
+            self.rewrite(out, |section| {
+                new.iter().for_each(|(node, name)| status::add_remote(section, *node, name));
+            });
+        }
+    }
+
+    /// Requests the history of each remote node of a router whose messages may have been lost.
+    pub(in crate::core) fn router_reconnected(
+        &mut self,
+        now: Now,
+        router: NodeId,
+        out: &mut Vec<Effect>,
+    ) {
+        let all = self.remotes.listed().map(|(node, _)| node);
+        for node in all.filter(|node| self.router(*node) == Some(router)).collect::<Vec<_>>() {
+            self.reconnected(now, node, out);
+        }
+    }
+
+    /// Handles a remote node that has left the view, but has not rebooted.
+    pub(in crate::core) fn lose_route(&mut self, now: Now, member: &Member, out: &mut Vec<Effect>) {
+        let (node, name) = (member.id, member.name.clone());
+        let Some(remote) = self.remotes.get(node) else { return };
+        let (was_closed, has_failed) = (remote.was_closed, remote.route.is_some());
+        let is_empty = self.members.is_responsive(node) && !self.may_run_anything(node);
+        self.forget_member(node);
+        self.set_attribute(node, SHUTDOWN, None, out);
+        self.emit(StatusChange::Node { node, name: name.clone(), presence: Presence::Lost }, out);
+        if was_closed {
+            self.emit(StatusChange::Remote { node, mark: RemoteMark::Closed }, out);
+        }
+        let orderly = was_closed && is_empty;
+        if orderly {
+            self.propose(now, NodeRecord::new(node, member.boot, RecordState::Clean), out);
+        }
+        if orderly || has_failed {
+            Self::journal(now, JournalEvent::Lost { node: name.clone(), orderly }, out);
+        }
+        self.want_plan(now, Urgency::Soon, format!("{name} has no connection"));
+    }
+
+    /// Replaces the names by which a plan identifies remote nodes with their IDs.
+    pub(in crate::core) fn identify_remotes(&self, graph: &mut TransitionGraph) {
+        for uuid in graph.actions.values_mut().filter_map(|action| action.node_uuid.as_mut()) {
+            if let Some(node) = self.remotes.id(uuid) {
+                *uuid = node.to_string();
+            }
+        }
+    }
+
+    /// Records which remote nodes the scheduler leaves alone.
+    pub(in crate::core) fn note_maintenance(
+        &mut self,
+        nodes: &[(String, bool)],
+        out: &mut Vec<Effect>,
+    ) {
+        for (name, is_on) in nodes {
+            // The scheduler's input shows an unresponsive node in maintenance, which it is not.
+            let is_silent =
+                |node: &NodeId| self.members.get(*node).is_some_and(|one| one.is_silent());
+            if let Some(node) = self.remotes.id(name).filter(|node| !is_silent(node)) {
+                self.emit(
+                    StatusChange::Remote { node, mark: RemoteMark::Maintenance(*is_on) },
+                    out,
+                );
+            }
+        }
+    }
+
+    pub(super) fn is_in_maintenance(&self, node: NodeId) -> bool {
+        self.config.options().maintenance || self.has_mark(node, RemoteMark::Maintenance(true))
+    }
+
+    pub(super) fn has_mark(&self, node: NodeId, mark: RemoteMark) -> bool {
+        self.section.state_of(node).is_some_and(|state| mark.is_on(state))
+    }
+
+    /// Records that a remote node has sent its history to this DC.
+    pub(in crate::core) fn remote_joined(&mut self, node: NodeId) {
+        if let Some(remote) = self.remotes.get_mut(node) {
+            remote.watch.has_joined = true;
+        }
+    }
+
+    /// Follows the shutdown request of a remote node that has joined.
+    pub(super) fn follow_shutdown(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
+        let route = self.remotes.get(node).and_then(|remote| remote.route.as_ref());
+        if route.is_some_and(|route| route.link.is_leaving) {
+            self.leave_asked(now, node, out);
+            if self.is_in_maintenance(node) {
+                self.may_leave(now, node, out);
+            }
+        } else if self.members.is_leaving(node) {
+            self.leave_withdrawn(now, node, out);
+        }
+    }
+}

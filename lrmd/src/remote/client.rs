@@ -1,0 +1,159 @@
+//! The router's end of a connection to a remote node.
+
+use std::io;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use tokio::io::DuplexStream;
+use tokio::net::TcpStream;
+use tokio::sync::mpsc;
+use tokio::task::JoinSet;
+use tokio::time::timeout;
+use tokio_rustls::client::TlsStream;
+
+use model::remote::{Endpoint, FromRemote, Greeting, Hello, LinkError, ToRemote};
+
+use super::frames::{self, Frame, Opening, Welcome};
+use super::tls;
+
+/// The time limit of one attempt to connect.
+const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(10);
+/// The time limit for TCP to connect. A new attempt is faster than the kernel's later retries.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
+/// The buffer between a tool's connection and the node daemon, in bytes.
+const TOOL_BUFFER: usize = 64 << 10;
+
+/// An event on a connection.
+#[allow(clippy::large_enum_variant, reason = "reports are most of them")]
+#[derive(Debug)]
+pub enum Event {
+    Up(Greeting),
+    Message(FromRemote),
+    /// A tool on the remote node speaks the node daemon's protocol on `stream`.
+    Tool {
+        uid: u32,
+        stream: DuplexStream,
+    },
+    /// The last event, also of a failed attempt.
+    Down(LinkError),
+}
+
+/// The handle for sending on a connection. Dropping it closes the connection in order.
+#[derive(Debug)]
+pub struct Link(mpsc::UnboundedSender<Frame<ToRemote>>);
+
+impl Link {
+    /// Makes one attempt to connect with the key in `key_file`, in a task of the current runtime.
+    pub fn dial(
+        key_file: PathBuf,
+        endpoint: Endpoint,
+        hello: Hello,
+        events: impl Fn(Event) + Send + Sync + 'static,
+    ) -> Self {
+        let (sender, outgoing) = mpsc::unbounded_channel();
+        tokio::spawn(async move {
+            let error = run(&key_file, &endpoint, hello, outgoing, &events).await.err();
+            events(Event::Down(
+                error.unwrap_or_else(|| LinkError::Unreachable("it has left".to_owned())),
+            ));
+        });
+        Self(sender)
+    }
+
+    /// Queues a message. It is lost if the connection ends, which [`Event::Down`] reports.
+    pub fn send(&self, message: ToRemote) {
+        let _ended = self.0.send(Frame::Message(message));
+    }
+}
+
+async fn run(
+    key_file: &Path,
+    endpoint: &Endpoint,
+    hello: Hello,
+    outgoing: mpsc::UnboundedReceiver<Frame<ToRemote>>,
+    events: &(impl Fn(Event) + Sync),
+) -> Result<(), LinkError> {
+    let token = Duration::from_millis(hello.token_ms);
+    let attempt = async {
+        let mut stream = connect(key_file, endpoint).await?;
+        if outgoing.is_closed() {
+            // An attempt that was given up must not displace another router.
+            return Err(LinkError::Unreachable("the attempt was given up".to_owned()));
+        }
+        let failed = |error| handshake_error(key_file, endpoint, &error);
+        frames::write(&mut stream, &Opening::Link(hello)).await.map_err(failed)?;
+        let welcome: Welcome = frames::read(&mut stream).await.map_err(failed)?;
+        Ok((stream, welcome.ok_or(LinkError::Displaced)?))
+    };
+    let silent = |_| LinkError::Unreachable(format!("{endpoint} is open, but does not respond"));
+    let (stream, greeting) = timeout(ATTEMPT_TIMEOUT, attempt).await.map_err(silent)??;
+    events(Event::Up(greeting));
+    // Dropping the set ends the tools' connections together with this one.
+    let mut tools = JoinSet::new();
+    frames::exchange(stream, token, outgoing, |frame| match frame {
+        Frame::Message(message) => events(Event::Message(message)),
+        Frame::Tool { id, uid } => {
+            while tools.try_join_next().is_some() {}
+            let (near, far) = tokio::io::duplex(TOOL_BUFFER);
+            tools.spawn(carry_tool(key_file.to_owned(), endpoint.clone(), id, near));
+            events(Event::Tool { uid, stream: far });
+        }
+        Frame::Heartbeat | Frame::Displaced | Frame::Bye => {}
+    })
+    .await
+}
+
+/// Opens the connection for one tool and copies its bytes. The tool reports any failure.
+async fn carry_tool(
+    key_file: PathBuf,
+    endpoint: Endpoint,
+    id: u64,
+    mut near: DuplexStream,
+) -> Option<()> {
+    let mut stream = timeout(ATTEMPT_TIMEOUT, connect(&key_file, &endpoint)).await.ok()?.ok()?;
+    frames::write(&mut stream, &Opening::Tool(id)).await.ok()?;
+    tokio::io::copy_bidirectional(&mut stream, &mut near).await.ok().map(drop)
+}
+
+async fn connect(key_file: &Path, endpoint: &Endpoint) -> Result<TlsStream<TcpStream>, LinkError> {
+    let connector =
+        tls::connector(key_file).map_err(|error| LinkError::Rejected(error.to_string()))?;
+    let addresses = tokio::net::lookup_host((endpoint.host.as_str(), endpoint.port)).await;
+    let unknown =
+        |error| LinkError::Unreachable(format!("cannot resolve {}: {error}", endpoint.host));
+    let mut connected = Err(io::ErrorKind::NotFound.into());
+    for address in addresses.map_err(unknown)? {
+        if connected.is_err() {
+            let attempt = timeout(CONNECT_TIMEOUT, TcpStream::connect(address)).await;
+            connected = attempt.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()));
+        }
+    }
+    let stream = connected.map_err(|error: io::Error| {
+        LinkError::Unreachable(match error.kind() {
+            io::ErrorKind::ConnectionRefused => {
+                format!("{endpoint} is closed; start pacemaker_remote there")
+            }
+            _ => format!("cannot reach {endpoint}: {error}"),
+        })
+    })?;
+    let handshake = async {
+        stream.set_nodelay(true)?;
+        connector.connect(tls::NAME.try_into().map_err(io::Error::other)?, stream).await
+    };
+    handshake.await.map_err(|error| handshake_error(key_file, endpoint, &error))
+}
+
+fn handshake_error(key_file: &Path, endpoint: &Endpoint, error: &io::Error) -> LinkError {
+    const ADVICE: &str = "if Pacemaker's executor runs there, replace it with Systole";
+    match error.get_ref().and_then(|inner| inner.downcast_ref()) {
+        Some(rustls::Error::InvalidCertificate(_)) => LinkError::Rejected(format!(
+            "{} has another key than {} on this node",
+            endpoint.host,
+            key_file.display()
+        )),
+        Some(_) => {
+            LinkError::Rejected(format!("{endpoint} does not speak Systole's protocol; {ADVICE}"))
+        }
+        None => LinkError::Unreachable(format!("{endpoint} has closed the connection; {ADVICE}")),
+    }
+}

@@ -1,0 +1,15 @@
+//! The executor of a remote node (`pacemaker-remoted`), and the protocol by which a router reaches it.
+//!
+//! [`client`] is the router's end of a connection and [`gateway`] the remote node's. Both use
+//! [`frames`] over [`tls`]. [`program`] is the process, and [`init`] its duties in a container.
+
+pub mod client;
+mod frames;
+mod gateway;
+mod init;
+pub mod program;
+#[cfg(test)]
+mod tests;
+mod tls;
+
+pub use tls::key_file;

@@ -1,0 +1,163 @@
+//! The program `pacemaker-remoted`: an executor and its gateway, each on its own thread.
+
+use std::io::{self, Write as _};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use std::os::unix::fs::PermissionsExt as _;
+use std::time::Duration;
+
+use clap::Parser as _;
+use tokio::net::{TcpListener, UnixListener};
+use tokio::sync::{mpsc, oneshot};
+
+use model::Paths;
+use model::remote::{PORT, PROGRAM};
+
+use super::{gateway, init, tls};
+use crate::shell::{self, Input};
+
+/// The number of seconds after which an executor that does not respond ends the program, so that
+/// its supervisor starts another one.
+const HANG_SECONDS: u32 = 30;
+
+/// Run resource agents for a cluster on a remote node, in a guest or in a container.
+///
+/// A cluster node connects with the key in /etc/pacemaker/authkey. On SIGTERM the cluster moves the
+/// resources away before this program ends.
+#[derive(Debug, clap::Parser)]
+#[command(name = PROGRAM, version = model::version::get())]
+struct Options {
+    /// The TCP port to listen on [default: PCMK_remote_port, or 3121]
+    #[arg(short, long)]
+    port: Option<u16>,
+}
+
+/// Returns a setting from the environment or from `/etc/default/pacemaker`.
+pub(super) fn setting(paths: &Paths, name: &str) -> Option<String> {
+    let from_file = |path| {
+        let text = std::fs::read_to_string(path).ok()?;
+        let found = exec::pacemaker::assignments(&text).filter(|(_, key, _)| *key == name).last();
+        found.map(|(_, _, value)| value.to_owned())
+    };
+    let value = std::env::var(name).ok();
+    value
+        .or_else(|| paths.settings("pacemaker").into_iter().find_map(from_file))
+        .filter(|text| !text.is_empty())
+}
+
+/// Runs `pacemaker-remoted` and returns its exit status.
+pub fn run(arguments: &[String]) -> i32 {
+    let words = std::iter::once(PROGRAM).chain(arguments.iter().map(String::as_str));
+    let options = match Options::try_parse_from(words) {
+        Ok(options) => options,
+        Err(error) => return error.print().map_or(1, |()| error.exit_code()),
+    };
+    let paths = Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE));
+    if std::process::id() == 1 {
+        let report = |error| writeln!(io::stderr(), "{PROGRAM}: {error}").map_or(1, |()| 1);
+        return init::run(&paths, arguments).unwrap_or_else(report);
+    }
+    exec::daemon::begin(c"pacemaker-remoted");
+    let settings = exec::pacemaker::Settings::from_env(&paths);
+    let _log = exec::log::start(&exec::log::Setup::shared(
+        "systole-remoted",
+        &[PROGRAM],
+        &settings,
+        &paths,
+    ));
+    let config = crate::Config {
+        processes_max: settings.action_limit,
+        quick_monitors: settings.quick_monitors,
+        ..crate::Config::default()
+    };
+    crate::use_agents_umask();
+    let served = new_runtime().and_then(|runtime| runtime.block_on(serve(&options, paths, config)));
+    let Err(error) = served else { return 0 };
+    let text = model::with_causes(&error);
+    tracing::error!("{text}");
+    exec::notify::failed(&text);
+    1
+}
+
+fn new_runtime() -> io::Result<tokio::runtime::Runtime> {
+    tokio::runtime::Builder::new_current_thread().enable_all().build()
+}
+
+async fn serve(options: &Options, paths: Paths, config: crate::Config) -> io::Result<()> {
+    let key_file = tls::key_file(&paths);
+    tls::acceptor(&key_file).map_err(io::Error::other)?;
+    let (process, executor) = shell::Process::open(config).map_err(io::Error::other)?;
+    let (routers, tools) =
+        (listen(options, &paths).await?.into_std()?, listen_for_tools(&paths)?.into_std()?);
+    let (boot, session_file) = (process.boot(), paths.run_dir().join("remote-session"));
+    let (ended, end) = oneshot::channel();
+    // Heartbeats must not wait while the executor starts agents.
+    let run_gateway = move || {
+        new_runtime()?.block_on(async {
+            let (routers, tools) =
+                (TcpListener::from_std(routers)?, UnixListener::from_std(tools)?);
+            tokio::spawn(end_if_hung(executor.clone()));
+            let setup = gateway::Setup { routers, tools, key_file, session_file, boot, executor };
+            gateway::run(setup, shell::shutdown_signal()).await;
+            io::Result::Ok(())
+        })
+    };
+    std::thread::Builder::new()
+        .name("gateway".to_owned())
+        .spawn(move || drop(ended.send(run_gateway())))?;
+    exec::notify::ready("running agents for the cluster");
+    process.run(end).await.map_err(io::Error::other)?
+}
+
+async fn listen(options: &Options, paths: &Paths) -> io::Result<TcpListener> {
+    fn parsed<T: std::str::FromStr>(paths: &Paths, name: &str) -> io::Result<Option<T>> {
+        let invalid = |text: &str| io::Error::other(format!("{name}={text} is not valid"));
+        setting(paths, name).map(|text| text.parse().map_err(|_| invalid(&text))).transpose()
+    }
+    let port = options.port.or(parsed(paths, "PCMK_remote_port")?).unwrap_or(PORT);
+    // The wildcard address of IPv6 also accepts IPv4. The second one is for hosts without IPv6.
+    let addresses: Vec<IpAddr> = match parsed(paths, "PCMK_remote_address")? {
+        Some(address) => vec![address],
+        None => vec![Ipv6Addr::UNSPECIFIED.into(), Ipv4Addr::UNSPECIFIED.into()],
+    };
+    let addresses: Vec<std::net::SocketAddr> =
+        addresses.into_iter().map(|ip| (ip, port).into()).collect();
+    let listener = TcpListener::bind(addresses.as_slice()).await;
+    let listener = listener
+        .map_err(|error| io::Error::other(format!("cannot listen on TCP port {port}: {error}")))?;
+    tracing::info!("the executor has started, and waits for the cluster on TCP port {port}");
+    Ok(listener)
+}
+
+/// Listens in place of a node daemon, for root and the group `haclient`.
+fn listen_for_tools(paths: &Paths) -> io::Result<UnixListener> {
+    let path = paths.node_socket();
+    let listener = shell::listen(&path).map_err(io::Error::other)?;
+    if let Ok(Some(group)) = nix::unistd::Group::from_name("haclient")
+        && nix::unistd::chown(&path, None, Some(group.gid)).is_ok()
+    {
+        std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o660))?;
+    }
+    Ok(listener)
+}
+
+/// Ends the process if the executor hangs, because the heartbeats would hide that.
+async fn end_if_hung(executor: mpsc::Sender<Input>) {
+    let second = Duration::from_secs(1);
+    loop {
+        let (answer, mut response) = oneshot::channel();
+        drop(executor.try_send(Input::ActivityQuery { answer }));
+        // Count single seconds, so that a pause of the whole process counts only once.
+        let mut seconds = 0;
+        while tokio::time::timeout(second, &mut response).await.is_err() {
+            seconds += 1;
+            if seconds == HANG_SECONDS {
+                tracing::error!(
+                    "the executor has not responded for {seconds} s, so this program ends"
+                );
+                tokio::time::sleep(second).await;
+                std::process::abort();
+            }
+        }
+        tokio::time::sleep(second * 5).await;
+    }
+}

@@ -1,0 +1,105 @@
+//! Tests of both ends of a connection on loopback.
+
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::{TcpListener, TcpStream, UnixListener, UnixStream};
+use tokio::sync::mpsc;
+
+use model::BootId;
+use model::remote::{Dial, Endpoint, FromRemote, Hello, LinkError, Session, ToRemote};
+
+use super::client::{Event, Link};
+use super::gateway::{self, Setup, admit};
+
+/// A gateway whose executor runs nothing, with the files `key` and `other`.
+struct Remote {
+    directory: tempfile::TempDir,
+    endpoint: Endpoint,
+    task: tokio::task::JoinHandle<()>,
+}
+
+type Events = mpsc::UnboundedReceiver<Event>;
+
+impl Remote {
+    async fn start(shutdown: impl Future<Output = ()> + Send + 'static) -> Self {
+        let directory = tempfile::tempdir().unwrap();
+        let at = |name: &str| directory.path().join(name);
+        for name in ["key", "other"] {
+            std::fs::write(at(name), name).unwrap();
+        }
+        let routers = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let endpoint =
+            Endpoint { host: "127.0.0.1".into(), port: routers.local_addr().unwrap().port() };
+        let (tools, executor) = (UnixListener::bind(at("tools")).unwrap(), mpsc::channel(1).0);
+        let (key_file, session_file) = (at("key"), at("session"));
+        let setup = Setup { routers, tools, key_file, session_file, boot: BootId(7), executor };
+        Self { directory, endpoint, task: tokio::spawn(gateway::run(setup, shutdown)) }
+    }
+
+    async fn dial(&self, key: &str, dial: Dial) -> (Link, Events, Result<Session, LinkError>) {
+        let (sender, mut events) = mpsc::unbounded_channel();
+        let hello = Hello { name: "far".into(), router: "near".into(), dial, token_ms: 60_000 };
+        let key_file = self.directory.path().join(key);
+        let link =
+            Link::dial(key_file, self.endpoint.clone(), hello, move |one| drop(sender.send(one)));
+        let result = match events.recv().await.unwrap() {
+            Event::Up(greeting) => Ok(greeting.session),
+            Event::Down(error) => Err(error),
+            other => panic!("{other:?}"),
+        };
+        (link, events, result)
+    }
+}
+
+#[test]
+fn a_claim_is_newer_than_every_session_even_if_the_clock_goes_back() {
+    assert_eq!(admit(Session(0), Dial::Claim, 500), Some(Session(500)));
+    assert_eq!(admit(Session(500), Dial::Claim, 20), Some(Session(501)));
+    assert_eq!(admit(Session(0), Dial::Resume(Session(500)), 900), Some(Session(500)));
+    assert_eq!(admit(Session(501), Dial::Resume(Session(500)), 900), None);
+}
+
+#[tokio::test]
+async fn a_new_router_displaces_the_old_one_which_cannot_resume() {
+    let remote = Remote::start(std::future::pending()).await;
+    let (_old, mut events, old) = remote.dial("key", Dial::Claim).await;
+    let (_new, _, new) = remote.dial("key", Dial::Claim).await;
+    assert!(matches!(events.recv().await, Some(Event::Down(LinkError::Displaced))));
+    assert_eq!(remote.dial("key", Dial::Resume(old.unwrap())).await.2, Err(LinkError::Displaced));
+    assert_eq!(remote.dial("key", Dial::Resume(new.clone().unwrap())).await.2, new);
+}
+
+#[tokio::test]
+async fn clients_without_the_key_get_a_reason_and_leave_tools_their_connection() {
+    let remote = Remote::start(std::future::pending()).await;
+    let address = (remote.endpoint.host.as_str(), remote.endpoint.port);
+    let _silent = TcpStream::connect(address).await.unwrap();
+    let (_link, mut events, _) = remote.dial("key", Dial::Claim).await;
+    TcpStream::connect(address).await.unwrap().write_all(b"GET / HTTP/1.0\r\n\r\n").await.unwrap();
+    for (key, reason) in [("other", "has another key"), ("missing", "cannot use the key")] {
+        let result = remote.dial(key, Dial::Claim).await.2;
+        assert!(
+            matches!(&result, Err(LinkError::Rejected(text)) if text.contains(reason)),
+            "{result:?}"
+        );
+    }
+    let mut tool = UnixStream::connect(remote.directory.path().join("tools")).await.unwrap();
+    tool.write_u8(1).await.unwrap();
+    let Some(Event::Tool { mut stream, .. }) = events.recv().await else { panic!("no tool") };
+    assert_eq!(stream.read_u8().await.unwrap(), 1);
+    stream.write_u8(2).await.unwrap();
+    assert_eq!(tool.read_u8().await.unwrap(), 2);
+}
+
+#[tokio::test]
+async fn a_shutdown_waits_for_the_cluster_and_is_told_to_each_new_router() {
+    let (signal, shutdown) = tokio::sync::oneshot::channel::<()>();
+    let remote = Remote::start(async { drop(shutdown.await) }).await;
+    let (_old, mut events, _) = remote.dial("key", Dial::Claim).await;
+    drop(signal);
+    assert!(matches!(events.recv().await, Some(Event::Message(FromRemote::Leaving))));
+    let (link, mut events, _) = remote.dial("key", Dial::Claim).await;
+    assert!(matches!(events.recv().await, Some(Event::Message(FromRemote::Leaving))));
+    assert!(!remote.task.is_finished());
+    link.send(ToRemote::MayLeave);
+    remote.task.await.unwrap();
+}

@@ -1,0 +1,97 @@
+//! Mutual TLS between a router and a remote node.
+//!
+//! Both ends derive the same CA from `/etc/pacemaker/authkey` and issue their own certificate. The
+//! validity period is very wide, so a wrong clock locks nobody out.
+
+use std::error::Error;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair, KeyUsagePurpose};
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, PrivatePkcs8KeyDer};
+use rustls::server::WebPkiClientVerifier;
+use rustls::{ClientConfig, RootCertStore, ServerConfig};
+use tokio_rustls::{TlsAcceptor, TlsConnector};
+
+/// The name in every certificate. The key alone decides who may connect.
+pub(super) const NAME: &str = "remote.systole";
+
+/// The PKCS#8 prefix (RFC 5208, RFC 8410) for a 32-byte Ed25519 seed.
+const ED25519_PKCS8_HEAD: &[u8] =
+    b"\x30\x2e\x02\x01\x00\x30\x05\x06\x03\x2b\x65\x70\x04\x22\x04\x20";
+
+/// The error for a key file that cannot be used.
+#[derive(Debug, thiserror::Error)]
+#[error("cannot use the key {}: {cause}", .path.display())]
+pub(super) struct KeyError {
+    path: PathBuf,
+    cause: Cause,
+}
+
+type Cause = Box<dyn Error + Send + Sync>;
+
+/// Returns the file with the key of remote nodes.
+pub fn key_file(paths: &model::Paths) -> PathBuf {
+    let configured = super::program::setting(paths, "PCMK_authkey_location");
+    configured.map_or_else(|| paths.pacemaker_authkey(), PathBuf::from)
+}
+
+/// The CA, and a certificate from it with its key.
+struct Identity {
+    roots: RootCertStore,
+    chain: Vec<CertificateDer<'static>>,
+    key: PrivateKeyDer<'static>,
+}
+
+impl Identity {
+    fn derive(path: &Path) -> Result<Self, Cause> {
+        let authkey = std::fs::read(path)?;
+        if authkey.is_empty() {
+            return Err("the file is empty".into());
+        }
+        let label = ring::hmac::Key::new(ring::hmac::HMAC_SHA256, b"systole remote ca");
+        let seed = ring::hmac::sign(&label, &authkey);
+        let ca_key = KeyPair::try_from([ED25519_PKCS8_HEAD, seed.as_ref()].concat())?;
+        let mut ca = CertificateParams::new(Vec::new())?;
+        ca.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+        ca.key_usages = vec![KeyUsagePurpose::KeyCertSign];
+        ca.distinguished_name.push(DnType::CommonName, "Systole remote nodes");
+        let mut roots = RootCertStore::empty();
+        roots.add(ca.self_signed(&ca_key)?.der().clone())?;
+        let key = KeyPair::generate()?;
+        let own = CertificateParams::new(vec![NAME.to_owned()])?;
+        let chain = vec![own.signed_by(&key, &Issuer::new(ca, ca_key))?.der().clone()];
+        Ok(Self { roots, chain, key: PrivatePkcs8KeyDer::from(key.serialize_der()).into() })
+    }
+}
+
+/// Reads the key and returns the router's end.
+pub(super) fn connector(path: &Path) -> Result<TlsConnector, KeyError> {
+    let build = || -> Result<ClientConfig, Cause> {
+        let Identity { roots, chain, key } = Identity::derive(path)?;
+        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let builder = ClientConfig::builder_with_provider(provider);
+        let builder = builder.with_protocol_versions(&[&rustls::version::TLS13])?;
+        Ok(builder.with_root_certificates(roots).with_client_auth_cert(chain, key)?)
+    };
+    let config = build().map_err(|cause| KeyError { path: path.to_owned(), cause })?;
+    Ok(Arc::new(config).into())
+}
+
+/// Reads the key and returns the remote node's end.
+pub(super) fn acceptor(path: &Path) -> Result<TlsAcceptor, KeyError> {
+    let build = || -> Result<ServerConfig, Cause> {
+        let Identity { roots, chain, key } = Identity::derive(path)?;
+        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let clients =
+            WebPkiClientVerifier::builder_with_provider(roots.into(), Arc::clone(&provider));
+        let builder = ServerConfig::builder_with_provider(provider);
+        let builder = builder.with_protocol_versions(&[&rustls::version::TLS13])?;
+        let mut config =
+            builder.with_client_cert_verifier(clients.build()?).with_single_cert(chain, key)?;
+        config.send_tls13_tickets = 0;
+        Ok(config)
+    };
+    let config = build().map_err(|cause| KeyError { path: path.to_owned(), cause })?;
+    Ok(Arc::new(config).into())
+}

@@ -1,0 +1,286 @@
+//! This node's connections to remote nodes, and the decision that one of them is lost.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crmd::core::link::{Link, LinkState};
+use model::remote::{Connection, Endpoint, Greeting, LinkError, Session};
+use model::{Authority, Monotonic, NodeId, NodeName};
+
+/// The pause between two attempts to resume a connection that has just broken.
+const RESUME_PAUSE_MS: u64 = 50;
+/// The pause between two attempts to resume a connection that has failed.
+const FAILED_PAUSE_MS: u64 = 1_000;
+/// The time within which a majority must respond for a loss to count. It doubles with each miss.
+const POLL_MS: u64 = 250;
+
+/// The state of a connection.
+#[derive(Debug)]
+enum Phase {
+    /// The agent's request with this ID waits for the attempt to connect.
+    Claiming(u64),
+    Up,
+    Resuming(Doubt),
+    Failed(String),
+    Displaced,
+}
+
+/// A broken connection that does not count as failed yet.
+#[derive(Debug)]
+struct Doubt {
+    reason: String,
+    /// The time at which the members are pinged, or their responses are overdue.
+    until: Monotonic,
+    poll_ms: u64,
+    /// The members that have responded, once they were pinged.
+    heard: Option<BTreeSet<NodeId>>,
+}
+
+impl Doubt {
+    fn phase(reason: String, until: Monotonic) -> Phase {
+        Phase::Resuming(Self { reason, until, poll_ms: POLL_MS, heard: None })
+    }
+}
+
+/// What this node must know to judge a remote node.
+#[derive(Clone, Copy, Debug)]
+pub(in crate::core) struct Standing {
+    pub(in crate::core) token_ms: u64,
+    pub(in crate::core) has_quorum: bool,
+    /// `true` if this node was paused recently.
+    pub(in crate::core) is_listening: bool,
+    /// The number of other members that must respond to show that this node is not isolated.
+    pub(in crate::core) witnesses: usize,
+}
+
+/// The connection to one remote node.
+#[derive(Debug)]
+pub(in crate::core) struct RemoteLink {
+    pub(in crate::core) endpoint: Endpoint,
+    /// The number of the latest attempt to connect. Events of other attempts are stale.
+    pub(in crate::core) attempt: u64,
+    pub(in crate::core) is_leaving: bool,
+    /// The newest join request, and its sender, which gets the reports.
+    pub(in crate::core) joined_by: Option<(Authority, NodeId)>,
+    /// The sender of the last command, which gets a refusal.
+    pub(in crate::core) commander: Option<NodeId>,
+    /// The number of the last result that was checked for alerts.
+    pub(in crate::core) alerted: u64,
+    phase: Phase,
+    session: Option<Session>,
+    /// The last greeting, and the attempt that it answered.
+    greeting: Option<(Greeting, u64)>,
+    redial_at: Option<Monotonic>,
+}
+
+impl RemoteLink {
+    fn new(endpoint: Endpoint, phase: Phase) -> Self {
+        Self {
+            endpoint,
+            attempt: 0,
+            is_leaving: false,
+            joined_by: None,
+            commander: None,
+            alerted: 0,
+            phase,
+            session: None,
+            greeting: None,
+            redial_at: None,
+        }
+    }
+
+    /// Creates the link of a connection that an earlier run of the daemon held.
+    pub(in crate::core) fn restored(now: Monotonic, token_ms: u64, connection: Connection) -> Self {
+        let phase = Doubt::phase("it has not responded yet".to_owned(), now + token_ms);
+        let (session, redial_at) = (Some(connection.session), Some(now));
+        Self { session, redial_at, ..Self::new(connection.endpoint, phase) }
+    }
+
+    /// Creates a link for the agent's request `id`. It continues what is known of `former`.
+    pub(in crate::core) fn claiming(id: u64, endpoint: Endpoint, former: Option<Self>) -> Self {
+        let (session, greeting) = former.map_or((None, None), |one| (one.session, one.greeting));
+        Self { session, greeting, ..Self::new(endpoint, Phase::Claiming(id)) }
+    }
+
+    /// Returns the request of the agent that waits for this link.
+    pub(in crate::core) fn request(&self) -> Option<u64> {
+        if let Phase::Claiming(id) = self.phase { Some(id) } else { None }
+    }
+
+    /// Returns `true` if the remote node has never accepted this link.
+    pub(in crate::core) fn is_new(&self) -> bool {
+        self.session.is_none()
+    }
+
+    pub(in crate::core) fn is_up(&self) -> bool {
+        matches!(self.phase, Phase::Up)
+    }
+
+    pub(in crate::core) fn connected(&mut self, greeting: Greeting) {
+        self.phase = Phase::Up;
+        (self.session, self.greeting) = (Some(greeting.session), Some((greeting, self.attempt)));
+        (self.is_leaving, self.alerted) = (false, 0);
+    }
+
+    /// Handles the end of the connection, or a failed attempt.
+    pub(in crate::core) fn ended(&mut self, now: Monotonic, token_ms: u64, error: &LinkError) {
+        self.redial_at = Some(now + RESUME_PAUSE_MS);
+        match (&mut self.phase, error) {
+            (_, LinkError::Displaced) => (self.phase, self.redial_at) = (Phase::Displaced, None),
+            (Phase::Up, LinkError::Silent) => self.phase = Doubt::phase(error.to_string(), now),
+            (Phase::Up | Phase::Claiming(_), _) => {
+                self.phase = Doubt::phase(error.to_string(), now + token_ms);
+            }
+            (Phase::Resuming(doubt), _) => doubt.reason = error.to_string(),
+            (Phase::Failed(_) | Phase::Displaced, _) => {
+                self.redial_at = Some(now + FAILED_PAUSE_MS)
+            }
+        }
+    }
+
+    /// Returns the session to resume, if the next attempt is due.
+    pub(in crate::core) fn take_redial(&mut self, now: Monotonic) -> Option<Session> {
+        self.redial_at.take_if(|at| now >= *at).and(self.session)
+    }
+
+    /// Records that a member has responded to a ping.
+    pub(in crate::core) fn note_witness(&mut self, node: NodeId) {
+        if let Phase::Resuming(Doubt { heard: Some(heard), .. }) = &mut self.phase {
+            heard.insert(node);
+        }
+    }
+
+    /// Decides whether a broken connection has failed. Returns `true` if the members must be pinged.
+    ///
+    /// A node that is itself cut off or paused loses all its remote nodes. So a loss counts only if
+    /// a majority responds promptly afterwards.
+    pub(in crate::core) fn judge(&mut self, now: Monotonic, standing: Standing) -> bool {
+        let later = now + standing.token_ms;
+        let doubt = match &mut self.phase {
+            Phase::Failed(reason) if !standing.has_quorum => {
+                self.phase = Doubt::phase(std::mem::take(reason), later);
+                return false;
+            }
+            Phase::Resuming(doubt) => doubt,
+            Phase::Claiming(_) | Phase::Up | Phase::Failed(_) | Phase::Displaced => return false,
+        };
+        let is_due = now >= doubt.until;
+        if !standing.has_quorum {
+            (doubt.until, doubt.heard) = (later, None);
+        } else if standing.is_listening {
+            doubt.heard = None;
+        } else if is_due && doubt.heard.take().is_some() {
+            (doubt.until, doubt.poll_ms) = (later, doubt.poll_ms.saturating_mul(2));
+        } else if is_due && standing.witnesses > 0 {
+            (doubt.until, doubt.heard) = (now + doubt.poll_ms, Some(BTreeSet::new()));
+            return true;
+        } else if is_due || doubt.heard.as_ref().is_some_and(|all| all.len() >= standing.witnesses)
+        {
+            self.phase = Phase::Failed(std::mem::take(&mut doubt.reason));
+        }
+        false
+    }
+
+    /// Returns what the other members are told about this link.
+    pub(in crate::core) fn report(&self) -> Option<Link> {
+        let state = match &self.phase {
+            Phase::Claiming(_) | Phase::Up | Phase::Resuming(_) => LinkState::Alive,
+            Phase::Failed(reason) => LinkState::Failed(reason.clone()),
+            Phase::Displaced => LinkState::Displaced,
+        };
+        let (greeting, number) = self.greeting.unzip();
+        let (number, is_leaving) = (number.unwrap_or_default(), self.is_leaving);
+        Some(Link { state, session: self.session?, greeting, number, is_leaving })
+    }
+}
+
+/// All connections of this node, and what was last said about them.
+#[derive(Debug, Default)]
+pub(in crate::core) struct RemoteLinks {
+    pub(in crate::core) links: BTreeMap<NodeName, RemoteLink>,
+    attempts: u64,
+    /// The last report to the members, or `None` if this daemon has never had a link.
+    reported: Option<BTreeMap<NodeName, Link>>,
+    /// `true` if a link may have changed since that report.
+    is_stale: bool,
+}
+
+impl RemoteLinks {
+    /// Returns a number for a new attempt to connect.
+    pub(in crate::core) fn next_attempt(&mut self) -> u64 {
+        self.attempts += 1;
+        self.attempts
+    }
+
+    /// Records that a link may have changed.
+    pub(in crate::core) fn touch(&mut self) {
+        self.is_stale = true;
+    }
+
+    /// Updates the report to the members. Returns `true` if it has changed.
+    pub(in crate::core) fn update_report(&mut self) -> bool {
+        if !std::mem::take(&mut self.is_stale) {
+            return false;
+        }
+        let links =
+            self.links.iter().filter_map(|(name, link)| Some((name.clone(), link.report()?)));
+        let links: BTreeMap<NodeName, Link> = links.collect();
+        let is_new = self.reported.as_ref().map_or(!links.is_empty(), |old| *old != links);
+        if is_new {
+            self.reported = Some(links);
+        }
+        is_new
+    }
+
+    pub(in crate::core) fn reported(&self) -> Option<&BTreeMap<NodeName, Link>> {
+        self.reported.as_ref()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const MEMBER: Standing =
+        Standing { token_ms: 1_000, has_quorum: true, is_listening: false, witnesses: 1 };
+
+    /// Returns a link that broke at time 0.
+    fn broken(error: &LinkError) -> RemoteLink {
+        let endpoint = Endpoint { host: "far".to_owned(), port: 1 };
+        let mut link = RemoteLink::claiming(1, endpoint, None);
+        link.connected(Greeting { boot: model::BootId(1), session: Session(5) });
+        link.ended(Monotonic(0), MEMBER.token_ms, error);
+        link
+    }
+
+    fn has_failed(link: &RemoteLink) -> bool {
+        matches!(link.report().unwrap().state, LinkState::Failed(_))
+    }
+
+    #[test]
+    fn a_loss_counts_only_when_a_majority_responds_promptly() {
+        let mut link = broken(&LinkError::Silent);
+        assert!(link.judge(Monotonic(0), MEMBER));
+        link.judge(Monotonic(POLL_MS), MEMBER);
+        link.note_witness(NodeId(2));
+        link.judge(Monotonic(POLL_MS + 1), MEMBER);
+        assert!(!has_failed(&link), "a late response shows that this node was cut off");
+        assert!(link.judge(Monotonic(POLL_MS + 1_000), MEMBER));
+        link.note_witness(NodeId(2));
+        link.judge(Monotonic(POLL_MS + 1_001), MEMBER);
+        assert!(has_failed(&link));
+        link.judge(Monotonic(2_000), Standing { has_quorum: false, ..MEMBER });
+        assert!(!has_failed(&link), "a node without quorum does not judge");
+    }
+
+    #[test]
+    fn a_closed_connection_is_resumed_for_one_token() {
+        let mut link = broken(&LinkError::Unreachable("closed".to_owned()));
+        let alone = Standing { witnesses: 0, ..MEMBER };
+        assert_eq!(link.take_redial(Monotonic(RESUME_PAUSE_MS)), Some(Session(5)));
+        link.judge(Monotonic(999), alone);
+        link.judge(Monotonic(1_000), Standing { is_listening: true, ..alone });
+        assert!(!has_failed(&link));
+        link.judge(Monotonic(1_001), alone);
+        assert!(has_failed(&link));
+    }
+}

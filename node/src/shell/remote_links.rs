@@ -1,0 +1,179 @@
+//! The connections to remote nodes, and the socket on which their agent asks for them.
+//!
+//! The connections have their own thread, so that a busy event loop delays no heartbeat.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::{Path, PathBuf};
+
+use tokio::io::{
+    AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader, DuplexStream,
+};
+use tokio::net::{UnixListener, UnixStream};
+use tokio::runtime::Handle;
+use tokio::sync::{mpsc, oneshot};
+
+use lrmd::remote::client::{Event, Link};
+use model::remote::{LinkError, Request, Response};
+use model::{NodeName, Paths};
+
+use super::permit::RemoteUser;
+use crate::core::{LinkEvent, RemoteInput, RemoteOutput};
+
+/// The size limit of an agent's request.
+const REQUEST_MAX: u64 = 4096;
+
+/// The queue of connections from tools on remote nodes.
+pub(super) type RemoteTools = mpsc::UnboundedSender<(RemoteUser, DuplexStream)>;
+
+#[allow(clippy::large_enum_variant, reason = "reports are most of them")]
+enum Arrival {
+    Request(Request, oneshot::Sender<Response>),
+    Input(RemoteInput),
+}
+
+/// Carries out [`RemoteOutput`] and yields [`RemoteInput`].
+pub(super) struct RemoteLinks {
+    key_file: PathBuf,
+    tools: RemoteTools,
+    /// The runtime of the connections, once there has been one.
+    runtime: Option<Handle>,
+    links: BTreeMap<NodeName, Link>,
+    agents: BTreeMap<u64, oneshot::Sender<Response>>,
+    last_request: u64,
+    sender: mpsc::UnboundedSender<Arrival>,
+    arrivals: mpsc::UnboundedReceiver<Arrival>,
+}
+
+impl RemoteLinks {
+    /// Listens for the agent. Also returns the connections that were started before this daemon.
+    pub(super) fn bind(paths: &Paths, tools: RemoteTools) -> io::Result<(Self, Vec<RemoteInput>)> {
+        let socket = paths.remotes_socket();
+        if socket.exists() {
+            std::fs::remove_file(&socket)?;
+        }
+        let listener = UnixListener::bind(&socket)?;
+        std::fs::set_permissions(&socket, std::fs::Permissions::from_mode(0o600))?;
+        let (sender, arrivals) = mpsc::unbounded_channel();
+        tokio::spawn(accept_agents(listener, sender.clone()));
+        let links = Self {
+            key_file: lrmd::remote::key_file(paths),
+            tools,
+            runtime: None,
+            links: BTreeMap::new(),
+            agents: BTreeMap::new(),
+            last_request: 0,
+            sender,
+            arrivals,
+        };
+        // Read the files only now, so that a concurrent stop either precedes this or is heard.
+        let files = std::fs::read_dir(paths.remotes_dir()).into_iter().flatten().flatten();
+        Ok((links, files.filter_map(|file| restored(&file.path())).collect()))
+    }
+
+    /// Waits for the next input. This is cancel safe.
+    pub(super) async fn next(&mut self) -> Option<RemoteInput> {
+        Some(match self.arrivals.recv().await? {
+            Arrival::Input(input) => input,
+            Arrival::Request(request, agent) => {
+                self.last_request += 1;
+                self.agents.insert(self.last_request, agent);
+                RemoteInput::Request { id: self.last_request, request }
+            }
+        })
+    }
+
+    pub(super) fn carry_out(&mut self, output: RemoteOutput) {
+        match output {
+            RemoteOutput::Dial { attempt, endpoint, hello } => {
+                let name = hello.name.clone();
+                let events = self.event_handler(name.clone(), attempt);
+                match self.runtime() {
+                    Ok(runtime) => {
+                        let _inside = runtime.enter();
+                        self.links.insert(
+                            name,
+                            Link::dial(self.key_file.clone(), endpoint, hello, events),
+                        );
+                    }
+                    Err(error) => {
+                        events(Event::Down(LinkError::Unreachable(format!(
+                            "cannot start a thread: {error}"
+                        ))));
+                    }
+                }
+            }
+            RemoteOutput::Send { name, message } => {
+                self.links.get(&name).into_iter().for_each(|link| link.send(message.clone()));
+            }
+            RemoteOutput::Close { name } => drop(self.links.remove(&name)),
+            // The agent may have reached its timeout.
+            RemoteOutput::Respond { id, response } => {
+                drop(self.agents.remove(&id).map(|agent| agent.send(response)))
+            }
+        }
+    }
+
+    fn event_handler(&self, name: NodeName, attempt: u64) -> impl Fn(Event) + Send + Sync + use<> {
+        let (sender, tools) = (self.sender.clone(), self.tools.clone());
+        move |event| {
+            let event = match event {
+                Event::Up(greeting) => LinkEvent::Up(greeting),
+                Event::Message(message) => LinkEvent::Message(message),
+                Event::Down(error) => LinkEvent::Down(error),
+                Event::Tool { uid, stream } => {
+                    return drop(tools.send((RemoteUser { node: name.clone(), uid }, stream)));
+                }
+            };
+            drop(sender.send(Arrival::Input(RemoteInput::Link {
+                name: name.clone(),
+                attempt,
+                event,
+            })));
+        }
+    }
+
+    fn runtime(&mut self) -> io::Result<Handle> {
+        if let Some(handle) = &self.runtime {
+            return Ok(handle.clone());
+        }
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+        let handle = runtime.handle().clone();
+        let thread = std::thread::Builder::new().name("remote-links".to_owned());
+        thread.spawn(move || runtime.block_on(std::future::pending::<()>()))?;
+        Ok(self.runtime.insert(handle).clone())
+    }
+}
+
+fn restored(file: &Path) -> Option<RemoteInput> {
+    let name = file.file_name()?.to_str()?.strip_suffix(".json")?.into();
+    let connection = serde_json::from_slice(&std::fs::read(file).ok()?).ok()?;
+    Some(RemoteInput::Restore { name, connection })
+}
+
+async fn accept_agents(listener: UnixListener, arrivals: mpsc::UnboundedSender<Arrival>) {
+    let own = nix::unistd::geteuid().as_raw();
+    loop {
+        match listener.accept().await {
+            Ok((stream, _)) if stream.peer_cred().is_ok_and(|peer| peer.uid() == own) => {
+                tokio::spawn(serve_agent(stream, arrivals.clone()));
+            }
+            Ok(_) => {}
+            Err(_) => tokio::time::sleep(std::time::Duration::from_millis(100)).await,
+        }
+    }
+}
+
+/// Answers one request. The agent reports any failure.
+async fn serve_agent(
+    mut stream: UnixStream,
+    arrivals: mpsc::UnboundedSender<Arrival>,
+) -> Option<()> {
+    let mut line = String::new();
+    BufReader::new((&mut stream).take(REQUEST_MAX)).read_line(&mut line).await.ok()?;
+    let (agent, response) = oneshot::channel();
+    arrivals.send(Arrival::Request(serde_json::from_str(&line).ok()?, agent)).ok()?;
+    let line = serde_json::to_string(&response.await.ok()?).ok()? + "\n";
+    stream.write_all(line.as_bytes()).await.ok()
+}

@@ -1,0 +1,196 @@
+//! Tests of remote nodes and guest nodes. Three hosts form the cluster, and `ser4` is the remote node.
+
+use crate::world::{TestResult, World, ensure};
+
+pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
+    ("a_remote_node_keeps_its_resources_and_attributes_when_its_router_changes", || {
+        with_remote_node(router_changes)
+    }),
+    ("a_lost_remote_node_is_fenced_once_before_its_resources_move", || with_remote_node(lost)),
+    ("a_remote_node_stops_in_order_and_is_removed", || with_remote_node(orderly)),
+    ("a_remote_node_with_another_key_is_named_and_not_fenced", || with_cluster(other_key)),
+    ("a_guest_node_is_fenced_through_its_resource_or_its_host", || with_cluster(guest)),
+];
+
+const REMOTE: usize = 3;
+const KILL_EXECUTOR: &str = "pkill -KILL -f '^[^ ]*pacemaker-remoted'";
+
+/// An agent that runs an executor as process 1 of a container without an image.
+const BOX_AGENT: &str = r#"#!/bin/sh
+pattern='^[^ ]*pacemaker-remoted -p 3122'
+case "$1" in
+meta-data) echo '<resource-agent name="box" version="1.0"><version>1.1</version><parameters/>
+    <actions><action name="monitor" timeout="20s" interval="60s"/></actions></resource-agent>';;
+start) setsid unshare -mupf --mount-proc sh -c \
+    'mount -t tmpfs none /run && hostname inner && exec pacemaker-remoted -p 3122' >/dev/null 2>&1 &;;
+stop) while pkill -KILL -f "$pattern"; do sleep 0.1; done;;
+monitor) pgrep -f "pacemaker-remoted -p 3122" >/dev/null || exit 7;;
+esac
+exit 0
+"#;
+
+fn with_cluster(test: impl FnOnce(&mut World) -> TestResult) -> TestResult {
+    World::with_hosts(4, 1, |world| {
+        world.cluster.set_up_with("mycluster", 3, "--start --enable --wait")?;
+        world.run_ok(0, "pcs stonith create power fence_lab")?;
+        world.wait_started(0, "power")?;
+        test(world)?;
+        world.check_never_active_twice()
+    })
+}
+
+fn with_remote_node(test: fn(&mut World) -> TestResult) -> TestResult {
+    with_cluster(|world| {
+        world.run_ok(0, "pcs cluster node add-remote ser4")?;
+        world.run_ok(0, "pcs resource create one ocf:test:journal --disabled")?;
+        world.run_ok(0, "pcs constraint location one prefers ser4=100")?;
+        world.until_idle(0)?;
+        world.run_ok(0, "pcs resource enable one")?;
+        world.wait_started_on(0, "one", REMOTE)?;
+        test(world)
+    })
+}
+
+fn fencings(world: &World, observer: usize, node: &str) -> TestResult<usize> {
+    let history = world.run_ok(observer, "pcs stonith history")?.stdout;
+    Ok(history.matches(&format!("reboot of {node} ")).count())
+}
+
+/// Checks that the remote node is in use and was never disturbed.
+fn check_untouched(world: &World, observer: usize, after: &str) -> TestResult {
+    world.until_output(REMOTE, "attrd_updater -Q -n score", &["host=\"ser4\" value=\"5\""])?;
+    world.until_output(observer, "pcs status", &["RemoteOnline: [ ser4 ]"])?;
+    world.until_output(observer, "crm_resource --wait --timeout 60s && echo idle", &["idle"])?;
+    let entries = world.journal.entries_of("one")?;
+    ensure(entries.len() == 2, || format!("the resource was touched after {after}: {entries:?}"))?;
+    ensure(fencings(world, observer, "ser4")? == 0, || format!("ser4 was fenced after {after}"))
+}
+
+fn route_through(world: &World, observer: usize, router: usize) -> TestResult {
+    if world.wait_started(observer, "ser4")? != router {
+        world.run_ok(observer, &format!("pcs resource move ser4 {}", world.name(router)))?;
+    }
+    world.wait_started_on(observer, "ser4", router)
+}
+
+fn router_changes(world: &mut World) -> TestResult {
+    world.run_ok(0, "pcs resource meta ser4 resource-stickiness=1")?;
+    world.expect_output(REMOTE, "crm_node -n", &["ser4"])?;
+    world.expect_output(REMOTE, "crm_mon -1", &["RemoteOnline: [ ser4 ]"])?;
+    world.run_ok(REMOTE, "attrd_updater -n score -U 5")?;
+    let dc = world.dc(0)?;
+    let other = (dc + 1) % 3;
+    for router in [other, dc] {
+        route_through(world, other, router)?;
+        check_untouched(world, other, "a move of the connection")?;
+    }
+    world.crash(dc)?;
+    world.wait_moved(other, "ser4", dc)?;
+    check_untouched(world, other, "the power loss of its router")?;
+    world.cluster.reboot(dc)?;
+    world.wait_online(other, 3)?;
+    world.until_output(dc, "attrd_updater -Q -n score -N ser4", &["value=\"5\""])?;
+
+    let router = world.dc(other)?;
+    route_through(world, other, router)?;
+    let observer = (router + 1) % 3;
+    world.host(router).cut(0)?;
+    world.wait_moved(observer, "ser4", router)?;
+    check_untouched(world, observer, "its router was cut off")
+}
+
+fn lost(world: &mut World) -> TestResult {
+    world.run_ok(REMOTE, "attrd_updater -n score -U 5")?;
+    world.power.set_broken(true)?;
+    world.host(REMOTE).cut(0)?;
+    let reasons = ["ser4 must be confirmed off", "its heartbeats have stopped"];
+    world.until_output(0, "pcs status", &reasons)?;
+    ensure(world.journal.count("one", "start begin")? == 1, || "it started unfenced".to_owned())?;
+    world.run_ok(0, "pcs stonith history cleanup")?;
+    world.power.set_broken(false)?;
+    world.wait_moved(0, "one", REMOTE)?;
+    world.cluster.reboot(REMOTE)?;
+    world.host(REMOTE).reconnect(0)?;
+    world.wait_started_on(0, "one", REMOTE)?;
+    world.expect_failure(REMOTE, "attrd_updater -Q -n score", &[])?;
+    let history = world.run_ok(0, "pcs stonith history")?.stdout;
+    ensure(history.matches("of ser4 successful").count() == 1, || history.clone())
+}
+
+fn orderly(world: &mut World) -> TestResult {
+    world.run_ok(REMOTE, "attrd_updater -n score -U 5")?;
+    let router = world.wait_started(0, "ser4")?;
+    world.run_ok(REMOTE, KILL_EXECUTOR)?;
+    check_untouched(world, 0, "a crash of its executor")?;
+    world.host(router).kill(&World::role("node"))?;
+    check_untouched(world, 0, "a crash of its router's daemon")?;
+
+    world.run_ok(0, "pcs cluster stop --all")?;
+    ensure(world.journal.count("one", "stop end")? == 1, || "it was left running".to_owned())?;
+    world.run_ok(0, "pcs cluster start --all --wait")?;
+    world.wait_started_on(0, "one", REMOTE)?;
+
+    let executor = "pgrep -f '^[^ ]*pacemaker-remoted' || echo ended";
+    world.run_ok(REMOTE, &KILL_EXECUTOR.replace("KILL", "TERM"))?;
+    world.until_output(REMOTE, executor, &["ended"])?;
+    world.wait_moved(0, "one", REMOTE)?;
+    world.run_ok(REMOTE, "setsid -f pacemaker-remoted >/dev/null 2>&1")?;
+    world.wait_started_on(0, "one", REMOTE)?;
+
+    world.run_ok(0, "pcs cluster node remove-remote ser4")?;
+    world.wait_moved(0, "one", REMOTE)?;
+    world.run_ok(REMOTE, "test ! -e /etc/pacemaker/authkey")?;
+    world.until_absent(0, "pcs status nodes", "ser4")?;
+    world.expect_output(0, "pcs stonith history", &["No fencing is remembered"]).map(drop)
+}
+
+fn other_key(world: &mut World) -> TestResult {
+    let start = "mkdir -p /etc/pacemaker && echo other > /etc/pacemaker/authkey \
+                 && setsid -f pacemaker-remoted >/dev/null 2>&1";
+    world.run_ok(REMOTE, start)?;
+    world.run_ok(0, "pcs resource create ser4 ocf:pacemaker:remote --force")?;
+    world.until_output(0, "pcs status", &["ser4 has another key"])?;
+    world.until_idle(0)?;
+    world.run_ok(0, "pcs resource update ser4 port=3999 op start timeout=3s --force")?;
+    world.run_ok(0, "pcs resource cleanup ser4")?;
+    world.until_output(0, "pcs status", &["port 3999 of ser4 is closed"])?;
+    world.until_idle(0)?;
+    world.expect_output(0, "pcs stonith history", &["No fencing is remembered"]).map(drop)
+}
+
+fn guest(world: &mut World) -> TestResult {
+    let agent = "/usr/lib/ocf/resource.d/test/box";
+    for host in 0..3 {
+        world.host(host).write_file(agent, BOX_AGENT)?;
+        world.run_ok(host, &format!("chmod +x {agent}"))?;
+    }
+    world.run_ok(0, "pcs resource create box ocf:test:box")?;
+    let add = "pcs cluster node add-guest inner box remote-addr=127.0.0.1 remote-port=3122";
+    world.run_ok(0, &format!("{add} --skip-offline"))?;
+    world.until_output(0, "pcs status", &["GuestOnline: [ inner ]"])?;
+    world.run_ok(0, "pcs resource create one ocf:test:journal --disabled")?;
+    world.run_ok(0, "pcs constraint location one prefers inner")?;
+    world.run_ok(0, "pcs resource enable one")?;
+    let started = |world: &World, times| {
+        world.wait("the start in the guest", || {
+            Ok(world.journal.count("one", "start end")? == times)
+        })
+    };
+    started(world, 1)?;
+    world.until_idle(0)?;
+
+    let host = world.wait_started(0, "box")?;
+    world.journal.record_host_lost("inner")?;
+    world.run_ok(host, KILL_EXECUTOR)?;
+    started(world, 2)?;
+    world.until_idle(0)?;
+    world.expect_output(0, "pcs stonith history", &["No fencing is remembered"])?;
+
+    let host = world.wait_started(0, "box")?;
+    let observer = (host + 1) % 3;
+    world.journal.record_host_lost("inner")?;
+    world.crash(host)?;
+    started(world, 3)?;
+    world.until_output(observer, "pcs resource status one", &["Started inner"])?;
+    ensure(fencings(world, observer, "inner")? == 0, || "a device fenced the guest".to_owned())
+}
