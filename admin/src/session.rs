@@ -236,13 +236,8 @@ impl Session {
             return self.cib();
         }
         let mut cib = self.configuration()?;
-        let primitives: Vec<String> = resources
-            .iter()
-            .filter_map(|id| pcs::resource::find(&cib, id))
-            .flat_map(Element::descendants)
-            .filter(|element| element.name() == "primitive")
-            .filter_map(|primitive| primitive.id().map(str::to_owned))
-            .collect();
+        let primitives: Vec<String> =
+            resources.iter().flat_map(|id| pengine::history_ids(&cib, id)).collect();
         if !primitives.is_empty() {
             let status = self.cluster()?.histories(primitives).map_err(Error::Read)?;
             cib.retain_children(|child| child.name() != "status");

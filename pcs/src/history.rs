@@ -2,19 +2,11 @@
 
 use cib::Element;
 
-use crate::resource;
-
 /// Removes fail counts and operation history, as `cleanup` (`only_failed`) or `refresh` would.
 ///
 /// `resource` limits the change to one resource and its members, and `node` limits it to one node.
 pub fn forget(cib: &mut Element, resource: Option<&str>, node: Option<&str>, only_failed: bool) {
-    let primitives: Option<Vec<String>> = resource.map(|id| {
-        let found = resource::find(cib, id).into_iter().flat_map(Element::descendants);
-        found
-            .filter(|e| e.name() == "primitive")
-            .filter_map(|e| e.id().map(str::to_owned))
-            .collect()
-    });
+    let primitives = resource.map(|id| pengine::history_ids(cib, id));
     let is_selected = |id: &str| {
         let base = id.split(':').next().unwrap_or(id);
         primitives.as_ref().is_none_or(|all| all.iter().any(|primitive| primitive == base))

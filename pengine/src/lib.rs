@@ -37,7 +37,7 @@ pub use read::arbitrators::{
 };
 pub use read::configuration::unfencing_provided;
 pub use read::node_status::{UNREACHABLE_ATTRIBUTE, lists_left_running};
-pub use read::remote_names::remote_nodes;
+pub use read::remote_names::{all_history_ids, history_ids, remote_nodes};
 pub use report::attribute_names::AttributeNames;
 pub use report::fence_devices::{FenceDevice, read as fence_devices, unfencing_digests};
 pub use report::values::read as values;

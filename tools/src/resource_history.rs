@@ -181,9 +181,8 @@ fn cleanup_targets(
     whole: Option<&Element>,
     node: Option<&str>,
 ) -> Vec<(String, String)> {
-    let wanted: Option<Vec<&str>> = whole.map(|whole| {
-        whole.descendants().filter(|e| e.name() == "primitive").filter_map(Element::id).collect()
-    });
+    // An orphan is not in the configuration, so only its own ID selects it.
+    let wanted = whole.and_then(Element::id).map(|id| (id, pengine::history_ids(document, id)));
     let mut found = Vec::new();
     let states = document.child("status").into_iter().flat_map(|s| s.children_named("node_state"));
     for state in states {
@@ -194,7 +193,10 @@ fn cleanup_targets(
         let resources = state.at(&["lrm", "lrm_resources"]).into_iter().flat_map(Element::children);
         for id in resources.filter_map(Element::id) {
             let base = find(document, id).and_then(Element::id).unwrap_or(id);
-            if wanted.as_ref().is_none_or(|wanted| wanted.contains(&base)) {
+            let is_wanted = |(own, parts): &(&str, Vec<String>)| {
+                *own == base || parts.iter().any(|p| p == base)
+            };
+            if wanted.as_ref().is_none_or(is_wanted) {
                 found.push((id.to_owned(), name.to_owned()));
             }
         }

@@ -181,7 +181,9 @@ fn restart_unit<'a>(cib: &'a Element, id: &str, scope: RestartScope) -> Option<&
 
 fn instances(cib: &Element, id: &str) -> Instances {
     let parts = resource::find(cib, id).into_iter().flat_map(Element::descendants);
-    let primitives = parts.filter(|part| part.name() == "primitive").filter_map(Element::id);
+    // A bundle stands for its containers, whose hosts the primitive inside does not name.
+    let primitives = parts.filter(|part| matches!(part.name(), "primitive" | "bundle"));
+    let primitives = primitives.filter_map(Element::id);
     primitives.map(|id| (id.to_owned(), facts::active_nodes(cib, id))).collect()
 }
 

@@ -1,7 +1,6 @@
 //! Counts and clears operation failures.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 use cib::Element;
 use model::{
@@ -15,8 +14,8 @@ use super::history;
 use super::in_flight::executing_node;
 use super::interface::{Cleanup, Effect, Now};
 use super::journal::JournalEvent;
-use super::options::primitives_of;
 use super::runner::StartOutcome;
+use super::scheduler_input::is_active;
 use super::state::Urgency;
 use super::status::{self, StatusChange};
 
@@ -133,29 +132,42 @@ impl Controller {
     ) -> StartOutcome {
         let Some((node, resource)) = resource_on_node(action) else { return StartOutcome::Failed };
         self.clear_counts(node, &resource, None, out);
-        if let Some(entry) = self.last_failure(node, &resource) {
-            let interval = entry.get("interval").and_then(|n| n.parse().ok()).unwrap_or(0);
-            let action = entry.get("operation").unwrap_or_default();
-            let operation = OperationName::new(action, interval);
-            let name = resource.clone();
-            self.emit(StatusChange::ForgetFailure { node, resource: name, operation: None }, out);
-            let name = resource.clone();
-            // Clear the failure in the node's executor too. Otherwise the executor would report it
-            // again when the node next joins.
-            if self.members.get(node).is_some() {
-                self.command(node, out, |authority| ExecutorCommand::Forget {
-                    authority,
-                    resource: name,
-                    operation: Some(operation),
-                });
-            }
-        }
+        self.forget_last_failure(node, &resource, out);
         if self.remotes.id(resource.as_str()).is_some() {
             // A plan that clears a connection's failure does not always start it again.
             self.want_plan(now, Urgency::Soon, format!("failures of {resource} are forgotten"));
         }
         self.journal_cleared(now, node, resource, "plan", out);
         StartOutcome::Done
+    }
+
+    fn forget_last_failure(&mut self, node: NodeId, resource: &ResourceId, out: &mut Vec<Effect>) {
+        let Some(entry) = self.last_failure(node, resource) else { return };
+        let interval = entry.get("interval").and_then(|n| n.parse().ok()).unwrap_or(0);
+        let action = entry.get("operation").unwrap_or_default();
+        let operation = OperationName::new(action, interval);
+        let name = resource.clone();
+        self.emit(StatusChange::ForgetFailure { node, resource: name, operation: None }, out);
+        // Clear the failure in the node's executor too. Otherwise the executor would report it
+        // again when the node next joins.
+        if self.members.get(node).is_some() {
+            self.command(node, out, |authority| ExecutorCommand::Forget {
+                authority,
+                resource: resource.clone(),
+                operation: Some(operation),
+            });
+        }
+    }
+
+    /// Returns `true` if a resource is active on `node` as the connection or the container of a
+    /// connected remote node.
+    fn carries_remote_node(&self, node: NodeId, resource: &ResourceId) -> bool {
+        let is_carried = self.remotes.listed().any(|(id, remote)| {
+            self.view.members.contains_key(&id)
+                && (remote.name.as_str() == resource.as_str()
+                    || remote.container.as_ref() == Some(resource))
+        });
+        is_carried && is_active(self.status(), node, resource.as_str())
     }
 
     fn clear_counts(
@@ -228,6 +240,7 @@ impl Controller {
         let id = super::journal::base_id(resource.as_str());
         let deleted = self.config.document().is_some_and(|config| {
             !cib::resources::primitives(config).into_iter().any(|one| one.id() == Some(id))
+                && !pengine::all_history_ids(config).iter().any(|other| other == id)
         });
         let (node, by) = (self.name(node), by.to_owned());
         Self::journal(now, JournalEvent::Cleared { resource, node, by, deleted }, out);
@@ -247,7 +260,15 @@ impl Controller {
                 continue;
             }
             self.clear_counts(node, &resource, cleanup.operation.as_ref(), out);
-            self.forget_history(now, node, &resource, by, out);
+            if self.carries_remote_node(node, &resource) {
+                // Without this history, the scheduler would fence the remote node as lost.
+                if self.last_failure(node, &resource).is_some_and(|entry| !is_good_probe(entry)) {
+                    self.forget_last_failure(node, &resource, out);
+                }
+                self.journal_cleared(now, node, resource.clone(), by, out);
+            } else {
+                self.forget_history(now, node, &resource, by, out);
+            }
             cleared.insert(resource);
         }
         if !cleared.is_empty() {
@@ -260,10 +281,8 @@ impl Controller {
     /// history contains a failure.
     fn cleanup_targets(&self, cleanup: &Cleanup) -> Vec<(NodeId, ResourceId, bool)> {
         let wanted = cleanup.resource.as_ref().map(|id| {
-            let mut names =
-                primitives_of_option(self.config.document().map(Arc::as_ref), id.as_str());
-            names.insert(id.as_str().to_owned());
-            names
+            let parts = self.config.document().map(|all| pengine::history_ids(all, id.as_str()));
+            parts.into_iter().flatten().chain([id.to_string()]).collect::<BTreeSet<_>>()
         });
         let mut targets = Vec::new();
         for state in self.status().children() {
@@ -367,8 +386,4 @@ fn is_good_probe(entry: &Element) -> bool {
     let code = entry.get("rc-code").and_then(|rc| rc.parse().ok()).map(OcfCode::from_code);
     entry.get("operation_key").is_some_and(|key| key.ends_with("_monitor_0"))
         && matches!(code, Some(OcfCode::Ok | OcfCode::RunningPromoted))
-}
-
-fn primitives_of_option(config: Option<&Element>, id: &str) -> BTreeSet<String> {
-    config.map(|config| primitives_of(config, id)).unwrap_or_default()
 }

@@ -1,6 +1,6 @@
 //! The cluster properties that the controller reads from the CIB.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use cib::Element;
 use model::{Interval, NodeId, NodeName, ResourceId, WallTime};
@@ -126,18 +126,6 @@ fn nodes_named_once(config: &Element) -> BTreeMap<NodeId, NodeName> {
         written.iter().filter(|other| other.eq_ignore_ascii_case(name.as_str())).count() == 1
     });
     nodes
-}
-
-/// Returns the ID of a primitive, or the IDs of the primitives inside a group, clone or bundle.
-pub(super) fn primitives_of(config: &Element, id: &str) -> BTreeSet<String> {
-    config
-        .at(&["configuration", "resources"])
-        .and_then(|resources| resources.find_id(id))
-        .into_iter()
-        .flat_map(Element::descendants)
-        .filter(|element| element.name() == "primitive")
-        .filter_map(|primitive| primitive.id().map(str::to_owned))
-        .collect()
 }
 
 #[cfg(test)]

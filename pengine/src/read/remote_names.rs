@@ -1,11 +1,11 @@
-//! Lists the remote nodes of a configuration without unpacking it.
+//! Lists the remote nodes and the parts of bundles in a configuration without unpacking it.
 
 use std::collections::BTreeMap;
 
 use cib::Element;
 use model::{NodeName, ResourceId};
 
-use crate::read::bundle_recipe::Recipe;
+use crate::read::bundle_recipe::{Recipe, ReplicaAddress};
 use crate::read::remote::{meta, primitives};
 
 /// The most replicas of one bundle that are listed.
@@ -29,16 +29,74 @@ pub fn remote_nodes(document: &Element) -> BTreeMap<NodeName, Option<ResourceId>
             nodes.insert(name.as_str().into(), Some(id.into()));
         }
     }
-    for mut recipe in resources.children_named("bundle").filter_map(Recipe::read) {
-        let Some(inner) = recipe.inner().and_then(Element::id).map(str::to_owned) else { continue };
-        recipe.replicas = recipe.replicas.min(REPLICAS_MAX);
-        for place in recipe.replica_addresses().iter().filter(|_| recipe.reachable()) {
-            let (mut name, number) = (recipe.node_name(place), place.number);
-            if resources.children().any(|other| other.id() == Some(&name)) {
-                name = format!("pcmk-internal-{inner}:{number}-remote-{number}");
-            }
-            nodes.insert(name.into(), Some(recipe.container_id(place).into()));
+    for recipe in resources.children_named("bundle").filter_map(read_bundle) {
+        for place in recipe.replica_addresses() {
+            let container = Some(recipe.container_id(&place).into());
+            nodes
+                .extend(node_name(resources, &recipe, &place).map(|name| (name.into(), container)));
         }
     }
     nodes
+}
+
+/// Returns the IDs under which the resource `id` has an operation history. These are its
+/// primitives, and for a bundle also its containers, addresses and connections.
+pub fn history_ids(document: &Element, id: &str) -> Vec<String> {
+    let Some(resources) = document.at(&["configuration", "resources"]) else { return Vec::new() };
+    resources.find_id(id).map(|resource| ids_within(resources, resource)).unwrap_or_default()
+}
+
+/// Returns the [`history_ids`] of all resources.
+pub fn all_history_ids(document: &Element) -> Vec<String> {
+    let resources = document.at(&["configuration", "resources"]);
+    resources.map(|resources| ids_within(resources, resources)).unwrap_or_default()
+}
+
+fn ids_within(resources: &Element, within: &Element) -> Vec<String> {
+    let named = |name| within.descendants().filter(move |element| element.name() == name);
+    let mut ids: Vec<String> =
+        named("primitive").filter_map(Element::id).map(str::to_owned).collect();
+    for recipe in named("bundle").filter_map(read_bundle) {
+        for place in recipe.replica_addresses() {
+            ids.push(recipe.container_id(&place));
+            ids.extend(recipe.address_element(&place).and_then(|one| one.id().map(str::to_owned)));
+            ids.extend(node_name(resources, &recipe, &place));
+        }
+    }
+    ids
+}
+
+fn read_bundle(bundle: &Element) -> Option<Recipe> {
+    let mut recipe = Recipe::read(bundle)?;
+    recipe.replicas = recipe.replicas.min(REPLICAS_MAX);
+    Some(recipe)
+}
+
+/// Returns the name of a replica's node and connection, if it has them.
+fn node_name(resources: &Element, recipe: &Recipe, place: &ReplicaAddress) -> Option<String> {
+    let inner = recipe.inner().filter(|_| recipe.reachable())?.id()?;
+    let (name, number) = (recipe.node_name(place), place.number);
+    let is_taken = resources.children().any(|other| other.id() == Some(&name));
+    Some(if is_taken { format!("pcmk-internal-{inner}:{number}-remote-{number}") } else { name })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{all_history_ids, history_ids};
+
+    #[test]
+    fn a_bundle_has_histories_for_its_implicit_resources() {
+        let document = cib::parse(
+            "<cib><configuration><resources><primitive id='b-web'/>\
+             <bundle id='plain'><podman image='i'/><network control-port='9'/></bundle>\
+             <bundle id='b'><podman image='i' replicas='2'/><network ip-range-start='10.0.0.1'/>\
+             <primitive id='p'/></bundle></resources></configuration></cib>",
+        )
+        .unwrap();
+        let parts = "p b-podman-0 b-ip-10.0.0.1 b-0 b-podman-1 b-ip-10.0.0.2 b-1";
+        assert_eq!(history_ids(&document, "b").join(" "), parts);
+        assert_eq!(history_ids(&document, "p"), ["p"]);
+        assert_eq!(history_ids(&document, "plain"), ["plain-podman-0"]);
+        assert_eq!(all_history_ids(&document).len(), 9);
+    }
 }
