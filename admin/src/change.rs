@@ -95,6 +95,7 @@ impl Session {
                     self.set_committed_version(Some(ConfigVersion::of(&next)));
                 }
                 Source::Cluster => {
+                    self.provide_key_for_bundles(before, after);
                     self.commit_to_cluster(before.clone(), after.clone())?;
                     self.invalidate_cache();
                     self.warn_of_management_change(before, after);

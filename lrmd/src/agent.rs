@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use exec::{Finished, Program, Termination};
 use model::{AgentAction, AgentSpec, ExecStatus, OcfCode, Operation};
 
+use crate::container_errors;
 use crate::core::{Outcome, timed_out};
 use crate::paths::Paths;
 
@@ -232,7 +233,9 @@ pub(crate) fn outcome(
                 }
                 _ => ExecStatus::Done,
             };
-            (status, rc, reason)
+            let explained = (rc != OcfCode::Ok.code())
+                .then(|| container_errors::explain(operation, &reason, &finished.stderr.text()));
+            (status, rc, explained.flatten().unwrap_or(reason))
         }
         Termination::Signalled(signal) => (
             ExecStatus::Error,

@@ -6,6 +6,7 @@
 //! is in the `node` crate.
 
 mod agent;
+mod container_errors;
 pub mod core;
 pub mod device_login;
 mod fence_device;

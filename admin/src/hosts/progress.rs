@@ -125,6 +125,8 @@ pub enum HostProgress {
         action: ServiceAction,
         hosts: Vec<String>,
     },
+    /// A bundle needs the key of remote nodes, which this node lacks and cannot create.
+    BundleKeyMissing,
     /// The hosts of remote nodes are skipped, because this host has no token for them.
     RemoteHostsUnknown {
         hosts: Vec<String>,
@@ -234,6 +236,10 @@ impl fmt::Display for HostProgress {
             Self::ControllingRemote { action, hosts } => {
                 write!(f, "Requesting '{} {action}' on {}", Service::Remote, quoted(hosts))
             }
+            Self::BundleKeyMissing => f.write_str(
+                "Warning: a resource in a bundle needs /etc/pacemaker/authkey, which this node \
+                 lacks; give all nodes the same key",
+            ),
             Self::RemoteHostsUnknown { hosts } => write!(
                 f,
                 "Warning: {} is not authenticated, so take care of {} and /etc/pacemaker/authkey \

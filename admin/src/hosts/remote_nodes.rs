@@ -1,7 +1,8 @@
-//! Sets up and takes down the hosts of remote nodes and guest nodes.
+//! Sets up and takes down the hosts of remote nodes and guest nodes, and creates their key.
 
 use std::io::ErrorKind;
 
+use cib::Element;
 use pcs::cluster::protocol::{FileKind, Request};
 use pcs::cluster::service::{Service, ServiceAction};
 
@@ -41,13 +42,29 @@ impl Session {
         let path = self.host().paths.pacemaker_authkey();
         match std::fs::read(&path) {
             Ok(key) => Ok(key),
-            Err(error) if error.kind() == ErrorKind::NotFound => {
-                let members = self.reachable(self.host().cluster_peers()?, offline)?;
-                let key = new_key()?;
-                self.write_files(&members, &[(FileKind::PacemakerAuthkey, key.clone())])?;
-                Ok(key)
-            }
+            Err(error) if error.kind() == ErrorKind::NotFound => self.create_remote_key(offline),
             Err(source) => Err(HostsError::Read { path, source }.into()),
+        }
+    }
+
+    fn create_remote_key(&self, offline: Offline) -> Result<Vec<u8>> {
+        let members = self.reachable(self.host().cluster_peers()?, offline)?;
+        let key = new_key()?;
+        self.write_files(&members, &[(FileKind::PacemakerAuthkey, key.clone())])?;
+        Ok(key)
+    }
+
+    /// Gives all nodes a key if a change adds replicas of a bundle that need one, and this node has
+    /// none. Warns if that is not possible.
+    pub(crate) fn provide_key_for_bundles(&self, before: &Element, after: &Element) {
+        let added = bundles_with_primitive(after).count() > bundles_with_primitive(before).count();
+        if !added || !matches!(self.host().paths.pacemaker_authkey().try_exists(), Ok(false)) {
+            return;
+        }
+        // Other nodes may have a key that is in use, which a new one must not replace.
+        let is_unused = pengine::remote_nodes(before).is_empty();
+        if !is_unused || self.create_remote_key(Offline::Refuse).is_err() {
+            self.notify(HostProgress::BundleKeyMissing);
         }
     }
 
@@ -75,4 +92,9 @@ impl Session {
         }
         Ok(())
     }
+}
+
+fn bundles_with_primitive(cib: &Element) -> impl Iterator<Item = &Element> {
+    let all = cib.at(&["configuration", "resources"]).into_iter().flat_map(Element::children);
+    all.filter(|one| one.name() == "bundle" && one.child("primitive").is_some())
 }

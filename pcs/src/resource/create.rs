@@ -159,7 +159,8 @@ fn create_primitive(env: &mut Environment<'_>, request: &Request, agent: &AgentN
     if let Some(metadata) = &metadata {
         check_parameters(env, agent, metadata, request);
     }
-    warn_unknown_meta(env, &request.meta, if agent.is_stonith() { "Stonith" } else { "Resource" });
+    let meta = meta_to_check(&request.meta, matches!(request.target, Target::Bundle { .. }));
+    warn_unknown_meta(env, &meta, if agent.is_stonith() { "Stonith" } else { "Resource" });
     env.checked()?;
     let primitive = build(env, request, agent, metadata.as_ref(), &operations);
     place(env, request, primitive)?;
@@ -378,6 +379,12 @@ pub(crate) fn check_unique(
     for message in messages {
         env.forceable(message, force);
     }
+}
+
+/// Returns a primitive's meta attributes without `notify` if it is in a bundle, where that has an
+/// effect.
+pub(super) fn meta_to_check(meta: &Pairs, is_bundled: bool) -> Pairs {
+    meta.iter().filter(|(name, _)| !is_bundled || name != "notify").cloned().collect()
 }
 
 /// Warns about unknown meta attributes.

@@ -296,7 +296,9 @@ pub fn meta(env: &mut Environment<'_>, id: &str, pairs: &Pairs, force: bool) -> 
     let sets_something = pairs.iter().any(|(_, value)| !value.is_empty());
     if matches!(element.name(), "primitive" | "group") {
         let kind = if super::is_stonith(&element) { "Stonith" } else { "Resource" };
-        super::create::warn_unknown_meta(env, pairs, kind);
+        let is_bundled = super::parent(&env.cib, id).is_some_and(|one| one.name() == "bundle");
+        let checked = super::create::meta_to_check(pairs, is_bundled);
+        super::create::warn_unknown_meta(env, &checked, kind);
     } else if sets_something {
         if is_clone(&element) {
             check_agents(env, &element, pairs, force)?;
