@@ -108,6 +108,7 @@ impl Host {
 impl Session {
     /// Lists the checkpoints of this host, without reading them. The cluster need not be running.
     pub fn checkpoint_list(&self) -> Result<Checkpoints> {
+        self.host().refuse_remote_node()?;
         let directory = self.host().paths.cib_dir();
         let entries = match std::fs::read_dir(&directory) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => None,

@@ -100,6 +100,10 @@ pub enum Error {
     UnknownNode(String),
     #[error("Node '{0}' is an arbitrator: it only votes, and never runs resources")]
     Arbitrator(String),
+    #[error(
+        "Node '{0}' is a remote or guest node, so the cluster does not run there. To take it out of use: pcs node standby {0}. To connect to it again: pcs resource cleanup {0}"
+    )]
+    RemoteNode(String),
     #[error("this command needs a running cluster, not a file")]
     NeedsCluster,
     #[error("this command changes nothing, so there is no plan to show")]

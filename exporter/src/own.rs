@@ -10,6 +10,7 @@ use serde_json::json;
 use status::fencings::Outcome;
 use status::history_text::primitive_limit_ms;
 use status::lockspaces::LockspaceState;
+use status::remote_nodes::RemoteState;
 use status::tickets::TicketState;
 
 use crate::family::{Family, flag};
@@ -20,6 +21,7 @@ pub(crate) fn cluster(status: &ClusterStatus) -> Vec<Family> {
     all.extend(status.state.quorum_device().into_iter().flat_map(quorum_device));
     all.extend(tickets(&status.state));
     all.extend(lockspaces(&status.state));
+    all.extend(remote_nodes(&status.state));
     all
 }
 
@@ -131,6 +133,28 @@ fn lockspaces(state: &ClusterState) -> [Family; 2] {
         members.add(&labels, lockspace.member_count() as f64);
     }
     [running, members]
+}
+
+fn remote_nodes(state: &ClusterState) -> [Family; 2] {
+    let mut states = Family::gauge(
+        "systole_remote_node_state",
+        "1 if the remote node, guest node or bundle node has the state, otherwise 0.",
+    );
+    let mut routers = Family::gauge(
+        "systole_remote_node_router",
+        "1 for the cluster node that holds the connection to the node.",
+    );
+    for node in state.remote_nodes() {
+        let name = ("node", node.name.as_str());
+        for state in RemoteState::ALL {
+            let labels = [name, ("kind", node.kind.name()), ("state", state.name())];
+            states.add(&labels, state == node.state);
+        }
+        if let Some(router) = &node.router {
+            routers.add(&[name, ("router", router)], true);
+        }
+    }
+    [states, routers]
 }
 
 /// A finished operation in the status section.

@@ -274,15 +274,24 @@ fn from_document(
         found.extend(id.map(|id| (id.to_owned(), about.to_owned())));
     };
     if wants("<node>") {
-        for node in below("nodes").filter(|e| e.name() == "node") {
-            add(node.get("uname"), "node");
+        let remote = pengine::remote_nodes(cib);
+        let names = below("nodes").filter(|e| e.name() == "node").filter_map(|e| e.get("uname"));
+        for name in names.filter(|name| !remote.contains_key(*name)) {
+            add(Some(name), "node");
+        }
+        // The commands of the other areas act on the daemons of cluster nodes.
+        if !matches!(area, "cluster" | "quorum") {
+            for (name, container) in &remote {
+                let kind = if container.is_some() { "guest node" } else { "remote node" };
+                add(Some(name.as_str()), kind);
+            }
         }
     }
     if let Some((key, _)) = current.split_once('=')
         && wants(&format!("{key}=<node>"))
     {
-        for node in pcs::node::nodes(cib) {
-            add(Some(&format!("{key}={}", node.uname)), "node");
+        for name in pcs::node::all_names(cib) {
+            add(Some(&format!("{key}={name}")), "node");
         }
     }
     let kinds = ["primitive", "group", "clone", "master", "bundle"];

@@ -217,7 +217,12 @@ impl Remote {
                     "" => None,
                     _ => Some(blocking(crate::storage_facts::collect).await?),
                 };
-                json(&HostFacts { slow_operations: operations, storage, ..facts })
+                // A user whom access lists restrict may not make this host connect anywhere.
+                let unreachable = match admitted.restriction {
+                    None => host_facts::unreachable(form.get("remote_nodes")).await,
+                    Some(_) => facts.unreachable,
+                };
+                json(&HostFacts { slow_operations: operations, storage, unreachable, ..facts })
             }
             Request::Repetitions => {
                 let mut all = executor::repetitions(&self.paths, form.get("resource")).await?;

@@ -33,8 +33,8 @@ pub fn lines(
         .unwrap_or(0);
     let (candidates, others): (Vec<_>, Vec<_>) =
         shown.into_iter().partition(|account| account.score.is_some());
-    for account in candidates {
-        lines.push(format!("    {}", account_line(account)));
+    for (account, names) in merge_equal(&candidates) {
+        lines.push(format!("    {}", account_line(account, &names)));
         for contribution in &account.contributions {
             lines.push(format!(
                 "      {:>width$}  {}",
@@ -47,7 +47,7 @@ pub fn lines(
         others.into_iter().partition(|one| one.unavailable.contains(&Unavailable::Arbitrator));
     if !others.is_empty() {
         let names: Vec<&str> = others.iter().map(|account| account.node.as_str()).collect();
-        lines.push(format!("    {}: cannot run it", names.join(", ")));
+        lines.push(format!("    {}: cannot run it", node_list(&names)));
     }
     for account in arbitrators {
         lines.push(format!("    {}: is an arbitrator", account.node));
@@ -90,9 +90,35 @@ fn heading(explanation: &Explanation, pending: Option<&PendingOperation>) -> Str
     format!("Resource: {}{inside}, {state}", explanation.resource)
 }
 
-fn account_line(account: &NodeScoreBreakdown) -> String {
+/// The largest number of nodes that are all named. Only a cluster with remote nodes has more.
+const NAMED_NODES_MAX: usize = 32;
+
+fn node_list(names: &[&str]) -> String {
+    if names.len() > NAMED_NODES_MAX { crate::names::abridged(names) } else { names.join(", ") }
+}
+
+/// Returns the scores with the names of their nodes. Of many nodes, those with equal scores for the
+/// same reasons share an entry.
+fn merge_equal<'a>(all: &[&'a NodeScoreBreakdown]) -> Vec<(&'a NodeScoreBreakdown, Vec<&'a str>)> {
+    let mut merged: Vec<(&NodeScoreBreakdown, Vec<&str>)> = Vec::new();
+    for account in all {
+        let equal = merged.iter_mut().find(|(other, _)| {
+            all.len() > NAMED_NODES_MAX
+                && other.score == account.score
+                && other.unavailable == account.unavailable
+                && other.contributions == account.contributions
+        });
+        match equal {
+            Some((_, names)) => names.push(&account.node),
+            None => merged.push((account, vec![&account.node])),
+        }
+    }
+    merged
+}
+
+fn account_line(account: &NodeScoreBreakdown, names: &[&str]) -> String {
     let score = account.score.map_or_else(String::new, |score| score.to_string());
-    let mut line = format!("{}: {score}", account.node);
+    let mut line = format!("{}: {score}", node_list(names));
     if account.contributions.is_empty() && account.score.is_some() {
         line.push_str(" (nothing speaks for or against it)");
     }
@@ -359,12 +385,26 @@ fn no_node_reason(nodes: &[NodeScoreBreakdown]) -> String {
         several => {
             let describe = |(why, names): &(String, Vec<&str>)| match names.as_slice() {
                 [name] => format!("{name} {why}"),
-                names => format!("each of {} {why}", names.join(", ")),
+                names => format!("each of {} {why}", node_list(names)),
             };
             several.iter().map(describe).collect()
         }
     };
     format!("no node can run it: {}", reasons.join("; "))
+}
+
+/// Describes why some nodes were not chosen, each after a semicolon. Remote nodes that can never
+/// run the resource are left out. Of many nodes, those with the same reason share a clause.
+pub(crate) fn clauses_against(mut nodes: Vec<&NodeScoreBreakdown>) -> String {
+    let is_for_members = |part: &Contribution| {
+        matches!(part.cause, Cause::BuiltIn { name: pengine::explain::BuiltIn::FullMembersOnly })
+    };
+    nodes.retain(|account| !account.contributions.iter().any(is_for_members));
+    let clause = |(account, names): (_, Vec<&str>)| match names.as_slice() {
+        [name] => format!("; {name} {}", against(account)),
+        names => format!("; each of {} {}", node_list(names), against(account)),
+    };
+    merge_equal(&nodes).into_iter().map(clause).collect()
 }
 
 /// Describes why a node was not chosen.

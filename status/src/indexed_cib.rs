@@ -4,7 +4,7 @@ use std::cell::OnceCell;
 use std::collections::BTreeMap;
 
 use cib::Element;
-use model::Score;
+use model::{NodeName, ResourceId, Score};
 
 use crate::remedies::{base_id, value};
 use crate::tickets::Ticket;
@@ -23,6 +23,7 @@ pub struct IndexedCib<'a> {
     orders: OnceCell<BTreeMap<&'a str, Vec<&'a Element>>>,
     tickets: OnceCell<Vec<Ticket>>,
     can_fence: OnceCell<bool>,
+    remote_nodes: OnceCell<BTreeMap<NodeName, Option<ResourceId>>>,
     /// The absent nodes that were fenced. The CIB does not distinguish them from nodes that were
     /// stopped.
     pub(crate) fenced: Vec<String>,
@@ -39,6 +40,7 @@ impl<'a> IndexedCib<'a> {
             orders: OnceCell::new(),
             tickets: OnceCell::new(),
             can_fence: OnceCell::new(),
+            remote_nodes: OnceCell::new(),
             fenced: Vec::new(),
         }
     }
@@ -97,6 +99,12 @@ impl<'a> IndexedCib<'a> {
             self.property("have-watchdog").is_some_and(model::is_true)
                 || !pengine::fence_devices(self.document, crate::clock::scheduler().0).is_empty()
         })
+    }
+
+    /// Returns `Some` if `name` is not a cluster node but has a connection, with the resource that
+    /// contains it, if any.
+    pub(crate) fn remote_node(&self, name: &str) -> Option<&Option<ResourceId>> {
+        self.remote_nodes.get_or_init(|| pengine::remote_nodes(self.document)).get(name)
     }
 
     /// Returns `true` if resources run only where a location constraint allows it.

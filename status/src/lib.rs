@@ -37,6 +37,7 @@ pub mod order_cycle;
 pub mod problem;
 pub mod promotion;
 mod remedies;
+pub mod remote_nodes;
 pub mod result_xml;
 pub mod root_cause;
 pub mod scope;

@@ -93,6 +93,9 @@ pub struct LiveInfo {
     /// The lockspaces of the kernel's lock manager, sorted by name.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub lockspaces: Vec<Lockspace>,
+    /// The connections to remote nodes, guest nodes and bundle nodes, sorted by name.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub remote_nodes: Vec<LiveRemoteNode>,
 }
 
 impl LiveInfo {
@@ -211,6 +214,19 @@ pub struct LiveNode {
     /// far as the cluster knows.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_fenced: bool,
+}
+
+/// The connection to a remote node, guest node or bundle node.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct LiveRemoteNode {
+    pub name: String,
+    /// The member that holds the connection, even if that has failed.
+    pub router: Option<String>,
+    pub is_connected: bool,
+    /// The reason why the connection of `router` has failed.
+    pub failure: Option<String>,
+    /// The node's departure, if it is not connected and its departure was recorded.
+    pub away: Option<Departure>,
 }
 
 /// The replicated log, as one node sees it.

@@ -3,7 +3,7 @@
 use model::Score;
 use pengine::explain::{Cause, Explanation, InactionReason, NodeScoreBreakdown};
 
-use crate::explain_text::{self, against, why_unavailable};
+use crate::explain_text::{self, clauses_against, why_unavailable};
 use crate::indexed_cib::IndexedCib;
 use crate::last_operation::describe_failures;
 use crate::problem::Remedy;
@@ -91,10 +91,8 @@ fn nodes_unavailable(explanation: &Explanation, cib: &IndexedCib<'_>) -> Option<
     let is_temporary = |cause: &Cause| {
         matches!(cause, Cause::Capacity { .. } | Cause::Location { condition: Some(_), .. })
     };
-    for account in others.iter().filter(|one| is_kept_off(one) || forbidding(one).any(is_temporary))
-    {
-        text.push_str(&format!("; {} {}", account.node, against(account)));
-    }
+    let named = others.iter().filter(|one| is_kept_off(one) || forbidding(one).any(is_temporary));
+    text.push_str(&clauses_against(named.copied().collect()));
     let verdict = if failed.is_empty() {
         let nodes = nodes.into_iter().map(str::to_owned).collect();
         Verdict::new(RootCause::NodesUnavailable { nodes }, text)
@@ -114,11 +112,8 @@ fn failed_everywhere(explanation: &Explanation, cib: &IndexedCib<'_>) -> Option<
         candidates.partition(|account| is_excluded_by_failures(account));
     let nodes = failed.iter().map(|account| account.node.as_str());
     let mut text = describe_failures(cib, &explanation.resource, nodes)?;
-    for account in others {
-        if !forbidding(account).any(|cause| explain_text::partner(cause).is_some()) {
-            text.push_str(&format!("; {} {}", account.node, against(account)));
-        }
-    }
+    let has_partner = |one| forbidding(one).any(|cause| explain_text::partner(cause).is_some());
+    text.push_str(&clauses_against(others.into_iter().filter(|one| !has_partner(*one)).collect()));
     let verdict = Verdict::new(RootCause::Failure, format!("{text}; repair that first"));
     Some(verdict.with_remedies([remedies::cleanup(&explanation.resource)]))
 }

@@ -86,6 +86,12 @@ pub(crate) fn for_node(why: Unavailable, node: &str, cib: &IndexedCib<'_>) -> Op
         }
         Unavailable::Standby => run("End the standby", "node", "unstandby"),
         Unavailable::Maintenance => run("End the maintenance", "node", "unmaintenance"),
+        // A remote node comes online with its connection, which has the node's name.
+        Unavailable::Offline if cib.remote_node(node).is_some() => {
+            run("See why it has no connection", "resource", "explain")
+        }
+        // The cluster fences a guest node by itself, without a device.
+        Unavailable::Unclean if cib.remote_node(node).is_some_and(Option::is_some) => return None,
         Unavailable::Offline => run("Start the cluster there", "cluster", "start"),
         Unavailable::Unclean if cib.can_fence() => run("Fence the node", "stonith", "fence"),
         Unavailable::Unclean => {

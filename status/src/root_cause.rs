@@ -144,8 +144,7 @@ impl Verdict {
 
     /// Returns the first remedy's command line, or its advice if it has no command.
     pub fn first_remedy(&self) -> Option<String> {
-        let remedy = self.remedies.first()?;
-        Some(if remedy.command.is_empty() { remedy.advice.clone() } else { remedy.command_line() })
+        self.remedies.first().map(Remedy::action)
     }
 }
 

@@ -365,7 +365,8 @@ fn without_quorum(
         return None;
     }
     let names = |away: bool| -> Vec<&str> {
-        let accounts = subject.nodes.iter().filter(|account| is_away(account) == away);
+        let accounts = subject.nodes.iter().filter(|one| cib.remote_node(&one.node).is_none());
+        let accounts = accounts.filter(|account| is_away(account) == away);
         let mut names: Vec<&str> = accounts.map(|account| account.node.as_str()).collect();
         names.sort_unstable();
         names

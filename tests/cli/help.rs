@@ -69,6 +69,17 @@ fn the_words_that_may_come_next_are_offered() {
     }
 }
 
+#[test]
+fn a_remote_node_is_offered_where_it_is_accepted() {
+    let home = TestDir::new();
+    let pcs = crate::program::path() + " pcs";
+    home.shell(&format!("{pcs} -f cib.xml cluster node add-remote serve 192.0.2.9 --force"));
+    let offered =
+        |typed: &str| home.shell(&format!("{pcs} completion answer -- -f cib.xml {typed}"));
+    assert_eq!(offered("node standby serv"), "serve\tremote node\n");
+    assert_eq!(offered("cluster stop serv"), "");
+}
+
 /// Runs a script in a shell with `pcs` in `PATH`. Returns `None` if the shell is not installed,
 /// except in CI, where it is required.
 fn in_shell(home: &TestDir, shell: &[&str], script: &str) -> Option<String> {

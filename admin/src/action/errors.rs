@@ -192,6 +192,7 @@ impl Error {
         vec![match self {
             Self::UnknownNode(node)
             | Self::Arbitrator(node)
+            | Self::RemoteNode(node)
             | Self::Resource(
                 ResourceError::AlreadyOnNode { node, .. }
                 | ResourceError::NoDestination { node: Some(node), .. }

@@ -43,16 +43,13 @@ impl Session {
             Action::NodeFence { node, off } => {
                 self.require_cluster()?;
                 self.announce(format!("Fencing {node}"));
-                let result =
-                    self.fence(node, if *off { FenceAction::Off } else { FenceAction::Reboot });
-                self.unless_remote(node, result)?;
+                self.fence(node, if *off { FenceAction::Off } else { FenceAction::Reboot })?;
                 self.announce(format!("{node} is fenced"));
             }
             Action::NodeConfirmOff { node } => {
                 self.require_cluster()?;
                 self.check_absent(node)?;
-                let result = self.confirm_off(node);
-                self.unless_remote(node, result)?;
+                self.confirm_off(node)?;
                 self.announce(format!("{node} counts as off"));
             }
             Action::QuorumUnblock { nodes } => self.stop_waiting(nodes)?,
@@ -138,21 +135,14 @@ impl Session {
         if !self.is_live() || !self.is_dry_run() {
             return Ok(());
         }
-        if self.cluster()?.info()?.nodes.iter().any(|one| one.name == node && one.member) {
+        let info = self.cluster()?.info()?;
+        if info.nodes.iter().any(|one| one.name == node && one.member)
+            || info.remote_nodes.iter().any(|one| one.name == node && one.is_connected)
+        {
             let message = format!("{node} is not off: its heartbeats arrive. Fence it instead.");
             return Err(ActionError::field("node", message).into());
         }
         Ok(())
-    }
-
-    /// Accepts the failed simulation of a remote or guest node, which has no entry in `nodes`.
-    fn unless_remote(&mut self, node: &String, result: Result) -> Result {
-        match result {
-            Err(Error::UnknownNode(_)) if pcs::node::all_names(&self.cib()?).contains(node) => {
-                Ok(())
-            }
-            other => other,
-        }
     }
 
     /// Keeps a session on a CIB file from acting on the cluster of this host.

@@ -43,6 +43,10 @@ pub(super) struct Facts {
     pub(super) superblocks: BTreeMap<String, (String, Superblock)>,
     /// For each node, the facts that its pcsd reported, or the reason why it could not be asked.
     pub(super) hosts: BTreeMap<String, Result<HostReport, Unchecked>>,
+    pub(super) remote_nodes: Vec<status::remote_nodes::RemoteNode>,
+    /// Like `hosts`, for the connected remote nodes and guest nodes, and those that reject a
+    /// connection.
+    pub(super) remote_hosts: BTreeMap<String, Result<HostReport, Unchecked>>,
     /// Two readings of the local clock: one before the hosts were queried, and one after all of
     /// them had responded.
     pub(super) asked_ms: (i64, i64),
@@ -110,4 +114,11 @@ impl Facts {
 /// Returns a resource's id without its instance number.
 pub(super) fn configured_id(id: &str) -> &str {
     id.split(':').next().unwrap_or(id)
+}
+
+/// Returns the full name of a primitive's agent, such as `ocf:heartbeat:IPaddr2`.
+pub(super) fn agent_name(cib: &Element, primitive: &Element) -> String {
+    let primitive = status::effective::expanded(cib, primitive);
+    let parts = ["class", "provider", "type"].into_iter().filter_map(|key| primitive.get(key));
+    parts.collect::<Vec<_>>().join(":")
 }

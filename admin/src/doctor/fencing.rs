@@ -6,6 +6,7 @@ use cib::Element;
 use model::{Interval, Score};
 use pengine::FenceDevice;
 use pengine::explain::Explanation;
+use pengine::status::NodeKind;
 use status::fencings::Outcome;
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 use stonithd::core::{Method, device};
@@ -81,7 +82,13 @@ fn coverage(facts: &Facts, forecasts: &Forecasts<'_>) -> Vec<Problem> {
         (problem.severity == Severity::Critical || !facts.current.iter().any(is_shown))
             .then_some(problem)
     };
-    facts.nodes().filter_map(|node| problem(&node.name)).collect()
+    targets(facts).filter_map(problem).collect()
+}
+
+/// Returns the nodes that need a fence device or a watchdog: cluster nodes, then remote nodes.
+fn targets(facts: &Facts) -> impl Iterator<Item = &str> {
+    let remote = facts.status.nodes.iter().filter(|node| node.kind == NodeKind::Remote);
+    facts.nodes().chain(remote).map(|node| node.name.as_str())
 }
 
 fn device_problem(kind: ProblemKind, id: &str, state: &str, remedy: Remedy) -> Problem {
@@ -115,7 +122,7 @@ fn first_targets<'a>(
 ) -> Vec<&'a str> {
     let members = members(&facts.status);
     let uses = |name: &&str| matches!(forecasts.method(name, &members, true), Method::Devices(ids) if ids.contains(&device.id));
-    facts.nodes().map(|node| node.name.as_str()).filter(uses).collect()
+    targets(facts).filter(uses).collect()
 }
 
 fn untested_devices(facts: &Facts, forecasts: &Forecasts<'_>) -> Vec<Problem> {

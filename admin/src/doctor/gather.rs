@@ -5,13 +5,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use cib::Element;
+use model::remote::Endpoint;
 use pcs::cluster::protocol::{HostState, Request};
 use pcs::shared_storage::{Role, Superblock};
 use pengine::explain::{ExplainScope, explain_into};
 use status::events::{Event, Operation};
+use status::remote_nodes::{RemoteKind, RemoteNode};
 use status::{clock, event_files};
 
-use super::facts::{Facts, HostReport, Unchecked};
+use super::facts::{Facts, HostReport, Unchecked, agent_name};
 use crate::fencing::FenceFacts;
 use crate::hosts::{Fields, RemoteHost, node_names, resolve_host};
 use crate::status::StatusRequest;
@@ -32,8 +34,10 @@ impl Default for DoctorRequest {
 
 impl Session {
     pub(super) fn doctor_facts(&mut self, request: &DoctorRequest) -> Result<Facts> {
+        self.host().refuse_remote_node()?;
         let current =
             self.status(&StatusRequest { operations: true, ..StatusRequest::default() })?;
+        let remote_nodes = current.state.remote_nodes();
         let info = current.state.live.ok_or(Error::NeedsCluster)?;
         let cib = self.without_false_changes(current.state.cib);
         let booth = self.booth_instances(&cib);
@@ -45,8 +49,15 @@ impl Session {
         if !roles.is_empty() || !info.lockspaces.is_empty() {
             fields.push(("storage", "1".to_owned()));
         }
-        let (hosts, asked_ms) = ask_hosts(host, &names, &fields, request.host_timeout)?;
-        let mut fencing = FenceFacts::gather(host, &info, &cib, &names)?;
+        let (remote_hosts, remote_asked_ms) =
+            ask_remote_hosts(host, &remote_nodes, &fields, request.host_timeout)?;
+        fields.push(("remote_nodes", endpoints(&remote_nodes)));
+        let (hosts, mut asked_ms) = ask_hosts(host, &names, &fields, request.host_timeout)?;
+        asked_ms.0 = remote_asked_ms.unwrap_or(asked_ms.0);
+        let fenced_by_device = remote_nodes.iter().filter(|one| one.kind == RemoteKind::Remote);
+        let targets: Vec<String> =
+            names.into_iter().chain(fenced_by_device.map(|one| one.name.clone())).collect();
+        let mut fencing = FenceFacts::gather(host, &info, &cib, &targets)?;
         for (node, report) in &hosts {
             let missing = report.iter().flat_map(|report| &report.facts.missing_agents);
             let agents = missing.filter_map(|agent| agent.strip_prefix("stonith:"));
@@ -69,6 +80,8 @@ impl Session {
             fencing,
             booth,
             hosts,
+            remote_nodes,
+            remote_hosts,
             asked_ms,
         })
     }
@@ -113,13 +126,40 @@ fn ask_hosts(
     Ok((reports, (asked, answered)))
 }
 
+/// Returns the reports of the remote nodes and guest nodes that are up, and the time before the
+/// request, if there is one.
+fn ask_remote_hosts(
+    host: &Host,
+    nodes: &[RemoteNode],
+    fields: &Fields,
+    timeout: Duration,
+) -> Result<(Reports, Option<i64>)> {
+    let is_up = |node: &&RemoteNode| {
+        node.router.is_some() || node.failure.as_ref().is_some_and(|failure| failure.is_rejected)
+    };
+    let nodes = nodes.iter().filter(|node| node.kind != RemoteKind::Bundle).filter(is_up);
+    let names: Vec<String> = nodes.map(|node| node.name.clone()).collect();
+    if names.is_empty() {
+        return Ok((Reports::new(), None));
+    }
+    let (reports, (asked, _)) = ask_hosts(host, &names, fields, timeout)?;
+    Ok((reports, Some(asked)))
+}
+
+/// Returns the endpoints of the connected remote nodes as a JSON object.
+fn endpoints(nodes: &[RemoteNode]) -> String {
+    let connected = nodes.iter().filter(|node| node.router.is_some());
+    let endpoints: BTreeMap<&String, Endpoint> = connected
+        .filter_map(|one| {
+            Some((&one.name, Endpoint { host: one.address.clone()?, port: one.port? }))
+        })
+        .collect();
+    serde_json::json!(endpoints).to_string()
+}
+
 /// Returns the full names of all agents in use, such as `ocf:heartbeat:IPaddr2`, joined by spaces.
 fn agents(cib: &Element) -> String {
-    let name = |primitive: &Element| {
-        let primitive = status::effective::expanded(cib, primitive);
-        let parts = ["class", "provider", "type"].into_iter().filter_map(|key| primitive.get(key));
-        parts.collect::<Vec<_>>().join(":")
-    };
+    let name = |primitive| agent_name(cib, primitive);
     let names: BTreeSet<String> = cib::resources::primitives(cib).map(name).collect();
     Vec::from_iter(names).join(" ")
 }

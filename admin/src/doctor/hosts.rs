@@ -31,10 +31,11 @@ fn warning(kind: ProblemKind, node: &str, message: String, remedy: Remedy) -> Pr
         .with_remedy(remedy)
 }
 
-fn unchecked(facts: &Facts, name: &str, reason: &Unchecked) -> Problem {
+pub(super) fn unchecked(facts: &Facts, name: &str, reason: &Unchecked) -> Problem {
     let kind = ProblemKind::HostUnchecked;
     let authenticate = || Remedy::run("Authenticate to it", ["pcs", "host", "auth", name]);
-    let is_member = facts.info.nodes.iter().any(|node| node.name == name && node.member);
+    let is_member = facts.info.nodes.iter().any(|node| node.name == name && node.member)
+        || facts.remote_nodes.iter().any(|node| node.name == name && node.router.is_some());
     let (reason, remedy) = match reason {
         Unchecked::NotRoot => {
             let message = "the hosts were not checked, because only root can ask them";
@@ -61,7 +62,7 @@ fn unchecked(facts: &Facts, name: &str, reason: &Unchecked) -> Problem {
     warning(kind, name, format!("{name} cannot be asked: {reason}"), remedy)
 }
 
-fn of_host(facts: &Facts, name: &str, report: &HostReport) -> Vec<Problem> {
+pub(super) fn clock_and_disks(facts: &Facts, name: &str, report: &HostReport) -> Vec<Problem> {
     let (host, (asked, answered)) = (&report.facts, facts.asked_ms);
     let mut problems = Vec::new();
     let mut add = |kind, message, advice: String| {
@@ -84,13 +85,18 @@ fn of_host(facts: &Facts, name: &str, report: &HostReport) -> Vec<Problem> {
             "Make room: a node that cannot write leaves the log".into(),
         );
     }
-    for agent in host.missing_agents.iter().filter(|_| !facts.is_arbitrator(name)) {
+    problems
+}
+
+fn of_host(facts: &Facts, name: &str, report: &HostReport) -> Vec<Problem> {
+    let mut problems = clock_and_disks(facts, name, report);
+    for agent in report.facts.missing_agents.iter().filter(|_| !facts.is_arbitrator(name)) {
         let message = format!("{name} does not have the agent {agent}, and cannot take over");
         let advice = match agent.strip_prefix("stonith:").filter(|kind| kind.contains('/')) {
             Some(plugin) => exec::fence_agent::plugin_remedy(plugin),
             None => format!("Install its package on {name}"),
         };
-        add(ProblemKind::AgentMissing, message, advice);
+        problems.push(warning(ProblemKind::AgentMissing, name, message, Remedy::manual(advice)));
     }
     problems
 }

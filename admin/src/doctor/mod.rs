@@ -11,6 +11,7 @@ mod gather;
 mod hosts;
 mod loss;
 mod nodes;
+mod remote_nodes;
 mod report;
 mod resources;
 mod sbd;
@@ -40,13 +41,14 @@ impl Session {
 /// Runs all checks, and returns their findings together with the problems that `pcs status` shows,
 /// most severe first.
 fn examine(facts: &Facts) -> Vec<Problem> {
-    let checks: [fn(&Facts) -> Vec<Problem>; 11] = [
+    let checks: [fn(&Facts) -> Vec<Problem>; 12] = [
         nodes::check,
         device::check,
         fencing::check,
         sbd::check,
         hosts::check,
         files::check,
+        remote_nodes::check,
         resources::check,
         timeouts::check,
         tickets::check,
@@ -60,7 +62,7 @@ fn examine(facts: &Facts) -> Vec<Problem> {
     let mut problems: Vec<Problem> = facts.current.iter().filter(is_new).map(rated).collect();
     problems.extend(found);
     problems.sort_by_key(|one| (one.kind != ProblemKind::NoQuorum, Reverse(one.severity)));
-    problems
+    remote_nodes::abridge(facts, problems)
 }
 
 /// Raises maintenance mode and stopped nodes to at least a warning. These states are intended, but

@@ -1,11 +1,15 @@
 //! Checks quorum, links, and the states in which nodes cannot take over.
 
 use corosync_conf::ShortToken;
+use crmd::core::journal::list_within;
 use model::quorum_device::DeviceVote;
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 
 use super::facts::Facts;
 use crate::votes::Votes;
+
+/// The number of characters that a list of nodes may take.
+const NAMES_CHARS_MAX: usize = 200;
 
 pub(super) fn check(facts: &Facts) -> Vec<Problem> {
     let single = [next_loss(facts), standby(facts), token(facts), single_link(facts)];
@@ -82,7 +86,10 @@ fn standby(facts: &Facts) -> Option<Problem> {
     let (severity, effect) = match facts.available_nodes().as_slice() {
         [] => (Severity::Critical, "no node can run resources".to_owned()),
         [last] => (Severity::Warning, format!("no node can take over from {last}")),
-        rest => (Severity::Notice, format!("only {} run resources", rest.join(", "))),
+        rest => (
+            Severity::Notice,
+            format!("only {} run resources", list_within(rest, ", ", NAMES_CHARS_MAX, 0)),
+        ),
     };
     let message = format!("{} {verb} in standby, so {effect}", names.join(", "));
     let remedy = for_nodes("End the standby", ["node", "unstandby"], &names);

@@ -22,7 +22,10 @@ pub(super) fn check(facts: &Facts) -> Vec<Problem> {
         problems.extend(unmonitored(id, &primitive));
         let placement = placements.get(id).or_else(|| placements.get(format!("{id}:0").as_str()));
         problems.extend(placement.and_then(|one| unmanaged(id, one)));
-        problems.extend(placements.get(id).and_then(|one| confined(id, one)));
+        // The failure of a connection is reported as the problem of its node.
+        if !facts.remote_nodes.iter().any(|node| node.name == id && node.failure.is_some()) {
+            problems.extend(placements.get(id).and_then(|one| confined(id, one)));
+        }
     }
     problems
 }
@@ -104,6 +107,12 @@ pub(super) fn possible_nodes(placement: &Explanation) -> Vec<&str> {
         node.score.is_some() && own.fold(Score::ZERO, |sum, part| sum + part.score) >= Score::ZERO
     };
     placement.nodes.iter().filter(could_run).map(|node| node.node.as_str()).collect()
+}
+
+/// Returns `true` if the location constraints of a resource let it run on a node.
+pub(super) fn is_allowed_by_configuration(node: &NodeScoreBreakdown) -> bool {
+    let own = node.contributions.iter().filter(|part| matches!(part.cause, Cause::Location { .. }));
+    node.score.is_some() && own.fold(Score::ZERO, |sum, part| sum + part.score) >= Score::ZERO
 }
 
 /// Returns `true` if a resource is intentionally not running, for example because it is disabled.

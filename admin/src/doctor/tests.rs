@@ -37,8 +37,11 @@ pub(super) fn facts(text: &str) -> Facts {
     };
     let tested =
         Fencing { outcome: Outcome::Done, devices: vec!["power".into()], ..Fencing::default() };
+    let status = pengine::status::read(&cib, now, &options);
     Facts {
-        status: pengine::status::read(&cib, now, &options),
+        remote_nodes: status::remote_nodes::read(&cib, &status, None),
+        remote_hosts: BTreeMap::new(),
+        status,
         placements: pengine::explain::explain(&cib, now, &options).resources,
         info: LiveInfo {
             local_node: "ser1".to_owned(),

@@ -4,6 +4,7 @@ mod decision;
 pub(crate) mod error;
 mod input;
 mod partial_view;
+mod remote_nodes;
 mod report;
 mod runtime;
 mod shared_storage;
@@ -152,6 +153,8 @@ impl Session {
             report.add_details(&cib, is_now);
             if is_now && !request.without_runtime {
                 self.add_runtime(&mut report, id, &document)?;
+            } else if report.simulated.is_none() {
+                report.add_remote_nodes(&document, None);
             }
         }
         Ok(ExplainReport { cib: Some(document), ..report })

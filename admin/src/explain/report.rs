@@ -41,6 +41,9 @@ pub struct ExplainReport {
     pub clone: Option<CloneSummary>,
     /// One entry for each primitive or clone instance.
     pub resources: Vec<ResourceReport>,
+    /// The remote nodes that the resources connect to, contain, run on or would prefer.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub remote_nodes: Vec<status::remote_nodes::RemoteNode>,
     /// All planned fencing actions, including those unrelated to the resources.
     pub fencing: Vec<PlannedAction>,
     /// The conditions that hold back the controller's actions on the resources.
@@ -256,6 +259,11 @@ impl ResourceReport {
                 cib,
             ));
         }
+    }
+
+    pub(super) fn replace_first_remedy(&mut self, remedy: Remedy) {
+        self.remedy = Some(remedy.action());
+        self.remedies.splice(..self.remedies.len().min(1), [remedy]);
     }
 
     fn set_verdict(&mut self, verdict: Verdict) {

@@ -27,10 +27,11 @@ impl Session {
         document: &Element,
     ) -> Result {
         let info = self.cluster()?.info_with_obstacles()?;
-        report.waiting =
-            info.all_waits().into_iter().filter(|wait| report.waits_for(wait)).collect();
         report.problems =
             info.all_problems().into_iter().filter(|one| report.is_affected_by(one)).collect();
+        report.add_remote_nodes(document, Some(&info));
+        report.waiting =
+            info.all_waits().into_iter().filter(|wait| report.waits_for(wait)).collect();
         report.problems.extend(report.storage_problems(self.host(), document, &info));
         let is_active = |name: &&String| {
             report.resources.iter().any(|one| one.explanation.active_on.contains(name))
@@ -63,7 +64,8 @@ impl ExplainReport {
         let has_actions = explanations().any(|one| !one.actions.is_empty());
         let Problem { kind, subject, message, .. } = &wait.problem;
         let is_own_node = matches!(subject, Subject::Node(node)
-            if explanations().any(|one| one.active_on.contains(node) || one.target.as_ref() == Some(node)));
+            if explanations().any(|one| one.active_on.contains(node) || one.target.as_ref() == Some(node))
+                || self.remote_nodes.iter().any(|one| one.name == *node));
         match kind {
             ProblemKind::FencingInProgress | ProblemKind::FencingBlocked => {
                 !self.fencing.is_empty()

@@ -38,6 +38,7 @@ impl ExplainReport {
             lines.extend(resource.last_change.iter().filter_map(last_change));
             lines.extend(remedy_lines(&resource.remedies));
             if at == 0 {
+                lines.extend(self.remote_nodes.iter().map(|node| format!("  {}", node.line())));
                 lines
                     .extend(self.waiting.iter().map(|wait| format!("  Waiting: {}", wait.problem)));
                 lines.extend(after.iter().map(|warning| format!("  {warning}")));

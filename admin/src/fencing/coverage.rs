@@ -1,6 +1,7 @@
 //! Reports how each node would be fenced, and what the loss of one node would cause.
 
-use status::problem::Problem;
+use pengine::status::NodeKind;
+use status::problem::{Problem, ProblemKind, Severity};
 pub use stonithd::core::Method as FenceMethod;
 
 use super::{FenceFacts, Forecasts, members};
@@ -31,6 +32,24 @@ pub struct LossForecast {
     pub report: ExplainReport,
 }
 
+/// Returns a problem for each online remote node that the configuration gives no means to fence.
+pub(crate) fn unfenceable_remote_nodes(state: &ClusterState) -> Vec<Problem> {
+    let status = &state.snapshot.status;
+    let nodes = status.nodes.iter().filter(|node| node.kind == NodeKind::Remote);
+    let mut nodes = nodes.filter(|node| node.online && !node.unclean).peekable();
+    // The lack of any device is a problem of the whole cluster.
+    if nodes.peek().is_none() || !status.fencing || !pcs::resource::config::can_fence(&state.cib) {
+        return Vec::new();
+    }
+    let fencer = state.live.as_ref().and_then(|info| info.fencer.clone());
+    let facts = FenceFacts { fencer, ..FenceFacts::default() };
+    let (forecasts, members) = (Forecasts::new(&state.cib, status, &facts), members(status));
+    let problems = nodes.filter_map(|node| forecasts.problem(&node.name, &members, true));
+    let problems = problems.filter(|problem| problem.kind == ProblemKind::NodeUnfenceable);
+    // No service is down yet, so the cluster still counts as healthy.
+    problems.map(|problem| Problem { severity: Severity::Warning, ..problem }).collect()
+}
+
 impl Session {
     /// Predicts for each node whether the other members could fence it, provided that they keep
     /// quorum. Returns `None` if access lists hide part of the configuration.
@@ -48,7 +67,7 @@ impl Session {
         }
         // A guest node is fenced by stopping its container, and an arbitrator is never fenced.
         let nodes = status.nodes.iter().filter(|node| node.container.is_none());
-        let nodes = nodes.filter(|node| node.kind != pengine::status::NodeKind::Arbitrator);
+        let nodes = nodes.filter(|node| node.kind != NodeKind::Arbitrator);
         let nodes: Vec<String> = nodes.map(|node| node.name.clone()).collect();
         let facts = match &state.live {
             Some(info) if asks_devices => FenceFacts::gather(self.host(), info, &cib, &nodes)?,

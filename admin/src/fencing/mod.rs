@@ -11,10 +11,12 @@ mod remedy;
 mod requests;
 
 use cib::Element;
+use pengine::status::NodeKind;
 use status::facts::seen;
 use status::fencings::{self, Fencing, Outcome};
 use status::problem::Problem;
 
+pub(crate) use coverage::unfenceable_remote_nodes;
 pub use coverage::{FenceMethod, LossForecast, NodeCoverage};
 pub(crate) use facts::FenceFacts;
 pub(crate) use forecast::{Forecasts, members};
@@ -46,7 +48,11 @@ impl Session {
         }
         let status = seen(cib).status;
         let mut remaining = members(&status);
-        let targets: Vec<String> = lost.iter().filter(|n| remaining.contains(n)).cloned().collect();
+        let is_remote = |name: &String| {
+            status.nodes.iter().any(|one| one.name == *name && one.kind == NodeKind::Remote)
+        };
+        let targets: Vec<String> =
+            lost.iter().filter(|n| remaining.contains(n) || is_remote(n)).cloned().collect();
         if !status.fencing || targets.is_empty() {
             return Ok(Vec::new());
         }

@@ -95,11 +95,8 @@ impl Situation<'_> {
 
     fn for_ban(&self, device: &FenceDevice) -> (Option<String>, Remedy) {
         let id = device.id.as_str();
-        let mut offline = self
-            .status
-            .nodes
-            .iter()
-            .filter(|node| !node.online && node.kind != NodeKind::Arbitrator);
+        let mut offline =
+            self.status.nodes.iter().filter(|node| !node.online && node.kind == NodeKind::Member);
         let user =
             offline.find(|n| n.name != self.target && !device.forbidden_on.contains(&n.name));
         if let Some(node) = user {

@@ -3,10 +3,12 @@
 use exec::secrets::Secrets;
 use model::ExitCode;
 use pengine::FenceDevice;
+use status::remote_nodes::RemoteKind;
 use wire::tools::action::{ConfirmOff, Fence, ForgetFencings, Kind};
 
 use crate::plan::{FenceAction, simulate_lost};
 use crate::resource::ResourceError;
+use crate::status::StatusRequest;
 use crate::{Error, Result, Session};
 
 impl Session {
@@ -22,7 +24,26 @@ impl Session {
             delay_ms: Some(0),
             tolerance_ms: 0,
         };
-        self.ask_fencer(Kind::Fence(request), &format!("unable to fence '{node}'"))
+        let mut result =
+            self.ask_fencer(Kind::Fence(request), &format!("unable to fence '{node}'"));
+        if let Err(Error::Refused { message, .. }) = &mut result
+            && let Some(advice) = self.restart_advice(node)
+        {
+            message.push_str(&advice);
+        }
+        result
+    }
+
+    /// Returns the advice for a guest node, which needs no fence device.
+    fn restart_advice(&mut self, name: &str) -> Option<String> {
+        let nodes = self.state(&StatusRequest::default()).ok()?.remote_nodes();
+        let node = nodes.into_iter().find(|node| node.name == name)?;
+        let host = node.host.filter(|_| node.kind == RemoteKind::Bundle);
+        let words: Vec<String> = std::iter::once(node.resource?).chain(host).collect();
+        Some(format!(
+            ". {name} runs in a resource, so restart that instead: pcs resource restart {}",
+            words.join(" ")
+        ))
     }
 
     /// Declares that a node is off, so that the cluster recovers its resources without fencing it.

@@ -71,6 +71,12 @@ pub(super) fn assign(entries: &mut [Entry], is_contiguous: bool, scope: Option<&
                 }
                 plans.triggers.push(at);
             }
+            // An earlier period without quorum explains nothing that this DC does.
+            Some(JournalEvent::TookOver { quorate: true, .. }) => {
+                plans.triggers.retain(|earlier| {
+                    !matches!(entries[*earlier].event, Some(JournalEvent::TookOver { .. }))
+                })
+            }
             _ if !entries[at].is_detail && clause(&entries[at]).is_some() => {
                 plans.triggers.push(at)
             }
@@ -183,8 +189,9 @@ fn clause(entry: &Entry) -> Option<String> {
             format!("the {action} of {resource} on {node} failed")
         }
         JournalEvent::TookOver { quorate: false, .. } => "there was no quorum".to_owned(),
-        JournalEvent::Lost { node, orderly: true } => format!("{node} left"),
-        JournalEvent::Lost { node, orderly: false } => format!("{node} was lost"),
+        JournalEvent::Lost { node, orderly: true, .. } => format!("{node} left"),
+        JournalEvent::Lost { node, reason: None, .. } => format!("{node} was lost"),
+        JournalEvent::Lost { node, reason: Some(why), .. } => format!("{node} was lost ({why})"),
         JournalEvent::Joined { node, .. } => format!("{node} joined"),
         JournalEvent::Fenced { node, .. } => format!("{node} was fenced"),
         JournalEvent::LeaveAsked { node } => format!("the cluster was being stopped on {node}"),

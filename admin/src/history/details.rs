@@ -149,6 +149,7 @@ impl Known {
             | JournalEvent::Changed { .. }
             | JournalEvent::Warned { .. }
             | JournalEvent::LeaveAsked { .. }
+            | JournalEvent::ConnectionMoved { .. }
             | JournalEvent::SplitHealed { .. }
             | JournalEvent::Ticket { .. }
             | JournalEvent::Lockspace(_)

@@ -122,6 +122,7 @@ impl Session {
         request: &HistoryRequest,
         inspect: impl FnOnce(&[Entry]),
     ) -> Result<History> {
+        self.host().refuse_remote_node()?;
         let events = self.read_events(|directory| event_files::read(directory, usize::MAX))?;
         if request.names.is_empty() {
             let entries = analyze(events, true, None);

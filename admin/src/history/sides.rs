@@ -27,7 +27,7 @@ pub(super) fn assign(entries: &mut [Entry]) {
             }
             // Reword "is lost" as "lost contact", because a partition without quorum cannot tell a
             // dead node from a broken network.
-            if let Some(JournalEvent::Lost { node, orderly: false }) = &entry.event
+            if let Some(JournalEvent::Lost { node, orderly: false, reason: None }) = &entry.event
                 && !own.quorate
             {
                 entry.text = format!("{} lost contact with {node}", own.node);

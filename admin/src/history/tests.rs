@@ -97,6 +97,44 @@ fn each_side_of_a_split_is_named_and_only_the_absent_node_joins() {
 }
 
 #[test]
+fn the_loss_of_a_remote_node_is_the_cause_of_a_failover() {
+    let joined =
+        json!({"kind": "joined", "node": "far", "boot": "1", "adopted": 0, "router": "ser1"});
+    let texts = sentences(analyzed(vec![
+        joined.clone(),
+        plan("far joined", &[]),
+        json!({"kind": "connection-moved", "node": "far", "from": "ser1", "to": "ser2"}),
+        joined,
+        json!({"kind": "lost", "node": "far", "orderly": false, "reason": "it is silent"}),
+        operation("monitor", "far", "ser2", 1),
+        plan("far has no connection", &["start web on ser1"]),
+        operation("start", "web", "ser1", 0),
+    ]));
+    let expected = [
+        "far joined, connected through ser1",
+        "the connection to far moved from ser1 to ser2",
+        "far is lost: it is silent",
+    ];
+    assert_eq!(texts[..3], expected);
+    assert!(texts[4].ends_with("because far was lost (it is silent)"), "{texts:?}");
+}
+
+#[test]
+fn an_earlier_lack_of_quorum_is_not_the_cause_of_a_failover() {
+    let lost =
+        |by: u32, node: &str| json!({"by": by, "kind": "lost", "node": node, "orderly": false});
+    let texts = sentences(analyzed(vec![
+        lost(3, "ser2"),
+        json!({"kind": "took-over", "dc": "ser1", "quorate": false}),
+        lost(1, "ser3"),
+        json!({"kind": "took-over", "dc": "ser1", "quorate": true}),
+        plan("ser1 took over", &["start web on ser1"]),
+        operation("start", "web", "ser1", 0),
+    ]));
+    assert!(texts[4].contains("because ser3 was lost"), "{texts:?}");
+}
+
+#[test]
 fn events_of_older_and_newer_versions_are_shown() {
     let texts = sentences(analyzed(vec![
         json!({"by": 3, "kind": "took-over", "dc": "ser3", "quorate": false}),

@@ -40,10 +40,23 @@ impl Host {
                 Err(HostsError::ReadDetached { path, source })
             }
             Err(error) if error.kind() == ErrorKind::NotFound => {
+                self.refuse_remote_node()?;
                 Err(HostsError::NoCluster { path })
             }
             Err(source) => Err(HostsError::Read { path, source }),
         }
+    }
+
+    /// Returns `true` if this host has the key of remote nodes, but no file of a cluster node.
+    pub fn is_remote_node(&self) -> bool {
+        self.paths.pacemaker_authkey().exists()
+            && !self.corosync_conf_path().exists()
+            && !self.paths.corosync_authkey().exists()
+    }
+
+    /// Fails on a remote node, which has neither corosync.conf nor the history of the cluster.
+    pub fn refuse_remote_node(&self) -> Result<(), HostsError> {
+        if self.is_remote_node() { Err(HostsError::OnRemoteNode) } else { Ok(()) }
     }
 
     /// Reads the addresses and tokens of the hosts that this host has authenticated to.

@@ -29,6 +29,8 @@ pub enum HostsError {
         path.display()
     )]
     NoCluster { path: PathBuf },
+    #[error("this host is a remote node; run the command on a cluster node")]
+    OnRemoteNode,
     #[error("Unable to read '{}': {}", path.display(), reason(source))]
     Read { path: PathBuf, source: io::Error },
     /// The file of [`ConfFile::Detached`](crate::ConfFile::Detached) cannot be read.

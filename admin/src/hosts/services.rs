@@ -45,6 +45,7 @@ impl Session {
                 .simulate_node_event(NodeEvent::Start, &request.target)
                 .map(|()| Vec::new());
         }
+        self.refuse_remote_nodes(&request.target)?;
         let Some(peers) = self.remote_hosts(&request.target)? else {
             self.notify(HostProgress::StartingHere);
             self.host()
@@ -63,6 +64,7 @@ impl Session {
         if self.is_dry_run() {
             return self.simulate_node_event(NodeEvent::Stop, &request.target);
         }
+        self.refuse_remote_nodes(&request.target)?;
         if !request.force {
             self.require_lockspaces_released(&request.target, false)?;
         }
@@ -141,6 +143,22 @@ impl Session {
             Nodes::All => self.host().cluster_peers().map(Some),
             Nodes::Named(nodes) => peers(&self.host().known_hosts()?, nodes).map(Some),
         }
+    }
+
+    /// Fails if the target is a remote node, as far as this host knows.
+    fn refuse_remote_nodes(&mut self, target: &Nodes) -> Result {
+        let Nodes::Named(names) = target else {
+            return Ok(self.host().refuse_remote_node()?);
+        };
+        let Ok(conf) = self.host().corosync_conf() else { return Ok(()) };
+        let members = super::node_names(&conf);
+        if names.iter().all(|name| members.contains(name)) {
+            return Ok(());
+        }
+        let remote =
+            self.configuration().map(|cib| pengine::remote_nodes(&cib)).unwrap_or_default();
+        let found = names.iter().find(|name| remote.contains_key(name.as_str()));
+        found.map_or(Ok(()), |name| Err(crate::Error::RemoteNode(name.clone())))
     }
 
     fn run_on(&self, target: &Nodes, action: HostAction) -> Result {

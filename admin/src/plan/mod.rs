@@ -6,6 +6,7 @@ mod fencing;
 mod host_step;
 mod leaving;
 mod nodes;
+mod remote_nodes;
 mod requested_fencing;
 pub mod text;
 

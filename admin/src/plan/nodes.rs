@@ -9,6 +9,7 @@ use status::facts::seen;
 use status::problem::{Problem, ProblemKind, Severity, Subject};
 use stonithd::core::Method;
 
+use super::remote_nodes;
 use super::requested_fencing::{FenceAction, RequestedFencing};
 use crate::fencing::{FenceFacts, Forecasts, members};
 use crate::votes::{Votes, tie_breaker};
@@ -39,7 +40,14 @@ impl Session {
     /// # Errors
     /// Returns [`Error::UnknownNode`] if the node is not in the configuration.
     pub fn simulate_fencing(&mut self, node: &str, action: FenceAction) -> Result {
-        self.simulate_node_event(NodeEvent::Fence, &Nodes::Named(vec![node.to_owned()]))?;
+        let mut cib = self.cib()?;
+        let names = vec![node.to_owned()];
+        if remote_nodes::partition(&cib, &names).0.is_empty() {
+            self.simulate_node_event(NodeEvent::Fence, &Nodes::Named(names))?;
+        } else {
+            remote_nodes::simulate_lost(&mut cib, node, false)?;
+            self.simulate_event(|before| *before = cib)?;
+        }
         if let Some(dry_run) = self.dry_run() {
             dry_run.request_fencing(RequestedFencing { node: node.to_owned(), action });
         }
@@ -76,6 +84,9 @@ impl Session {
             Nodes::All => configured(&cib).into_keys().collect(),
             Nodes::Named(names) => names.clone(),
         };
+        if let Some(name) = remote_nodes::partition(&cib, &names).0.pop() {
+            return Err(Error::RemoteNode(name));
+        }
         let ids = ids_of(&cib, &names)?;
         let stays = |name: &str, is_member: bool| match event {
             NodeEvent::Start => is_member || ids.contains_key(name),
@@ -135,7 +146,9 @@ impl Session {
 
 /// Marks nodes as online.
 pub(crate) fn simulate_online(cib: &mut Element, nodes: &[String]) -> Result {
-    for (name, id) in ids_of(cib, nodes)? {
+    let (remote, nodes) = remote_nodes::partition(cib, nodes);
+    remote.iter().for_each(|name| remote_nodes::simulate_online(cib, name));
+    for (name, id) in ids_of(cib, &nodes)? {
         simulation::set_up(simulation::node_state(cib, &name, Some(&id)));
     }
     Ok(())
@@ -147,7 +160,11 @@ pub(crate) fn simulate_lost(
     nodes: &[String],
     is_fenced: impl Fn(&str) -> bool,
 ) -> Result {
-    for (name, id) in ids_of(cib, nodes)? {
+    let (remote, nodes) = remote_nodes::partition(cib, nodes);
+    for name in remote {
+        remote_nodes::simulate_lost(cib, &name, is_fenced(&name))?;
+    }
+    for (name, id) in ids_of(cib, &nodes)? {
         let state = simulation::node_state(cib, &name, Some(&id));
         if is_fenced(&name) {
             simulation::set_down(state);

@@ -19,21 +19,29 @@ const LOCAL_TIMEOUT: Duration = Duration::from_secs(3);
 /// host still accepts connections.
 const ABSENT_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Returns the services of a host whose node daemon is running.
+/// Returns the services of a host whose node daemon is running, or of a connected remote node.
 pub(super) fn services(host: &Host) -> Vec<Service> {
+    if host.is_remote_node() {
+        let is_listening = UnixStream::connect(host.paths.pcsd_socket()).is_ok();
+        return unknown_at_boot(&[("pacemaker_remote", true), ("pcsd", is_listening)]);
+    }
     let response = host.request_local(Request::Status, &Vec::new(), LOCAL_TIMEOUT).ok();
     let Some(state) = response.and_then(|body| serde_json::from_str::<HostState>(&body).ok())
     else {
         let is_listening = UnixStream::connect(host.paths.pcsd_socket()).is_ok();
-        let known = [("corosync", true), ("pacemaker", true), ("pcsd", is_listening)];
-        return known
-            .map(|(name, active)| Service { name: name.to_owned(), active, enabled: None })
-            .into();
+        return unknown_at_boot(&[("corosync", true), ("pacemaker", true), ("pcsd", is_listening)]);
     };
     let services = state.services.into_iter();
     services
         .map(|(name, state)| Service { name, active: state.running, enabled: Some(state.enabled) })
         .collect()
+}
+
+/// Returns services of which it is only known whether they are active.
+fn unknown_at_boot(all: &[(&str, bool)]) -> Vec<Service> {
+    let service =
+        |&(name, active): &(&str, bool)| Service { name: name.to_owned(), active, enabled: None };
+    all.iter().map(service).collect()
 }
 
 /// Asks each absent node whose pcsd accepts connections for the state of its node daemon.

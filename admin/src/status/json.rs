@@ -11,6 +11,7 @@ use status::fencings::{Fencing, Outcome, Resolution};
 use status::live::{LiveInfo, LiveNode};
 use status::lockspaces::Lockspace;
 use status::problem::Problem;
+use status::remote_nodes::RemoteNode;
 use status::summary::Summary;
 use status::summary_text;
 use status::tickets::Ticket;
@@ -33,6 +34,8 @@ pub struct StatusView<'a> {
     tickets: &'a [Ticket],
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     lockspaces: &'a [Lockspace],
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    remote_nodes: Vec<RemoteNode>,
     quorum_device: Option<&'a DeviceStatus>,
     services: &'a [Service],
     live: Option<LiveView<'a>>,
@@ -110,6 +113,7 @@ impl Serialize for ClusterStatus {
             fencings: state.snapshot.fencings.iter().map(|one| fencing(one, state)).collect(),
             tickets: &state.snapshot.tickets,
             lockspaces: state.lockspaces(),
+            remote_nodes: state.remote_nodes(),
             quorum_device: state.quorum_device(),
             services: &self.services,
             live: state.live.as_ref().map(live),

@@ -14,6 +14,7 @@ use std::collections::BTreeMap;
 use client::live::Excerpt;
 use pengine::status::ResourceStatus;
 use status::diagnosis::{self, Diagnosis, Listing, Observation};
+use status::live::LiveInfo;
 use status::problem::{Problem, ProblemKind};
 use status::seen::ClusterSnapshot;
 use status::time::Time;
@@ -108,6 +109,10 @@ impl Session {
             Diagnosis::of(&Observation { cib, snapshot, live, hosts: &hosts, now: *time });
         if live.is_some() {
             diagnosis.add(servers::problems(state), Listing::Plain);
+            let unfenceable = crate::fencing::unfenceable_remote_nodes(state);
+            if !unfenceable.is_empty() && !self.is_filtered() {
+                diagnosis.add(unfenceable, Listing::Abridged);
+            }
         }
         let (may_await, unpromoted) = (may_await_nodes(state), unpromoted_clones(state));
         if !may_await && unpromoted.is_empty() {
@@ -162,9 +167,10 @@ fn may_await_nodes(state: &ClusterState) -> bool {
             children => children.iter().any(is_stopped),
         }
     }
-    state
-        .live
-        .as_ref()
-        .is_some_and(|info| info.quorate && info.nodes.iter().any(|node| !node.member))
+    let has_absent = |info: &LiveInfo| {
+        info.nodes.iter().any(|node| !node.member)
+            || info.remote_nodes.iter().any(|node| !node.is_connected)
+    };
+    state.live.as_ref().is_some_and(|info| info.quorate && has_absent(info))
         && state.snapshot.status.resources.iter().any(is_stopped)
 }

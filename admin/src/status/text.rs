@@ -27,6 +27,11 @@ impl ClusterStatus {
         let options = DisplayOptions::for_pcs(layout.full, layout.hide_inactive);
         let screen = monitor_text::screen(&self.state.cib, &self.state.snapshot, &options);
         lines.push(screen.trim_end().to_owned());
+        let remote_nodes = self.state.remote_nodes();
+        if self.state.live.is_some() && !remote_nodes.is_empty() {
+            lines.push("\nRemote Connections:".to_owned());
+            lines.extend(status::remote_nodes::lines(&remote_nodes));
+        }
         if let Some(device) = self.state.quorum_device() {
             lines.push("\nQuorum Device:".to_owned());
             lines.extend(status::device_text::summary(device));

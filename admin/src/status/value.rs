@@ -33,6 +33,11 @@ impl ClusterState {
         self.live.as_ref().map_or(&[], |info| &info.lockspaces)
     }
 
+    /// Returns the remote nodes, guest nodes and bundle nodes.
+    pub fn remote_nodes(&self) -> Vec<status::remote_nodes::RemoteNode> {
+        status::remote_nodes::read(&self.cib, &self.snapshot.status, self.live.as_ref())
+    }
+
     /// Returns the lost nodes that must be fenced before their resources can start elsewhere.
     pub fn nodes_to_fence(&self) -> Vec<&str> {
         let lost = status::facts::lost_nodes(&self.snapshot.status).into_iter();

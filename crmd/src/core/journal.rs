@@ -53,7 +53,12 @@ pub enum JournalEvent {
         /// The number of operations that were already running on the node and whose results the DC
         /// now waits for.
         adopted: usize,
+        /// For a remote node, the member that holds its connection.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        router: Option<NodeName>,
     },
+    /// The member `to` has taken over the connection to a remote node that has kept running.
+    ConnectionMoved { node: NodeName, from: NodeName, to: NodeName },
     /// A member did not answer the DC's request for its operation history. Its resources are
     /// assumed to be active.
     Silent { node: NodeName },
@@ -62,6 +67,9 @@ pub enum JournalEvent {
         node: NodeName,
         /// `true` if the node shut down cleanly.
         orderly: bool,
+        /// For a lost remote node, the failure of its connection.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        reason: Option<String>,
     },
     /// The execution of a plan started.
     Plan {
@@ -261,6 +269,7 @@ impl JournalEvent {
         match self {
             Self::TookOver { dc: node, .. }
             | Self::Joined { node, .. }
+            | Self::ConnectionMoved { node, .. }
             | Self::Silent { node }
             | Self::Lost { node, .. }
             | Self::Operation { node, .. }
@@ -311,6 +320,9 @@ impl JournalEvent {
                     peer.as_str() == name || resources.iter().any(|id| mentions(id.as_str(), name))
                 }
                 Self::Link { peer, .. } => peer.as_str() == name,
+                Self::ConnectionMoved { from, to, .. } => {
+                    from.as_str() == name || to.as_str() == name
+                }
                 Self::Server { server, .. } => server == name || mentions(server, name),
                 Self::QuorumDevice { device, .. } => device == name,
                 Self::AlertFailed { alert, .. } => alert == name,

@@ -234,7 +234,8 @@ impl Controller {
         // If the node is still a member, it rebooted before its loss was detected, so its resources
         // are gone.
         let has_rebooted = self.view.members.contains_key(&node);
-        Self::journal(now, JournalEvent::Lost { node: member.name.clone(), orderly }, out);
+        let what = JournalEvent::Lost { node: member.name.clone(), orderly, reason: None };
+        Self::journal(now, what, out);
         if orderly || has_rebooted {
             self.emit(StatusChange::ForgetHistory { node }, out);
             self.clear_attributes(node, out);
@@ -309,8 +310,13 @@ impl Controller {
     fn ask_to_join(&mut self, now: Now, member: &Member, out: &mut Vec<Effect>) -> WallTime {
         let node = member.id;
         let since = self.members.invite(now, member);
-        self.command(node, out, |authority| ExecutorCommand::Join { authority });
+        self.send_join(node, out);
         since
+    }
+
+    fn send_join(&mut self, node: NodeId, out: &mut Vec<Effect>) {
+        self.arm_watchdog(node, out);
+        self.command(node, out, |authority| ExecutorCommand::Join { authority });
     }
 
     /// Requests a member's history again and resends the status section, because messages may have
@@ -322,7 +328,7 @@ impl Controller {
         if node != self.identity.me && !self.remotes.contains(node) {
             out.push(Effect::Snapshot { node, update: self.snapshot() });
         }
-        self.command(node, out, |authority| ExecutorCommand::Join { authority });
+        self.send_join(node, out);
     }
 
     /// Handles a member whose executor obeys another DC with a higher Raft term. The member counts
@@ -373,7 +379,7 @@ impl Controller {
                 self.want_plan(now, Urgency::Now, format!("{name} does not answer"));
             }
         }
-        self.command(node, out, |authority| ExecutorCommand::Join { authority });
+        self.send_join(node, out);
     }
 
     pub(super) fn members_deadline(&self) -> Option<Monotonic> {
@@ -442,7 +448,9 @@ impl Controller {
             self.set_attribute(node, SHUTDOWN, Some(now.wall.secs().to_string()), out);
         }
         if first {
-            Self::journal(now, JournalEvent::Joined { node: name.clone(), boot, adopted }, out);
+            let router = self.router(node).map(|router| self.name(router));
+            let what = JournalEvent::Joined { node: name.clone(), boot, adopted, router };
+            Self::journal(now, what, out);
         }
         for record in failures {
             self.count_failure(now, node, &record, out);
@@ -477,7 +485,7 @@ impl Controller {
 
     /// Adds a member's watchdog to its record in the replicated log, if that record marks the
     /// member's current boot as `Active`.
-    fn record_watchdog(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
+    pub(super) fn record_watchdog(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
         let boot = self.view.members.get(&node).map(|member| member.boot);
         let is_active = |boot: &BootId| {
             let record = self.records.get(node);
@@ -490,6 +498,9 @@ impl Controller {
 
     /// Returns the watchdog that a member has reported since its daemon last started.
     fn watchdog_of(&self, node: NodeId) -> Option<Watchdog> {
+        if self.remotes.contains(node) {
+            return self.remote_watchdog(node);
+        }
         let member = self.view.members.get(&node)?;
         let is_current_incarnation = |watchdog: &Watchdog| watchdog.life == member.incarnation;
         let recorded = self.records.get(node).filter(|record| record.boot == member.boot);

@@ -135,7 +135,7 @@ impl NodeCore {
             }
             let record = self.store.records().get(&node);
             let orderly = record.is_some_and(|record| record.state == RecordState::Clean);
-            let what = JournalEvent::Lost { node: name.as_str().into(), orderly };
+            let what = JournalEvent::Lost { node: name.as_str().into(), orderly, reason: None };
             self.record_event(JournalEntry { time, what }, out);
         }
     }

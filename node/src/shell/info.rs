@@ -3,7 +3,7 @@
 use crmd::core::Now;
 use model::{ExitCode, NodeId};
 use status::fencings::{DistrustedDevice, FencerInfo, Fencing, Outcome};
-use status::live::{LiveInfo, LiveLog, LiveNode};
+use status::live::{LiveInfo, LiveLog, LiveNode, LiveRemoteNode};
 use status::time::Time;
 use stonithd::core::{Fencer, State};
 
@@ -69,6 +69,7 @@ pub(super) fn live(core: &NodeCore, network: &Network, now: Now) -> LiveInfo {
         leaving: core.is_leaving(),
         membership,
         lockspaces: core.lockspaces(now),
+        remote_nodes: remote_nodes(core),
         ..LiveInfo::default()
     };
     info.set_problems(core.problems(now));
@@ -78,6 +79,19 @@ pub(super) fn live(core: &NodeCore, network: &Network, now: Now) -> LiveInfo {
         info.set_waits(core.waits(now));
     }
     info
+}
+
+fn remote_nodes(core: &NodeCore) -> Vec<LiveRemoteNode> {
+    let nodes = core.controller().remote_nodes().map(|node| LiveRemoteNode {
+        name: node.name.to_string(),
+        router: node.router.map(|router| core.name_of(router)),
+        is_connected: node.is_connected,
+        away: core.away(&node.name).filter(|_| !node.is_connected),
+        failure: node.failure,
+    });
+    let mut nodes: Vec<LiveRemoteNode> = nodes.collect();
+    nodes.sort_by(|a, b| a.name.cmp(&b.name));
+    nodes
 }
 
 fn fencer_info(fencer: &Fencer) -> FencerInfo {

@@ -22,6 +22,7 @@ pub(super) fn event(event: &JournalEvent, me: &str) {
         // membership layer.
         JournalEvent::Operation { node, .. } | JournalEvent::Joined { node, .. }
             if node.as_str() == me => {}
+        JournalEvent::Lost { reason: Some(_), .. } => tracing::warn!("{event}"),
         JournalEvent::Lost { .. }
         | JournalEvent::Warned { .. }
         | JournalEvent::Link { .. }

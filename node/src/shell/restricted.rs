@@ -120,6 +120,11 @@ impl Visibility {
             }
             fencing.cause.take_if(|cause| !self.allows(cause));
         }
+        info.remote_nodes.retain(|node| self.allows(&node.name));
+        for node in &mut info.remote_nodes {
+            node.router.take_if(|router| !self.allows(router));
+            node.failure.take_if(|reason| !self.allows(reason));
+        }
         for lockspace in &mut info.lockspaces {
             lockspace.members.retain(|member| self.allows(&member.node));
             lockspace.awaited.retain(|awaited| self.allows(&awaited.node));

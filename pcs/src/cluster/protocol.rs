@@ -244,6 +244,12 @@ pub struct HostFacts {
     /// The software for shared storage that the host lacks, if the request has asked for it.
     #[serde(default)]
     pub storage: Option<StorageFacts>,
+    /// A short digest of the key of remote nodes, or an empty string if that cannot be read.
+    #[serde(default)]
+    pub remote_key_digest: Option<String>,
+    /// The remote nodes of the request whose port the host cannot reach, each with the reason.
+    #[serde(default)]
+    pub unreachable: BTreeMap<String, String>,
 }
 
 /// The kernel modules and programs for shared storage that are not installed on a host.

@@ -18,6 +18,7 @@ pub use resources::{restart_loop, stopped_until_return};
 use crate::live::LiveInfo;
 use crate::lockspaces;
 use crate::problem::{Problem, ProblemKind, Subject};
+use crate::remote_nodes::RemoteNode;
 use crate::seen::ClusterSnapshot;
 use crate::summary_text;
 use crate::tickets::Ticket;
@@ -49,6 +50,8 @@ pub enum Listing {
     WithTime,
     /// The prefix `Waiting: `, followed by the message and the remedy.
     Wait,
+    /// Like `Plain`, but only for the first few problems of a kind.
+    Abridged,
     /// The problem is not listed as a warning, because another part of the output shows it.
     Elsewhere,
 }
@@ -84,9 +87,19 @@ impl Diagnosis {
         // For a CIB file, do not list the following problems as warnings, to match the output of
         // the original pcs.
         let listing = if live.is_some() { Listing::Plain } else { Listing::Elsewhere };
+        let remote = crate::remote_nodes::read(cib, status, live);
+        let remote: Vec<Problem> = remote.iter().filter_map(RemoteNode::problem).collect();
+        // The problem of a remote node includes the failures of its connection.
+        let is_new = |problem: &Problem| {
+            let Subject::Resource(id) = &problem.subject else { return true };
+            problem.kind == ProblemKind::ResourceBlocked
+                || remote.iter().all(|one| one.subject != Subject::Node(id.clone()))
+        };
         let (failed, others): (Vec<_>, Vec<_>) = resources::problems(status, now)
             .into_iter()
+            .filter(is_new)
             .partition(|problem| problem.kind == ProblemKind::ResourceFailed);
+        diagnosis.add(remote, if live.is_some() { Listing::Abridged } else { listing });
         diagnosis.add(crate::left_running::problems(status), listing);
         diagnosis.add(health::problems(cib, status), listing);
         diagnosis.add(others, listing);
@@ -128,7 +141,9 @@ impl Diagnosis {
             let group = match (listing, &problem.subject) {
                 (Listing::Elsewhere, _) => continue,
                 (Listing::Wait, _) => Some(None),
-                (_, Subject::Resource(_) | Subject::Server(_)) => Some(Some(problem.kind)),
+                (Listing::Abridged, _) | (_, Subject::Resource(_) | Subject::Server(_)) => {
+                    Some(Some(problem.kind))
+                }
                 _ => None,
             };
             let count =

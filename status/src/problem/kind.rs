@@ -120,6 +120,7 @@ pub enum ProblemKind {
     /// Heartbeats from an absent node arrive again, and it is about to join.
     NodeJoining,
     /// An absent node is running the cluster software, but packets to or from that node are lost.
+    /// For a remote node: its connection has failed or does not run.
     NodeUnreachable,
     /// The node daemon of an absent node failed to start.
     NodeStartFailed,
@@ -204,6 +205,8 @@ pub enum ProblemKind {
     KeyFileDiffers,
     /// The corosync.conf files of the hosts differ.
     CorosyncConfDiffers,
+    /// A cluster node cannot reach the port of a connected remote node.
+    RemotePortUnreachable,
     /// The cluster does not start when a host boots.
     NotEnabledAtBoot,
     NodeInStandby,

@@ -134,6 +134,11 @@ impl Remedy {
         Self { node: Some(node.into()), ..self }
     }
 
+    /// Returns the command line, or the advice if there is no command.
+    pub fn action(&self) -> String {
+        if self.command.is_empty() { self.advice.clone() } else { self.command_line() }
+    }
+
     /// Returns the command as a line for a shell.
     pub fn command_line(&self) -> String {
         let quote = |word: &String| {

@@ -34,6 +34,12 @@ pub(super) const TESTS: &[(&str, fn() -> TestResult)] = &[
             perform(world, &[("arbitrator", arbitrator)])
         })
     }),
+    ("screenshots_remote", || {
+        World::with_hosts(4, 1, |world| {
+            crate::remote_status::set_up(world)?;
+            perform(world, &[("remote", remote_nodes)])
+        })
+    }),
     ("screenshots_large", || World::with_fencing(16, |world| perform(world, &[("large", large)]))),
 ];
 
@@ -163,6 +169,17 @@ fn arbitrator(world: &mut World, browser: &mut Browser) -> TestResult {
     world.until_output(0, "pcs status", &["Arbitrator ser3: online"])?;
     let screens = [("overview", "/"), ("node", "/nodes/ser3"), ("cluster", "/cluster")];
     capture_all(browser, "arbitrator", &screens)
+}
+
+/// Saves the screens of a remote node and a guest, then of more nodes than fit into cards.
+fn remote_nodes(world: &mut World, browser: &mut Browser) -> TestResult {
+    let screens = [("overview", "/"), ("node", "/nodes/ser4"), ("guest", "/nodes/inner")];
+    capture_all(browser, "remote", &screens)?;
+    let create = "pcs resource create far$n ocf:pacemaker:remote --disabled --force";
+    world.run_ok(0, &format!("for n in $(seq 10); do {create}; done"))?;
+    world.crash(3)?;
+    world.until_output(0, "pcs status", &["ser4 was fenced"])?;
+    capture_all(browser, "remote-many", &screens[..2])
 }
 
 /// Saves the screens of the site that holds a ticket, and of the passive one.

@@ -109,6 +109,8 @@ pub(super) struct NodeList<'a> {
     pacemaker: &'a [NodeStatus],
     /// The nodes of corosync.conf, with their membership.
     corosync: Vec<MemberView<'a>>,
+    /// The remote nodes, guest nodes and bundle nodes, with their connections.
+    remote_nodes: Vec<status::remote_nodes::RemoteNode>,
 }
 
 pub(super) fn nodes(context: &mut Context) -> Result<Reply> {
@@ -116,7 +118,8 @@ pub(super) fn nodes(context: &mut Context) -> Result<Reply> {
     let mut state = context.session.state(&StatusRequest::default())?;
     mask_attributes(&mut state);
     let corosync = state.live.as_ref().map(admin::status::members).unwrap_or_default();
-    json(&NodeList { pacemaker: &state.snapshot.status.nodes, corosync })
+    let remote_nodes = state.remote_nodes();
+    json(&NodeList { pacemaker: &state.snapshot.status.nodes, corosync, remote_nodes })
 }
 
 pub(super) const RESOURCES: &[Parameter] = &[

@@ -9,6 +9,7 @@ mod nodes;
 mod overview;
 mod placement;
 mod quorum_device;
+mod remote_nodes;
 mod resources;
 mod setup;
 mod tickets;

@@ -4,8 +4,10 @@ use admin::action::Action;
 use admin::status::ClusterState;
 use maud::{Markup, html};
 use pengine::status::{NodeKind, NodeStatus};
+use status::remote_nodes::RemoteNode;
 use status::time::Time;
 
+use super::remote_nodes;
 use crate::context::Context;
 use crate::ui::resources::{self, Instance};
 use crate::ui::{self, State};
@@ -39,13 +41,20 @@ pub(super) fn render(
         // Access lists can hide the nodes and still show resources.
         return table();
     }
+    let remote = state.remote_nodes();
     if fits_cards(state, instances) {
+        let card = |node: &NodeStatus| {
+            let remote = remote.iter().find(|one| one.name == node.name);
+            card(context, state, (node, remote), instances)
+        };
+        let (first, last): (Vec<_>, Vec<_>) =
+            nodes.iter().partition(|one| one.kind.is_cluster_node());
         let cards =
-            html! { div.cards { @for node in nodes { (card(context, state, node, instances)) } } };
+            html! { div.cards { @for node in first.into_iter().chain(last) { (card(node)) } } };
         return ui::section("nodes", "Nodes", &html! {}, &cards);
     }
     let tiles = html! {
-        ul.tiles { @for node in nodes {
+        ul.tiles { @for node in nodes.iter().filter(|node| node.kind.is_cluster_node()) {
             @let (node_state, word) = State::of_node(node, state.live.as_ref());
             @let number = instances.iter().filter(|one| one.is_on(&node.name)).count();
             li class=(node_state.class()) {
@@ -54,28 +63,36 @@ pub(super) fn render(
             }
         } }
     };
-    html! { (ui::section("nodes", "Nodes", &html! {}, &tiles)) (table()) }
+    html! { (ui::section("nodes", "Nodes", &html! {}, &tiles)) (remote_nodes::render(state, &remote)) (table()) }
 }
 
 fn card(
     context: &Context,
     state: &ClusterState,
-    node: &NodeStatus,
+    (node, remote): (&NodeStatus, Option<&RemoteNode>),
     instances: &[Instance<'_>],
 ) -> Markup {
-    let (node_state, word) = State::of_node(node, state.live.as_ref());
+    let (node_state, word) = remote_nodes::state_of_any(state, node, remote);
     let here: Vec<&Instance<'_>> = instances.iter().filter(|one| one.is_on(&node.name)).collect();
     let live_node =
         state.live.iter().flat_map(|info| &info.nodes).find(|one| one.name == node.name);
     let since = live_node
         .and_then(|one| one.away)
         .filter(|_| !node.online)
-        .map(|away| Time::from_unix_secs(away.since));
+        .map(|away| Time::from_unix_secs(away.since))
+        .or_else(|| remote.filter(|_| !node.online)?.since);
     html! {
         article id={ "node-" (node.id) } class={ "card " (node_state.class()) } {
             div.heading {
                 h3 { (ui::node_link(&node.name)) @if node.dc { " " abbr.tag title="The node that decides for the cluster" { "DC" } } }
                 span { (node_state.label(word)) @if let Some(since) = since { span.secondary { " since " (ui::time(since)) } } }
+            }
+            @if let Some(remote) = remote {
+                p.secondary {
+                    (remote_nodes::kind(remote.kind))
+                    @if let Some(id) = &remote.resource { " in " (ui::resource_link(id)) }
+                    @if remote.router.is_some() { ", connected " (remote_nodes::connection(remote)) }
+                }
             }
             ul.instances {
                 @for run in here.chunk_by(|a, b| a.group == b.group) {
@@ -86,7 +103,7 @@ fn card(
                 @if node.kind == NodeKind::Arbitrator { li.secondary { "Arbitrator: it votes, and never runs resources." } }
                 @else if here.is_empty() { li.secondary { "No resource runs here." } }
             }
-            @if state.live.is_some() { div.buttons { (node_button(context, node)) } }
+            @if state.live.is_some() { div.buttons { (node_button(context, node, remote)) } }
         }
     }
 }
@@ -95,10 +112,11 @@ fn instance(state: &ClusterState, instance: &Instance<'_>) -> Markup {
     // A past state links to the explanation of that time.
     let time = jiff::Timestamp::from_second(state.time.unix_secs()).unwrap_or_default();
     let at = if state.live.is_none() { time.to_string() } else { String::new() };
+    let is_connection = instance.status.agent == "ocf:pacemaker:remote";
     let target = url::with_query(&url::resource(instance.id()), &[("at", &at)]);
     html! {
         li.instance {
-            span { a href=(target) { (instance.id()) } @if let Some(address) = address(state, instance) { " " code.secondary { (address) } } }
+            span { a href=(target) { (instance.id()) } @if let Some(address) = address(state, instance) { " " code.secondary { (address) } } @if is_connection { " " span.secondary { "connection" } } }
             (instance.state.label(instance.word))
         }
     }
@@ -112,8 +130,13 @@ fn address<'a>(state: &'a ClusterState, instance: &Instance<'_>) -> Option<&'a s
 }
 
 /// Renders the button for the most likely next step with a node.
-fn node_button(context: &Context, status: &NodeStatus) -> Markup {
+fn node_button(context: &Context, status: &NodeStatus, remote: Option<&RemoteNode>) -> Markup {
     let node = status.name.clone();
+    if let Some(remote) = remote.filter(|_| !status.online)
+        && (!status.unclean || status.kind == NodeKind::Guest)
+    {
+        return remote_nodes::remedy_button(context, remote);
+    }
     match status {
         NodeStatus { unclean: true, .. } => html! {
             (ui::button(context, "Fence", &Action::NodeFence { node: node.clone(), off: false }))

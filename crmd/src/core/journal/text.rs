@@ -82,16 +82,24 @@ impl fmt::Display for JournalEvent {
             Self::TookOver { dc, quorate: false } => {
                 write!(f, "{dc} coordinates a partition without quorum")
             }
-            Self::Joined { node, boot: _, adopted: 0 } => write!(f, "{node} joined"),
-            Self::Joined { node, boot: _, adopted } => {
-                write!(f, "{node} joined; operations still running there: {adopted}")
+            Self::Joined { node, boot: _, adopted, router } => {
+                write!(f, "{node} joined")?;
+                router.iter().try_for_each(|router| write!(f, ", connected through {router}"))?;
+                match adopted {
+                    0 => Ok(()),
+                    _ => write!(f, "; operations still running there: {adopted}"),
+                }
+            }
+            Self::ConnectionMoved { node, from, to } => {
+                write!(f, "the connection to {node} moved from {from} to {to}")
             }
             Self::Silent { node } => write!(
                 f,
                 "{node} has not yet said what it runs; the cluster assumes that its resources still run"
             ),
-            Self::Lost { node, orderly: true } => write!(f, "{node} left"),
-            Self::Lost { node, orderly: false } => write!(f, "{node} is lost"),
+            Self::Lost { node, orderly: true, .. } => write!(f, "{node} left"),
+            Self::Lost { node, reason: None, .. } => write!(f, "{node} is lost"),
+            Self::Lost { node, reason: Some(reason), .. } => write!(f, "{node} is lost: {reason}"),
             Self::Plan { .. } | Self::Changed { .. } => f.write_str(&self.brief(usize::MAX)),
             Self::Aborted { plan, reason } => write!(f, "plan {plan} is interrupted: {reason}"),
             // Do not print the action counts. They include the scheduler's internal steps, which

@@ -36,6 +36,7 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
     let content = html! {
         (ui::section("findings", "Will the cluster survive the next failure?", &again, &findings))
         (ui::section("nodes", "Nodes", &add, &nodes(&status.state)))
+        (crate::pages::remote_nodes::render(&status.state, &status.state.remote_nodes()))
     };
     Ok(frame::page(context, frame::CHECK, &content).mode(Mode::Static).into())
 }
@@ -75,7 +76,7 @@ fn nodes(state: &ClusterState) -> Markup {
         [] => ui::empty("You may not see the nodes.", &html! {}),
         all => ui::table(
             &["Node", "State", "Addresses", "Votes", "Resources"],
-            &html! { @for node in all { (row(node)) } },
+            &html! { @for node in all.iter().filter(|node| node.kind.is_cluster_node()) { (row(node)) } },
         ),
     }
 }

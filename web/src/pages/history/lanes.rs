@@ -178,7 +178,7 @@ fn resource_lanes(
             });
         }
         let (node, change): (_, fn(Activity) -> Option<Activity>) = match event {
-            JournalEvent::Lost { node, orderly: false } => (node, |_| Some(Activity::Lost)),
+            JournalEvent::Lost { node, orderly: false, .. } => (node, |_| Some(Activity::Lost)),
             JournalEvent::Lost { node, .. } | JournalEvent::Fenced { node, .. } => (node, |_| None),
             JournalEvent::Joined { node, boot, .. } => match boots.insert(node.as_str(), *boot) {
                 Some(earlier) if earlier != *boot => (node, |_| None),

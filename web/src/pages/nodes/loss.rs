@@ -135,7 +135,10 @@ fn affected<'a>(
             (true, true) => (has_actions && !is_blocked).then_some(Effect::Recovers),
         }
     };
-    let mut all: Vec<_> = reports.iter().filter_map(|one| Some((effect(one)?, one))).collect();
+    // The connection to a lost remote node is not a service.
+    let is_remote = state.snapshot.node(node).is_some_and(status::remote_nodes::is_remote);
+    let reports = reports.iter().filter(|one| !is_remote || one.base_id() != node);
+    let mut all: Vec<_> = reports.filter_map(|one| Some((effect(one)?, one))).collect();
     all.sort_by_key(|(effect, _)| *effect);
     let mut listed = BTreeSet::new();
     all.retain(|(effect, one)| *effect == Effect::Recovers || listed.insert(one.base_id()));

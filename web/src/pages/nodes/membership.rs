@@ -4,8 +4,10 @@ use admin::status::ClusterState;
 use maud::{Markup, html};
 use model::group::{self, ContactState};
 use pengine::status::{NodeKind, NodeStatus};
+use status::remote_nodes::RemoteNode;
 use status::time::Time;
 
+use crate::pages::remote_nodes;
 use crate::ui::{self, State};
 
 /// Returns the time at which an online node joined, or at which another node left.
@@ -20,7 +22,11 @@ pub(super) fn since(state: &ClusterState, node: &NodeStatus) -> Option<Time> {
     (seconds > 1).then(|| Time::from_unix_secs(seconds))
 }
 
-pub(super) fn render(state: &ClusterState, node: &NodeStatus) -> Markup {
+pub(super) fn render(
+    state: &ClusterState,
+    node: &NodeStatus,
+    remote: Option<&RemoteNode>,
+) -> Markup {
     let member = state.live.as_ref().and_then(|info| {
         Some((info, info.membership.nodes.iter().find(|one| one.name == node.name)?))
     });
@@ -34,11 +40,17 @@ pub(super) fn render(state: &ClusterState, node: &NodeStatus) -> Markup {
     let facts = html! {
         dl.facts {
             dt { "Role" } dd { (role) }
-            dt { "ID" } dd { (node.id) }
-            @if let Some(container) = &node.container {
+            @if let Some(remote) = remote {
+                dt { "Connection" } dd { (remote_nodes::connection(remote)) }
+                @if let (Some(address), Some(port)) = (&remote.address, remote.port) {
+                    dt { "Address" }
+                    dd { code { (address) } ", port " (port) ", set in the resource " (ui::resource_link(&node.name)) }
+                }
+            } @else { dt { "ID" } dd { (node.id) } }
+            @if let Some(container) = remote.and_then(|one| one.resource.as_ref()) {
                 dt { "Runs in" }
                 dd {
-                    (ui::resource_link(container)) @if let Some(host) = &node.host {
+                    (ui::resource_link(container)) @if let Some(host) = remote.and_then(|one| one.host.as_ref()) {
                         " on " (ui::node_link(host))
                     }
                 }

@@ -9,8 +9,9 @@ use admin::status::{ClusterState, ClusterStatus};
 use maud::{Markup, html};
 use pengine::status::{NodeKind, NodeStatus};
 use status::problem::Subject;
+use status::remote_nodes::RemoteNode;
 
-use super::history;
+use super::{history, remote_nodes};
 use crate::context::Context;
 use crate::failure::{Failure, Result};
 use crate::form::Form;
@@ -33,6 +34,8 @@ const UNFILTERED_MAX: usize = 12;
 fn show(context: &mut Context) -> Result<Reply> {
     let status = context.status()?;
     let node = find(&status, context.path.raw("name"))?;
+    let all_remote = status.state.remote_nodes();
+    let remote = all_remote.iter().find(|one| one.name == node.name);
     let subject = Subject::Node(node.name.clone());
     let own_problems = status.problems.iter().filter(|one| one.subject == subject);
     let values = attributes::render(context, node);
@@ -45,11 +48,14 @@ fn show(context: &mut Context) -> Result<Reply> {
     let content = html! {
         div #problems { (problems::list(context, own_problems)) }
         (ui::section("resources", "Resources", &loss, &resource_list(context, &status.state, node)))
-        div.columns { (membership::render(&status.state, node)) div { (values) } }
+        div.columns { (membership::render(&status.state, node, remote)) div { (values) } }
         (ui::section("events", "Last events", &html! { a href="/history" { "All events" } }, &events))
     };
     let page = Page::new(Section::Overview, &node.name, content);
-    Ok(page.subtitle(subtitle(&status.state, node)).actions(buttons(context, node)).into())
+    Ok(page
+        .subtitle(subtitle(&status.state, node, remote))
+        .actions(buttons(context, node, remote))
+        .into())
 }
 
 fn find<'a>(status: &'a ClusterStatus, name: &str) -> Result<&'a NodeStatus> {
@@ -59,18 +65,19 @@ fn find<'a>(status: &'a ClusterStatus, name: &str) -> Result<&'a NodeStatus> {
     })
 }
 
-fn subtitle(state: &ClusterState, node: &NodeStatus) -> Markup {
-    let (node_state, word) = State::of_node(node, state.live.as_ref());
+fn subtitle(state: &ClusterState, node: &NodeStatus, remote: Option<&RemoteNode>) -> Markup {
+    let (node_state, word) = remote_nodes::state_of_any(state, node, remote);
     // The time is that of the last join or departure, so it does not date a standby.
     let is_plain = !node.online || node_state == State::Well;
     html! {
         span {
             (node_state.label(word))
-            @if let Some(since) = membership::since(state, node) {
+            @if let Some(since) = remote.map_or_else(|| membership::since(state, node), |one| one.since) {
                 span.secondary { @if is_plain { " since " } @else { ", online since " } (ui::time(since)) }
             }
         }
         @if node.kind == NodeKind::Arbitrator { span.tag { "Arbitrator" } }
+        @if let Some(remote) = remote { span.tag { (remote_nodes::kind(remote.kind)) } }
         @if node.dc { abbr.tag title="The node that decides for the cluster" { "DC" } }
     }
 }
@@ -109,7 +116,7 @@ fn resource_list(context: &Context, state: &ClusterState, node: &NodeStatus) -> 
 }
 
 /// Renders the likely next steps as buttons, and the other actions as a menu.
-fn buttons(context: &Context, status: &NodeStatus) -> Markup {
+fn buttons(context: &Context, status: &NodeStatus, remote: Option<&RemoteNode>) -> Markup {
     let (node, nodes) = (|| status.name.clone(), || vec![status.name.clone()]);
     let button = |label: &str, action: Action| ui::button(context, label, &action);
     let (is_member, is_running) = (status.kind.is_cluster_node(), status.online || status.pending);
@@ -126,7 +133,12 @@ fn buttons(context: &Context, status: &NodeStatus) -> Markup {
     let confirm = button("I made sure it is off", Action::NodeConfirmOff { node: node() });
     let start = html! {
         @if is_member && !is_running { (button("Start", Action::ClusterStart { nodes: nodes() })) }
+        @if let Some(remote) = remote { (remote_nodes::remedy_button(context, remote)) }
     };
+    // No device fences a guest node.
+    if let Some(guest) = remote.filter(|_| status.kind == NodeKind::Guest) {
+        return html! { (start) (standby) (maintenance) (remote_nodes::restart_button(context, guest)) };
+    }
     let (first, further) = match (status.unclean, is_running) {
         _ if is_arbitrator => (start, html! {}),
         (true, _) => (html! { (fence) (confirm) }, html! { (start) (standby) (maintenance) }),

@@ -23,8 +23,18 @@ const EVENTS: usize = 6;
 pub(super) fn show(context: &mut Context) -> Result<Reply> {
     let id = context.path.text("id").to_owned();
     let is_present = ["at", "node-down"].iter().all(|name| context.query.text(name).is_empty());
+    if is_present && is_implicit_connection(context, &id)? {
+        return Ok(Reply::Redirect(url::node(&id)));
+    }
     let page = if is_present { present(context, &id) } else { hypothetical(context, &id) };
     Ok(page?.into())
+}
+
+/// Returns `true` for the connection to a guest node or bundle node, which has no configuration.
+fn is_implicit_connection(context: &mut Context, id: &str) -> Result<bool> {
+    let status = context.status()?;
+    Ok(status.state.snapshot.node(id).is_some_and(|node| node.container.is_some())
+        && pcs::resource::find(&status.state.cib, id).is_none())
 }
 
 fn present(context: &mut Context, id: &str) -> Result<Page> {

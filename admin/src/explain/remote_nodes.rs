@@ -1,0 +1,59 @@
+//! Adds the remote nodes on which a resource depends to its explanation.
+
+use cib::Element;
+use status::live::LiveInfo;
+use status::remote_nodes::{self, RemoteNode};
+use status::root_cause::RootCause;
+
+use super::report::{ExplainReport, ResourceReport};
+
+/// The maximum number of nodes that are described, unless they are the subject of the request.
+const NODES_MAX: usize = 5;
+
+impl ExplainReport {
+    /// Adds the remote nodes that the resources connect to, contain, run on or would prefer, and
+    /// the problems of those nodes.
+    pub(super) fn add_remote_nodes(&mut self, document: &Element, live: Option<&LiveInfo>) {
+        if pengine::remote_nodes(document).is_empty() {
+            return;
+        }
+        let all = remote_nodes::read(document, &status::facts::seen(document).status, live);
+        let (own, others): (Vec<_>, Vec<_>) = all.into_iter().partition(|node| {
+            let mut ids = self.involved().chain(self.id.as_deref());
+            ids.any(|id| id == node.name || node.resource.as_deref() == Some(id))
+        });
+        let is_relevant = |node: &RemoteNode| self.resources.iter().any(|one| one.depends_on(node));
+        let others: Vec<_> = others.into_iter().filter(is_relevant).take(NODES_MAX).collect();
+        self.remote_nodes = own.into_iter().chain(others).collect();
+        self.problems.extend(self.remote_nodes.iter().filter_map(RemoteNode::problem));
+        for resource in &mut self.resources {
+            // A connection has the name of its node, so say which of them is meant.
+            let id = &resource.explanation.resource;
+            if self.remote_nodes.iter().any(|node| node.name == *id) {
+                resource.verdict.insert_str(0, "The connection ");
+            }
+            let RootCause::NodesUnavailable { nodes } = &resource.cause else { continue };
+            let first = self.remote_nodes.iter().find(|node| nodes.first() == Some(&node.name));
+            if let Some(remedy) = first.and_then(RemoteNode::remedy) {
+                resource.replace_first_remedy(remedy);
+            }
+        }
+    }
+}
+
+impl ResourceReport {
+    /// Returns `true` if the resource runs on `node`, will run there, or would do so if the node
+    /// were available.
+    fn depends_on(&self, node: &RemoteNode) -> bool {
+        let explanation = &self.explanation;
+        let score = |name: &String| explanation.nodes.iter().find(|one| one.node == *name)?.score;
+        let is_preferred = match (&self.cause, &explanation.target) {
+            (RootCause::NodesUnavailable { nodes }, _) => nodes.contains(&node.name),
+            (_, Some(target)) => score(&node.name) > score(target),
+            (_, None) => false,
+        };
+        is_preferred
+            || explanation.active_on.contains(&node.name)
+            || explanation.target.as_ref() == Some(&node.name)
+    }
+}

@@ -1,0 +1,279 @@
+//! The state of remote nodes, guest nodes and bundle nodes, and of their connections.
+
+mod problems;
+#[cfg(test)]
+mod tests;
+mod text;
+
+use std::collections::BTreeMap;
+
+use cib::Element;
+use pengine::status::{
+    FailedOperation, NodeKind, NodeStatus, ResourceKind, ResourceStatus, Status,
+};
+use schemars::JsonSchema;
+use serde::Serialize;
+
+pub use text::lines;
+
+use crate::effective::effective_below;
+use crate::failures::failure_time;
+use crate::live::{LiveInfo, LiveRemoteNode};
+use crate::problem::{ProblemKind, Subject};
+use crate::time::Time;
+
+/// A node that runs resources through a connection, and has no vote.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+pub struct RemoteNode {
+    /// The name of the node, which is also the ID of its connection resource.
+    pub name: String,
+    pub kind: RemoteKind,
+    pub state: RemoteState,
+    /// The time at which the node joined or left, if it is known.
+    pub since: Option<Time>,
+    /// The cluster node that holds the connection.
+    pub router: Option<String>,
+    /// The cluster node that is trying to connect.
+    pub connecting_node: Option<String>,
+    /// The last failure of the connection, unless the node is online.
+    pub failure: Option<ConnectionFailure>,
+    /// The host name or IP address of a node of the kind `remote`.
+    pub address: Option<String>,
+    /// The TCP port of a node of the kind `remote`.
+    pub port: Option<u16>,
+    /// The resource in which a guest node runs, or the bundle of a bundle node.
+    pub resource: Option<String>,
+    /// The node on which a guest node or bundle node runs.
+    pub host: Option<String>,
+    /// The resources that are active on the node, or may be.
+    pub running: Vec<String>,
+}
+
+/// The kind of a [`RemoteNode`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum RemoteKind {
+    /// A host of its own.
+    Remote,
+    /// A node inside a resource, such as a virtual machine.
+    Guest,
+    /// The container of one replica of a bundle.
+    Bundle,
+}
+
+/// The state of a [`RemoteNode`]. Standby and maintenance are independent of it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum RemoteState {
+    Online,
+    /// The node is connected, and its resources are being stopped.
+    Leaving,
+    /// The node may run resources and has no connection. It is fenced unless it gets one soon.
+    Awaited,
+    /// The node must be fenced.
+    Unclean,
+    /// The node was confirmed off, and has not been connected since.
+    Fenced,
+    /// The connection has failed or could not be made.
+    Unreachable,
+    /// The node has left in order.
+    Stopped,
+    /// The connection is disabled, or the resource that contains the node.
+    Disabled,
+    /// The connection has not started, or the resource that contains the node does not run.
+    Offline,
+}
+
+/// A failure of the connection to a [`RemoteNode`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+pub struct ConnectionFailure {
+    /// The cluster node on which the connection has failed.
+    pub node: String,
+    pub reason: String,
+    pub time: Option<Time>,
+    /// `true` if a working connection was lost, and `false` if an attempt to connect has failed.
+    pub was_connected: bool,
+    /// `true` if another attempt cannot succeed, for example because of a wrong key.
+    pub is_rejected: bool,
+}
+
+/// Returns `true` for a remote node, a guest node or a bundle node.
+pub fn is_remote(node: &NodeStatus) -> bool {
+    !node.kind.is_cluster_node()
+}
+
+/// Returns all remote nodes, guest nodes and bundle nodes, in the order of `status`.
+pub fn read(cib: &Element, status: &Status, live: Option<&LiveInfo>) -> Vec<RemoteNode> {
+    if !status.nodes.iter().any(is_remote) {
+        return Vec::new();
+    }
+    let index = Index::new(cib, status, live);
+    status.nodes.iter().filter(|node| is_remote(node)).map(|node| index.describe(node)).collect()
+}
+
+/// The data about remote nodes, by the name of the node or the ID of the resource.
+struct Index<'a> {
+    cib: &'a Element,
+    status: &'a Status,
+    live: Option<&'a LiveInfo>,
+    /// The primitives, each with the bundle that it is part of.
+    resources: BTreeMap<&'a str, (&'a ResourceStatus, Option<&'a ResourceStatus>)>,
+    configured: BTreeMap<&'a str, &'a Element>,
+    states: BTreeMap<&'a str, &'a Element>,
+    links: BTreeMap<&'a str, &'a LiveRemoteNode>,
+}
+
+impl<'a> Index<'a> {
+    fn new(cib: &'a Element, status: &'a Status, live: Option<&'a LiveInfo>) -> Self {
+        let mut resources = BTreeMap::new();
+        let mut open: Vec<_> = status.resources.iter().map(|one| (one, None)).collect();
+        while let Some((resource, bundle)) = open.pop() {
+            if resource.children.is_empty() {
+                resources.insert(resource.id.as_str(), (resource, bundle));
+            }
+            let own = matches!(resource.kind, ResourceKind::Bundle { .. }).then_some(resource);
+            open.extend(resource.children.iter().map(|child| (child, own.or(bundle))));
+        }
+        let primitives = cib::resources::primitives(cib);
+        let states = cib.child("status").into_iter().flat_map(Element::children);
+        let links = live.into_iter().flat_map(|info| &info.remote_nodes);
+        Self {
+            cib,
+            status,
+            live,
+            resources,
+            configured: primitives.filter_map(|one| Some((one.id()?, one))).collect(),
+            states: states.filter_map(|state| Some((state.get("uname")?, state))).collect(),
+            links: links.map(|link| (link.name.as_str(), link)).collect(),
+        }
+    }
+
+    fn describe(&self, node: &NodeStatus) -> RemoteNode {
+        let name = node.name.as_str();
+        let connection = self.resources.get(name).map(|(connection, _)| *connection);
+        let container = node.container.as_deref().and_then(|id| self.resources.get(id));
+        let bundle = container.and_then(|(_, bundle)| *bundle);
+        let kind = match (node.kind, bundle) {
+            (NodeKind::Guest, Some(_)) => RemoteKind::Bundle,
+            (NodeKind::Guest, None) => RemoteKind::Guest,
+            _ => RemoteKind::Remote,
+        };
+        let failure = self.failure(name);
+        let state = self.state(node, failure.as_ref());
+        let is_connected = matches!(state, RemoteState::Online | RemoteState::Leaving);
+        let link = self.links.get(name);
+        let router = link.and_then(|link| link.router.as_ref());
+        let router = router.or_else(|| connection?.nodes.first()).filter(|_| is_connected);
+        let starting = connection.filter(|one| one.pending.as_deref() == Some("start"));
+        let since = match state {
+            RemoteState::Online | RemoteState::Leaving => self.time(name, "in_ccm"),
+            RemoteState::Fenced => self.time(name, "node_fenced"),
+            RemoteState::Awaited => None,
+            _ => link.and_then(|link| link.away).map(|away| Time::from_unix_secs(away.since)),
+        };
+        let (address, port) = self.endpoint(name).filter(|_| kind == RemoteKind::Remote).unzip();
+        let host = container.and_then(|(container, _)| container.nodes.first());
+        RemoteNode {
+            name: name.to_owned(),
+            kind,
+            state,
+            since,
+            router: router.cloned(),
+            connecting_node: starting
+                .and_then(|one| one.pending_node.clone())
+                .filter(|_| !is_connected),
+            failure: failure.filter(|_| !is_connected && state != RemoteState::Disabled),
+            address,
+            port,
+            resource: bundle.map(|bundle| bundle.id.clone()).or_else(|| node.container.clone()),
+            host: host.cloned(),
+            running: node.running.clone(),
+        }
+    }
+
+    fn state(&self, node: &NodeStatus, failure: Option<&ConnectionFailure>) -> RemoteState {
+        let name = node.name.as_str();
+        let link = self.links.get(name);
+        let container = node.container.as_deref().and_then(|id| self.resources.get(id));
+        let mut needed = self.resources.get(name).into_iter().chain(container);
+        let is_disabled = needed.any(|(own, bundle)| {
+            let mut both = std::iter::once(own).chain(bundle);
+            both.any(|one| one.target_role.as_deref() == Some("Stopped"))
+        });
+        let mut waits = self.live.into_iter().flat_map(|info| &info.waits).map(|one| &one.problem);
+        let is_awaited = waits.any(|wait| {
+            wait.kind == ProblemKind::NodeUnresponsive
+                && matches!(&wait.subject, Subject::Node(node) if node == name)
+        });
+        let has_link = link.is_none_or(|link| link.is_connected);
+        let has_left = link.and_then(|link| link.away).is_some_and(|away| away.orderly);
+        if is_awaited && !has_link {
+            RemoteState::Awaited
+        } else if node.unclean && self.status.fencing {
+            RemoteState::Unclean
+        } else if node.online && has_link {
+            if node.shutdown { RemoteState::Leaving } else { RemoteState::Online }
+        } else if is_disabled {
+            RemoteState::Disabled
+        } else if container.is_some_and(|(container, _)| !container.active || container.failed) {
+            RemoteState::Offline
+        } else if failure.is_some_and(|failure| failure.is_rejected) {
+            RemoteState::Unreachable
+        } else if container.is_none() && self.time(name, "node_fenced").is_some() {
+            RemoteState::Fenced
+        } else if container.is_none() && has_left {
+            RemoteState::Stopped
+        } else if failure.is_some() {
+            RemoteState::Unreachable
+        } else {
+            RemoteState::Offline
+        }
+    }
+
+    /// Returns the last failure of a connection since the node was last online.
+    fn failure(&self, name: &str) -> Option<ConnectionFailure> {
+        let link = self.links.get(name);
+        let departure = link.and_then(|link| link.away);
+        if let Some(LiveRemoteNode { router: Some(node), failure: Some(reason), .. }) = link {
+            return Some(ConnectionFailure {
+                node: node.clone(),
+                reason: reason.clone(),
+                time: departure.map(|away| Time::from_unix_secs(away.since)),
+                was_connected: true,
+                is_rejected: false,
+            });
+        }
+        let time = |one: &FailedOperation| failure_time(self.status, one);
+        let own = self.status.failed_operations.iter().filter(|one| one.resource == name);
+        let last = own.max_by_key(|one| (time(one), one.task != "monitor"))?;
+        if departure.is_some_and(|away| away.orderly && time(last) < Some(away.since)) {
+            return None;
+        }
+        let reason = match last.exit_reason.as_str() {
+            "" => format!("its {} has failed", last.task),
+            reason => reason.trim_start_matches(&format!("lost the connection to {name}: ")).into(),
+        };
+        Some(ConnectionFailure {
+            node: last.node.clone(),
+            reason,
+            time: time(last).map(Time::from_unix_secs),
+            was_connected: last.task == "monitor",
+            is_rejected: last.rc == model::OcfCode::InvalidParam.code(),
+        })
+    }
+
+    /// Returns a time in a node's entry of the status section. The entry can also hold a boolean.
+    fn time(&self, name: &str, attribute: &str) -> Option<Time> {
+        let seconds: i64 = self.states.get(name)?.get(attribute)?.parse().ok()?;
+        (seconds > 1).then(|| Time::from_unix_secs(seconds))
+    }
+
+    fn endpoint(&self, name: &str) -> Option<(String, u16)> {
+        let connection = self.configured.get(name)?;
+        let parameter =
+            |key| effective_below(self.cib, connection, |_| None, "instance_attributes", key);
+        let host = parameter("server").or_else(|| parameter("addr"));
+        let port = parameter("port").and_then(|port| port.parse().ok());
+        Some((host.unwrap_or_else(|| name.to_owned()), port.unwrap_or(model::remote::PORT)))
+    }
+}

@@ -1,0 +1,101 @@
+//! Describes why a remote node is not online, and how to bring it back.
+
+use super::{ConnectionFailure, RemoteKind, RemoteNode, RemoteState};
+use crate::names::abridged;
+use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use crate::summary_text::time;
+
+impl RemoteNode {
+    /// Returns the problem of a node that is not online.
+    ///
+    /// An awaited node has none, because the controller reports its wait. If the resource that
+    /// contains a node does not run, that resource has the problem.
+    pub fn problem(&self) -> Option<Problem> {
+        use ProblemKind::{NodeFenced, NodeJoining, NodeLost, NodeStopped, NodeUnreachable};
+        let name = self.name.as_str();
+        let at = |word: &str| {
+            self.since.map(|at| format!(" {word} {}", time(at.unix_secs()))).unwrap_or_default()
+        };
+        let (kind, severity, state) = match self.state {
+            RemoteState::Online | RemoteState::Leaving | RemoteState::Awaited => return None,
+            RemoteState::Disabled | RemoteState::Offline if self.kind != RemoteKind::Remote => {
+                return None;
+            }
+            RemoteState::Unclean if self.running.is_empty() => {
+                (NodeLost, Severity::Warning, "must be fenced".to_owned())
+            }
+            RemoteState::Unclean => (NodeLost, Severity::Critical, "must be fenced".to_owned()),
+            RemoteState::Fenced => {
+                (NodeFenced, Severity::Warning, format!("was fenced{}", at("at")))
+            }
+            RemoteState::Unreachable => {
+                (NodeUnreachable, Severity::Warning, format!("has no connection{}", at("since")))
+            }
+            RemoteState::Stopped => {
+                (NodeStopped, Severity::Notice, format!("was stopped{}", at("at")))
+            }
+            RemoteState::Disabled => {
+                (NodeStopped, Severity::Notice, "is offline: its connection is disabled".to_owned())
+            }
+            RemoteState::Offline if self.connecting_node.is_some() => {
+                (NodeJoining, Severity::Notice, "is not connected yet".to_owned())
+            }
+            RemoteState::Offline => {
+                let state = "is offline: its connection does not run".to_owned();
+                (NodeUnreachable, Severity::Warning, state)
+            }
+        };
+        let mut parts = vec![format!("{} node {name} {state}", self.kind.name())];
+        parts.extend(self.failure.as_ref().map(ConnectionFailure::describe));
+        parts.extend(self.connecting_node.as_ref().map(|node| format!("{node} tries to connect")));
+        if self.state == RemoteState::Unclean && !self.running.is_empty() {
+            let ids: Vec<&str> = self.running.iter().map(String::as_str).collect();
+            let verb = if ids.len() == 1 { "waits" } else { "wait" };
+            parts.push(format!("{} {verb} for its fencing", abridged(&ids)));
+        }
+        let problem = Problem::new(kind, severity, Subject::Node(name.into()), parts.join("; "));
+        let time = self.since.or_else(|| self.failure.as_ref()?.time);
+        Some(Problem { time, remedy: self.remedy(), ..problem })
+    }
+
+    /// Returns the action that brings the node online, if it needs one.
+    pub fn remedy(&self) -> Option<Remedy> {
+        let name = self.name.as_str();
+        let resource = self.resource.as_deref().unwrap_or(name);
+        let advice = match self.state {
+            RemoteState::Online
+            | RemoteState::Leaving
+            | RemoteState::Awaited
+            | RemoteState::Unclean => return None,
+            RemoteState::Disabled => {
+                return Some(Remedy::run("Enable it", ["pcs", "resource", "enable", resource]));
+            }
+            RemoteState::Offline if self.connecting_node.is_none() => {
+                let advice = format!("See why {resource} does not run");
+                return Some(Remedy::run(advice, ["pcs", "resource", "explain", resource]));
+            }
+            _ if self.failure.as_ref().is_some_and(|one| one.is_rejected) => "Correct that",
+            RemoteState::Fenced => "Check that it boots and starts pacemaker_remote.service",
+            RemoteState::Stopped => "Start pacemaker_remote.service there",
+            _ if self.kind == RemoteKind::Remote => {
+                "Check its power, its network and pacemaker_remote.service"
+            }
+            _ => "Check its network, and that pacemaker-remoted runs in it",
+        };
+        Some(match self.connecting_node {
+            Some(_) => Remedy::manual(advice),
+            None => Remedy::run(
+                format!("{advice}, then connect again"),
+                ["pcs", "resource", "cleanup", resource],
+            ),
+        })
+    }
+}
+
+impl ConnectionFailure {
+    /// Describes the failure, such as `ser1 cannot connect: port 3121 of ser4 is closed`.
+    pub fn describe(&self) -> String {
+        let event = if self.was_connected { "has lost the connection" } else { "cannot connect" };
+        format!("{} {event}: {}", self.node, self.reason)
+    }
+}

@@ -1,0 +1,111 @@
+//! Tests what status, explain, history, doctor, metrics and the page say about a remote node and a
+//! guest node.
+
+use crate::https::{self, ApiClient};
+use crate::remote_nodes::BOX_AGENT;
+use crate::world::{TestResult, World, ensure};
+
+const NAME: &str = "remote_and_guest_nodes_are_shown_explained_and_checked";
+
+pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[(NAME, || {
+    World::with_hosts(4, 1, |world| {
+        set_up(world)?;
+        healthy(world)?;
+        risks(world)?;
+        loss(world)
+    })
+})];
+
+pub(crate) fn missing(story: &str) -> Option<String> {
+    (story == NAME).then(|| https::missing(&[]))?
+}
+
+const REMOTE: usize = 3;
+
+/// Forms a cluster of three with the remote node `ser4`, on which `one` runs, and the guest `inner`.
+pub(crate) fn set_up(world: &mut World) -> TestResult {
+    world.cluster.set_up_with("mycluster", 3, "--start --enable --wait")?;
+    let agent = "/usr/lib/ocf/resource.d/test/box";
+    for host in 0..3 {
+        world.host(host).write_file(agent, BOX_AGENT)?;
+        world.run_ok(host, &format!("chmod +x {agent}"))?;
+    }
+    for line in [
+        "pcs stonith create power fence_lab",
+        "pcs resource create box ocf:test:box meta resource-stickiness=1",
+        "pcs cluster node add-guest inner box remote-addr=127.0.0.1 remote-port=3122 --skip-offline",
+        "pcs cluster node add-remote ser4 meta resource-stickiness=1",
+        "pcs constraint location box avoids ser4 inner",
+        "pcs resource create one ocf:test:journal",
+        "pcs constraint location one prefers ser4=100",
+    ] {
+        world.run_ok(0, line)?;
+    }
+    world.wait_started_on(0, "one", REMOTE)?;
+    world.until_output(0, "pcs status", &["GuestOnline: [ inner ]"])?;
+    world.until_idle(0)
+}
+
+fn healthy(world: &World) -> TestResult {
+    let first = world.wait_started(0, "ser4")?;
+    let router = (first + 1) % 3;
+    let (from, to) = (world.name(first), world.name(router));
+    world.run_ok(0, &format!("pcs resource move ser4 {to}"))?;
+    world.until_idle(0)?;
+    let events = [
+        &format!("ser4 joined, connected through {from}"),
+        &*format!("the connection to ser4 moved from {from} to {to}"),
+    ];
+    world.until_output(0, "pcs status history ser4", &events)?;
+    let node =
+        format!("ser4 is a remote node at port 3121 of ser4: online, connected through {to}");
+    world.until_output(0, "pcs resource explain one", &[&node])?;
+    world.expect_output(0, "pcs resource explain box", &["inner is a guest node in box on ser"])?;
+    world.expect_output(0, "pcs stonith fence ser4 --plan", &["Fence (reboot)", "one"])?;
+    world.expect_output(0, "pcs resource explain one --node-down ser4", &["one will start"])?;
+    world.expect_failure(0, "pcs stonith fence inner", &["pcs resource restart box"])?;
+    world.run_ok(0, "pcs stonith history cleanup")?;
+    world.expect_failure(0, "pcs cluster stop ser4", &["pcs node standby ser4"])?;
+    world.expect_output(REMOTE, "pcs status", &["Connected through", "inner (in box)"])?;
+    for line in ["pcs cluster doctor", "pcs status history"] {
+        world.expect_failure(REMOTE, line, &["run the command on a cluster node"])?;
+    }
+
+    let client = ApiClient::log_in(world, 0, "hacluster")?;
+    let nodes = client.get("nodes")?.json;
+    let remote = &nodes["remote_nodes"];
+    ensure(remote[0]["kind"] == "guest" && remote[1]["router"] == to, || nodes.to_string())?;
+    let metrics = client.get("/metrics")?.text;
+    let series = r#"systole_remote_node_state{node="ser4",kind="remote",state="online"} 1"#;
+    ensure(metrics.contains(series), || metrics.clone())?;
+    ensure(metrics.contains("quorum_votes{type=\"expected_votes\"} 3"), || metrics.clone())
+}
+
+fn risks(world: &World) -> TestResult {
+    let findings = world.run(0, "pcs cluster doctor")?.stdout;
+    let is_named = |line: &&str| line.contains("ser4") || line.contains("inner");
+    let alarms: Vec<&str> = findings.lines().filter(is_named).collect();
+    ensure(alarms.is_empty(), || findings.clone())?;
+
+    world.run_ok(0, "pcs stonith update power pcmk_host_list=ser1,ser2,ser3")?;
+    world.run_ok(REMOTE, "cd /etc/pacemaker && mv authkey right && echo other > authkey")?;
+    let other = (world.wait_started(0, "ser4")? + 1) % 3;
+    let address = world.host(REMOTE).address(0).map(|one| one.to_string()).unwrap_or_default();
+    world.run_ok(other, &format!("ip rule add to {address} dport 3121 prohibit"))?;
+    world.until_output(0, "pcs status", &["ser4 cannot be fenced"])?;
+    let port = format!("{} cannot reach port 3121 of ser4", world.name(other));
+    let findings = ["ser4 cannot be fenced", "the key of remote nodes on ser4 differs", &port];
+    world.expect_failure(0, "pcs cluster doctor", &findings)?;
+    world.run_ok(other, &format!("ip rule del to {address} dport 3121 prohibit"))?;
+    world.run_ok(REMOTE, "cd /etc/pacemaker && mv right authkey")?;
+    world.run_ok(0, "pcs stonith update power pcmk_host_list=")?;
+    world.until_idle(0)
+}
+
+fn loss(world: &mut World) -> TestResult {
+    world.crash(REMOTE)?;
+    world.until_output(0, "pcs status", &["remote node ser4 was fenced at"])?;
+    let events = ["ser4 is lost: ", "ser4 is confirmed off", "because ser4 was lost ("];
+    world.until_output(0, "pcs status history one", &events)?;
+    world.until_output(0, "pcs resource explain one", &["Warning: remote node ser4 was fenced"])
+}
