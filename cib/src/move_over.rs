@@ -150,6 +150,13 @@ pub fn saved(document: &Element) -> Vec<SavedNode> {
     all.children_named("node").map(node).collect()
 }
 
+/// Returns `true` if a move is under way, and the other program may have left resources on the node
+/// called `name`.
+pub fn may_run_on(document: &Element, name: &str) -> bool {
+    let runs = |node: &SavedNode| node.name == name && !node.running.is_empty();
+    Mark::of(document).is_some_and(|mark| mark.time == 0 || saved(document).iter().any(runs))
+}
+
 /// Returns the edits that recreate the tickets saved in the `SAVED` cluster property. They leave a
 /// ticket alone that has got a new state since.
 pub fn saved_tickets(document: &Element) -> Vec<TicketEdit> {

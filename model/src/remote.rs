@@ -7,7 +7,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{AgentSpec, BootId, ExecutorCommand, ExecutorReport, NodeName};
+use crate::{AgentSpec, Authority, BootId, ExecutorCommand, ExecutorReport, Monotonic, NodeName};
 
 /// The default TCP port of a remote node.
 pub const PORT: u16 = 3121;
@@ -82,6 +82,30 @@ pub enum ToRemote {
     Command(ExecutorCommand),
     /// Allows an executor that is leaving to exit although resources are active.
     MayLeave,
+    Watchdog(WatchdogCommand),
+}
+
+/// A message about the watchdog of a remote node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum WatchdogCommand {
+    /// The DC's request to arm it, which [`FromRemote::Armed`] answers.
+    Arm(Authority),
+    /// The DC no longer relies on it.
+    Disarm(Authority),
+    /// The router grants the lease that was requested at this time.
+    Grant(Monotonic),
+    /// The router ends the lease, because the node is being fenced.
+    Refuse,
+}
+
+/// The armed watchdog of a remote node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Armed {
+    /// The request that this confirms.
+    pub by: Authority,
+    pub watchdog_ms: u64,
+    /// The longest time from the loss of the last connection until the host is down.
+    pub ends_after_ms: u64,
 }
 
 /// A message from a remote node to its router.
@@ -91,6 +115,10 @@ pub enum FromRemote {
     Report(ExecutorReport),
     /// Asks the cluster to move the resources away. It is repeated on each new connection.
     Leaving,
+    /// The response to [`WatchdogCommand::Arm`]. It is `None` if the host would not reset itself.
+    Armed(Option<Armed>),
+    /// Asks for a lease to feed the watchdog. It has the time on the remote node's clock.
+    LeaseRequest(Monotonic),
 }
 
 /// The reason why a connection has ended or was not made.

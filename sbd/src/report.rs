@@ -15,6 +15,10 @@ use crate::layout::Message;
 /// The write options for sbd's state files, which are world-readable and do not survive a reboot.
 const STATE_FILE_OPTIONS: FileOptions = FileOptions { mode: 0o644, ..FileOptions::RUNTIME };
 
+/// The safety margin in the time within which a host is down. It covers a membership view that is
+/// stale by a second, and up to a second of flushing disks before the reset.
+const ALLOWANCE_MS: u64 = 2_500;
+
 /// Returns the path of the sbd daemon's socket.
 pub fn socket(paths: &Paths) -> PathBuf {
     paths.run_dir().join("sbd.sock")
@@ -80,6 +84,17 @@ pub enum Protection {
     Disks,
 }
 
+impl Protection {
+    /// Returns the watchdog's timeout, and the longest time from the loss of the cluster until the
+    /// host is down. Returns `None` if the host may keep running.
+    pub fn times_ms(self, token_ms: u64) -> Option<(u64, u64)> {
+        let Self::Watchdog { seconds, delay_seconds } = self else { return None };
+        let (watchdog_ms, delay_ms) =
+            (u64::from(seconds) * 1_000, u64::from(delay_seconds) * 1_000);
+        Some((watchdog_ms, watchdog_ms + delay_ms + 2 * token_ms + ALLOWANCE_MS))
+    }
+}
+
 /// Returns how this host fences itself, or `None` if sbd does not protect it.
 pub fn guard(paths: &Paths) -> Option<Protection> {
     let text = fs::read_to_string(guard_file(paths)).ok()?;
@@ -139,9 +154,14 @@ pub fn now() -> Monotonic {
 /// # Errors
 /// Returns an error if the daemon is not running or its socket buffer is full.
 pub fn send_state(paths: &Paths, state: &ClusterState) -> io::Result<()> {
+    send_state_at(paths, now(), state)
+}
+
+/// Sends the cluster state that this node had at the time `at`. See [`send_state`].
+pub fn send_state_at(paths: &Paths, at: Monotonic, state: &ClusterState) -> io::Result<()> {
     let socket = UnixDatagram::unbound()?;
     socket.set_nonblocking(true)?;
-    socket.send_to(encode(now(), state).as_bytes(), self::socket(paths)).map(drop)
+    socket.send_to(encode(at, state).as_bytes(), self::socket(paths)).map(drop)
 }
 
 /// Notifies the sbd daemon that this node has left the cluster. Returns `true` if the daemon has

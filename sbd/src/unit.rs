@@ -13,6 +13,8 @@ use model::Paths;
 const LINK_DIRECTORIES: [&str; 2] = ["/etc/systemd/system", "/run/systemd/system"];
 
 const UNIT: &str = "sbd.service";
+/// The unit that enables sbd on a remote node.
+const REMOTE_UNIT: &str = "sbd_remote.service";
 
 /// The error returned when sbd is enabled but has not started.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
@@ -59,7 +61,10 @@ fn check_with(
 
 fn is_enabled(paths: &Paths) -> bool {
     let directories = LINK_DIRECTORIES.iter().filter_map(|path| fs::read_dir(paths.at(path)).ok());
-    directories.flatten().flatten().any(|entry| entry.path().join(UNIT).is_symlink())
+    directories
+        .flatten()
+        .flatten()
+        .any(|entry| [UNIT, REMOTE_UNIT].iter().any(|unit| entry.path().join(unit).is_symlink()))
 }
 
 #[cfg(test)]

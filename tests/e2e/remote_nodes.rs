@@ -12,11 +12,11 @@ pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
     ("a_guest_node_is_fenced_through_its_resource_or_its_host", || with_cluster(guest)),
 ];
 
-const REMOTE: usize = 3;
-const KILL_EXECUTOR: &str = "pkill -KILL -f '^[^ ]*pacemaker-remoted'";
+pub(crate) const REMOTE: usize = 3;
+pub(crate) const KILL_EXECUTOR: &str = "pkill -KILL -f '^[^ ]*pacemaker-remoted'";
 
 /// An agent that runs an executor as process 1 of a container without an image.
-const BOX_AGENT: &str = r#"#!/bin/sh
+pub(crate) const BOX_AGENT: &str = r#"#!/bin/sh
 pattern='^[^ ]*pacemaker-remoted -p 3122'
 case "$1" in
 meta-data) echo '<resource-agent name="box" version="1.0"><version>1.1</version><parameters/>
@@ -29,7 +29,7 @@ esac
 exit 0
 "#;
 
-fn with_cluster(test: impl FnOnce(&mut World) -> TestResult) -> TestResult {
+pub(crate) fn with_cluster(test: impl FnOnce(&mut World) -> TestResult) -> TestResult {
     World::with_hosts(4, 1, |world| {
         world.cluster.set_up_with("mycluster", 3, "--start --enable --wait")?;
         world.run_ok(0, "pcs stonith create power fence_lab")?;
@@ -39,7 +39,7 @@ fn with_cluster(test: impl FnOnce(&mut World) -> TestResult) -> TestResult {
     })
 }
 
-fn with_remote_node(test: fn(&mut World) -> TestResult) -> TestResult {
+pub(crate) fn with_remote_node(test: fn(&mut World) -> TestResult) -> TestResult {
     with_cluster(|world| {
         world.run_ok(0, "pcs cluster node add-remote ser4")?;
         world.run_ok(0, "pcs resource create one ocf:test:journal --disabled")?;
@@ -51,13 +51,13 @@ fn with_remote_node(test: fn(&mut World) -> TestResult) -> TestResult {
     })
 }
 
-fn fencings(world: &World, observer: usize, node: &str) -> TestResult<usize> {
+pub(crate) fn fencings(world: &World, observer: usize, node: &str) -> TestResult<usize> {
     let history = world.run_ok(observer, "pcs stonith history")?.stdout;
     Ok(history.matches(&format!("reboot of {node} ")).count())
 }
 
 /// Checks that the remote node is in use and was never disturbed.
-fn check_untouched(world: &World, observer: usize, after: &str) -> TestResult {
+pub(crate) fn check_untouched(world: &World, observer: usize, after: &str) -> TestResult {
     world.until_output(REMOTE, "attrd_updater -Q -n score", &["host=\"ser4\" value=\"5\""])?;
     world.until_output(observer, "pcs status", &["RemoteOnline: [ ser4 ]"])?;
     world.until_output(observer, "crm_resource --wait --timeout 60s && echo idle", &["idle"])?;
@@ -66,7 +66,7 @@ fn check_untouched(world: &World, observer: usize, after: &str) -> TestResult {
     ensure(fencings(world, observer, "ser4")? == 0, || format!("ser4 was fenced after {after}"))
 }
 
-fn route_through(world: &World, observer: usize, router: usize) -> TestResult {
+pub(crate) fn route_through(world: &World, observer: usize, router: usize) -> TestResult {
     if world.wait_started(observer, "ser4")? != router {
         world.run_ok(observer, &format!("pcs resource move ser4 {}", world.name(router)))?;
     }
@@ -134,6 +134,11 @@ fn orderly(world: &mut World) -> TestResult {
     world.run_ok(REMOTE, &KILL_EXECUTOR.replace("KILL", "TERM"))?;
     world.until_output(REMOTE, executor, &["ended"])?;
     world.wait_moved(0, "one", REMOTE)?;
+    // A new plan must not stop the resource for a node that is still away.
+    world.run_ok(0, "pcs resource meta one resource-stickiness=1")?;
+    world.run_ok(0, "pcs resource create two ocf:test:journal")?;
+    world.wait_started(0, "two")?;
+    ensure(world.journal.count("one", "stop begin")? == 2, || "it was stopped again".to_owned())?;
     world.run_ok(REMOTE, "setsid -f pacemaker-remoted >/dev/null 2>&1")?;
     world.wait_started_on(0, "one", REMOTE)?;
 
@@ -151,6 +156,13 @@ fn other_key(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs resource create ser4 ocf:pacemaker:remote --force")?;
     world.until_output(0, "pcs status", &["ser4 has another key"])?;
     world.until_idle(0)?;
+    let each_node =
+        |world: &World, line: &str| (0..3).try_for_each(|n| world.run_ok(n, line).map(drop));
+    each_node(world, "mv /etc/pacemaker/authkey /run/key")?;
+    world.run_ok(0, "pcs resource cleanup ser4")?;
+    world.until_output(0, "pcs status", &["cannot use the key"])?;
+    world.until_idle(0)?;
+    each_node(world, "mv /run/key /etc/pacemaker/authkey")?;
     world.run_ok(0, "pcs resource update ser4 port=3999 op start timeout=3s --force")?;
     world.run_ok(0, "pcs resource cleanup ser4")?;
     world.until_output(0, "pcs status", &["port 3999 of ser4 is closed"])?;

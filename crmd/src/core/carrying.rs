@@ -73,6 +73,7 @@ impl Controller {
             (holds_starts && matches!(action.task, Task::Agent(Start | Promote)))
                 || held.contains(&action.id)
         };
+        let final_stops = self.final_stops(transition.runner.graph());
         let early_results = &mut transition.early_results;
         // Postpone shutdowns and promotions to a second pass, after any probes are sent, because
         // the scheduler does not order them after probes.
@@ -86,7 +87,9 @@ impl Controller {
             !restarted.is_empty() && matches!(action.task, Task::Agent(Stop | Demote | MigrateTo))
         };
         transition.runner.fire_all(&limits, |action| {
-            if is_held(action) {
+            let closes = final_stops.iter().find(|(stop, _)| *stop == action.id);
+            if is_held(action) || closes.is_some_and(|one| self.prepare_final_stop(now, one.1, out))
+            {
                 return StartOutcome::NotYet;
             }
             if matches!(action.task, Task::Shutdown | Task::Agent(AgentAction::Promote))
@@ -107,7 +110,9 @@ impl Controller {
                     && resource.is_some_and(|id| left_promoted.contains(id))
             };
             transition.runner.fire_all(&limits, |action| {
+                let closes = final_stops.iter().find(|(stop, _)| *stop == action.id);
                 if is_held(action)
+                    || closes.is_some_and(|one| self.prepare_final_stop(now, one.1, out))
                     || (is_probing && may_be_needless(action))
                     || awaits_probe(action)
                 {

@@ -278,6 +278,8 @@ pub enum Effect {
     RanTwice { node: NodeId, duplicates: BTreeMap<NodeId, Vec<ResourceId>> },
     /// Allow a leaving node to shut down. Its resources have been stopped.
     MayLeave { node: NodeId },
+    /// Send a message about its watchdog to a remote node.
+    RemoteWatchdog { node: NodeId, command: model::remote::WatchdogCommand },
     /// Fence or unfence a node. The caller must respond with `Event::Fenced`, `Event::Unfenced` or
     /// `Event::FencingFailed`.
     Fence {

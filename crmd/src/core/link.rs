@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use model::remote::{Greeting, Session};
+use model::remote::{Armed, Greeting, Session};
 use model::{Incarnation, NodeId, NodeName, ResourceId};
 
 /// All connections of one router.
@@ -26,6 +26,9 @@ pub struct Link {
     pub number: u64,
     /// `true` if the remote node asks to shut down.
     pub is_leaving: bool,
+    /// The last confirmation on this connection that the watchdog is armed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub watchdog: Option<Armed>,
 }
 
 /// The state of a connection to a remote node.

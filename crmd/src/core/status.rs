@@ -46,6 +46,8 @@ pub enum RemoteMark {
     Fenced(WallTime),
     /// The node's connection resource was stopped while the link worked.
     Closed,
+    /// The node runs nothing, and an attempt to connect has had no prompt success.
+    Slow,
     /// Whether the scheduler leaves the node alone.
     Maintenance(bool),
 }
@@ -55,6 +57,7 @@ impl RemoteMark {
         match self {
             Self::Fenced(time) => ("node_fenced", time.secs().to_string()),
             Self::Closed => ("closed", "true".to_owned()),
+            Self::Slow => ("slow", "true".to_owned()),
             Self::Maintenance(is_on) => ("node_in_maintenance", u8::from(is_on).to_string()),
         }
     }
@@ -254,6 +257,7 @@ fn set_presence(state: &mut Element, name: &NodeName, presence: Presence) {
         if is_connected {
             state.set("node_fenced", "0");
             state.unset(RemoteMark::Closed.attribute().0);
+            state.unset(RemoteMark::Slow.attribute().0);
         }
         return;
     }

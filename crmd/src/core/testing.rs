@@ -179,6 +179,7 @@ impl World {
                     | Effect::Announce(_)
                     | Effect::RanTwice { .. }
                     | Effect::MayLeave { .. }
+                    | Effect::RemoteWatchdog { .. }
                     | Effect::Fence { .. }
                     | Effect::KeepFencings(_)
                     | Effect::Journal(_) => {}

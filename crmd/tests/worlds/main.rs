@@ -309,6 +309,7 @@ impl World {
             Effect::SaveInput { .. }
             | Effect::Announce(_)
             | Effect::RanTwice { .. }
+            | Effect::RemoteWatchdog { .. }
             | Effect::Configure(_)
             | Effect::KeepFencings(_) => {}
             Effect::MayLeave { node } => self.leaves(node.0),

@@ -13,6 +13,7 @@ mod gate;
 mod history;
 mod interface;
 mod lane;
+pub mod lease;
 mod outbox;
 mod repetitions;
 mod results;

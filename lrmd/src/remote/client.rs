@@ -147,7 +147,7 @@ fn handshake_error(key_file: &Path, endpoint: &Endpoint, error: &io::Error) -> L
     const ADVICE: &str = "if Pacemaker's executor runs there, replace it with Systole";
     match error.get_ref().and_then(|inner| inner.downcast_ref()) {
         Some(rustls::Error::InvalidCertificate(_)) => LinkError::Rejected(format!(
-            "{} has another key than {} on this node",
+            "{} has another key than {} on this node; both need the same file",
             endpoint.host,
             key_file.display()
         )),

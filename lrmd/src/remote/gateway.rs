@@ -14,11 +14,14 @@ use tokio::time::{Instant, MissedTickBehavior, timeout};
 use tokio_rustls::server::TlsStream;
 
 use exec::files::{self, FileOptions};
-use model::BootId;
-use model::remote::{Dial, FromRemote, Greeting, Hello, LinkError, Session, ToRemote};
+use model::remote::{
+    Dial, FromRemote, Greeting, Hello, LinkError, Session, ToRemote, WatchdogCommand,
+};
+use model::{BootId, ExecutorCommand, Paths};
 
 use super::frames::{self, Frame, Opening, Welcome};
 use super::tls;
+use super::watchdog::{self, Watchdog};
 use crate::shell::{Input, reports_max, wall_time};
 
 /// The most handshakes at a time. The oldest one gives way, so that silent clients block nobody.
@@ -31,7 +34,7 @@ const TICK: Duration = Duration::from_secs(1);
 /// Returns the session of a router that is admitted. `known` is the newest session so far.
 ///
 /// A claim counts from the wall clock, so that it is also newer than the sessions of earlier boots.
-pub(super) fn admit(known: Session, dial: Dial, now_ms: u64) -> Option<Session> {
+pub fn admit(known: Session, dial: Dial, now_ms: u64) -> Option<Session> {
     match dial {
         Dial::Claim => Some(Session(now_ms.max(known.0.saturating_add(1)))),
         Dial::Resume(session) => (session >= known).then_some(session),
@@ -46,7 +49,10 @@ pub(super) struct Setup {
     pub(super) key_file: PathBuf,
     /// The file that keeps the newest session for the next run of this program.
     pub(super) session_file: PathBuf,
+    pub(super) paths: Paths,
     pub(super) boot: BootId,
+    /// `true` if all resources end together with this program, as they do in a container.
+    pub(super) is_container: bool,
     pub(super) executor: mpsc::Sender<Input>,
 }
 
@@ -86,6 +92,9 @@ struct Gateway {
     last_tool: u64,
     is_leaving: bool,
     may_leave: bool,
+    watchdog: Watchdog,
+    /// `true` if the current router allows resources to start.
+    is_quorate: bool,
 }
 
 /// Runs the gateway until this node may end, which it asks for when `shutdown` completes.
@@ -94,6 +103,8 @@ pub(super) async fn run(setup: Setup, shutdown: impl Future<Output = ()>) {
         std::fs::read_to_string(&setup.session_file).ok().and_then(|text| text.parse().ok());
     let (events, mut inbox) = mpsc::unbounded_channel();
     let mut gateway = Gateway {
+        watchdog: Watchdog::new(setup.paths.clone()),
+        is_quorate: false,
         setup,
         events,
         session: Session(stored.unwrap_or_default()),
@@ -111,6 +122,8 @@ pub(super) async fn run(setup: Setup, shutdown: impl Future<Output = ()>) {
     let mut shutdown = std::pin::pin!(shutdown);
     let mut ticks = tokio::time::interval(TICK);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let mut reports = tokio::time::interval(watchdog::REPORT_INTERVAL);
+    reports.set_missed_tick_behavior(MissedTickBehavior::Delay);
     while !gateway.is_done() {
         tokio::select! {
             () = &mut shutdown, if !gateway.is_leaving => gateway.leave(),
@@ -118,7 +131,14 @@ pub(super) async fn run(setup: Setup, shutdown: impl Future<Output = ()>) {
             Ok((stream, _)) = gateway.setup.tools.accept() => gateway.add_tool(stream),
             Some(event) = inbox.recv() => gateway.handle(event).await,
             _ = ticks.tick() => gateway.drop_late_tools(),
+            _ = reports.tick(), if gateway.watchdog.lease().is_armed() => {
+                gateway.watchdog.report();
+                gateway.request_lease();
+            }
         }
+    }
+    if gateway.watchdog.lease().is_armed() && !gateway.has_active_resources().await {
+        gateway.watchdog.release().await;
     }
 }
 
@@ -128,7 +148,11 @@ impl Gateway {
     }
 
     fn is_done(&self) -> bool {
-        self.is_leaving && (self.may_leave || !self.expects_router())
+        // The cluster fences a container by closing the connection and stopping it. To wait for a
+        // router would delay that.
+        let waits =
+            if self.setup.is_container { self.router.is_some() } else { self.expects_router() };
+        self.is_leaving && (self.may_leave || !waits)
     }
 
     fn send(&self, frame: Frame<FromRemote>) {
@@ -204,9 +228,18 @@ impl Gateway {
                 }
             }
             Event::Message { number, .. } | Event::Ended { number, .. } if number != daemon => {}
+            Event::Message {
+                message: ToRemote::Command(ExecutorCommand::Quorate { quorate }),
+                ..
+            } => {
+                self.is_quorate = quorate;
+                self.allow_starts().await;
+            }
             Event::Message { message: ToRemote::Command(command), .. } => {
-                self.tell_executor(Input::DaemonCommand { daemon, command: Box::new(command) })
-                    .await;
+                self.command(command).await
+            }
+            Event::Message { message: ToRemote::Watchdog(command), .. } => {
+                self.command_watchdog(command).await;
             }
             Event::Message { message: ToRemote::MayLeave, .. } => self.may_leave = self.is_leaving,
             Event::Ended { result, .. } => {
@@ -217,9 +250,41 @@ impl Gateway {
                 }
                 // A connection that was stopped while resources run is about to start elsewhere.
                 let is_over = result.is_ok() && !self.has_active_resources().await;
+                if is_over {
+                    self.watchdog.release().await;
+                }
                 self.expected_until =
                     Instant::now() + if is_over { Duration::ZERO } else { self.patience };
             }
+        }
+    }
+
+    async fn command(&self, command: ExecutorCommand) {
+        let (daemon, command) = (self.number, Box::new(command));
+        self.tell_executor(Input::DaemonCommand { daemon, command }).await;
+    }
+
+    /// Tells the executor whether both the router and the watchdog allow resources to start.
+    async fn allow_starts(&self) {
+        let quorate = self.is_quorate && self.watchdog.lease().allows_starts();
+        self.command(ExecutorCommand::Quorate { quorate }).await;
+    }
+
+    async fn command_watchdog(&mut self, command: WatchdogCommand) {
+        let allowed = self.watchdog.lease().allows_starts();
+        self.watchdog.handle(command).await;
+        if let WatchdogCommand::Arm(by) = command {
+            self.send(Frame::Message(FromRemote::Armed(self.watchdog.promise(by))));
+            self.request_lease();
+        }
+        if self.watchdog.lease().allows_starts() != allowed {
+            self.allow_starts().await;
+        }
+    }
+
+    fn request_lease(&mut self) {
+        if let Some(now) = self.watchdog.take_request() {
+            self.send(Frame::Message(FromRemote::LeaseRequest(now)));
         }
     }
 
@@ -251,6 +316,8 @@ impl Gateway {
         let token = Duration::from_millis(hello.token_ms.clamp(1, u32::MAX.into()));
         self.patience = ROUTER_TIMEOUT + token * 2;
         self.number += 1;
+        self.is_quorate = false;
+        self.watchdog.connected(hello.token_ms);
         let (number, events) = (self.number, self.events.clone());
         let (outgoing, queued) = mpsc::unbounded_channel();
         tokio::spawn(async move {

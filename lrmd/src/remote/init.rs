@@ -24,7 +24,7 @@ pub(super) fn run(paths: &Paths, arguments: &[String]) -> io::Result<i32> {
     let variables = exec::pacemaker::assignments(&text).map(|(_, name, value)| (name, value));
     let mut command = Command::new(exec::own_program()?);
     std::os::unix::process::CommandExt::arg0(&mut command, model::remote::PROGRAM);
-    let child = command.args(arguments).envs(variables).spawn()?.id();
+    let child = command.args(arguments).arg("--child-of-init").envs(variables).spawn()?.id();
     let child = Pid::from_raw(i32::try_from(child).map_err(io::Error::other)?);
     let signals: SigSet = [Signal::SIGCHLD, Signal::SIGTERM, Signal::SIGINT].into_iter().collect();
     signals.thread_block()?;

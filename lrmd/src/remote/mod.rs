@@ -2,6 +2,7 @@
 //!
 //! [`client`] is the router's end of a connection and [`gateway`] the remote node's. Both use
 //! [`frames`] over [`tls`]. [`program`] is the process, and [`init`] its duties in a container.
+//! [`watchdog`] connects it to sbd.
 
 pub mod client;
 mod frames;
@@ -11,5 +12,7 @@ pub mod program;
 #[cfg(test)]
 mod tests;
 mod tls;
+mod watchdog;
 
+pub use gateway::admit;
 pub use tls::key_file;

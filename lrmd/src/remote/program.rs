@@ -29,6 +29,9 @@ struct Options {
     /// The TCP port to listen on [default: PCMK_remote_port, or 3121]
     #[arg(short, long)]
     port: Option<u16>,
+    /// Marks the process that this program starts when it is process 1.
+    #[arg(long, hide = true)]
+    child_of_init: bool,
 }
 
 /// Returns a setting from the environment or from `/etc/default/pacemaker`.
@@ -85,10 +88,12 @@ fn new_runtime() -> io::Result<tokio::runtime::Runtime> {
 async fn serve(options: &Options, paths: Paths, config: crate::Config) -> io::Result<()> {
     let key_file = tls::key_file(&paths);
     tls::acceptor(&key_file).map_err(io::Error::other)?;
+    sbd::unit::check_started(&paths).map_err(io::Error::other)?;
     let (process, executor) = shell::Process::open(config).map_err(io::Error::other)?;
     let (routers, tools) =
         (listen(options, &paths).await?.into_std()?, listen_for_tools(&paths)?.into_std()?);
     let (boot, session_file) = (process.boot(), paths.run_dir().join("remote-session"));
+    let is_container = options.child_of_init;
     let (ended, end) = oneshot::channel();
     // Heartbeats must not wait while the executor starts agents.
     let run_gateway = move || {
@@ -96,7 +101,16 @@ async fn serve(options: &Options, paths: Paths, config: crate::Config) -> io::Re
             let (routers, tools) =
                 (TcpListener::from_std(routers)?, UnixListener::from_std(tools)?);
             tokio::spawn(end_if_hung(executor.clone()));
-            let setup = gateway::Setup { routers, tools, key_file, session_file, boot, executor };
+            let setup = gateway::Setup {
+                routers,
+                tools,
+                key_file,
+                session_file,
+                paths,
+                boot,
+                is_container,
+                executor,
+            };
             gateway::run(setup, shell::shutdown_signal()).await;
             io::Result::Ok(())
         })

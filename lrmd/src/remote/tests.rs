@@ -21,6 +21,13 @@ type Events = mpsc::UnboundedReceiver<Event>;
 
 impl Remote {
     async fn start(shutdown: impl Future<Output = ()> + Send + 'static) -> Self {
+        Self::start_as(false, shutdown).await
+    }
+
+    async fn start_as(
+        is_container: bool,
+        shutdown: impl Future<Output = ()> + Send + 'static,
+    ) -> Self {
         let directory = tempfile::tempdir().unwrap();
         let at = |name: &str| directory.path().join(name);
         for name in ["key", "other"] {
@@ -31,7 +38,17 @@ impl Remote {
             Endpoint { host: "127.0.0.1".into(), port: routers.local_addr().unwrap().port() };
         let (tools, executor) = (UnixListener::bind(at("tools")).unwrap(), mpsc::channel(1).0);
         let (key_file, session_file) = (at("key"), at("session"));
-        let setup = Setup { routers, tools, key_file, session_file, boot: BootId(7), executor };
+        let paths = model::Paths::under(Some(directory.path().into()));
+        let setup = Setup {
+            routers,
+            tools,
+            key_file,
+            session_file,
+            paths,
+            boot: BootId(7),
+            is_container,
+            executor,
+        };
         Self { directory, endpoint, task: tokio::spawn(gateway::run(setup, shutdown)) }
     }
 
@@ -102,4 +119,17 @@ async fn a_shutdown_waits_for_the_cluster_and_is_told_to_each_new_router() {
     assert!(!remote.task.is_finished());
     link.send(ToRemote::MayLeave);
     remote.task.await.unwrap();
+}
+
+#[tokio::test]
+async fn a_container_without_a_router_does_not_wait_for_one_to_shut_down() {
+    let (signal, shutdown) = tokio::sync::oneshot::channel::<()>();
+    let remote = Remote::start_as(true, async { drop(shutdown.await) }).await;
+    let (link, mut events, _) = remote.dial("key", Dial::Claim).await;
+    drop(signal);
+    assert!(matches!(events.recv().await, Some(Event::Message(FromRemote::Leaving))));
+    assert!(!remote.task.is_finished());
+    drop(link);
+    // A host would wait for two token timeouts.
+    tokio::time::timeout(std::time::Duration::from_secs(60), remote.task).await.unwrap().unwrap();
 }

@@ -330,6 +330,9 @@ impl NodeCore {
             controller::Effect::Executor { node, command } if self.is_remote(node) => {
                 self.send_through_router(now, node, ToRemote::Command(command), out);
             }
+            controller::Effect::RemoteWatchdog { node, command } => {
+                self.send_through_router(now, node, ToRemote::Watchdog(command), out);
+            }
             controller::Effect::MayLeave { node } if self.is_remote(node) => {
                 self.send_through_router(now, node, ToRemote::MayLeave, out);
             }

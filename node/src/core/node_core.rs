@@ -356,6 +356,7 @@ impl NodeCore {
             self.watch_lockspaces(now, out);
             self.update_remote_links(now, out);
             self.publish_remote_boots(now);
+            self.publish_guarded_remotes(now);
             self.publish_returned_voters(now);
             self.update_dispensable(now);
             self.resume_postponed(now, out);

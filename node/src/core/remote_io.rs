@@ -15,6 +15,8 @@ pub enum RemoteInput {
     Request { id: u64, request: Request },
     /// An event on the connection that [`RemoteOutput::Dial`] asked for with this `attempt`.
     Link { name: NodeName, attempt: u64, event: LinkEvent },
+    /// This node has just been found healthy enough to feed a watchdog, so it may grant leases.
+    Healthy,
 }
 
 /// An event on one connection. `Down` is the last one, and also reports a failed attempt.

@@ -27,11 +27,6 @@ const STANDSTILL: Duration = Duration::from_secs(1);
 /// The time needed to process the possibly stale input that arrived during a stall.
 const SETTLING: Duration = Duration::from_millis(200);
 
-/// The safety margin added to the time within which this node promises to be reset by its watchdog.
-/// It covers a membership view that is stale by [`STANDSTILL`] and up to a second of flushing disks
-/// before the reset.
-const ALLOWANCE_MS: u64 = 2_500;
-
 /// Produces the reports for sbd. All times are relative to the start of the node daemon.
 #[derive(Debug, Default)]
 pub struct SbdReporter {
@@ -76,17 +71,9 @@ impl SbdReporter {
 /// Builds the input that reports this host's watchdog guarantee. The guarantee is the maximum time
 /// from losing contact with the cluster until the watchdog resets the host.
 pub fn watchdog_guarantee(guard: report::Protection, token_ms: u64) -> Input {
-    match guard {
-        report::Protection::Disks => {
-            Input::Guarded { watchdog_ms: 0, ends_after_ms: WatchdogGuarantee::NEVER }
-        }
-        report::Protection::Watchdog { seconds, delay_seconds } => {
-            let watchdog_ms = u64::from(seconds) * 1_000;
-            let delay_ms = u64::from(delay_seconds) * 1_000;
-            let ends_after_ms = watchdog_ms + delay_ms + 2 * token_ms + ALLOWANCE_MS;
-            Input::Guarded { watchdog_ms, ends_after_ms }
-        }
-    }
+    let times = guard.times_ms(token_ms);
+    let (watchdog_ms, ends_after_ms) = times.unwrap_or((0, WatchdogGuarantee::NEVER));
+    Input::Guarded { watchdog_ms, ends_after_ms }
 }
 
 /// Returns `true` if the membership view with the number `view` is still valid. All members must

@@ -114,7 +114,10 @@ impl Daemon {
                     self.check_host();
                     let now = self.clock.elapsed();
                     if self.io.sbd.is_due(now) {
-                        self.io.sbd.report(now, &self.core, self.io.network.heartbeats().silence());
+                        let silence = self.io.network.heartbeats().silence();
+                        if self.io.sbd.report(now, &self.core, silence) && self.core.owes_leases() {
+                            self.step(Input::Remote(crate::core::RemoteInput::Healthy));
+                        }
                         self.announce_watchdog();
                     }
                 }

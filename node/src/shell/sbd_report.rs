@@ -57,12 +57,16 @@ impl SbdClient {
     }
 
     /// Reports this node's cluster state to sbd. `silence` is the time since the members' last
-    /// heartbeats.
-    pub(super) fn report(&mut self, now: Duration, core: &NodeCore, silence: Option<Silence>) {
+    /// heartbeats. Returns `true` if this node is healthy.
+    pub(super) fn report(
+        &mut self,
+        now: Duration,
+        core: &NodeCore,
+        silence: Option<Silence>,
+    ) -> bool {
         self.note_unguarded(core.fencer().unguarded());
-        if let Some(state) = self.reporter.report(now, core, self.two_node, silence) {
-            self.send_state(&state);
-        }
+        let state = self.reporter.report(now, core, self.two_node, silence);
+        state.inspect(|state| self.send_state(state)) == Some(ClusterState::Healthy)
     }
 
     /// Returns the input that announces how soon this host's watchdog resets it, or `None` if there

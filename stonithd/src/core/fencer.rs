@@ -19,7 +19,7 @@ use super::jobs::Jobs;
 use super::outbox::Outbox;
 use super::recent_returns::RecentReturns;
 use super::request::{FencingId, Request, Target};
-use super::self_fencing::{self, WatchdogGuarantee};
+use super::self_fencing::{self, GuardedRemote, WatchdogGuarantee};
 
 mod records;
 mod requests;
@@ -116,6 +116,9 @@ impl Fencer {
                 self.jobs.agent_ended(&self.context, run, result, out);
             }
             Event::Listen { until } => self.context.view_stale_until = until,
+            Event::GuardedRemotes(nodes) => {
+                self.context.self_fencing.set_remotes(now.monotonic, nodes)
+            }
             Event::Token(token_ms) => self.context.cluster.set_token(token_ms),
             Event::Tick => {}
         }
@@ -232,7 +235,14 @@ impl Fencer {
     /// after it is lost.
     pub fn self_fencing_nodes(&self) -> Vec<String> {
         let Context { cluster, self_fencing, .. } = &self.context;
-        self_fencing.guaranteed(cluster.view()).map(|node| cluster.name_of(node)).collect()
+        let remote = |node| self_fencing.remotes().get(&node).map(|one| one.name.to_string());
+        let name = |node| remote(node).unwrap_or_else(|| cluster.name_of(node));
+        self_fencing.guaranteed(cluster.view()).map(name).collect()
+    }
+
+    /// Returns what [`Event::GuardedRemotes`] has last set.
+    pub fn guarded_remotes(&self) -> &std::collections::BTreeMap<NodeId, GuardedRemote> {
+        self.context.self_fencing.remotes()
     }
 
     /// Returns the reasons why fence devices that falsely reported success are no longer used on

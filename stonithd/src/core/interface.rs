@@ -25,6 +25,8 @@ pub enum Event {
     Arbitrator(bool),
     /// A new membership view was installed.
     View(View),
+    /// All remote nodes whose watchdog is recorded in the replicated log.
+    GuardedRemotes(BTreeMap<NodeId, super::self_fencing::GuardedRemote>),
     /// A request to fence a node. `client` receives a response when the fencing ends.
     Fence { client: Option<ClientId>, request: Request },
     /// A notice that this host's watchdog will reset the host if it loses contact with the cluster.

@@ -7,7 +7,7 @@
 
 use std::collections::BTreeMap;
 
-use model::{BootId, Incarnation, Interval, Monotonic, NodeId, View};
+use model::{BootId, Incarnation, Interval, Monotonic, NodeId, NodeName, View};
 use serde::{Deserialize, Serialize};
 
 use super::request::Target;
@@ -40,6 +40,14 @@ impl WatchdogGuarantee {
     pub const NEVER: u64 = u64::MAX;
 }
 
+/// A remote node whose watchdog is recorded in the replicated log.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct GuardedRemote {
+    pub name: NodeName,
+    /// `true` while a member has a connection to it, and so may let it feed its watchdog.
+    pub is_connected: bool,
+}
+
 /// The result of checking whether a node has fenced itself.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Verdict {
@@ -69,6 +77,10 @@ pub(super) struct SelfFencing {
     quorate_since: Option<Monotonic>,
     /// The time at which each absent node was lost.
     lost_at: BTreeMap<NodeId, Monotonic>,
+    /// The time at which any member was last lost. It may have had a connection to a remote node
+    /// that it could no longer report.
+    last_loss: Monotonic,
+    remotes: BTreeMap<NodeId, GuardedRemote>,
 }
 
 impl SelfFencing {
@@ -153,6 +165,7 @@ impl SelfFencing {
         }
         for node in former.members.keys().filter(|node| !view.members.contains_key(node)) {
             self.lost_at.insert(*node, now);
+            self.last_loss = now;
         }
         self.lost_at.retain(|node, _| !view.members.contains_key(node));
         let lives = view.members.values();
@@ -162,6 +175,17 @@ impl SelfFencing {
                 fill_incarnation(guard, *seen);
             }
         }
+    }
+
+    pub(super) fn remotes(&self) -> &BTreeMap<NodeId, GuardedRemote> {
+        &self.remotes
+    }
+
+    /// Replaces the remote nodes. The wait for each one that has changed begins again.
+    pub(super) fn set_remotes(&mut self, now: Monotonic, remotes: BTreeMap<NodeId, GuardedRemote>) {
+        let changed = remotes.iter().filter(|(node, one)| self.remotes.get(node) != Some(one));
+        self.lost_at.extend(changed.map(|(node, _)| (*node, now)));
+        self.remotes = remotes;
     }
 
     /// Checks whether the target must have fenced itself by now.
@@ -181,12 +205,14 @@ impl SelfFencing {
                 "this partition has no quorum, so the watchdog of {name} may still be fed"
             ));
         };
-        if view.members.contains_key(&node) {
+        let remote = self.remotes.get(&node);
+        if view.members.contains_key(&node) || remote.is_some_and(|one| one.is_connected) {
             // Keep waiting while the target is a member. It sees its own pending fencing and stops
             // feeding its watchdog.
             return Verdict::Wait;
         }
         let since = self.lost_at.get(&node).map_or(since, |lost| since.max(*lost));
+        let since = remote.map_or(since, |_| since.max(self.last_loss));
         let wanted_ms = self.timeout_ms.unwrap_or(2 * guard.watchdog_ms);
         let passed_ms = now.since(since);
         if passed_ms < wanted_ms.max(guard.ends_after_ms) {

@@ -7,6 +7,7 @@ use crate::core::entry::{NodeRecord, RecordState};
 use crate::core::graph::GraphAction;
 use crate::core::in_flight::executing_node;
 use crate::core::interface::{Effect, Now};
+use crate::core::journal::JournalEvent;
 use crate::core::runner::StartOutcome;
 use crate::core::scheduler_input::is_active;
 use crate::core::status::{RemoteMark, StatusChange};
@@ -89,6 +90,8 @@ impl Controller {
     fn guest_ended(&mut self, now: Now, node: NodeId, proof: String, out: &mut Vec<Effect>) {
         let record = self.records.proposed(node).or_else(|| self.records.get(node));
         if record.is_some_and(NodeRecord::may_run) {
+            let what = JournalEvent::Fenced { node: self.name(node), proof: proof.clone() };
+            Self::journal(now, what, out);
             let fenced = NodeRecord::new(node, self.boot_to_fence(node), RecordState::Fenced);
             self.propose(now, NodeRecord { proof, ..fenced }, out);
         }

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cib::Element;
+use cib::move_over::Mark;
 use model::{
     AgentAction, BootId, ExecStatus, Monotonic, NodeId, OcfCode, OpRecord, ResourceId, Safeguard,
 };
@@ -26,6 +27,8 @@ use crate::core::waiting::Waiting;
 /// The time that a partition without quorum leaves the majority for taking over its remote nodes,
 /// before it stops their resources.
 const TAKEOVER_MS: u64 = 3_000;
+/// The time for which resources wait for the connection to a remote node that runs nothing.
+const SLOW_MS: u64 = 5_000;
 
 impl Controller {
     /// Acts on the state of each remote node.
@@ -40,6 +43,8 @@ impl Controller {
         let may_judge = self.duty() == Duty::Dc || self.ignores_missing_quorum();
         for node in self.remotes.listed().map(|(node, _)| node).collect::<Vec<_>>() {
             if self.members.is_responsive(node) {
+                self.end_closing(node);
+                self.follow_watchdog(now, node, out);
                 self.follow_shutdown(now, node, out);
             } else if may_judge && !self.view.members.contains_key(&node) {
                 self.record_moved_over(now, node, out);
@@ -47,15 +52,19 @@ impl Controller {
             }
             let is_missing = may_judge && self.is_missing(node);
             self.time_absence(now, node, is_missing);
+            self.time_connecting(now, node, out);
+            self.journal_if_overdue(now, node, out);
         }
     }
 
-    /// Records that a remote node may run resources which Pacemaker has started.
+    /// Records whether a remote node may run resources which Pacemaker has started.
     fn record_moved_over(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
         let is_unknown = self.records.get(node).or_else(|| self.records.proposed(node)).is_none();
-        let mark = |config: &Arc<Element>| cib::move_over::Mark::of(config);
-        if is_unknown && self.config.document().and_then(mark).is_some() {
-            self.propose(now, NodeRecord::new(node, BootId(0), RecordState::Active), out);
+        let is_moving = |document: &&Arc<Element>| is_unknown && Mark::of(document).is_some();
+        if let Some(document) = self.config.document().filter(is_moving) {
+            let may_run = cib::move_over::may_run_on(document, self.name(node).as_str());
+            let state = if may_run { RecordState::Active } else { RecordState::Clean };
+            self.propose(now, NodeRecord::new(node, BootId(0), state), out);
         }
     }
 
@@ -149,7 +158,8 @@ impl Controller {
     }
 
     pub(in crate::core) fn remotes_deadline(&self) -> Option<Monotonic> {
-        self.awaited_remotes().map(|(_, due)| due).min()
+        let slow = self.remotes.listed().filter_map(|(_, remote)| remote.watch.slow_at);
+        self.awaited_remotes().map(|(_, due)| due).chain(slow).min()
     }
 
     pub(in crate::core) fn remote_waits(&self, now: Now) -> impl Iterator<Item = Waiting> {
@@ -232,17 +242,59 @@ impl Controller {
         lacks_quorum: bool,
     ) {
         for (node, remote) in self.remotes.listed() {
-            let (name, value) = if remote.watch.is_overdue {
-                (pengine::UNREACHABLE_ATTRIBUTE, "true")
-            } else if lacks_quorum && !self.view.members.contains_key(&node) {
+            const NO_PROBES: (&str, &str) = ("resource-discovery-enabled", "false");
+            let is_absent = !self.view.members.contains_key(&node);
+            let attributes: &[(&str, &str)] = if remote.watch.is_overdue {
+                &[(pengine::UNREACHABLE_ATTRIBUTE, "true")]
+            } else if lacks_quorum && is_absent {
                 status::apply(Arc::make_mut(section), &StatusChange::ForgetHistory { node });
-                ("resource-discovery-enabled", "false")
+                &[NO_PROBES]
+            } else if is_absent && remote.container.is_none() && self.is_set_aside(node) {
+                // The scheduler expects each start of a connection to succeed. Resources would wait
+                // for a host that may never return.
+                &[NO_PROBES, ("standby", "true")]
             } else {
                 continue;
             };
-            let (name, value) = (name.to_owned(), Some(value.to_owned()));
-            let mark = StatusChange::Attribute { node, set: None, name, value };
-            status::apply(Arc::make_mut(section), &mark);
+            for (name, value) in attributes {
+                let (name, value) = ((*name).to_owned(), Some((*value).to_owned()));
+                let mark = StatusChange::Attribute { node, set: None, name, value };
+                status::apply(Arc::make_mut(section), &mark);
+            }
+        }
+    }
+
+    /// Returns `true` if an absent remote node runs nothing and is not expected back at once,
+    /// because it was confirmed off, has left, or does not respond.
+    fn is_set_aside(&self, node: NodeId) -> bool {
+        let time = self.section.state_of(node).and_then(|state| state.get("node_fenced"));
+        let has_mark = [RemoteMark::Closed, RemoteMark::Slow].map(|mark| self.has_mark(node, mark));
+        time.is_some_and(|time| time != "0") || (has_mark.contains(&true) && self.is_empty(node))
+    }
+
+    fn is_empty(&self, node: NodeId) -> bool {
+        !self
+            .records
+            .proposed(node)
+            .or_else(|| self.records.get(node))
+            .is_some_and(NodeRecord::may_run)
+    }
+
+    /// Plans without an empty remote node once its connection has been starting for [`SLOW_MS`].
+    fn time_connecting(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
+        let is_awaited = self.remotes.get(node).is_some_and(|remote| {
+            remote.container.is_none()
+                && !self.view.members.contains_key(&node)
+                && self.is_empty(node)
+                && !self.is_set_aside(node)
+                && self.is_moving(remote)
+        });
+        let Some(Remote { name, watch, .. }) = self.remotes.get_mut(node) else { return };
+        watch.slow_at = is_awaited.then(|| watch.slow_at.unwrap_or(now.monotonic + SLOW_MS));
+        if watch.slow_at.take_if(|at| now.monotonic >= *at).is_some() {
+            let reason = format!("{name} does not connect");
+            self.emit(StatusChange::Remote { node, mark: RemoteMark::Slow }, out);
+            self.want_plan(now, Urgency::Now, reason);
         }
     }
 }

@@ -5,7 +5,10 @@
 //! member. A remote node that merely loses its router keeps its history and its attributes.
 //!
 //! [`routes`] keeps the view, [`losses`] notices lost nodes, and [`fencing`] records their end.
+//! [`watchdogs`] arms and disarms their watchdogs.
 
+mod events;
 mod fencing;
 mod losses;
 mod routes;
+mod watchdogs;

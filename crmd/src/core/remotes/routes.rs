@@ -6,7 +6,6 @@ use crate::core::controller::Controller;
 use crate::core::entry::{NodeRecord, RecordState};
 use crate::core::graph::TransitionGraph;
 use crate::core::interface::{Effect, Now};
-use crate::core::journal::JournalEvent;
 use crate::core::link::{LinkState, RemoteNode};
 use crate::core::state::{Remote, Route, SHUTDOWN, Urgency};
 use crate::core::status::{self, Presence, RemoteMark, StatusChange};
@@ -42,6 +41,11 @@ impl Controller {
         Some(self.remotes.get(node)?.route.as_ref()?.router)
     }
 
+    /// Returns `true` if a member has a connection to this boot of a remote node.
+    pub fn is_connected(&self, node: NodeId, boot: BootId) -> bool {
+        self.view.has_boot(node, boot)
+    }
+
     /// Returns the connected remote nodes with their boots.
     pub fn remote_boots(&self) -> impl Iterator<Item = (NodeId, BootId)> {
         let remotes = self.view.members.values().filter(|one| self.remotes.contains(one.id));
@@ -69,7 +73,9 @@ impl Controller {
     /// connection or container.
     pub(super) fn is_moving(&self, remote: &Remote) -> bool {
         let ids = [Some(remote.name.as_str().into()), remote.container.clone()];
-        let mut hosts = self.view.members.keys();
+        // A container may run on a remote node, but a connection does not.
+        let view = if remote.container.is_some() { &self.view } else { &self.cluster_view };
+        let mut hosts = view.members.keys();
         hosts.any(|host| {
             let mut keys = ids.iter().flatten().flat_map(|id| self.in_flight.of(*host, id));
             keys.any(|(key, _)| key.runs_once() && !key.is_probe())
@@ -120,6 +126,7 @@ impl Controller {
         };
         let moved: Vec<NodeId> =
             before.into_iter().filter(has_moved).map(|(node, _)| node).collect();
+        self.journal_moves(now, &view, out);
         if is_new || view != self.view {
             self.view_changed(now, view, out);
         }
@@ -169,8 +176,10 @@ impl Controller {
     /// Handles a remote node that has left the view, but has not rebooted.
     pub(in crate::core) fn lose_route(&mut self, now: Now, member: &Member, out: &mut Vec<Effect>) {
         let (node, name) = (member.id, member.name.clone());
-        let Some(remote) = self.remotes.get(node) else { return };
+        let Some(remote) = self.remotes.get_mut(node) else { return };
+        remote.watch.is_closing = false;
         let (was_closed, has_failed) = (remote.was_closed, remote.route.is_some());
+        let reason = self.remotes.get(node).and_then(|remote| self.link_failure(node, remote));
         let is_empty = self.members.is_responsive(node) && !self.may_run_anything(node);
         self.forget_member(node);
         self.set_attribute(node, SHUTDOWN, None, out);
@@ -183,7 +192,7 @@ impl Controller {
             self.propose(now, NodeRecord::new(node, member.boot, RecordState::Clean), out);
         }
         if orderly || has_failed {
-            Self::journal(now, JournalEvent::Lost { node: name.clone(), orderly }, out);
+            self.journal_departure(now, node, orderly, reason, out);
         }
         self.want_plan(now, Urgency::Soon, format!("{name} has no connection"));
     }
@@ -236,7 +245,7 @@ impl Controller {
         let route = self.remotes.get(node).and_then(|remote| remote.route.as_ref());
         if route.is_some_and(|route| route.link.is_leaving) {
             self.leave_asked(now, node, out);
-            if self.is_in_maintenance(node) {
+            if self.is_in_maintenance(node) && !self.may_be_armed(node) {
                 self.may_leave(now, node, out);
             }
         } else if self.members.is_leaving(node) {

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::remote::Session;
-use model::{Monotonic, NodeId, NodeName, ResourceId, View};
+use model::{Authority, Monotonic, NodeId, NodeName, ResourceId, View};
 
 use crate::core::entry::NodeRecord;
 use crate::core::link::{Link, LinkState, Links};
@@ -27,6 +27,9 @@ pub(in crate::core) struct Remote {
     /// `false` once the node is not configured, has no connection and runs nothing.
     pub(in crate::core) is_listed: bool,
     pub(in crate::core) route: Option<Route>,
+    /// The router and the boot of the last working connection, until the node's departure is in the
+    /// journal.
+    pub(in crate::core) last_router: Option<(NodeId, model::BootId)>,
     /// `true` if the last route ended because its connection resource was stopped.
     pub(in crate::core) was_closed: bool,
     /// The session in which the node was last fenced. Its router may not have noticed that yet.
@@ -43,6 +46,22 @@ pub(in crate::core) struct Watch {
     pub(in crate::core) due: Option<Monotonic>,
     /// `true` if that time has passed.
     pub(in crate::core) is_overdue: bool,
+    /// The time at which resources stop waiting for the connection that is starting.
+    pub(in crate::core) slow_at: Option<Monotonic>,
+    pub(in crate::core) arming: Arming,
+    /// `true` while the connection is about to stop although resources stay on the node.
+    pub(in crate::core) is_closing: bool,
+}
+
+/// What a DC has last asked of a remote node's watchdog.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(in crate::core) enum Arming {
+    /// Nothing, or the request to disarm it may have been lost.
+    #[default]
+    Unknown,
+    /// To be armed, first with this authority.
+    Since(Authority),
+    Disarmed,
 }
 
 /// All remote nodes and the last report of each router.
@@ -158,6 +177,7 @@ impl Remotes {
             container: None,
             is_listed: false,
             route: None,
+            last_router: None,
             was_closed: false,
             fenced_session: None,
             watch: Watch::default(),

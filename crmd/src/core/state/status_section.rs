@@ -1,8 +1,9 @@
 //! This node's copy of the status section and its position in the DC's sequence of updates.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use cib::Element;
+use cib::{Content, Element};
 use model::{Monotonic, NodeId};
 
 use super::pending_operations::{PendingOperation, PendingOperations};
@@ -13,6 +14,8 @@ use crate::core::status::{self, StatusChange, StatusUpdate};
 #[derive(Clone, Debug)]
 pub(in crate::core) struct StatusSection {
     element: Arc<Element>,
+    /// The position of each node's state in the content of `element`.
+    positions: BTreeMap<NodeId, usize>,
     sequence: u64,
     /// The time at which a full snapshot was requested, or `None` if no request is pending.
     snapshot_requested_at: Option<Monotonic>,
@@ -23,6 +26,7 @@ impl Default for StatusSection {
     fn default() -> Self {
         Self {
             element: Arc::new(Element::new("status")),
+            positions: BTreeMap::new(),
             sequence: 0,
             snapshot_requested_at: None,
             pending: PendingOperations::default(),
@@ -42,13 +46,25 @@ impl StatusSection {
     }
 
     fn apply(&mut self, change: &StatusChange) {
+        let length = self.element.content().len();
         status::apply(Arc::make_mut(&mut self.element), change);
         self.pending.follow(&self.element, change);
+        if matches!(change, StatusChange::Replace { .. }) || self.element.content().len() != length
+        {
+            self.find_positions();
+        }
+    }
+
+    fn find_positions(&mut self) {
+        let content = self.element.content().iter().enumerate().rev();
+        self.positions = content
+            .filter_map(|(at, one)| Some((status::node_of(as_element(one)?)?, at)))
+            .collect();
     }
 
     /// Returns the `<node_state>` element of a node.
     pub(in crate::core) fn state_of(&self, node: NodeId) -> Option<&Element> {
-        status::state_of(&self.element, node)
+        as_element(self.element.content().get(*self.positions.get(&node)?)?)
     }
 
     /// Returns the whole section as an update.
@@ -68,6 +84,7 @@ impl StatusSection {
     pub(in crate::core) fn rewrite(&mut self, change: impl FnOnce(&mut Element)) -> StatusUpdate {
         change(Arc::make_mut(&mut self.element));
         self.pending = PendingOperations::of(&self.element);
+        self.find_positions();
         self.sequence += 1;
         self.snapshot()
     }
@@ -116,6 +133,10 @@ impl StatusSection {
     }
 }
 
+fn as_element(content: &Content) -> Option<&Element> {
+    if let Content::Element(element) = content { Some(element) } else { None }
+}
+
 #[cfg(test)]
 mod tests {
     use model::WallTime;
@@ -137,6 +158,29 @@ mod tests {
         assert!(!section.follow(Monotonic(RETRY_MS), &StatusUpdate { sequence: 9, change }));
         assert!(!section.take_due_retry(Monotonic(9 * RETRY_MS)));
         assert!(!section.follow(Monotonic(9 * RETRY_MS), &forget(10)));
+    }
+
+    #[test]
+    fn states_are_found_after_others_come_and_go() {
+        let check = |section: &StatusSection| {
+            for node in (1..=4).map(NodeId) {
+                assert_eq!(section.state_of(node), status::state_of(section.element(), node));
+            }
+        };
+        let mut section = StatusSection::default();
+        for node in [3, 1, 2].map(NodeId) {
+            let presence = status::Presence::Down;
+            section.change(StatusChange::Node { node, name: "a".into(), presence });
+            check(&section);
+        }
+        section.change(StatusChange::ForgetNode { node: NodeId(1) });
+        check(&section);
+        let xml = r#"<status><node_state id="3"/><node_state id="1"/></status>"#.to_owned();
+        section.change(StatusChange::Replace { xml });
+        check(&section);
+        section.rewrite(|status| status::add_remote(status, NodeId(4), &"far".into()));
+        check(&section);
+        assert_eq!(section.state_of(NodeId(4)).unwrap().id(), Some("far"));
     }
 
     #[test]

@@ -3,11 +3,15 @@
 //! It holds their connections, passes commands and reports between them and the DC, and tells all
 //! members how the connections stand. The controller decides what a lost connection means.
 
+mod leases;
+
 use std::collections::BTreeSet;
 
 use crmd::core::link::Links;
 use crmd::core::{self as controller, Now, attributes};
-use model::remote::{Dial, Endpoint, FromRemote, Hello, LinkError, Request, Response, ToRemote};
+use model::remote::{
+    Dial, Endpoint, FromRemote, Hello, LinkError, Request, Response, ToRemote, WatchdogCommand,
+};
 use model::{
     BootId, ExecutorCommand, ExecutorPolicy, ExecutorReport, ExitCode, NodeId, NodeName, Safeguard,
 };
@@ -49,6 +53,7 @@ impl NodeCore {
                 self.report_links(now, out);
                 respond(id, Response::Disconnected, out);
             }
+            RemoteInput::Healthy => return self.grant_leases(out),
             RemoteInput::Link { name, attempt, event } => {
                 if self.remote_links.links.get(&name).is_some_and(|link| link.attempt == attempt) {
                     return self.handle_link_event(now, name, event, out);
@@ -117,6 +122,13 @@ impl NodeCore {
         let response = match event {
             LinkEvent::Message(FromRemote::Report(report)) => {
                 return self.handle_remote_report(now, name, report, out);
+            }
+            LinkEvent::Message(FromRemote::LeaseRequest(at)) => {
+                return link.lease_request = Some(at);
+            }
+            LinkEvent::Message(FromRemote::Armed(watchdog)) => {
+                link.watchdog = watchdog;
+                None
             }
             LinkEvent::Message(FromRemote::Leaving) => {
                 link.is_leaving = true;
@@ -236,10 +248,11 @@ impl NodeCore {
                 ExecutorCommand::Execute { .. }
                 | ExecutorCommand::Cancel { .. }
                 | ExecutorCommand::Forget { .. },
-            ) => {}
+            )
+            | ToRemote::Watchdog(WatchdogCommand::Arm(_)) => {}
             // The executor cannot tell whether the other messages come from a former DC.
             _ if link.joined_by.is_none_or(|(_, dc)| dc != from) => return,
-            ToRemote::Command(_) | ToRemote::MayLeave => {}
+            ToRemote::Command(_) | ToRemote::MayLeave | ToRemote::Watchdog(_) => {}
         }
         link.commander = Some(from);
         if link.is_up() {

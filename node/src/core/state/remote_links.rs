@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crmd::core::link::{Link, LinkState};
-use model::remote::{Connection, Endpoint, Greeting, LinkError, Session};
+use model::remote::{Armed, Connection, Endpoint, Greeting, LinkError, Session};
 use model::{Authority, Monotonic, NodeId, NodeName};
 
 /// The pause between two attempts to resume a connection that has just broken.
@@ -65,6 +65,10 @@ pub(in crate::core) struct RemoteLink {
     pub(in crate::core) commander: Option<NodeId>,
     /// The number of the last result that was checked for alerts.
     pub(in crate::core) alerted: u64,
+    /// The last confirmation on this connection that the watchdog is armed.
+    pub(in crate::core) watchdog: Option<Armed>,
+    /// The request for a lease that has no response yet.
+    pub(in crate::core) lease_request: Option<Monotonic>,
     phase: Phase,
     session: Option<Session>,
     /// The last greeting, and the attempt that it answered.
@@ -81,6 +85,8 @@ impl RemoteLink {
             joined_by: None,
             commander: None,
             alerted: 0,
+            watchdog: None,
+            lease_request: None,
             phase,
             session: None,
             greeting: None,
@@ -119,6 +125,7 @@ impl RemoteLink {
         self.phase = Phase::Up;
         (self.session, self.greeting) = (Some(greeting.session), Some((greeting, self.attempt)));
         (self.is_leaving, self.alerted) = (false, 0);
+        (self.watchdog, self.lease_request) = (None, None);
     }
 
     /// Handles the end of the connection, or a failed attempt.
@@ -189,7 +196,14 @@ impl RemoteLink {
         };
         let (greeting, number) = self.greeting.unzip();
         let (number, is_leaving) = (number.unwrap_or_default(), self.is_leaving);
-        Some(Link { state, session: self.session?, greeting, number, is_leaving })
+        Some(Link {
+            state,
+            session: self.session?,
+            greeting,
+            number,
+            is_leaving,
+            watchdog: self.watchdog,
+        })
     }
 }
 

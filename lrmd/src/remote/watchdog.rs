@@ -1,0 +1,129 @@
+//! Tells a remote node's sbd daemon what its [`Lease`] allows.
+
+use std::time::Duration;
+
+use tokio::time::{sleep, timeout};
+
+use model::remote::{Armed, WatchdogCommand};
+use model::{Authority, Monotonic, Paths};
+use sbd::core::ClusterState;
+use sbd::report::{self, Protection};
+
+use crate::core::lease::{self, Lease};
+
+/// The interval between reports to sbd.
+pub(super) const REPORT_INTERVAL: Duration = Duration::from_millis(250);
+/// The interval between requests for a lease.
+const REQUEST_INTERVAL_MS: u64 = 1_000;
+/// The longest wait for sbd to record that it was armed or disarmed.
+const SBD_TIMEOUT: Duration = Duration::from_secs(2);
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
+
+/// The watchdog of this host. It does nothing if sbd does not run.
+#[derive(Debug)]
+pub(super) struct Watchdog {
+    paths: Paths,
+    lease: Lease,
+    token_ms: u64,
+    next_request: Monotonic,
+}
+
+impl Watchdog {
+    pub(super) fn new(paths: Paths) -> Self {
+        let lease = report::guard(&paths).map_or_else(Lease::default, |_| Lease::resumed());
+        Self { paths, lease, token_ms: 0, next_request: Monotonic(0) }
+    }
+
+    pub(super) fn lease(&self) -> &Lease {
+        &self.lease
+    }
+
+    /// Records that a router has connected, which is asked for a lease at once.
+    pub(super) fn connected(&mut self, token_ms: u64) {
+        (self.token_ms, self.next_request) = (token_ms, Monotonic(0));
+    }
+
+    /// Returns the time for a new request for a lease, if one is due.
+    pub(super) fn take_request(&mut self) -> Option<Monotonic> {
+        let now = report::now();
+        let is_due = self.lease.is_armed() && now >= self.next_request;
+        is_due.then(|| self.next_request = now + REQUEST_INTERVAL_MS).map(|()| now)
+    }
+
+    pub(super) async fn handle(&mut self, command: WatchdogCommand) {
+        match command {
+            WatchdogCommand::Arm(authority) => self.arm(authority).await,
+            WatchdogCommand::Disarm(authority) => {
+                self.change(|lease| lease.disarm(authority)).await
+            }
+            WatchdogCommand::Grant(asked_at) => self.lease.grant(asked_at),
+            WatchdogCommand::Refuse => self.lease.refuse(),
+        }
+        self.report();
+    }
+
+    /// Disarms the watchdog of a node that leaves without any resource.
+    pub(super) async fn release(&mut self) {
+        self.change(Lease::release).await;
+    }
+
+    /// Returns what the cluster may rely on, in response to the request `by` to arm.
+    pub(super) fn promise(&self, by: Authority) -> Option<Armed> {
+        let protection = report::guard(&self.paths).filter(|_| self.lease.is_armed())?;
+        let (watchdog_ms, ends_after_ms) = protection.times_ms(self.token_ms)?;
+        Some(Armed { by, watchdog_ms, ends_after_ms: self.length_ms() + ends_after_ms })
+    }
+
+    /// Tells sbd until when this node was allowed to run. Without reports it resets the host.
+    pub(super) fn report(&self) {
+        if !self.lease.is_armed() {
+            return;
+        }
+        let now = report::now();
+        let valid = self.lease.last_valid(now, self.length_ms());
+        let lost = || ClusterState::Lost("no node with quorum lets this node run".to_owned());
+        let (at, state) = match valid {
+            Some(at) if at == now || self.length_ms() == 0 => (at, ClusterState::Healthy),
+            Some(_) | None => (now, lost()),
+        };
+        // An sbd daemon that restarts misses a report.
+        let _missed = report::send_state_at(&self.paths, at, &state);
+    }
+
+    /// Returns the length of a lease. With shared disks it is zero, because a fencing through a
+    /// disk does not wait for it.
+    fn length_ms(&self) -> u64 {
+        let times = report::guard(&self.paths).and_then(|one: Protection| one.times_ms(0));
+        times.map_or(0, |(watchdog_ms, _)| lease::length_ms(self.token_ms, watchdog_ms))
+    }
+
+    async fn arm(&mut self, authority: Authority) {
+        if !self.lease.is_armed() && sbd::process_id(&self.paths).is_none() {
+            return;
+        }
+        self.lease.arm(report::now(), authority);
+        let armed = async {
+            while report::guard(&self.paths).is_none() {
+                self.report();
+                sleep(POLL_INTERVAL).await;
+            }
+        };
+        if timeout(SBD_TIMEOUT, armed).await.is_err() {
+            tracing::warn!("sbd does not respond, so the cluster cannot rely on this watchdog");
+        }
+    }
+
+    /// Changes the lease, and tells sbd if that has disarmed the watchdog.
+    async fn change(&mut self, change: impl FnOnce(&mut Lease)) {
+        let was_armed = self.lease.is_armed();
+        change(&mut self.lease);
+        let disarmed = async {
+            while !report::send_left(&self.paths) {
+                sleep(POLL_INTERVAL).await;
+            }
+        };
+        if was_armed && !self.lease.is_armed() && timeout(SBD_TIMEOUT, disarmed).await.is_err() {
+            tracing::warn!("sbd does not respond, so it may reset this host without need");
+        }
+    }
+}
