@@ -56,10 +56,19 @@ fn managed(document: &Element) -> Element {
     cib::upgrade::to_current(&document).unwrap_or(document)
 }
 
+/// Returns `true` for a node that is not online although a move needs it. A remote node or guest
+/// that runs nothing is not needed.
+pub fn is_absent(document: &Element, node: &pengine::status::NodeStatus) -> bool {
+    use pengine::status::NodeKind::{Guest, Remote};
+    let is_needed =
+        !matches!(node.kind, Remote | Guest) || cib::move_over::may_run_on(document, &node.name);
+    is_needed && (!node.online || node.pending)
+}
+
 /// Returns the reasons why leaving maintenance mode could disrupt a service. Starts and promotions
 /// are not disruptive.
 pub fn objections(document: &Element) -> Vec<Objection> {
-    let absent = state(document).nodes.into_iter().filter(|node| !node.online || node.pending);
+    let absent = state(document).nodes.into_iter().filter(|node| is_absent(document, node));
     let harmful = first_plan(document)
         .into_iter()
         .filter(|action| !action.blocked && !["Start", "Promote"].contains(&&*action.verb));

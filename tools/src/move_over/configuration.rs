@@ -1,16 +1,12 @@
 //! Cluster-wide checks of the CIB before a migration between Pacemaker and Systole.
 
 use cib::Element;
-use client::move_over::{Objection, first_plan, state};
+use client::move_over::{Objection, first_plan, is_absent, state};
 use corosync_conf::Conf;
 
 use super::finding::Finding;
 
 const NOT_YET: &str = "Systole does not run this yet; remove it, or stay with Pacemaker";
-
-/// The remedy for a node or container that runs Pacemaker's executor.
-const OTHER_PROTOCOL: &str = "remove it before the move; afterwards install Systole on that host or \
-                              in the image, and add it again";
 
 /// The agents whose daemons need corosync's libraries, each with the remedy.
 const NEED_COROSYNC: [(&str, &str); 2] = [
@@ -30,25 +26,10 @@ pub(super) fn unsupported(document: &Element, conf: &Conf) -> Vec<Finding> {
         let text = format!("the quorum device would not vote: {error}");
         all.push(Finding::blocker(text, "correct the section 'device' of corosync.conf"));
     }
-    let mut lacks = |text: String, remedy| all.push(Finding::blocker(text, remedy));
-    for element in document.child("configuration").into_iter().flat_map(Element::descendants) {
-        let id = element.id().unwrap_or_default();
-        match element.name() {
-            "bundle" => lacks(format!("{id} is a bundle"), OTHER_PROTOCOL),
-            "nvpair" if element.get("name") == Some("remote-node") => {
-                lacks(
-                    format!("{} is a guest node", element.get("value").unwrap_or(id)),
-                    OTHER_PROTOCOL,
-                );
-            }
-            _ => {}
-        }
-    }
     for (agent, id) in agents(document) {
-        if agent.is_remote() {
-            lacks(format!("{id} is a remote node"), OTHER_PROTOCOL);
-        } else if ["nagios", "upstart"].contains(&agent.standard.as_str()) {
-            lacks(format!("{id} has an agent of the class {}", agent.standard), NOT_YET);
+        if ["nagios", "upstart"].contains(&agent.standard.as_str()) {
+            let text = format!("{id} has an agent of the class {}", agent.standard);
+            all.push(Finding::blocker(text, NOT_YET));
         }
     }
     for (agent, id) in agents(document).into_iter().filter(|(agent, _)| agent.standard == "ocf") {
@@ -75,7 +56,7 @@ pub(super) fn unsupported(document: &Element, conf: &Conf) -> Vec<Finding> {
 /// current parameters as applied, so a pending restart would be lost.
 pub(super) fn unsettled(document: &Element) -> Vec<Finding> {
     let state = state(document);
-    let absent = state.nodes.iter().filter(|node| !node.online || node.pending || node.unclean);
+    let absent = state.nodes.iter().filter(|node| node.unclean || is_absent(document, node));
     let absent = absent.map(|node| {
         Finding::blocker("the node is not online", "start it, or remove it from the cluster")
             .on(&node.name)
@@ -124,8 +105,7 @@ mod tests {
         found
             .into_iter()
             .filter(|finding| {
-                [NOT_YET, OTHER_PROTOCOL].contains(&&*finding.remedy)
-                    || finding.text.ends_with("corosync itself")
+                finding.remedy == NOT_YET || finding.text.ends_with("corosync itself")
             })
             .map(|finding| finding.text)
             .collect()
@@ -139,13 +119,8 @@ mod tests {
             <template id='t' class='ocf' provider='pacemaker' type='controld'/><primitive id='l' class='ocf' provider='heartbeat' type='clvm'/><primitive id='n' class='nagios' type='check_tcp'/>\
             <primitive id='vm' class='ocf' provider='heartbeat' type='VirtualDomain'><meta_attributes id='m'>\
             <nvpair id='g' name='remote-node' value='guest'/></meta_attributes></primitive>";
-        let expected = [
-            "b is a bundle",
-            "guest is a guest node",
-            "far is a remote node",
-            "n has an agent of the class nagios",
-            "l (ocf:heartbeat:clvm) needs corosync itself",
-        ];
+        let expected =
+            ["n has an agent of the class nagios", "l (ocf:heartbeat:clvm) needs corosync itself"];
         assert_eq!(
             texts(
                 resources,

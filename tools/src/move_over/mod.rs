@@ -14,6 +14,7 @@ mod lockspaces;
 mod output;
 mod port;
 mod remote;
+mod remote_nodes;
 mod tickets;
 
 use std::process::ExitCode;
@@ -114,6 +115,7 @@ fn check(is_local: bool) -> Result<Report, MoveError> {
     if !is_local {
         findings.extend(configuration::unsupported(&document, &conf));
         findings.extend(configuration::unsettled(&document));
+        findings.extend(remote_nodes::findings(&document, "Systole"));
         findings.extend(lockspaces::active_resources(&document));
         findings.extend(missing_tokens(&conf));
     }

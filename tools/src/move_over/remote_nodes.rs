@@ -1,0 +1,133 @@
+//! Checks for remote nodes, guest nodes and bundles before a move between Pacemaker and Systole.
+//!
+//! The two have different protocols for such nodes, so each must be stopped during the move, and
+//! needs the other program afterwards.
+
+use std::collections::BTreeMap;
+
+use cib::Element;
+
+use super::finding::Finding;
+
+/// A resource whose stop ends one or more remote nodes.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Owner {
+    Connection(String),
+    Guest { resource: String, node: String },
+    Bundle(String),
+}
+
+impl Owner {
+    fn finding(&self, is_online: bool, package: &str) -> Finding {
+        let (id, text, work) = match self {
+            Self::Connection(id) => {
+                (id, format!("the remote node {id}"), format!("install {package} on {id}"))
+            }
+            Self::Guest { resource, node } => {
+                (resource, format!("the guest node {node}"), format!("install {package} in {node}"))
+            }
+            Self::Bundle(id) => (
+                id,
+                format!("the bundle {id}"),
+                format!("build its image with {package} on every host"),
+            ),
+        };
+        let enable = format!("after the move run 'pcs resource enable {id}'");
+        if !is_online {
+            return Finding::warning(
+                format!("{text} needs {package}"),
+                format!("{work}; {enable}"),
+            );
+        }
+        let text = format!("{text} is online, and its executor cannot stay during the move");
+        let disable = format!("run 'pcs resource disable {id} --wait'");
+        let steps = match self {
+            // The guest must keep running for the installation.
+            Self::Guest { resource, node } => {
+                let remove = format!("run 'pcs cluster node remove-guest {node}', and {work}");
+                let add =
+                    format!("after the move run 'pcs cluster node add-guest {node} {resource}'");
+                return Finding::blocker(text, format!("{remove}; {add}"));
+            }
+            Self::Connection(_) | Self::Bundle(_) => format!("{disable}, and {work}"),
+        };
+        Finding::blocker(text, format!("{steps}; {enable}"))
+    }
+}
+
+/// Returns a blocker for each remote node, guest or bundle that is online, and a warning for the
+/// others. `package` is what they need after the move.
+pub(super) fn findings(document: &Element, package: &str) -> Vec<Finding> {
+    let state = client::move_over::state(document);
+    let bundles = document.at(&["configuration", "resources"]).into_iter();
+    let bundles = bundles.flat_map(|all| all.children_named("bundle")).filter_map(Element::id);
+    let bundle_of: BTreeMap<String, &str> = bundles
+        .flat_map(|id| pengine::history_ids(document, id).into_iter().map(move |part| (part, id)))
+        .collect();
+    let mut owners = BTreeMap::new();
+    for (name, container) in pengine::remote_nodes(document) {
+        let node = name.to_string();
+        let is_online = state.nodes.iter().any(|one| one.name == node && one.online);
+        let owner = match (bundle_of.get(&node), container) {
+            (Some(bundle), _) => Owner::Bundle((*bundle).to_owned()),
+            (None, Some(resource)) => Owner::Guest { resource: resource.to_string(), node },
+            (None, None) => Owner::Connection(node),
+        };
+        *owners.entry(owner).or_default() |= is_online;
+    }
+    owners.iter().map(|(owner, is_online)| owner.finding(*is_online, package)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const RESOURCES: &str = "\
+        <primitive id='far' class='ocf' provider='pacemaker' type='remote'/>\
+        <primitive id='vm' class='ocf' provider='heartbeat' type='VirtualDomain'>\
+        <meta_attributes id='m'><nvpair id='g' name='remote-node' value='guest'/></meta_attributes>\
+        </primitive><bundle id='plain'><podman image='i'/></bundle>\
+        <bundle id='db'><podman image='i' replicas='3'/><network control-port='3122'/>\
+        <primitive id='p' class='ocf' provider='heartbeat' type='Dummy'/></bundle>";
+
+    const FAR_IS_ONLINE: &str = "\
+        <node_state id='far' uname='far' remote_node='true' in_ccm='true'/>\
+        <node_state id='1' uname='a' in_ccm='true' crmd='online' join='member' expected='member'>\
+        <lrm id='1'><lrm_resources><lrm_resource id='far' class='ocf' provider='pacemaker' type='remote'>\
+        <lrm_rsc_op id='far_last_0' operation='start' operation_key='far_start_0' call-id='1' \
+        rc-code='0' op-status='0' interval='0' transition-key='1:1:0:u' transition-magic='0:0;1:1:0:u'/>\
+        </lrm_resource></lrm_resources></lrm></node_state>";
+
+    fn found(status: &str) -> Vec<Finding> {
+        let document = format!(
+            "<cib validate-with='pacemaker-3.9' epoch='1' num_updates='0' admin_epoch='0' have-quorum='1'>\
+             <configuration><crm_config/><nodes><node id='1' uname='a'/></nodes>\
+             <resources>{RESOURCES}</resources><constraints/></configuration><status>{status}</status></cib>"
+        );
+        findings(&cib::parse(&document).unwrap(), "Systole")
+    }
+
+    #[test]
+    fn a_stopped_node_gets_a_warning_and_a_plain_bundle_nothing() {
+        let warning = |what: &str, work: &str, id: &str| {
+            let remedy = format!("{work}; after the move run 'pcs resource enable {id}'");
+            Finding::warning(format!("the {what} needs Systole"), remedy)
+        };
+        let expected = [
+            warning("remote node far", "install Systole on far", "far"),
+            warning("guest node guest", "install Systole in guest", "vm"),
+            warning("bundle db", "build its image with Systole on every host", "db"),
+        ];
+        assert_eq!(found(""), expected);
+    }
+
+    #[test]
+    fn a_node_that_is_online_blocks_the_move() {
+        let expected = Finding::blocker(
+            "the remote node far is online, and its executor cannot stay during the move",
+            "run 'pcs resource disable far --wait', and install Systole on far; after the move run \
+             'pcs resource enable far'",
+        );
+        assert_eq!(found(FAR_IS_ONLINE).first(), Some(&expected));
+    }
+}
