@@ -21,6 +21,7 @@ mod arbitrator;
 mod bad_devices;
 mod bad_input;
 mod balancer;
+mod bundles;
 mod clients;
 mod clones;
 mod commands;
@@ -56,6 +57,9 @@ mod program;
 mod quorum;
 mod quorum_device;
 mod remote_nodes;
+mod remote_status;
+mod remote_transitions;
+mod remote_watchdog;
 mod reported_problems;
 mod shared_disk;
 mod sites;
@@ -114,6 +118,7 @@ fn stories() -> Vec<TestCase> {
         daemons::TESTS,
         clones::TESTS,
         database::TESTS,
+        bundles::TESTS,
         demo::TESTS,
         crashes::TESTS,
         failures::TESTS,
@@ -122,6 +127,9 @@ fn stories() -> Vec<TestCase> {
         fence_agents::TESTS,
         fencing::TESTS,
         remote_nodes::TESTS,
+        remote_transitions::TESTS,
+        remote_watchdog::TESTS,
+        remote_status::TESTS,
         half_alive::TESTS,
         quorum::TESTS,
         quorum_device::TESTS,
@@ -204,11 +212,13 @@ fn main() -> ExitCode {
             let name = story.name;
             let needed = || {
                 database::missing(name)
+                    .or_else(|| bundles::missing(name))
                     .or_else(|| clients::missing(name))
                     .or_else(|| demo::missing(name))
                     .or_else(|| alerts::missing(name))
                     .or_else(|| api::missing(name))
                     .or_else(|| metrics::missing(name))
+                    .or_else(|| remote_status::missing(name))
                     .or_else(|| imported::missing(name))
                     .or_else(|| keepalived::missing(name))
                     .or_else(|| own_agents::missing(name))
