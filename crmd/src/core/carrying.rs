@@ -67,7 +67,8 @@ impl Controller {
         let limits = self.limits(&transition);
         let (number, plan) = (transition.number, transition.plan);
         let holds_starts = self.awaits_unplanned_stops(&mut transition);
-        let held = self.held_for_remotes(now, transition.runner.graph());
+        let mut held = self.held_for_remotes(now, transition.runner.graph());
+        held.extend(self.held_for_guests(&transition.runner));
         let is_held = |action: &GraphAction| {
             use AgentAction::{Promote, Start};
             (holds_starts && matches!(action.task, Task::Agent(Start | Promote)))

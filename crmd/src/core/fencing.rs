@@ -83,6 +83,11 @@ impl Controller {
     /// because it may run resources that are active elsewhere. Returns `None` if the unfencing may
     /// proceed.
     fn defer_unfencing(&self, node: NodeId) -> Option<StartOutcome> {
+        if self.remotes.contains(node) && !self.view.members.contains_key(&node) {
+            // Only its connection can tell what a remote node runs, and the start of that may be
+            // ordered after this. The plan that follows its join unfences it.
+            return Some(StartOutcome::Done);
+        }
         let member = self.members.get(node).filter(|_| Safeguard::UnfenceAfterStop.is_enabled())?;
         if member.is_joining() {
             Some(StartOutcome::NotYet)

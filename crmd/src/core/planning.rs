@@ -200,6 +200,8 @@ impl Controller {
         };
         let Some(mut asked) = self.planning.take_asked(plan) else { return };
         self.identify_remotes(&mut graph);
+        self.free_connections(&mut graph);
+        self.note_unclean_remotes(&graph);
         let (document, wall) = (Arc::clone(&asked.document), asked.wall);
         out.push(Effect::SaveInput { plan, severity, document, now: wall });
         self.planning.succeeded();

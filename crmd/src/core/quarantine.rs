@@ -156,6 +156,9 @@ impl Controller {
         out: &mut Vec<Effect>,
     ) {
         let former = std::mem::replace(&mut self.being_fenced, nodes);
+        if former.iter().any(|node| self.remotes.contains(*node) && !self.is_being_fenced(*node)) {
+            self.update_remotes(now, out);
+        }
         for node in former {
             if self.decides() && !self.being_fenced.contains(&node) {
                 self.admit(now, node, out);

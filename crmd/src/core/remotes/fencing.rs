@@ -1,15 +1,17 @@
 //! Decides whether a remote node needs a fence device, and records the end of guest nodes.
 
+use std::collections::BTreeSet;
+
 use model::{NodeId, ResourceId};
 
 use crate::core::controller::Controller;
 use crate::core::entry::{NodeRecord, RecordState};
-use crate::core::graph::GraphAction;
+use crate::core::graph::{GraphAction, TransitionGraph};
 use crate::core::in_flight::executing_node;
 use crate::core::interface::{Effect, Now};
-use crate::core::journal::JournalEvent;
 use crate::core::runner::StartOutcome;
 use crate::core::scheduler_input::is_active;
+use crate::core::state::Remote;
 use crate::core::status::{RemoteMark, StatusChange};
 use crate::core::task::Task;
 
@@ -36,6 +38,22 @@ impl Controller {
         }
         self.mark_remote_off(now, node, out);
         Some(StartOutcome::Done)
+    }
+
+    /// Records which remote nodes a new plan fences.
+    pub(in crate::core) fn note_unclean_remotes(&mut self, graph: &TransitionGraph) {
+        let fencings = graph.actions.values().filter(|action| {
+            action.task == Task::Fence && action.meta("stonith_action") != Some("on")
+        });
+        let targets: BTreeSet<NodeId> = fencings.filter_map(executing_node).collect();
+        let is_unclean = |(node, remote): (NodeId, &Remote)| {
+            (node, targets.contains(&node) || (remote.watch.is_unclean && self.is_moving(remote)))
+        };
+        for (node, is_unclean) in self.remotes.listed().map(is_unclean).collect::<Vec<_>>() {
+            if let Some(remote) = self.remotes.get_mut(node) {
+                remote.watch.is_unclean = is_unclean;
+            }
+        }
     }
 
     /// Carries out what a pseudo-action means for remote nodes.
@@ -90,8 +108,6 @@ impl Controller {
     fn guest_ended(&mut self, now: Now, node: NodeId, proof: String, out: &mut Vec<Effect>) {
         let record = self.records.proposed(node).or_else(|| self.records.get(node));
         if record.is_some_and(NodeRecord::may_run) {
-            let what = JournalEvent::Fenced { node: self.name(node), proof: proof.clone() };
-            Self::journal(now, what, out);
             let fenced = NodeRecord::new(node, self.boot_to_fence(node), RecordState::Fenced);
             self.propose(now, NodeRecord { proof, ..fenced }, out);
         }
@@ -106,7 +122,7 @@ impl Controller {
         out: &mut Vec<Effect>,
     ) {
         let Some(remote) = self.remotes.get_mut(node) else { return };
-        remote.fenced_session = remote.route.as_ref().map(|route| route.link.session);
+        remote.fenced_link = remote.route.as_ref().map(|route| route.link.clone());
         if self.view.members.contains_key(&node) {
             self.update_remotes(now, out);
         }

@@ -37,7 +37,10 @@ impl Controller {
             remote.route.as_ref().is_some_and(|route| route.link.state == LinkState::Displaced)
                 && self.view.members.contains_key(&node)
         };
-        if self.remotes.listed().any(is_displaced) {
+        let is_admitted = |(node, remote): (NodeId, &Remote)| {
+            !self.view.members.contains_key(&node) && self.admitted_boot(node, remote).is_some()
+        };
+        if self.remotes.listed().any(|one| is_displaced(one) || is_admitted(one)) {
             self.update_remotes(now, out);
         }
         let may_judge = self.duty() == Duty::Dc || self.ignores_missing_quorum();

@@ -5,10 +5,11 @@
 //! member. A remote node that merely loses its router keeps its history and its attributes.
 //!
 //! [`routes`] keeps the view, [`losses`] notices lost nodes, and [`fencing`] records their end.
-//! [`watchdogs`] arms and disarms their watchdogs.
+//! [`watchdogs`] arms and disarms their watchdogs, and [`ordering`] corrects the order of plans.
 
 mod events;
 mod fencing;
 mod losses;
+mod ordering;
 mod routes;
 mod watchdogs;

@@ -57,7 +57,7 @@ impl Controller {
         let link = &remote.route.as_ref()?.link;
         match &link.state {
             LinkState::Failed(reason) => Some(reason.clone()),
-            _ if remote.fenced_session >= Some(link.session) => Some("it was fenced".to_owned()),
+            _ if remote.predates_fencing(link) => Some("it was fenced".to_owned()),
             LinkState::Alive => None,
             // While a connection migrates, the report of its new router may arrive second.
             LinkState::Displaced
@@ -67,6 +67,17 @@ impl Controller {
             }
             LinkState::Displaced => Some("a node outside this partition has connected".to_owned()),
         }
+    }
+
+    /// Returns the boot with which a remote node belongs in the view.
+    ///
+    /// A new boot waits for the end of a fencing. The agent may still switch it off, and it would
+    /// then be fenced again.
+    pub(super) fn admitted_boot(&self, node: NodeId, remote: &Remote) -> Option<BootId> {
+        let boot = remote.route.as_ref()?.link.greeting?.boot;
+        let is_target = self.is_being_fenced(node) || self.fencings.is_under_way(node);
+        let must_wait = is_target && boot != self.boot_to_fence(node);
+        (!must_wait && self.link_failure(node, remote).is_none()).then_some(boot)
     }
 
     /// Returns `true` if an operation other than a monitor is in flight for a remote node's
@@ -113,9 +124,8 @@ impl Controller {
         }
         let mut view = self.cluster_view.clone();
         for (id, remote) in self.remotes.listed() {
-            let greeting = remote.route.as_ref().and_then(|route| route.link.greeting);
-            if let Some(greeting) = greeting.filter(|_| self.link_failure(id, remote).is_none()) {
-                let (name, boot) = (remote.name.clone(), greeting.boot);
+            if let Some(boot) = self.admitted_boot(id, remote) {
+                let name = remote.name.clone();
                 view.members.insert(id, Member { id, name, boot, incarnation: INCARNATION });
             }
         }
@@ -178,7 +188,11 @@ impl Controller {
         let (node, name) = (member.id, member.name.clone());
         let Some(remote) = self.remotes.get_mut(node) else { return };
         remote.watch.is_closing = false;
-        let (was_closed, has_failed) = (remote.was_closed, remote.route.is_some());
+        // Its history may be incomplete, because a restarted executor is probed only afterwards.
+        remote.watch.has_joined = false;
+        // The stop of a failed connection proves nothing, even if its link has returned meanwhile.
+        let was_closed = remote.was_closed && !remote.watch.is_unclean;
+        let has_failed = remote.route.is_some();
         let reason = self.remotes.get(node).and_then(|remote| self.link_failure(node, remote));
         let is_empty = self.members.is_responsive(node) && !self.may_run_anything(node);
         self.forget_member(node);

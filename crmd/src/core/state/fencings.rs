@@ -89,6 +89,11 @@ impl Fencings {
         self.failed.remove(&node);
     }
 
+    /// Returns `true` if a fencing of `node` was requested and has not been confirmed or failed.
+    pub(in crate::core) fn is_under_way(&self, node: NodeId) -> bool {
+        self.under_way.get(&node).is_some_and(|fencing| fencing.ends_boot)
+    }
+
     /// Records that the fencing of `node` has been logged for this boot ID. Returns `false` if it
     /// was already logged.
     pub(in crate::core) fn mark_logged(&mut self, node: NodeId, boot: BootId) -> bool {

@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::remote::Session;
 use model::{Authority, Monotonic, NodeId, NodeName, ResourceId, View};
 
 use crate::core::entry::NodeRecord;
@@ -32,15 +31,30 @@ pub(in crate::core) struct Remote {
     pub(in crate::core) last_router: Option<(NodeId, model::BootId)>,
     /// `true` if the last route ended because its connection resource was stopped.
     pub(in crate::core) was_closed: bool,
-    /// The session in which the node was last fenced. Its router may not have noticed that yet.
-    pub(in crate::core) fenced_session: Option<Session>,
+    /// The link that the node had when it was last fenced. Its router may not have noticed that yet.
+    pub(in crate::core) fenced_link: Option<Link>,
     pub(in crate::core) watch: Watch,
+}
+
+impl Remote {
+    /// Returns `true` if `link` was made before the node was last fenced.
+    ///
+    /// Sessions count from the node's clock, so those of a later boot may be lower.
+    pub(in crate::core) fn predates_fencing(&self, link: &Link) -> bool {
+        self.fenced_link.as_ref().is_some_and(|fenced| {
+            let boots = fenced.greeting.zip(link.greeting);
+            let is_same_boot = boots.is_none_or(|(one, other)| one.boot == other.boot);
+            link.session == fenced.session || (link.session < fenced.session && is_same_boot)
+        })
+    }
 }
 
 /// What a DC has observed of a remote node since it took over.
 #[derive(Clone, Debug, Default)]
 pub(in crate::core) struct Watch {
-    /// `true` if the node has sent its history to this DC.
+    /// `true` if the last plan, or one whose operations on the connection still run, fences it.
+    pub(in crate::core) is_unclean: bool,
+    /// `true` if the node has sent its history to this DC, and has been connected since.
     pub(in crate::core) has_joined: bool,
     /// The time at which the node is fenced, while it may run resources and has no connection.
     pub(in crate::core) due: Option<Monotonic>,
@@ -179,7 +193,7 @@ impl Remotes {
             route: None,
             last_router: None,
             was_closed: false,
-            fenced_session: None,
+            fenced_link: None,
             watch: Watch::default(),
         };
         if let Some(other) = self.nodes.insert(node, remote) {

@@ -4,4 +4,6 @@ mod fencing;
 mod left_running;
 mod members;
 mod plans;
+mod remote_fencing;
+mod remote_watchdogs;
 mod waiting;

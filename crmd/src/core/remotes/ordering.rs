@@ -1,0 +1,84 @@
+//! Corrects the order of a plan where Pacemaker's would harm a healthy remote node or guest.
+
+use std::collections::BTreeSet;
+
+use model::{AgentAction, NodeId, ResourceId};
+
+use crate::core::controller::Controller;
+use crate::core::graph::{ActionId, GraphAction, TransitionGraph};
+use crate::core::in_flight::{OperationKey, executing_node};
+use crate::core::runner::{ActionState, Runner};
+use crate::core::task::Task;
+
+impl Controller {
+    /// Lets the connection to a remote node start without waiting for the fencing of another remote
+    /// node or guest.
+    ///
+    /// The scheduler orders it so because it was never probed there, but it cannot run there. The
+    /// wait would outlast the remote node's watchdog, or `dc-deadtime`.
+    pub(in crate::core) fn free_connections(&self, graph: &mut TransitionGraph) {
+        if self.remotes.is_empty() {
+            return;
+        }
+        let TransitionGraph { actions, synapses, .. } = graph;
+        let connects_to = |id: &ActionId| {
+            let start =
+                actions.get(id).filter(|one| one.task == Task::Agent(AgentAction::Start))?;
+            let node = self.remotes.id(&start.resource.as_ref()?.id)?;
+            self.remotes.get(node)?.container.is_none().then_some(node)
+        };
+        let fences_other = |id: &ActionId, node: NodeId| {
+            let fencing = actions.get(id).filter(|one| one.task == Task::Fence);
+            fencing
+                .and_then(executing_node)
+                .is_some_and(|one| one != node && self.remotes.contains(one))
+        };
+        for synapse in synapses {
+            if let Some(node) = synapse.actions.iter().find_map(connects_to) {
+                synapse.inputs.retain(|input| !fences_other(input, node));
+            }
+        }
+    }
+
+    /// Returns the actions that would end a connected guest while its resource or its connection is
+    /// being probed.
+    ///
+    /// Both look stopped until then, for example after a restart of the host's executor. The
+    /// scheduler concludes that the guest is off, and would start its resources elsewhere.
+    pub(in crate::core) fn held_for_guests(&self, runner: &Runner) -> BTreeSet<ActionId> {
+        if self.remotes.is_empty() {
+            return BTreeSet::new();
+        }
+        let actions = || runner.graph().actions.values();
+        let is_waiting =
+            |action: &&GraphAction| runner.state(action.id) == Some(ActionState::Waiting);
+        let fencings = actions().filter(|action| action.task == Task::Fence).filter(is_waiting);
+        let mut held = BTreeSet::new();
+        for (fencing, node) in fencings.filter_map(|one| Some((one.id, executing_node(one)?))) {
+            let guest = self.remotes.get(node).filter(|_| self.view.members.contains_key(&node));
+            let Some((guest, container)) =
+                guest.and_then(|one| Some((one, one.container.as_ref()?)))
+            else {
+                continue;
+            };
+            let concerns = |key: &OperationKey| {
+                [container, &ResourceId::from(guest.name.as_str())].contains(&&key.resource)
+                    && self.members.is_responsive(key.node)
+            };
+            let planned: Vec<_> = actions()
+                .filter(is_waiting)
+                .filter_map(|action| Some((action.id, OperationKey::of_action(action)?)))
+                .filter(|(_, key)| concerns(key))
+                .collect();
+            // A probe of the connection may follow a start of the container, and so the fencing.
+            let is_probed =
+                planned.iter().any(|(_, key)| key.is_probe() && key.resource == *container)
+                    || self.in_flight.keys().any(|key| key.is_probe() && concerns(key));
+            if is_probed {
+                let stops = planned.iter().filter(|(_, key)| key.is(&AgentAction::Stop));
+                held.extend(stops.map(|(id, _)| *id).chain([fencing]));
+            }
+        }
+        held
+    }
+}

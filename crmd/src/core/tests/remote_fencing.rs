@@ -1,0 +1,144 @@
+//! Tests of what the fencing of remote nodes and guests waits for, and what it holds back.
+
+use std::sync::Arc;
+
+use model::remote::{Greeting, Session};
+use model::{BootId, Incarnation, NodeId};
+
+use crate::core::entry::RecordState;
+use crate::core::interface::{Effect, Event};
+use crate::core::link::{Link, LinkState, Links};
+use crate::core::testing::{CONFIG, World, graph, operation};
+
+/// Returns the DC of a cluster with the remote node `far` and the guest `inner` in `web`.
+fn cluster() -> (World, NodeId, NodeId) {
+    let mut world = World::formed();
+    let resources = "<resources>\
+        <primitive id='far' class='ocf' provider='pacemaker' type='remote'/>\
+        <primitive id='web' class='ocf' provider='test' type='Dummy'><meta_attributes id='m'>\
+        <nvpair id='n' name='remote-node' value='inner'/></meta_attributes></primitive>\
+        </resources></configuration></cib>";
+    let text = CONFIG.split("<resources>").next().unwrap().to_owned() + resources;
+    world.handle(Event::Config(Arc::new(cib::parse(&text).unwrap())));
+    let [far, inner] = ["far", "inner"].map(|name| world.controller.remote_id(name).unwrap());
+    world.histories.extend([(far, Vec::new()), (inner, Vec::new())]);
+    world.advance(1_000);
+    (world, far, inner)
+}
+
+/// Reports that ser2 is connected to a boot of the node `name`.
+fn connect(world: &mut World, name: &str, boot: u128, session: u64) {
+    let (boot, session) = (BootId(boot), Session(session));
+    world.boots.insert(world.controller.remote_id(name).unwrap(), boot);
+    let link = Link {
+        state: LinkState::Alive,
+        session,
+        greeting: Some(Greeting { boot, session }),
+        number: session.0,
+        is_leaving: false,
+        watchdog: None,
+    };
+    let links = Links { incarnation: Incarnation(1), links: [(name.into(), link)].into() };
+    world.handle(Event::RemoteLinks { router: NodeId(2), links });
+    world.advance(1_000);
+}
+
+/// Returns a synapse that fences or unfences a node.
+fn fencing(id: u32, element: &str, name: &str, verb: &str) -> String {
+    format!(
+        "<synapse><action_set><{element} id='{id}' operation='stonith' operation_key='stonith' \
+         on_node='{name}' on_node_uuid='{name}'><attributes CRM_meta_stonith_action='{verb}'/>\
+         </{element}></action_set><inputs/></synapse>"
+    )
+}
+
+fn carry_out(world: &mut World, synapses: &[String]) {
+    world.graphs.push_back(graph(&synapses.concat()));
+    world.handle(Event::Replan { reason: "a test".to_owned() });
+    world.advance(1_000);
+    assert!(world.graphs.is_empty());
+}
+
+#[test]
+fn a_connected_guest_is_not_declared_off_while_its_resource_is_probed() {
+    let (mut world, _, inner) = cluster();
+    connect(&mut world, "inner", 7, 1);
+    let plan = [fencing(1, "pseudo_event", "inner", "reboot"), operation(2, "monitor", 2, 0, &[])];
+    carry_out(&mut world, &plan);
+    let probe = world.one();
+    world.ends(&probe, 0);
+    world.advance(1_000);
+    assert_eq!(world.records[&inner].state, RecordState::Active);
+
+    carry_out(&mut world, &plan);
+    let probe = world.one();
+    world.ends(&probe, 7);
+    world.advance(1_000);
+    assert_eq!(world.records[&inner].state, RecordState::Fenced);
+    let entries = world.journal().into_iter().filter(|line| line.contains("web was stopped"));
+    assert_eq!(entries.count(), 1);
+}
+
+#[test]
+fn a_connection_waits_for_the_fencing_of_its_own_node_only() {
+    let start = operation(3, "start", 1, 0, &[2]).replace("web", "far");
+    for (name, waits) in [("inner", false), ("far", true)] {
+        let (mut world, ..) = cluster();
+        let blocked = fencing(2, "pseudo_event", name, "reboot").replace(
+            "<inputs/>",
+            "<inputs><trigger><rsc_op id='1' operation='x' operation_key='x'/></trigger></inputs>",
+        );
+        carry_out(&mut world, &[operation(1, "stop", 3, 0, &[]), blocked, start.clone()]);
+        assert_eq!(world.sent().contains(&"start far on ser1".to_owned()), !waits, "{name}");
+    }
+}
+
+#[test]
+fn a_remote_node_without_a_connection_is_not_unfenced() {
+    let (mut world, ..) = cluster();
+    let plan = [fencing(1, "crm_event", "far", "on")];
+    let is_unfenced =
+        |world: &World| world.effects.iter().any(|one| matches!(one, Effect::Fence { .. }));
+    carry_out(&mut world, &plan);
+    assert!(!is_unfenced(&world));
+    connect(&mut world, "far", 7, 1);
+    carry_out(&mut world, &plan);
+    assert!(is_unfenced(&world));
+}
+
+#[test]
+fn a_new_boot_joins_only_after_the_fence_agent_has_ended() {
+    let (mut world, far, _) = cluster();
+    connect(&mut world, "far", 7, 1);
+    world.handle(Event::BeingFenced([far].into()));
+    connect(&mut world, "far", 8, 2);
+    assert!(!world.controller.is_connected(far, BootId(8)));
+    world.handle(Event::BeingFenced([].into()));
+    assert!(world.controller.is_connected(far, BootId(8)));
+}
+
+#[test]
+fn a_fenced_node_returns_although_its_clock_has_gone_back() {
+    let (mut world, far, _) = cluster();
+    connect(&mut world, "far", 7, 1_000);
+    world.handle(Event::Fenced { node: far, boot: Some(BootId(7)), proof: "off".to_owned() });
+    assert!(!world.controller.is_connected(far, BootId(7)));
+    connect(&mut world, "far", 7, 999);
+    assert!(!world.controller.is_connected(far, BootId(7)), "an older link to the fenced boot");
+    connect(&mut world, "far", 8, 5);
+    assert!(world.controller.is_connected(far, BootId(8)));
+}
+
+#[test]
+fn the_stop_of_a_failed_connection_does_not_show_that_the_node_is_empty() {
+    for (is_fenced, state) in [(true, RecordState::Active), (false, RecordState::Clean)] {
+        let (mut world, far, _) = cluster();
+        connect(&mut world, "far", 7, 1);
+        if is_fenced {
+            carry_out(&mut world, &[fencing(1, "crm_event", "far", "reboot")]);
+        }
+        let links = Links { incarnation: Incarnation(1), links: [].into() };
+        world.handle(Event::RemoteLinks { router: NodeId(2), links });
+        assert_eq!(world.records[&far].state, state);
+    }
+}
