@@ -26,12 +26,16 @@ pub(crate) enum AdminRequest {
     Standby(NodeId, bool),
     /// Enables (`true`) or disables a resource.
     Enabled(&'static str, bool),
+    /// Makes a resource prefer a node.
+    Prefer(&'static str, NodeId),
     /// Clears all resource failures.
     Cleanup,
     /// Turns `maintenance-mode` on or off.
     Maintenance(bool),
     /// Shuts down the receiving node cleanly.
     Leave,
+    /// Confirms that a node is off. It is switched on again afterwards.
+    ConfirmOff(NodeId),
     Ticket(TicketChange),
     /// Deletes a removed node from the CIB. The text is the path of its element.
     Delete(NodeId, &'static str),
@@ -159,6 +163,10 @@ impl World {
                      </meta_attributes></primitive>"
                 ))
             }
+            AdminRequest::Prefer(name, node) => modify(format!(
+                "<constraints><rsc_location id='{name}-moved' rsc='{name}' node='n{node}' \
+                 score='1000'/></constraints>"
+            )),
             AdminRequest::Maintenance(on) => modify(format!(
                 "<cluster_property_set id='cib-bootstrap-options'>{}</cluster_property_set>",
                 nvpair("cib-bootstrap-options", "maintenance-mode", &on.to_string())
@@ -175,6 +183,10 @@ impl World {
             AdminRequest::Leave => {
                 ToolRequest::Act { caller, action: Action::Leave { all: false } }
             }
+            AdminRequest::ConfirmOff(node) => ToolRequest::Act {
+                caller,
+                action: Action::ConfirmOff { target: format!("n{node}") },
+            },
             AdminRequest::Cleanup => {
                 ToolRequest::Act { caller, action: Action::Cleanup(Target::default()) }
             }
@@ -201,6 +213,10 @@ impl World {
         }
         match &admin_request {
             AdminRequest::Configure => self.client.configured = true,
+            AdminRequest::ConfirmOff(node) => {
+                self.host(*node).stays_off_until = 0;
+                self.boot_later(*node);
+            }
             AdminRequest::Write(write) => {
                 let earlier = self.client.preceding.remove(write).unwrap_or_default();
                 let outcome = kept_writes::check_order(&self.hosts, *write, &earlier);

@@ -2,14 +2,22 @@
 
 use crate::devices::Device;
 use crate::protection::Protection;
-use crate::setting::{Fencing, RESOURCES, SLOW_RESOURCE, Setting};
+use crate::setting::{Fencing, SLOW_RESOURCE, Setting};
+use crate::state::remotes::{CONNECTION, FAR, GUEST, INNER, REMOTE, VM};
 use crate::state::ticket::{TICKET, TICKET_RESOURCE};
+
+/// The value of `dc-deadtime`.
+pub(crate) const DC_DEADTIME_MS: u64 = 2_000;
+
+/// The time limit for starting a connection to a remote node.
+const CONNECT_MS: u64 = 12_000;
 
 /// Returns the `configuration` element for a simulated cluster.
 pub(crate) fn to_xml(setting: &Setting, removed: Option<Protection>) -> String {
     let devices = Device::all_of(setting.fencing).iter();
     let devices: String = devices.map(|one| device(*one, setting, removed)).collect();
-    let [a, b, first, second] = RESOURCES.map(|id| primitive(id, setting));
+    let [a, b, first, second] = ["a", "b", "first", "second"].map(|id| primitive(id, setting));
+    let (remotes, locations) = remote_nodes(setting);
     let levels = if setting.fencing == Fencing::Levels { levels() } else { String::new() };
     let ticket = format!(
         "<rsc_ticket id='needs-ticket' rsc='{TICKET_RESOURCE}' ticket='{TICKET}' loss-policy='stop'/>"
@@ -18,11 +26,11 @@ pub(crate) fn to_xml(setting: &Setting, removed: Option<Protection>) -> String {
     format!(
         "<configuration><crm_config><cluster_property_set id='cib-bootstrap-options'>{}\
          </cluster_property_set></crm_config><nodes/><resources>{devices}{a}{b}\
-         <group id='pair'>{first}{second}</group></resources><constraints>\
+         <group id='pair'>{first}{second}</group>{remotes}</resources><constraints>\
          <rsc_location id='a-likes-n1' rsc='a' node='n1' score='100'/>\
          <rsc_order id='a-then-b' first='a' then='b'/>\
          <rsc_colocation id='pair-not-with-b' rsc='pair' with-rsc='b' score='-50'/>{ticket}\
-         </constraints>{levels}</configuration>",
+         {locations}</constraints>{levels}</configuration>",
         properties(setting)
     )
 }
@@ -32,12 +40,58 @@ pub(crate) fn nvpair(set: &str, name: &str, value: &str) -> String {
     format!("<nvpair id='{set}-{name}' name='{name}' value='{value}'/>")
 }
 
+/// Returns the resources and the constraints that belong to the remote node and the guest node.
+fn remote_nodes(setting: &Setting) -> (String, String) {
+    let (mut resources, mut constraints) = (Vec::new(), Vec::new());
+    let likes = |resource: &str, node| {
+        format!(
+            "<rsc_location id='{resource}-likes-n{node}' rsc='{resource}' node='n{node}' score='100'/>"
+        )
+    };
+    if setting.has_remote {
+        let op = |name: &str, interval_ms: u64| {
+            format!(
+                "<op id='{CONNECTION}-{name}' name='{name}' interval='{interval_ms}ms' \
+                 timeout='{CONNECT_MS}ms'/>"
+            )
+        };
+        let once = ["start", "stop", "migrate_to", "migrate_from"].map(|name| op(name, 0)).concat();
+        resources.push(format!(
+            "<primitive id='{CONNECTION}' class='ocf' provider='pacemaker' type='remote'>\
+             <operations>{once}{}</operations></primitive>",
+            op("monitor", 30_000)
+        ));
+        resources.push(primitive(FAR, setting));
+        constraints.extend([likes(FAR, REMOTE), likes(SLOW_RESOURCE, REMOTE)]);
+    }
+    if setting.has_guest {
+        resources.extend([primitive(VM, setting), primitive(INNER, setting)]);
+        constraints.extend([likes(INNER, GUEST), likes("pair", GUEST)]);
+        // The guest stays on a cluster node, whose power and cable it shares.
+        constraints.extend(setting.has_remote.then(|| {
+            format!("<rsc_location id='vm-avoids' rsc='{VM}' node='n{REMOTE}' score='-INFINITY'/>")
+        }));
+    }
+    (resources.concat(), constraints.concat())
+}
+
+/// Returns the meta attributes that make a resource the container of the guest node.
+fn guest_attributes() -> String {
+    let pairs = [
+        ("remote-node", format!("n{GUEST}")),
+        ("remote-connect-timeout", format!("{CONNECT_MS}ms")),
+        ("resource-stickiness", "200".to_owned()),
+    ];
+    let pairs = pairs.map(|(name, value)| nvpair("vm-guest", name, &value)).concat();
+    format!("<meta_attributes id='vm-guest'>{pairs}</meta_attributes>")
+}
+
 fn properties(setting: &Setting) -> String {
     let fencing = setting.fencing;
     [
         ("stonith-enabled", if fencing == Fencing::Disabled { "false" } else { "true" }),
         ("no-quorum-policy", setting.no_quorum_policy),
-        ("dc-deadtime", "2s"),
+        ("dc-deadtime", &format!("{}s", DC_DEADTIME_MS / 1_000)),
         ("cluster-recheck-interval", "15s"),
         // Disable the limit on automatic fencings, because the simulated operator never approves a
         // fencing that it blocks.
@@ -88,8 +142,9 @@ fn primitive(id: &str, setting: &Setting) -> String {
         )
     };
     let stop_ms = if id == SLOW_RESOURCE { setting.slow_stop_ms + 2_300 } else { 3_000 };
+    let meta = if id == VM { guest_attributes() } else { String::new() };
     format!(
-        "<primitive id='{id}' class='ocf' provider='sim' type='Thing'><operations>{}{}{}\
+        "<primitive id='{id}' class='ocf' provider='sim' type='Thing'>{meta}<operations>{}{}{}\
          </operations></primitive>",
         op("start", 0, 3_000),
         op("stop", 0, stop_ms),

@@ -4,13 +4,14 @@
 use crmd::core::interface::Duty;
 use crmd::core::journal::JournalEvent;
 use membership::core::{Event, Group, Identity};
+use model::remote::ToRemote;
 use model::{ExecutorCommand, Incarnation, Monotonic, NodeId};
 use node::core::host_facts::{FACTS_INTERVAL_MS, HostFacts, Links};
-use node::core::message::PeerMessage;
+use node::core::message::{PeerMessage, RemoteMessage};
 use node::core::sbd_report::SbdReporter;
 use node::core::tickets::{SavedTickets, TicketFile};
 use node::core::work::AT_ONCE_BYTES;
-use node::core::{Input, NodeCore, Output, Settings};
+use node::core::{Input, NodeCore, Output, RemoteOutput, Settings};
 use stonithd::core::device::AgentTraits;
 use stonithd::core::{Message, Record, State};
 
@@ -20,6 +21,7 @@ use crate::invariants::{one_dc, safe_start, tickets};
 use crate::protection::Protection;
 use crate::setting::TOKEN_MS;
 use crate::state::device::DeviceClient;
+use crate::state::remotes;
 use crate::step::Step;
 use crate::world::{SimEvent, World};
 
@@ -85,6 +87,9 @@ impl World {
         let revocations = self.host(node).kept_revocations.clone();
         let saved = SavedTickets { leases, age_ms: now - saved_at, revocations };
         core.restore_tickets(clocks, &saved, &mut first);
+        for input in self.restored_connections(node) {
+            core.handle(clocks, input, &mut first);
+        }
         let group = Group::new(identity, self.group_conf(node, &conf), Monotonic(0));
         let (life, first_connection) = (incarnation.0, self.number());
         self.host(node).core = Some(DaemonInstance {
@@ -138,6 +143,8 @@ impl World {
         self.break_wires_of(node);
         self.executor_daemon_disconnected(node);
         self.break_dlm_link(node);
+        self.drop_links_of(node, true);
+        self.fail_requests_to(node);
     }
 
     pub(crate) fn kill_daemon(&mut self, node: NodeId, back_after: u64) {
@@ -218,7 +225,14 @@ impl World {
         let clocks = crmd::core::Now { monotonic: Monotonic(now - core.began), wall };
         // Note whether the input is a command from a remote DC, which this daemon merely relays to
         // its executor.
-        let is_relayed = matches!(&input, Input::Peer { message: PeerMessage::Command(_), .. });
+        let is_relayed = matches!(
+            &input,
+            Input::Peer {
+                message: PeerMessage::Command(_)
+                    | PeerMessage::Remotes(RemoteMessage::Forward { .. }),
+                ..
+            }
+        );
         let (role, mut out) = (core.core.controller().duty(), Vec::new());
         let had_quorum = core.core.view().quorate;
         core.core.handle(clocks, input, &mut out);
@@ -246,6 +260,10 @@ impl World {
                 Output::Send { to, message, snapshot } => {
                     if let PeerMessage::Command(command) = &message {
                         self.judge_command(node, to, command);
+                    }
+                    if let PeerMessage::Remotes(RemoteMessage::Forward { name, message }) = &message
+                    {
+                        self.judge_remote_command(node, name.as_str(), message);
                     }
                     if let PeerMessage::Fencer(message) = &message {
                         self.observe_fencer(node, to, message);
@@ -302,22 +320,16 @@ impl World {
                 }
                 Output::RunFenceAgent { run, call } => self.run_fence_agent(node, run, &call),
                 Output::StopFenceAgent { run } => self.stop_fence_agent(node, run),
-                Output::Journal(entry) => {
-                    self.note(|| format!("n{node} journal: {:?}", entry.what));
-                    if matches!(&entry.what, JournalEvent::FailCount { count, .. } if count == "INFINITY")
-                    {
-                        self.clean_up_late_failure();
-                    }
-                    if let JournalEvent::Fenced { node: name, .. } = &entry.what {
-                        let fenced = self.conf.names().into_iter().find(|(_, n)| n == name);
-                        let fenced = fenced.map_or(node, |(id, _)| id);
-                        self.host(fenced).is_cut_off_unnoticed = false;
-                        self.reach_step(Step::Confirmed, node, fenced);
-                    }
-                }
+                Output::Journal(entry) => self.observe_journal(node, &entry.what),
                 Output::Leave { in_order } => self.leave(node, life, in_order),
                 Output::Reload => self.after(1, SimEvent::Reload { node }),
                 Output::Dlm(message) => self.to_dlm(node, message),
+                Output::Remote(output) => {
+                    if let (RemoteOutput::Send { name, message }, false) = (&output, is_relayed) {
+                        self.judge_remote_command(node, name.as_str(), message);
+                    }
+                    self.carry_out_remote(node, life, output);
+                }
                 Output::Event(_) => {}
                 Output::Warn(text) => self.note(|| format!("n{node} warns: {text}")),
                 Output::SoleVoter => self.group_event(node, Event::WaitForAllSatisfied),
@@ -336,13 +348,33 @@ impl World {
                 | Output::KeepBeforeSplit(_)
                 | Output::KeepDecisions(_)
                 | Output::Alert(_)
-                | Output::Remote(_)
                 | Output::SaveInput { .. }
                 | Output::Announce(_) => {}
             }
         }
         for to in snapshots {
             self.input(node, life, Input::SnapshotSent { to, delivered: true });
+        }
+    }
+
+    fn observe_journal(&mut self, node: NodeId, what: &JournalEvent) {
+        self.note(|| format!("n{node} journal: {what:?}"));
+        match what {
+            JournalEvent::FailCount { count, resource, .. } if count == "INFINITY" => {
+                self.clean_up_late_failure();
+                self.clean_up_remote_failure(resource.as_str());
+            }
+            JournalEvent::FencingFailed { node, .. } if node.as_str() == remotes::CONNECTION => {
+                self.confirm_remote_off();
+            }
+            JournalEvent::Fenced { node: name, .. } => {
+                let fenced = self.conf.names().into_iter().find(|(_, n)| n == name);
+                let fenced = fenced.map(|(id, _)| id).or_else(|| remotes::named(name.as_str()));
+                let fenced = fenced.unwrap_or(node);
+                self.host(fenced).is_cut_off_unnoticed = false;
+                self.reach_step(Step::Confirmed, node, fenced);
+            }
+            _ => {}
         }
     }
 
@@ -369,8 +401,15 @@ impl World {
         });
         let pending = records.iter().filter(|record| record.state == State::Pending);
         let mut requests = pending.map(|record| &record.request);
-        if let Some(target) = requests.find(|r| r.action.ends_boot()).and_then(|r| r.target.node) {
+        let target = requests.find(|r| r.action.ends_boot()).map(|request| &request.target);
+        if let Some(target) = target.and_then(|one| remotes::named(&one.name).or(one.node)) {
             self.reach_step(Step::FencingRequested, from, target);
+        }
+    }
+
+    fn judge_remote_command(&mut self, node: NodeId, name: &str, message: &ToRemote) {
+        if let (Some(target), ToRemote::Command(command)) = (remotes::named(name), message) {
+            self.judge_command(node, target, command);
         }
     }
 
@@ -382,7 +421,7 @@ impl World {
         let leads = core.core.controller().duty() == Duty::Dc;
         if let ExecutorCommand::Execute { operation, .. } = command {
             let outcome = safe_start::check(
-                &self.hosts,
+                self.all_hosts(),
                 self.setting.fencing,
                 core.core.view(),
                 target,

@@ -40,11 +40,16 @@ pub struct Counts {
     /// The number of times that a kernel started a lockspace without a failed member.
     pub journal_replays: u64,
     pub dlm_kills: u64,
+    /// The number of times that a new router connected to a remote node with active resources.
+    pub takeovers: u64,
+    pub remote_fencings: u64,
+    /// The number of times that a guest ended while it had resources.
+    pub guest_losses: u64,
 }
 
 impl Counts {
     /// Returns the name and the value of each count.
-    pub fn columns(&self) -> [(&'static str, u64); 17] {
+    pub fn columns(&self) -> [(&'static str, u64); 20] {
         [
             ("elections", self.elections),
             ("fencings", self.fencings),
@@ -63,6 +68,9 @@ impl Counts {
             ("leaves of a lockspace", self.lockspace_leaves),
             ("journal replays", self.journal_replays),
             ("kills of dlm_controld", self.dlm_kills),
+            ("takeovers of a remote node", self.takeovers),
+            ("fencings of a remote node", self.remote_fencings),
+            ("losses of a guest", self.guest_losses),
         ]
     }
 
@@ -91,6 +99,9 @@ impl AddAssign for Counts {
         self.lockspace_leaves += other.lockspace_leaves;
         self.journal_replays += other.journal_replays;
         self.dlm_kills += other.dlm_kills;
+        self.takeovers += other.takeovers;
+        self.remote_fencings += other.remote_fencings;
+        self.guest_losses += other.guest_losses;
     }
 }
 

@@ -4,16 +4,19 @@
 use std::sync::Arc;
 
 use lrmd::core::{Effect, Event, Executor, Outcome, Settings, Token};
+use model::remote::{FromRemote, is_connection};
 use model::{
     AgentAction, Authority, ExecStatus, ExecutorCommand, ExecutorId, ExecutorReport, Monotonic,
     NodeId, Operation,
 };
 use node::core::Input;
 
+use crate::connection_agent::asks_daemon;
 use crate::host::{Call, ExecutorInstance, Hang, Process};
-use crate::invariants::{arbitrator, one_dc, one_place, restarts};
+use crate::invariants::{arbitrator, one_dc, one_place, remote_nodes, restarts};
 use crate::protection::Protection;
 use crate::setting::SLOW_RESOURCE;
+use crate::state::remotes::GatewayFrame;
 use crate::world::{SimEvent, World};
 
 /// The run time of a hung agent that is not killed.
@@ -66,6 +69,9 @@ impl World {
             took_up.push(Event::Recovered { call_id, operation, ran_ms: now - began });
         }
         self.note(|| format!("n{node} executor starts"));
+        if self.is_remote(node) {
+            self.start_gateway(node, life);
+        }
         if let Some(authority) = self.host(node).stored_authority {
             self.executor_event(node, Event::StoredAuthority(authority));
         }
@@ -91,6 +97,9 @@ impl World {
         });
         if host.core.as_mut().and_then(|core| core.executor_link.take()).is_some() {
             self.dial_executor_later(node);
+        }
+        if self.is_remote(node) {
+            self.drop_links_of(node, true);
         }
     }
 
@@ -197,7 +206,10 @@ impl World {
                 Effect::Watch { token, call_id } => self.watch(node, (number, token), call_id),
                 Effect::Kill { token } => self.kill(node, (number, token)),
                 Effect::Report(report) => {
-                    if let Some(link) = link {
+                    if let Some(link) = link.filter(|_| self.is_remote(node)) {
+                        let message = FromRemote::Report(report.clone());
+                        self.send_to_router(link, GatewayFrame::Message(message));
+                    } else if let Some(link) = link {
                         let report = Box::new(report.clone());
                         self.after(1, SimEvent::FromExecutor { node, link, report });
                     }
@@ -247,17 +259,7 @@ impl World {
         {
             records.retain(|record| record.status != ExecStatus::Pending);
         }
-        self.note(|| match &report {
-            ExecutorReport::History { authority, records, .. } => {
-                format!("n{node} executor tells {} records to {authority}", records.len())
-            }
-            ExecutorReport::Result { report, record } => {
-                format!("n{node} executor reports {report}: {}", record.key())
-            }
-            ExecutorReport::Refused { authority, .. } => {
-                format!("n{node} executor refused what came under {authority}")
-            }
-        });
+        self.note(|| format!("n{node} {}", describe(&report)));
         self.input(node, life, Input::Executor(report));
     }
 
@@ -272,12 +274,18 @@ impl World {
         self.record_check(outcome);
         let outcome = arbitrator::check_operation(&self.setting, node, &operation);
         self.record_check(outcome);
-        let is_stop = operation.action == AgentAction::Stop;
+        let outcome = remote_nodes::check_operation(self, node, &operation);
+        self.record_check(outcome);
+        // The agent of a connection fails only if it cannot connect.
+        let (is_sound, asks) = (is_connection(&operation.agent), asks_daemon(&operation));
+        let is_stop = operation.action == AgentAction::Stop && !is_sound;
         // Stops may fail only if fencing works, because nothing else recovers from a failed stop.
-        let may_fail = self.has_random_failures() && (!is_stop || self.setting.fencing.works());
+        let may_fail =
+            self.has_random_failures() && !is_sound && (!is_stop || self.setting.fencing.works());
         let hangs = may_fail && self.random.permille(15);
         let (longest_ms, failures) = match operation.action {
             AgentAction::Monitor => (60, 4),
+            _ if is_sound => (60, 0),
             AgentAction::Stop if operation.resource.as_str() == SLOW_RESOURCE => {
                 (self.setting.slow_stop_ms, 10)
             }
@@ -320,6 +328,9 @@ impl World {
             host.calls.insert(call_id, Call::Running(process));
         }
         host.processes.insert(process, made);
+        if asks {
+            return self.run_connection_agent(node, process, acts);
+        }
         self.after(acts, SimEvent::AgentActs { node, process });
         self.after(takes, SimEvent::AgentExits { node, process });
     }
@@ -384,7 +395,7 @@ impl World {
                 host.active.insert(resource.clone());
                 self.note(|| format!("n{node} {resource} IS ACTIVE"));
                 if counts {
-                    let outcome = one_place::check(&self.hosts, &resource, node);
+                    let outcome = one_place::check(self, &resource, node);
                     self.record_check(outcome);
                 }
             }
@@ -394,10 +405,13 @@ impl World {
                 self.note(|| format!("n{node} {resource} is stopped"));
             }
             AgentAction::Monitor if !fails => {
-                process.outcome.rc = if host.active.contains(&resource) { 0 } else { 7 };
+                let is_started = host.connections.contains_key(resource.as_str());
+                process.outcome.rc =
+                    if is_started || host.active.contains(&resource) { 0 } else { 7 };
             }
             _ => {}
         }
+        self.follow_vm(node);
     }
 
     pub(crate) fn agent_ends(&mut self, node: NodeId, number: u64) {
@@ -423,6 +437,21 @@ impl World {
     pub(crate) fn agent_exited(&mut self, node: NodeId, life: u64, token: Token, outcome: Outcome) {
         if self.host(node).executor.as_ref().is_some_and(|executor| executor.life == life) {
             self.executor_event(node, Event::Exited { token, outcome });
+        }
+    }
+}
+
+/// Describes a report for the event log.
+pub(crate) fn describe(report: &ExecutorReport) -> String {
+    match report {
+        ExecutorReport::History { authority, records, .. } => {
+            format!("executor tells {} records to {authority}", records.len())
+        }
+        ExecutorReport::Result { report, record } => {
+            format!("executor reports {report}: {} rc {}", record.key(), record.rc)
+        }
+        ExecutorReport::Refused { authority, .. } => {
+            format!("executor refused what came under {authority}")
         }
     }
 }

@@ -7,6 +7,7 @@ use crate::host::{Hang, STUCK_MS};
 use crate::invariants::healthy_node::Harm;
 use crate::setting::{Fencing, Kind, Pace, RESOURCES, TOKEN_MS};
 use crate::state::partitions::Split;
+use crate::state::remotes::{GUEST, REMOTE};
 use crate::world::{SimEvent, World};
 
 /// A fault or an operator action that begins at one node.
@@ -171,6 +172,33 @@ impl Fault {
         }
     }
 
+    /// Returns `true` if this fault hits only one node, and changes no configuration that applies
+    /// to remote nodes.
+    fn is_local(self) -> bool {
+        matches!(
+            self,
+            Self::PowerLoss
+                | Self::DaemonRestart
+                | Self::DaemonOutage
+                | Self::ExecutorRestart
+                | Self::ResourceCrash
+                | Self::FailingStop
+                | Self::SlowDisk
+                | Self::BrokenConnection
+                | Self::ClockStep
+                | Self::CableOut
+                | Self::CableOutForToken
+                | Self::NoMessages
+                | Self::DaemonPause
+                | Self::LoopHang
+                | Self::ExecutorPause
+                | Self::ExecutorHang
+                | Self::HostPause
+                | Self::OrderlyStop
+                | Self::Standby
+        )
+    }
+
     fn harm(self) -> Harm {
         match self {
             Self::DaemonRestart | Self::ExecutorRestart | Self::SbdRestart => Harm::Restart,
@@ -241,6 +269,9 @@ impl World {
     }
 
     fn inject_one_of(&mut self, node: NodeId, faults: &[(u64, Fault)]) {
+        if self.is_remote(node) {
+            return self.inject_remote(node);
+        }
         let hits_qnetd = self.setting.device.is_some() && self.random.permille(250);
         let hits_ticket = self.setting.has_ticket && self.random.permille(300);
         let faults: &[_] = match (hits_qnetd, hits_ticket) {
@@ -256,6 +287,16 @@ impl World {
         };
         self.note(|| format!("FAULT n{node} {fault:?}"));
         self.causes.note(self.now, node, fault.harm());
+        if matches!(fault, Fault::Standby | Fault::OrderlyStop) {
+            self.causes.restrict_routers();
+        }
+        // The other node of a pair may lose its quorum, or the race to fence.
+        if self.hosts.len() > 2
+            && (fault.is_local() || (fault == Fault::Partition && self.hosts.len() == 3))
+        {
+            let hosts_guest = self.remotes.guest_host == Some(node);
+            self.causes.spare_remote_nodes(if hosts_guest { &[REMOTE] } else { &[REMOTE, GUEST] });
+        }
         self.record_fault_duration(0);
         self.inject(node, fault);
         if (hits_qnetd || hits_ticket)
@@ -292,12 +333,7 @@ impl World {
                 self.kill_executor(node, end - self.now);
             }
             Fault::ResourceCrash => self.crash_resource(node),
-            Fault::FailingStop => {
-                self.host(node).stops_fail = true;
-                self.crash_resource(node);
-                let end = self.draw_end(3_000, 5_000);
-                self.at(end, SimEvent::StopsWork { node });
-            }
+            Fault::FailingStop => self.fail_stops(node),
             Fault::SlowDisk => {
                 self.host(node).disk.slow =
                     (self.draw_end(200, 3_000), self.random.between(20, 700));
@@ -363,7 +399,7 @@ impl World {
                 );
             }
             Fault::Disable => {
-                let name = self.random.pick(&RESOURCES).copied().unwrap_or("a");
+                let name = self.random.pick(&self.setting.resources()).copied().unwrap_or("a");
                 self.change(
                     node,
                     AdminRequest::Enabled(name, false),
@@ -379,7 +415,7 @@ impl World {
 
     /// Sends the configuration change `request`, and schedules `reversal` to undo it after a random
     /// time.
-    fn change(&mut self, node: NodeId, request: AdminRequest, reversal: AdminRequest) {
+    pub(crate) fn change(&mut self, node: NodeId, request: AdminRequest, reversal: AdminRequest) {
         if self.client.configured {
             self.send_request(node, request);
             let end = self.draw_end(500, 6_000);
@@ -389,17 +425,26 @@ impl World {
 
     /// Stops a random active resource without notifying the cluster. The resource's monitor must
     /// detect this.
-    fn crash_resource(&mut self, node: NodeId) {
+    pub(crate) fn crash_resource(&mut self, node: NodeId) {
         let active = &self.host(node).active;
         let all = RESOURCES.map(ResourceId::from);
         let here: Vec<ResourceId> = all.into_iter().filter(|id| active.contains(id)).collect();
         let Some(resource) = self.random.pick(&here) else { return };
         self.host(node).active.remove(resource);
         self.note(|| format!("n{node} {resource} crashed"));
+        self.follow_vm(node);
         self.record_fault_duration(self.setting.monitor_ms);
     }
 
-    fn step_clock(&mut self, node: NodeId) {
+    /// Crashes a resource, and makes all stops on the node fail for a while.
+    pub(crate) fn fail_stops(&mut self, node: NodeId) {
+        self.host(node).stops_fail = true;
+        self.crash_resource(node);
+        let end = self.draw_end(3_000, 5_000);
+        self.at(end, SimEvent::StopsWork { node });
+    }
+
+    pub(crate) fn step_clock(&mut self, node: NodeId) {
         let longest = self.random.weighted(&[(1, 3_000), (1, 7_200_000)]);
         let step_ms = self.random.below(2 * longest).cast_signed() - longest.cast_signed();
         self.note(|| format!("n{node} clock steps by {step_ms} ms"));
@@ -438,6 +483,10 @@ impl World {
         }
         for (from, to) in &cuts {
             self.cut(*from, *to);
+        }
+        if fault != Fault::Cut {
+            let is_unplugged = matches!(fault, Fault::CableOut | Fault::CableOutForToken);
+            cuts.extend(self.place_remote(&side, &rest, is_unplugged));
         }
         // Also mark every node that can no longer reach a majority. Several cuts together can cause
         // that, even if none targeted the node.
@@ -491,6 +540,9 @@ impl World {
         if fault == Fault::HostPause && host.powered {
             host.sbd.frozen_until = host.sbd.frozen_until.max(end);
             host.dlm.frozen_until = host.dlm.frozen_until.max(end);
+            if self.remotes.guest_host == Some(node) {
+                self.pause_remote(GUEST, end);
+            }
         }
     }
 

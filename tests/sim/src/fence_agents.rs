@@ -10,8 +10,9 @@ use stonithd::core::AgentCall;
 
 use crate::devices::{AgentRun, Device};
 use crate::host::FenceRun;
-use crate::invariants::{arbitrator, unfencing};
+use crate::invariants::{arbitrator, remote_nodes, unfencing};
 use crate::protection::Protection;
+use crate::state::remotes::GUEST;
 use crate::step::Step;
 use crate::watchdog::MSGWAIT_MS;
 use crate::world::{SimEvent, World};
@@ -39,6 +40,10 @@ impl World {
                 "n{by} runs a fence agent without an outlet: {call:?}"
             )));
         };
+        if target == GUEST {
+            return self
+                .record_check(Err(format!("n{by} runs a fence agent for a guest: {call:?}")));
+        }
         self.note(|| format!("n{by} runs {} '{}' for n{target}", call.device, call.action));
         let outcome = arbitrator::check_fence_agent(&self.setting, by, target);
         self.record_check(outcome);
@@ -63,6 +68,8 @@ impl World {
         } else if !switches_on {
             self.reach_step(Step::AgentRunning, by, target);
             let outcome = self.causes.check_judge(by, target, "has a device fence");
+            self.record_check(outcome);
+            let outcome = remote_nodes::check_fencing(self, by, target);
             self.record_check(outcome);
         }
     }
@@ -169,6 +176,7 @@ impl World {
     /// Counts a fencing of `node`, and checks that an injected fault justifies it.
     pub(crate) fn count_fencing(&mut self, node: NodeId) {
         self.counts.fencings += 1;
+        self.counts.remote_fencings += u64::from(self.is_remote(node));
         let outcome = self.causes.check_fencing(node);
         self.record_check(outcome);
     }

@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use lrmd::core::{Executor, Outcome, Started, Token};
 use membership::core::Group;
-use model::{AgentAction, Authority, BootId, Incarnation, NodeId, Operation, ResourceId};
+use model::remote::Connection;
+use model::{AgentAction, Authority, BootId, Incarnation, NodeId, NodeName, Operation, ResourceId};
 use node::core::NodeCore;
 use node::core::sbd_report::SbdReporter;
 use sbd::core::Guard;
@@ -17,6 +18,7 @@ use crate::disk::Disk;
 use crate::setting::RESOURCES;
 use crate::state::device::DeviceClient;
 use crate::state::dlm::DlmHost;
+use crate::state::remotes::Gateway;
 
 /// The time after which a node daemon with a hung main loop stops sending heartbeats.
 pub(crate) const STUCK_MS: u64 = 5_000;
@@ -99,6 +101,10 @@ pub(crate) struct Host {
     /// The executor's records of the resources that it has started. This simulates
     /// `/run/systole/started`.
     pub(crate) started: BTreeMap<ResourceId, Started>,
+    /// The started connection resources. This simulates `/run/systole/remotes`.
+    pub(crate) connections: BTreeMap<NodeName, Connection>,
+    /// The gateway, if this host is a remote node or a guest.
+    pub(crate) gateway: Gateway,
 }
 
 /// The state of sbd on one host.
@@ -278,6 +284,8 @@ impl Host {
             calls: BTreeMap::new(),
             fence_runs: BTreeMap::new(),
             started: BTreeMap::new(),
+            connections: BTreeMap::new(),
+            gateway: Gateway::default(),
         }
     }
 
@@ -309,14 +317,21 @@ impl Host {
             && self.supplies_off.is_empty()
             && !self.sbd.has_mail
             && (self.has_storage || !needs_storage)
-            && self.core.as_ref().is_some_and(|daemon| !daemon.core.is_leaving())
+            && !self.gateway.is_leaving
+            && self.core.as_ref().map_or(self.conf.is_none(), |daemon| !daemon.core.is_leaving())
             && self.processes.values().all(is_harmless)
     }
 
     /// Returns the time until which the host was starting or stopping resources or had a paused
     /// daemon. Returns `u64::MAX` if it is still busy, hangs, or lacks a daemon.
     pub(crate) fn busy_until(&self) -> u64 {
-        let (Some(daemon), Some(executor)) = (&self.core, &self.executor) else { return u64::MAX };
+        let Some(daemon) = &self.core else { return u64::MAX };
+        self.executor_busy_until().max(daemon.frozen_until).max(daemon.stalled_until)
+    }
+
+    /// Like [`Self::busy_until`], but ignores the node daemon.
+    pub(crate) fn executor_busy_until(&self) -> u64 {
+        let Some(executor) = &self.executor else { return u64::MAX };
         let is_busy = |process: &Process| process.has_runner() || process.is_faulty;
         if self.hang.is_some()
             || !self.failed_stops.is_empty()
@@ -324,10 +339,7 @@ impl Host {
         {
             return u64::MAX;
         }
-        self.changed_at
-            .max(daemon.frozen_until)
-            .max(daemon.stalled_until)
-            .max(executor.frozen_until)
+        self.changed_at.max(executor.frozen_until)
     }
 
     /// Returns `true` if `resource` is active or starting on this host.

@@ -5,6 +5,7 @@
 //! (`node::core::NodeCore`), an executor (`lrmd::core::Executor`), a scheduler
 //! (`pengine::schedule`), and optionally sbd (`sbd::core::Guard`), the client of a quorum device
 //! (`qdevice::core::Client`) and `dlm_controld` (`dlm::core::Lockspaces`). Only their I/O is simulated.
+//! Some clusters also have a remote node and a guest node, which run only an executor.
 //!
 //! A run has two phases. In the fault phase, random faults are injected and nothing unsafe may
 //! happen. In the calm phase that follows, the cluster must become healthy. The module `invariants`
@@ -19,6 +20,7 @@
 mod client;
 mod conf_file;
 mod configuration;
+mod connection_agent;
 mod cores;
 pub mod counts;
 mod devices;
@@ -27,6 +29,8 @@ mod dlm_daemons;
 mod executor;
 mod faults;
 mod fence_agents;
+mod gateway;
+mod guest;
 mod halves;
 mod heartbeats;
 mod host;
@@ -39,6 +43,9 @@ pub mod protection;
 mod qnetd;
 mod quorum_device;
 mod random;
+mod remote_faults;
+mod remote_links;
+mod remote_watchdog;
 mod resize;
 pub mod run;
 mod schedule;

@@ -8,6 +8,7 @@ use sbd::core::ClusterState;
 use crate::host::Hang;
 use crate::protection::Protection;
 use crate::state::dlm::DlmEvent;
+use crate::state::remotes::Gateway;
 use crate::world::{SimEvent, World};
 
 /// The time that a node daemon waits during shutdown for its peers to notice that it is leaving.
@@ -19,7 +20,7 @@ const SBD_REPORT_RETRY_MS: u64 = 50;
 impl World {
     /// Boots a host, unless it is already running, was removed or has no power.
     pub(crate) fn power_on(&mut self, node: NodeId) {
-        let Some(host) = self.hosts.get(&node) else { return };
+        let Some(host) = self.find_host(node) else { return };
         if host.powered || host.supplies_off.len() == 2 || host.stays_off_until > self.now {
             return;
         }
@@ -33,7 +34,7 @@ impl World {
             host.boot = boot;
         }
         self.note(|| format!("n{node} power on"));
-        if self.host(node).conf.is_some() {
+        if self.host(node).conf.is_some() || self.is_remote(node) {
             self.start_services(node);
         }
     }
@@ -51,6 +52,10 @@ impl World {
     /// Starts the executor and the node daemon after `delay_ms`.
     pub(crate) fn start_cluster(&mut self, node: NodeId, delay_ms: u64) {
         let boots = self.host(node).boots;
+        if self.is_remote(node) {
+            let after = self.random.between(20, 1_500);
+            return self.after(delay_ms + after, SimEvent::StartExecutor { node, boots });
+        }
         let (executor, daemon) = (self.random.between(20, 100), self.random.between(30, 300));
         self.after(delay_ms + executor, SimEvent::StartExecutor { node, boots });
         self.after(delay_ms + daemon, SimEvent::StartDaemon { node, boots });
@@ -78,7 +83,10 @@ impl World {
         self.note(|| format!("n{node} power off: {why}"));
         // Remove the executor first, so that it does not react to the node daemon's exit.
         self.host(node).executor = None;
-        self.lose_lockspaces(node);
+        self.drop_links_of(node, false);
+        if !self.is_remote(node) {
+            self.lose_lockspaces(node);
+        }
         self.end_daemon(node);
         let (now, mut chance) = (self.now, self.random.clone());
         let host = self.host(node);
@@ -95,6 +103,8 @@ impl World {
         host.kept_leases.0.clear();
         host.fence_runs.clear();
         host.started.clear();
+        host.connections.clear();
+        host.gateway = Gateway::default();
         host.stops_fail = false;
         host.failed_stops.clear();
         host.highest = Authority::default();
@@ -105,6 +115,7 @@ impl World {
             self.unmute(&self.connections_of(node));
         }
         self.random = chance;
+        self.follow_vm(node);
     }
 
     /// Ends the main loop of a leaving node daemon and schedules the notification of its peers.

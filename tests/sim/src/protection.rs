@@ -43,7 +43,7 @@ pub enum Protection {
 
 impl Protection {
     /// All protections with their command-line names.
-    pub const ALL: [(&'static str, Self); 23] = [
+    pub const ALL: [(&'static str, Self); 25] = [
         ("authority", Self::Authority),
         ("persistence", Self::Persistence),
         ("taking-up", Self::TakingUp),
@@ -67,6 +67,8 @@ impl Protection {
         ("lockspace-awaits-fencing", Self::Safeguard(Safeguard::LockspaceAwaitsFencing)),
         ("lockspace-barrier", Self::Safeguard(Safeguard::LockspaceBarrier)),
         ("lock-holder-never-clean", Self::Safeguard(Safeguard::LockHolderNeverClean)),
+        ("router-asks-majority", Self::Safeguard(Safeguard::RouterAsksMajority)),
+        ("await-remote-nodes", Self::Safeguard(Safeguard::AwaitRemoteNodes)),
     ];
 
     /// Returns `true` if the cluster generated from `seed` can have the failure that this
@@ -80,6 +82,9 @@ impl Protection {
                 | Safeguard::LockspaceBarrier
                 | Safeguard::LockHolderNeverClean,
             ) => setting.lockspaces > 0 && !setting.fencing.loses_only_power(),
+            Self::Safeguard(Safeguard::RouterAsksMajority | Safeguard::AwaitRemoteNodes) => {
+                setting.has_remote && setting.fencing.works()
+            }
             _ => true,
         }
     }

@@ -176,12 +176,15 @@ fn whole(world: &World) -> Result<(), String> {
     if world.schedule.faults_end_at > world.now || !world.agents.is_empty() {
         return Err("a fault or a fence agent has not ended".to_owned());
     }
-    if world.hosts.values().flat_map(|host| host.processes.values()).any(|agent| agent.is_faulty) {
+    if world.all_hosts().flat_map(|(_, host)| host.processes.values()).any(|agent| agent.is_faulty)
+    {
         return Err("a hung resource agent has not ended".to_owned());
     }
     if !world.have_all_device_vote() {
         return Err("a node lacks the vote of the quorum device".to_owned());
     }
     convergence::check(&world.hosts, |node| world.daemon_clocks(node))?;
+    convergence::check_remote_nodes(world)?;
+    convergence::check_resources(world)?;
     lockspaces::check_running(&world.hosts)
 }

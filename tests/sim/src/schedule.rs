@@ -4,8 +4,11 @@
 use model::NodeId;
 
 use crate::host::Hang;
-use crate::invariants::{can_act, convergence, deadlines, lockspaces, no_quorum, one_side};
+use crate::invariants::{
+    can_act, convergence, deadlines, lockspaces, no_quorum, one_side, remote_nodes,
+};
 use crate::setting::{Fencing, Kind, Pace, TieBreaker};
+use crate::state::remotes::REMOTE;
 use crate::step::{COMMON_STEPS, Step};
 use crate::world::{SimEvent, World};
 
@@ -41,6 +44,7 @@ impl World {
                 _ => &[Step::WentOn, Step::Confirmed],
             };
             self.arm_second_fault(further);
+            let node = self.aim(node);
             self.inject_any(node);
         }
     }
@@ -57,6 +61,7 @@ impl World {
             let mut steps = [&COMMON_STEPS, further].concat();
             steps.extend((self.setting.fencing == Fencing::Storage).then_some(Step::Unfencing));
             steps.extend((self.setting.lockspaces > 0).then_some(Step::LockspaceStopped));
+            steps.extend(self.remote_hosts.iter().flat_map(|_| [Step::RemoteDialed; 2]));
             self.schedule.trigger = self.random.pick(&steps).copied();
             self.schedule.skips = match self.schedule.trigger {
                 Some(Step::Resize) => self.random.below(2 * self.hosts.len() as u64 + 1),
@@ -79,6 +84,7 @@ impl World {
         }
         self.schedule.trigger = None;
         let any = self.any_node();
+        let any = self.aim(any);
         let node = self.random.weighted(&[(2, actor), (2, subject), (1, any)]);
         let longest = self.random.weighted(&[(1, 1), (1, 30), (1, 300)]);
         let after = self.random.below(longest);
@@ -86,7 +92,7 @@ impl World {
     }
 
     pub(crate) fn second_fault(&mut self, node: NodeId, step: Step) {
-        if !self.calm && self.hosts.contains_key(&node) {
+        if !self.calm && self.find_host(node).is_some() {
             self.note(|| format!("a second fault follows {step:?}"));
             self.counts.second_faults += 1;
             self.inject_second(node);
@@ -105,7 +111,8 @@ impl World {
             && self.agents.is_empty()
             && self.are_watchdogs_fed()
             && self.have_all_device_vote()
-            && self.hosts.iter().all(|(node, host)| host.is_undisturbed(needs_storage(*node)))
+            && self.all_hosts().all(|(node, host)| host.is_undisturbed(needs_storage(*node)))
+            && convergence::check_remote_nodes(self).is_ok()
             && convergence::is_idle(&self.hosts, |node| self.daemon_clocks(node));
         if !is_idle {
             self.schedule.idle_since = None;
@@ -115,7 +122,7 @@ impl World {
             return false;
         }
         self.schedule.trigger = None;
-        let all_run = convergence::check_resources(&self.hosts).is_ok();
+        let all_run = convergence::check_resources(self).is_ok();
         if self.causes.settle(all_run && !self.setting.random_failures) {
             self.note(|| "the cluster has settled".to_owned());
         }
@@ -134,6 +141,7 @@ impl World {
         self.send_next_request();
         self.continue_resize();
         self.tend_ticket();
+        remote_nodes::excuse_long_absence(self);
         let outcome = can_act::check(self).and_then(|()| one_side::check(self));
         self.record_check(outcome);
         let outcome = lockspaces::check(self);
@@ -141,11 +149,11 @@ impl World {
         let outcome = deadlines::check(&self.hosts, self.now, self.schedule.faults_end_at);
         self.record_check(outcome);
         if self.setting.no_quorum_policy == "stop" && self.causes.lets_resources_stop() {
-            let outcome = no_quorum::check(&self.hosts, self.now, self.causes.last_fault_at());
+            let outcome = no_quorum::check(self);
             self.record_check(outcome);
         }
         if self.agents.is_empty() && !self.is_awaiting_dc() {
-            for node in self.ids() {
+            for node in self.ids().into_iter().chain(self.setting.has_remote.then_some(REMOTE)) {
                 self.repair(node);
             }
         }
@@ -203,8 +211,7 @@ impl World {
         self.cut.values_mut().for_each(|faults| *faults = 1);
         let cuts: Vec<_> = self.cut.keys().copied().collect();
         self.restore_directions(&cuts);
-        for node in self.ids() {
-            let host = self.host(node);
+        for host in self.hosts.values_mut().chain(self.remote_hosts.values_mut()) {
             host.disk.slow = (0, 0);
             host.stops_fail = false;
         }

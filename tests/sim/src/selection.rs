@@ -17,6 +17,8 @@ enum Property {
     Nodes(u32),
     Ticket,
     Lockspaces,
+    Remote,
+    Guest,
 }
 
 impl Selector {
@@ -29,6 +31,8 @@ impl Selector {
             Property::Nodes(nodes) => setting.nodes == nodes,
             Property::Ticket => setting.has_ticket,
             Property::Lockspaces => setting.lockspaces > 0,
+            Property::Remote => setting.has_remote,
+            Property::Guest => setting.has_guest,
         }
     }
 }
@@ -46,6 +50,7 @@ impl FromStr for Selector {
             .chain(sizes)
             .chain([("ticket".to_owned(), Property::Ticket)])
             .chain([("lockspaces".to_owned(), Property::Lockspaces)])
+            .chain([("remote".to_owned(), Property::Remote), ("guest".to_owned(), Property::Guest)])
             .unzip();
         let found = names.iter().zip(properties).find(|(known, _)| *known == name);
         found.map(|(_, one)| Self(one)).ok_or_else(|| format!("use one of {}", names.join(", ")))

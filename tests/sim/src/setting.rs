@@ -3,9 +3,11 @@
 use model::NodeId;
 
 use crate::random::Random;
+use crate::state::remotes::{FAR, GUEST, INNER, VM};
 
-/// The resource ids. `first` and `second` form a group.
-pub const RESOURCES: [&str; 4] = ["a", "b", "first", "second"];
+/// The ids of all resources, apart from fence devices and connections. `first` and `second` form a
+/// group. [`Setting::resources`] has those of one cluster.
+pub const RESOURCES: [&str; 7] = ["a", "b", "first", "second", FAR, VM, INNER];
 
 /// The resource whose stop takes up to [`Setting::slow_stop_ms`].
 pub const SLOW_RESOURCE: &str = "b";
@@ -176,6 +178,8 @@ pub struct Setting {
     pub has_ticket: bool,
     /// The number of lockspaces that programs join and leave.
     pub lockspaces: usize,
+    pub has_remote: bool,
+    pub has_guest: bool,
 }
 
 impl Setting {
@@ -214,6 +218,13 @@ impl Setting {
             (5, Pace::Episodes),
         ]);
         let links = chance.weighted(&[(3, 1), (1, 2)]);
+        let (remote, guest) = Random::new(!chance.clone().number()).weighted(&[
+            (15, (false, false)),
+            (2, (true, false)),
+            (1, (false, true)),
+            (2, (true, true)),
+        ]);
+        let is_fixed = kind != Kind::Growing && fencing != Fencing::WrongOutlet;
         Self {
             kind,
             nodes,
@@ -238,11 +249,24 @@ impl Setting {
             has_ticket: kind != Kind::Growing && chance.permille(150),
             // Leave the generator unchanged, so that seeds without lockspaces keep their course.
             lockspaces: Random::new(chance.clone().number()).weighted(&[(14, 0), (3, 2), (3, 3)]),
+            has_remote: remote && is_fixed,
+            // A host without storage may still run the guest, and only one guest is simulated.
+            has_guest: guest && is_fixed && fencing != Fencing::Storage,
         }
+    }
+
+    /// Returns the resources that must run exactly once.
+    pub fn resources(&self) -> Vec<&'static str> {
+        let exists = |id: &&str| match *id {
+            FAR => self.has_remote,
+            VM | INNER => self.has_guest,
+            _ => true,
+        };
+        RESOURCES.into_iter().filter(exists).collect()
     }
 
     /// Returns `true` if sbd runs on `node`.
     pub fn has_sbd(&self, node: NodeId) -> bool {
-        self.fencing.has_sbd() && self.arbitrator != Some(node)
+        self.fencing.has_sbd() && self.arbitrator != Some(node) && node != GUEST
     }
 }

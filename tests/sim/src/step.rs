@@ -20,6 +20,8 @@ pub(crate) enum Step {
     Resize,
     /// A kernel has stopped a lockspace.
     LockspaceStopped,
+    /// A node daemon has begun to connect to a remote node.
+    RemoteDialed,
 }
 
 /// The points that every kind of cluster reaches.

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use membership::heartbeat::Silence;
 use model::{Monotonic, NodeId};
-use node::core::sbd_report;
+use node::core::{Input, RemoteInput, sbd_report};
 use sbd::core::{ClusterState, Effect, Event, Guard};
 use sbd::layout::{Message, Timeouts};
 use sbd::report;
@@ -35,7 +35,7 @@ impl World {
 
     /// Returns `true` if every armed watchdog was fed after the end of the last fault.
     pub(crate) fn are_watchdogs_fed(&self) -> bool {
-        let mut deadlines = self.hosts.values().filter_map(|host| host.sbd.expires_at);
+        let mut deadlines = self.all_hosts().filter_map(|(_, host)| host.sbd.expires_at);
         deadlines.all(|at| at >= self.schedule.faults_end_at + WATCHDOG_MS)
     }
 
@@ -94,25 +94,43 @@ impl World {
         let state = daemon.voucher.report(uptime, &daemon.core, two_node, heard);
         let must_promise =
             daemon.core.view().members.contains_key(&node) && !daemon.core.fencer().is_guarded();
+        let grants_leases = state == Some(ClusterState::Healthy) && daemon.core.owes_leases();
         if let Some(state) = state {
             self.report_to_sbd(node, state);
         }
+        if grants_leases {
+            self.input(node, life, Input::Remote(RemoteInput::Healthy));
+        }
         if must_promise && self.host(node).sbd.is_relied_on {
-            let guard = match self.setting.fencing {
-                Fencing::SbdDisk => report::Protection::Disks,
-                _ => report::Protection::Watchdog { seconds: TIMEOUTS.watchdog, delay_seconds: 0 },
-            };
-            self.input(node, life, sbd_report::watchdog_guarantee(guard, TOKEN_MS));
+            self.input(node, life, sbd_report::watchdog_guarantee(self.sbd_protection(), TOKEN_MS));
+        }
+    }
+
+    /// Returns how sbd protects each host.
+    pub(crate) fn sbd_protection(&self) -> report::Protection {
+        match self.setting.fencing {
+            Fencing::SbdDisk => report::Protection::Disks,
+            _ => report::Protection::Watchdog { seconds: TIMEOUTS.watchdog, delay_seconds: 0 },
         }
     }
 
     /// Sends the node daemon's state to sbd. Returns `true` if sbd received it.
     pub(crate) fn report_to_sbd(&mut self, node: NodeId, state: ClusterState) -> bool {
+        self.report_to_sbd_at(node, Monotonic(self.now), state)
+    }
+
+    /// Like [`Self::report_to_sbd`], for the state at the time `at`.
+    pub(crate) fn report_to_sbd_at(
+        &mut self,
+        node: NodeId,
+        at: Monotonic,
+        state: ClusterState,
+    ) -> bool {
         let now = self.now;
         let sbd = &self.host(node).sbd;
         let listens = sbd.guard.is_some() && sbd.frozen_until <= now;
         if listens {
-            self.sbd_event(node, Event::Cluster { at: Monotonic(now), state });
+            self.sbd_event(node, Event::Cluster { at, state });
         }
         listens
     }
@@ -149,7 +167,12 @@ impl World {
         if self.setting.fencing == Fencing::Watchdog {
             self.causes.excuse_lost_quorum(node, self.hosts.len());
         }
-        let outcome = self.causes.only_split().map_or(Ok(()), |split| split.check_target(node));
+        let is_member = !self.is_remote(node);
+        let outcome = self
+            .causes
+            .only_split()
+            .filter(|_| is_member)
+            .map_or(Ok(()), |split| split.check_target(node));
         self.record_check(outcome);
         self.count_fencing(node);
         if self.setting.fencing == Fencing::SbdDisk && !self.host(node).sbd.has_mail {

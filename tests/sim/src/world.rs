@@ -26,6 +26,7 @@ use crate::setting::{Fencing, Setting};
 use crate::state::device::{DeviceEvent, DeviceHost};
 use crate::state::dlm::{DlmEvent, LockspaceHistory};
 use crate::state::partitions::Leaderless;
+use crate::state::remotes::{GUEST, REMOTE, RemoteEvent, Remotes};
 use crate::state::resizing::{LARGEST, Resizing};
 use crate::state::ticket::TicketManager;
 use crate::step::Step;
@@ -164,6 +165,7 @@ pub(crate) enum SimEvent {
     },
     Device(DeviceEvent),
     Dlm(DlmEvent),
+    Remote(RemoteEvent),
     SbdTick {
         node: NodeId,
         boots: u64,
@@ -236,6 +238,9 @@ pub struct World {
     pub(crate) hosts: BTreeMap<NodeId, Host>,
     /// The hosts that were removed from the cluster. Late events may still refer to them.
     pub(crate) removed_hosts: BTreeMap<NodeId, Host>,
+    /// The hosts of the remote node and the guest node, which are not among `hosts`.
+    pub(crate) remote_hosts: BTreeMap<NodeId, Host>,
+    pub(crate) remotes: Remotes,
     pub(crate) wires: BTreeMap<(NodeId, NodeId), PeerConnection>,
     /// The `(sender, receiver)` pairs whose traffic is cut, each with the number of active faults
     /// that cut it.
@@ -273,6 +278,8 @@ impl World {
         let conf = ConfFile::initial(&setting);
         let host = || Host::new(Some(conf.clone()), setting.fencing != Fencing::Storage);
         let ids: Vec<NodeId> = (1..=setting.nodes).map(NodeId).collect();
+        let remotes = [setting.has_remote.then_some(REMOTE), setting.has_guest.then_some(GUEST)];
+        let remote_host = |id| (id, Host::new(None, setting.fencing != Fencing::Storage));
         let mut world = Self {
             now: 0,
             random,
@@ -282,6 +289,8 @@ impl World {
             numbers: 0,
             hosts: ids.iter().map(|id| (*id, host())).collect(),
             removed_hosts: BTreeMap::new(),
+            remote_hosts: remotes.into_iter().flatten().map(remote_host).collect(),
+            remotes: Remotes::default(),
             setting,
             conf,
             resizing: Resizing::default(),
@@ -314,7 +323,7 @@ impl World {
                 world.wires.insert((from, to), PeerConnection::default());
             }
         }
-        for node in ids {
+        for node in ids.into_iter().chain(world.setting.has_remote.then_some(REMOTE)) {
             let after = world.random.below(1_000);
             world.after(after, SimEvent::PowerOn { node });
         }
@@ -355,7 +364,7 @@ impl World {
 
     /// Reads the wall clock of a host.
     pub(crate) fn wall(&self, node: NodeId) -> WallTime {
-        let offset_ms = self.hosts.get(&node).map_or(0, |host| host.clock_offset_ms);
+        let offset_ms = self.find_host(node).map_or(0, |host| host.clock_offset_ms);
         WallTime(EPOCH_MS + offset_ms) + self.now
     }
 
@@ -376,8 +385,23 @@ impl World {
     }
 
     pub(crate) fn host(&mut self, node: NodeId) -> &mut Host {
-        let host = self.hosts.get_mut(&node).or_else(|| self.removed_hosts.get_mut(&node));
+        let host = self.hosts.get_mut(&node).or_else(|| self.remote_hosts.get_mut(&node));
+        let host = host.or_else(|| self.removed_hosts.get_mut(&node));
         host.unwrap_or_else(|| unreachable!("there is no such host"))
+    }
+
+    /// Returns the host of a cluster node, a remote node or a guest node.
+    pub(crate) fn find_host(&self, node: NodeId) -> Option<&Host> {
+        self.hosts.get(&node).or_else(|| self.remote_hosts.get(&node))
+    }
+
+    /// Returns all hosts that can run resources.
+    pub(crate) fn all_hosts(&self) -> impl Iterator<Item = (&NodeId, &Host)> {
+        self.hosts.iter().chain(&self.remote_hosts)
+    }
+
+    pub(crate) fn is_remote(&self, node: NodeId) -> bool {
+        self.remote_hosts.contains_key(&node)
     }
 
     pub(crate) fn ids(&self) -> Vec<NodeId> {
@@ -453,6 +477,7 @@ impl World {
             }
             SimEvent::Device(event) => self.dispatch_device(event),
             SimEvent::Dlm(event) => self.dispatch_dlm(event),
+            SimEvent::Remote(event) => self.dispatch_remote(event),
             SimEvent::SbdTick { node, boots } => self.sbd_ticks(node, boots),
             SimEvent::WatchdogExpires { node } => self.watchdog_expires(node),
             SimEvent::LoopChecked { node, life } => self.check_loop(node, life),
@@ -491,7 +516,7 @@ impl World {
             | SimEvent::ExecutorWake { node, .. }
             | SimEvent::ExecutorPinged { node, .. }
             | SimEvent::Exited { node, .. } => {
-                self.hosts.get(node)?.executor.as_ref()?.frozen_until
+                self.find_host(*node)?.executor.as_ref()?.frozen_until
             }
             SimEvent::Dlm(DlmEvent::Wake { node, .. } | DlmEvent::Dial { node, .. }) => {
                 self.hosts.get(node)?.dlm.frozen_until

@@ -19,7 +19,8 @@ fn seeds_with(names: &str, count: usize) -> impl Iterator<Item = u64> {
 #[test]
 fn random_clusters_stay_safe_under_faults_and_recover() {
     let mut counts = Counts::default();
-    for seed in (1..=30).chain(seeds_with("ffsplit,4-nodes", 6)).chain(seeds_with("ticket", 6)) {
+    let chosen = [("ffsplit,4-nodes", 6), ("ticket", 6), ("remote,guest,power", 2)];
+    for seed in (1..=30).chain(chosen.into_iter().flat_map(|(names, n)| seeds_with(names, n))) {
         let report = run(order(seed, 400));
         assert_eq!(
             report.failure, None,

@@ -11,6 +11,7 @@ use node::core::NodeCore;
 
 use crate::host::Host;
 use crate::setting::RESOURCES;
+use crate::world::World;
 
 /// Returns `true` if all nodes agree on the membership and on the DC, and the DC is idle.
 pub(crate) fn is_idle(hosts: &BTreeMap<NodeId, Host>, now: impl Fn(NodeId) -> Now) -> bool {
@@ -83,7 +84,6 @@ pub(crate) fn check(
     {
         return Err("the last plan has failed".to_owned());
     }
-    check_resources(hosts)?;
     for (id, core) in &cores {
         if core.dc() != Some(*dc) {
             return Err(format!("n{id} takes {:?} for the DC", core.dc()));
@@ -105,16 +105,39 @@ pub(crate) fn check(
 }
 
 /// Checks that each resource is active on exactly one node.
-pub(crate) fn check_resources(hosts: &BTreeMap<NodeId, Host>) -> Result<(), String> {
-    for name in RESOURCES {
+pub(crate) fn check_resources(world: &World) -> Result<(), String> {
+    for name in world.setting.resources() {
         let resource = ResourceId::from(name);
-        let at: Vec<NodeId> = hosts
-            .iter()
+        let at: Vec<NodeId> = world
+            .all_hosts()
             .filter(|(_, host)| host.active.contains(&resource))
             .map(|(id, _)| *id)
             .collect();
         if at.len() != 1 {
             return Err(format!("{name} is active on {} nodes", at.len()));
+        }
+    }
+    Ok(())
+}
+
+/// Checks that each remote node has a router, and that all nodes know which.
+pub(crate) fn check_remote_nodes(world: &World) -> Result<(), String> {
+    for (remote, host) in &world.remote_hosts {
+        let Some(router) = world.router_of(*remote).filter(|_| !host.gateway.is_leaving) else {
+            return Err(format!("n{remote} has no router, or is leaving"));
+        };
+        let name = format!("n{remote}");
+        for (node, host) in &world.hosts {
+            let now = world.daemon_clocks(*node);
+            let mut waits = host.core.iter().flat_map(|one| one.core.controller().waiting(now));
+            if let Some(why) = waits.find(|why| matches!(why, Waiting::Fencing { .. })) {
+                return Err(format!("n{node} waits: {why:?}"));
+            }
+            let known = host.core.iter().flat_map(|daemon| daemon.core.controller().remote_nodes());
+            let mut connected = known.filter(|one| one.is_connected && one.router == Some(router));
+            if !connected.any(|one| one.name.as_str() == name) {
+                return Err(format!("n{node} does not know that n{router} is connected to {name}"));
+            }
         }
     }
     Ok(())

@@ -28,6 +28,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::NodeId;
 
 use crate::state::partitions::Split;
+use crate::state::remotes::{GUEST, REMOTE};
 
 /// The effect of a fault on its node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -64,6 +65,10 @@ pub(crate) struct Causes {
     has_settled: bool,
     /// The last even split of a cluster with a quorum device.
     split: Option<Split>,
+    /// The remote nodes whose resources the last fault must leave alone.
+    spared: Vec<NodeId>,
+    /// `true` if some nodes may not have the connection to the remote node.
+    restricts_routers: bool,
 }
 
 impl Causes {
@@ -84,9 +89,29 @@ impl Causes {
         self.note_fault();
         self.last_fault_at = now;
         self.harms.push((node, harm));
+        self.spared.clear();
         if matches!(harm, Harm::Serious | Harm::Absence) {
             self.mark_affected(node);
         }
+    }
+
+    /// Records that the last fault must leave the resources on `nodes` alone.
+    pub(crate) fn spare_remote_nodes(&mut self, nodes: &[NodeId]) {
+        self.spared = nodes.to_vec();
+    }
+
+    /// Returns `true` if there was only one fault, which must leave the resources on `node` alone.
+    pub(super) fn spares(&self, node: NodeId) -> bool {
+        self.only_fault().is_some() && self.spared.contains(&node) && !self.is_affected(node)
+    }
+
+    /// Records that some nodes may not have the connection to the remote node.
+    pub(crate) fn restrict_routers(&mut self) {
+        self.restricts_routers = true;
+    }
+
+    pub(super) fn restricts_routers(&self) -> bool {
+        self.restricts_routers
     }
 
     pub(crate) fn note_split(&mut self, split: Split) {
@@ -114,6 +139,7 @@ impl Causes {
         let harmed = self.harms.iter().map(|(node, _)| *node);
         let mut away: BTreeSet<NodeId> = harmed.filter(|node| self.is_affected(*node)).collect();
         away.extend(&self.affected);
+        away.retain(|node| ![REMOTE, GUEST].contains(node));
         let lacks_vote = self.harms.iter().any(|(_, harm)| *harm == Harm::NoVote);
         if 2 * away.len() >= nodes || (lacks_vote && !away.is_empty()) {
             self.mark_affected(node);

@@ -15,6 +15,7 @@ pub(crate) mod one_dc;
 pub(crate) mod one_place;
 pub(crate) mod one_side;
 pub(crate) mod problems_end;
+pub(crate) mod remote_nodes;
 pub(crate) mod restarts;
 pub(crate) mod safe_start;
 pub(crate) mod tickets;

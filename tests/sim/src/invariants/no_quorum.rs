@@ -6,31 +6,33 @@
 //! Exemptions: maintenance mode prevents the stop, and a resource whose stop failed stays active.
 //! Hung processes are covered by invariant 10.
 
-use std::collections::BTreeMap;
-
-use model::{NodeId, ResourceId};
+use model::ResourceId;
 
 use crate::host::Host;
 use crate::setting::RESOURCES;
+use crate::world::World;
 
 /// The maximum time for which a node without quorum may be idle and still have active resources. It
 /// allows for `dc-deadtime` and a slow disk.
 const IDLE_MS: u64 = 5_000;
 
-/// Returns an error if a node without quorum still runs a resource after its partition has been
-/// idle for `IDLE_MS`.
-pub(crate) fn check(
-    hosts: &BTreeMap<NodeId, Host>,
-    now: u64,
-    last_fault_at: u64,
-) -> Result<(), String> {
-    for (node, host) in hosts {
-        let Some(daemon) = host.core.as_ref().filter(|daemon| !daemon.core.view().quorate) else {
-            continue;
-        };
-        let side = daemon.core.view().members.keys().filter_map(|member| hosts.get(member));
+/// The time that a partition without quorum leaves the majority for taking its remote nodes over.
+const TAKEOVER_MS: u64 = 3_000;
+
+/// Returns an error if a node without quorum, or a remote node that it is connected to, still runs a
+/// resource after its partition has been idle for `IDLE_MS`.
+pub(crate) fn check(world: &World) -> Result<(), String> {
+    let limit_ms = IDLE_MS + if world.remote_hosts.is_empty() { 0 } else { TAKEOVER_MS };
+    for (node, host) in world.all_hosts() {
+        let member = world.hosts.get(&world.router_of(*node).unwrap_or(*node));
+        let daemon = member.and_then(|host| host.core.as_ref());
+        let Some(daemon) = daemon.filter(|daemon| !daemon.core.view().quorate) else { continue };
+        let side = daemon.core.view().members.keys().filter_map(|member| world.hosts.get(member));
+        let remotes = world.remote_hosts.values().filter(|host| host.executor.is_some());
         let busy_until = side.map(Host::busy_until).max().unwrap_or(u64::MAX);
-        if now < busy_until.max(last_fault_at).max(daemon.view_at).saturating_add(IDLE_MS) {
+        let busy_until = remotes.map(Host::executor_busy_until).fold(busy_until, u64::max);
+        let since = busy_until.max(world.causes.last_fault_at()).max(daemon.view_at);
+        if world.now < since.saturating_add(limit_ms) {
             continue;
         }
         if let Some(id) = RESOURCES.iter().find(|id| host.active.contains(&ResourceId::from(**id)))

@@ -7,21 +7,16 @@
 //! Exemption: a node without storage access does not count, because storage fencing leaves the node
 //! running by design. [`unfencing`](super::unfencing) checks that access is not restored too early.
 
-use std::collections::BTreeMap;
-
 use model::{NodeId, ResourceId};
 
 use crate::host::Host;
+use crate::world::World;
 
 /// Checks that `resource`, which has just become active on `here`, is not active on another node.
-pub(crate) fn check(
-    hosts: &BTreeMap<NodeId, Host>,
-    resource: &ResourceId,
-    here: NodeId,
-) -> Result<(), String> {
+pub(crate) fn check(world: &World, resource: &ResourceId, here: NodeId) -> Result<(), String> {
     let counts = |host: &Host| host.has_storage && host.active.contains(resource);
-    match hosts.iter().find(|(id, host)| **id != here && counts(host)) {
-        Some((there, _)) if hosts.get(&here).is_some_and(counts) => Err(format!(
+    match world.all_hosts().find(|(id, host)| **id != here && counts(host)) {
+        Some((there, _)) if world.find_host(here).is_some_and(counts) => Err(format!(
             "invariant 1: {resource} became active on n{here} while it is active on n{there}"
         )),
         Some(_) | None => Ok(()),

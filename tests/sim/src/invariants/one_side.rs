@@ -8,6 +8,7 @@
 //! - The invariant is checked only while the split is the only injected fault since the cluster
 //!   settled. After a further fault, the device may rightly choose the other half or none.
 //! - A node whose stop has failed is fenced for that reason, whichever half it is in.
+//! - A remote node belongs to neither half.
 
 use crate::world::World;
 
@@ -23,7 +24,8 @@ pub(crate) fn check(world: &mut World) -> Result<(), String> {
     for (node, host) in &world.hosts {
         let Some(daemon) = &host.core else { continue };
         has_quorum |= daemon.core.view().quorate && daemon.stalled_until <= world.now;
-        for target in daemon.core.fencer().targets().filter_map(|target| target.node) {
+        let targets = daemon.core.fencer().targets().filter_map(|target| target.node);
+        for target in targets.filter(|target| world.hosts.contains_key(target)) {
             if split.half.contains(&target) != split.half.contains(node) {
                 split.check_target(target)?;
             }

@@ -5,13 +5,12 @@
 //! a node that shut down cleanly with resources still running.
 //!
 //! Exemptions:
+//! - A connection to a remote node may start at any time, because it displaces the former one.
 //! - A node without storage access counts as fenced.
 //! - With `stonith-enabled=false` or watchdog-only fencing, no device confirms anything, so a node
 //!   counts as stopped once it is off.
 //! - The same applies with a device on the wrong outlet, whose false confirmation cannot be
 //!   detected if the node is off.
-
-use std::collections::BTreeMap;
 
 use model::{AgentAction, NodeId, Operation, View};
 
@@ -19,18 +18,20 @@ use crate::host::Host;
 use crate::setting::Fencing;
 
 /// Checks that a start command from the DC to `target` is safe.
-pub(crate) fn check(
-    hosts: &BTreeMap<NodeId, Host>,
+pub(crate) fn check<'a>(
+    hosts: impl Iterator<Item = (&'a NodeId, &'a Host)>,
     fencing: Fencing,
     view: &View,
     target: NodeId,
     operation: &Operation,
 ) -> Result<(), String> {
-    if operation.action != AgentAction::Start || operation.agent.class == "stonith" {
+    let is_exempt =
+        operation.agent.class == "stonith" || model::remote::is_connection(&operation.agent);
+    if operation.action != AgentAction::Start || is_exempt {
         return Ok(());
     }
     let resource = &operation.resource;
-    for (there, host) in hosts.iter().filter(|(id, host)| **id != target && host.has_storage) {
+    for (there, host) in hosts.filter(|(id, host)| **id != target && host.has_storage) {
         if host.may_be_active(resource) {
             return Err(format!(
                 "invariant 2: a start of {resource} is sent to n{target} while it may be active on \

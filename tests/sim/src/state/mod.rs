@@ -4,5 +4,6 @@
 pub(crate) mod device;
 pub(crate) mod dlm;
 pub(crate) mod partitions;
+pub(crate) mod remotes;
 pub(crate) mod resizing;
 pub(crate) mod ticket;

@@ -1,0 +1,240 @@
+//! The faults and operator actions that concern the remote node and the guest node.
+//!
+//! Their routers and hosts also suffer all faults of cluster nodes.
+
+use model::NodeId;
+
+use crate::client::AdminRequest;
+use crate::invariants::healthy_node::Harm;
+use crate::network::Directions;
+use crate::setting::Fencing;
+use crate::state::remotes::{self, GUEST, REMOTE, VM};
+use crate::world::{SimEvent, World};
+
+/// The time after which the operator clears a failure that keeps a remote node from being used.
+const CLEANUP_MS: u64 = 3_000;
+
+/// A fault or an operator action that concerns a remote node or a guest node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Fault {
+    /// The host loses its power. For a guest, its virtual machine crashes.
+    PowerLoss,
+    /// The executor is killed and restarts well within the token timeout.
+    ExecutorRestart,
+    /// The executor is killed and may restart after the token timeout.
+    ExecutorOutage,
+    /// The program is paused, sometimes together with sbd.
+    Pause,
+    CableOut,
+    /// Only the traffic between the node and its router is dropped.
+    RouterCut,
+    BrokenConnection,
+    ResourceCrash,
+    /// A resource crashes, and all stops on the node fail for a while.
+    FailingStop,
+    ClockStep,
+    OrderlyStop,
+    /// The operator moves the connection, or the virtual machine of a guest.
+    Move,
+    /// The operator disables the connection, or the virtual machine of a guest, for a while.
+    Disable,
+}
+
+/// The faults with their relative weights.
+const FAULTS: [(u64, Fault); 13] = [
+    (8, Fault::PowerLoss),
+    (5, Fault::ExecutorRestart),
+    (3, Fault::ExecutorOutage),
+    (5, Fault::Pause),
+    (6, Fault::CableOut),
+    (3, Fault::RouterCut),
+    (2, Fault::BrokenConnection),
+    (2, Fault::ResourceCrash),
+    (1, Fault::FailingStop),
+    (2, Fault::ClockStep),
+    (5, Fault::OrderlyStop),
+    (8, Fault::Move),
+    (2, Fault::Disable),
+];
+
+impl Fault {
+    /// Returns `true` if a remote node is expected to survive this fault with `fencing`.
+    fn suits(self, fencing: Fencing) -> bool {
+        match self {
+            Self::ExecutorOutage
+            | Self::Pause
+            | Self::CableOut
+            | Self::RouterCut
+            | Self::Disable
+            | Self::OrderlyStop => !fencing.loses_only_power(),
+            Self::FailingStop => fencing.works(),
+            Self::PowerLoss
+            | Self::ExecutorRestart
+            | Self::BrokenConnection
+            | Self::ResourceCrash
+            | Self::ClockStep
+            | Self::Move => true,
+        }
+    }
+
+    fn harm(self) -> Harm {
+        match self {
+            Self::ExecutorRestart | Self::BrokenConnection => Harm::Restart,
+            Self::OrderlyStop => Harm::Slight,
+            Self::ResourceCrash | Self::ClockStep | Self::Move | Self::Disable => Harm::None,
+            Self::PowerLoss
+            | Self::ExecutorOutage
+            | Self::Pause
+            | Self::CableOut
+            | Self::RouterCut
+            | Self::FailingStop => Harm::Serious,
+        }
+    }
+}
+
+impl World {
+    /// Chooses the target of a fault that would hit `node`. It is often a remote node or its router.
+    pub(crate) fn aim(&mut self, node: NodeId) -> NodeId {
+        let remotes: Vec<NodeId> = self.remote_hosts.keys().copied().collect();
+        // Draw nothing in a cluster without remote nodes, so that its seed keeps its course.
+        if remotes.is_empty() {
+            return node;
+        }
+        let remote = self.random.pick(&remotes).copied().unwrap_or(node);
+        let router = self.router_of(remote).unwrap_or(node);
+        self.random.weighted(&[(3, remote), (3, router), (2, node)])
+    }
+
+    /// Injects a random fault into a remote node or a guest node.
+    pub(crate) fn inject_remote(&mut self, node: NodeId) {
+        let fault = loop {
+            let fault = self.random.weighted(&FAULTS);
+            if fault.suits(self.setting.fencing) {
+                break fault;
+            }
+        };
+        self.note(|| format!("FAULT n{node} {fault:?}"));
+        self.causes.note(self.now, node, fault.harm());
+        self.causes.spare_remote_nodes(if fault == Fault::Move && node == REMOTE {
+            &[REMOTE, GUEST]
+        } else if node == REMOTE {
+            &[GUEST]
+        } else {
+            &[REMOTE]
+        });
+        self.record_fault_duration(0);
+        let resource = if node == GUEST { VM } else { remotes::CONNECTION };
+        match fault {
+            Fault::PowerLoss if node == GUEST => self.crash_vm(),
+            Fault::PowerLoss => {
+                self.power_off(node, "its power went");
+                let end = self.draw_end(200, 9_000);
+                self.at(end, SimEvent::PowerOn { node });
+            }
+            Fault::ExecutorRestart | Fault::ExecutorOutage => {
+                let end =
+                    self.draw_end(10, if fault == Fault::ExecutorRestart { 400 } else { 4_000 });
+                self.kill_executor(node, end - self.now);
+            }
+            Fault::Pause => {
+                let end = self.draw_end(50, 6_000);
+                self.pause_remote(node, end);
+                if self.random.permille(500) && self.host(node).powered {
+                    let sbd = &mut self.host(node).sbd;
+                    sbd.frozen_until = sbd.frozen_until.max(end);
+                }
+            }
+            Fault::CableOut | Fault::RouterCut => {
+                let router = self.router_of(node).filter(|_| fault == Fault::RouterCut);
+                let cuts =
+                    self.cut_remote(node, &router.map_or_else(|| self.ids(), |one| vec![one]));
+                let end = self.draw_end(200, 9_000);
+                self.at(end, SimEvent::CutEnds(cuts));
+            }
+            Fault::BrokenConnection => {
+                if let Some(id) = self.host(node).executor.as_ref().and_then(|one| one.link) {
+                    self.end_at_gateway(id, false);
+                }
+            }
+            Fault::ResourceCrash => self.crash_resource(node),
+            Fault::FailingStop => self.fail_stops(node),
+            Fault::ClockStep => self.step_clock(node),
+            Fault::OrderlyStop => self.stop_remote(node),
+            Fault::Move => {
+                let to = self.any_node();
+                self.client.enqueue(AdminRequest::Prefer(resource, to));
+            }
+            Fault::Disable => {
+                let asked = self.any_node();
+                self.causes.restrict_routers();
+                let enabled = |on| AdminRequest::Enabled(resource, on);
+                self.change(asked, enabled(false), enabled(true));
+            }
+        }
+    }
+
+    fn crash_vm(&mut self) {
+        if let Some(host) = self.remotes.guest_host {
+            self.host(host).active.remove(VM);
+            self.follow_vm(host);
+            self.record_fault_duration(self.setting.monitor_ms);
+        }
+    }
+
+    /// Pauses the program of a remote node until `end`.
+    pub(crate) fn pause_remote(&mut self, node: NodeId, end: u64) {
+        if let Some(executor) = &mut self.host(node).executor {
+            executor.frozen_until = executor.frozen_until.max(end);
+        }
+    }
+
+    fn cut_remote(&mut self, remote: NodeId, from: &[NodeId]) -> Directions {
+        let cuts: Directions = from.iter().map(|node| (*node, remote)).collect();
+        cuts.iter().for_each(|(node, remote)| self.cut(*node, *remote));
+        cuts
+    }
+
+    /// Decides which sides of a partition reach the remote node, and returns the new cuts. `side` is
+    /// not larger than `rest`. With `is_unplugged`, it has lost its cable.
+    pub(crate) fn place_remote(
+        &mut self,
+        side: &[NodeId],
+        rest: &[NodeId],
+        is_unplugged: bool,
+    ) -> Directions {
+        if !self.setting.has_remote {
+            return Vec::new();
+        }
+        let choices = [(2, side), (2, &[][..]), (1, rest)];
+        let without = if is_unplugged { side } else { self.random.weighted(&choices) };
+        self.note(|| format!("  n{REMOTE} is cut off from {without:?}"));
+        if !without.is_empty() && 2 * without.len() >= self.hosts.len() {
+            self.causes.mark_affected(REMOTE);
+        }
+        self.cut_remote(REMOTE, without)
+    }
+
+    /// Has the operator switch the remote node off and confirm that, if no device can fence it. A
+    /// connection that has failed and was stopped starts again only after the fencing.
+    pub(crate) fn confirm_remote_off(&mut self) {
+        let cannot_fence = self.setting.fencing == Fencing::Failing;
+        if self.calm && cannot_fence && self.host(REMOTE).stays_off_until != u64::MAX {
+            self.power_off(REMOTE, "the operator switches it off");
+            let host = self.host(REMOTE);
+            host.lost_with.clear();
+            host.stays_off_until = u64::MAX;
+            self.client.enqueue(AdminRequest::ConfirmOff(REMOTE));
+        }
+    }
+
+    /// Has the operator clear a fatal failure of a connection or of the virtual machine. The cluster
+    /// would otherwise run out of nodes that may connect.
+    pub(crate) fn clean_up_remote_failure(&mut self, resource: &str) {
+        if resource == VM || remotes::named(resource).is_some() {
+            let at = self.record_fault_duration(CLEANUP_MS);
+            self.causes.note_fault();
+            self.causes.restrict_routers();
+            self.at(at, SimEvent::RequestQueued(AdminRequest::Cleanup));
+        }
+    }
+}

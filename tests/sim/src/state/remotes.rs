@@ -1,0 +1,132 @@
+//! The state of the remote node, the guest node and their connections.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use lrmd::core::lease::Lease;
+use model::remote::{FromRemote, Greeting, Hello, Session, ToRemote};
+use model::{NodeId, NodeName};
+
+/// The host of the remote node. Like all hosts, it is named after this number.
+pub(crate) const REMOTE: NodeId = NodeId(11);
+
+/// The host of the guest node, which runs inside [`VM`].
+pub(crate) const GUEST: NodeId = NodeId(12);
+
+/// The connection resource of the remote node.
+pub(crate) const CONNECTION: &str = "n11";
+
+/// The resource that prefers the remote node, and has no other constraint.
+pub(crate) const FAR: &str = "far";
+
+/// The resource that contains the guest node.
+pub(crate) const VM: &str = "vm";
+
+/// The resource that prefers the guest node, and has no other constraint.
+pub(crate) const INNER: &str = "inner";
+
+/// Returns the host of the remote node or guest node with this name.
+pub(crate) fn named(name: &str) -> Option<NodeId> {
+    [REMOTE, GUEST].into_iter().find(|node| name == format!("n{node}"))
+}
+
+/// A scheduled event that concerns remote nodes.
+#[derive(Debug)]
+pub(crate) enum RemoteEvent {
+    /// The frames of a connection arrive, unless a fault holds them back.
+    Flow { connection: u64 },
+    /// Both ends of a connection send a heartbeat and check their timeouts.
+    Beat { connection: u64 },
+    /// The agent of a connection resource asks its node daemon.
+    AgentAsks { node: NodeId, process: u64 },
+    /// The agent of a connection resource has no time left.
+    AgentGivesUp { node: NodeId, process: u64 },
+    /// An executor that is leaving checks whether it still expects a router.
+    LeaveChecked { node: NodeId, life: u64 },
+    /// A gateway reports to sbd, and asks for a lease if that is due.
+    LeaseTick { node: NodeId, life: u64 },
+}
+
+/// A frame from a router to a remote node.
+#[allow(clippy::large_enum_variant, reason = "commands are most of them")]
+#[derive(Debug)]
+pub(crate) enum RouterFrame {
+    Hello(Hello),
+    Message(ToRemote),
+    Bye,
+}
+
+/// A frame from a remote node to a router.
+#[allow(clippy::large_enum_variant, reason = "reports are most of them")]
+#[derive(Debug)]
+pub(crate) enum GatewayFrame {
+    Welcome(Greeting),
+    Message(FromRemote),
+    Displaced,
+}
+
+/// The progress of a connection, as its router sees it.
+#[derive(Debug)]
+pub(crate) enum Progress {
+    /// TCP has not connected yet.
+    Connecting(Hello),
+    /// The handshake waits for a paused process.
+    Accepted(Hello),
+    AwaitsWelcome,
+    Up,
+}
+
+/// One end of a connection.
+#[derive(Debug)]
+pub(crate) struct End<F> {
+    pub(crate) node: NodeId,
+    pub(crate) is_open: bool,
+    pub(crate) heard_at: u64,
+    /// The frames that this end has sent and that have not arrived yet.
+    pub(crate) sent: VecDeque<F>,
+}
+
+impl<F> End<F> {
+    pub(crate) fn new(node: NodeId, is_open: bool, now: u64) -> Self {
+        Self { node, is_open, heard_at: now, sent: VecDeque::new() }
+    }
+}
+
+/// A TCP connection from a router to a remote node, or an attempt to make one.
+#[derive(Debug)]
+pub(crate) struct RemoteConnection {
+    pub(crate) name: NodeName,
+    /// The run of the router's node daemon, and its number for this attempt.
+    pub(crate) life: u64,
+    pub(crate) attempt: u64,
+    pub(crate) began: u64,
+    pub(crate) progress: Progress,
+    pub(crate) router: End<RouterFrame>,
+    pub(crate) gateway: End<GatewayFrame>,
+}
+
+/// The state of the gateway in front of a remote node's executor.
+#[derive(Debug, Default)]
+pub(crate) struct Gateway {
+    /// The newest session, which survives a restart of the program but not a reboot.
+    pub(crate) session: Session,
+    /// The time until which a router is expected, after the last one was lost.
+    pub(crate) expected_until: u64,
+    pub(crate) is_leaving: bool,
+    /// `true` if the current router allows resources to start.
+    pub(crate) is_quorate: bool,
+    pub(crate) lease: Lease,
+    /// The time of the next request for a lease.
+    pub(crate) next_request: u64,
+}
+
+/// The connections to remote nodes, and the place of the guest.
+#[derive(Debug, Default)]
+pub(crate) struct Remotes {
+    pub(crate) connections: BTreeMap<u64, RemoteConnection>,
+    /// The agents that wait for their node daemon, by process, each with its host.
+    pub(crate) asking: BTreeMap<u64, NodeId>,
+    /// The host on which the guest runs.
+    pub(crate) guest_host: Option<NodeId>,
+    /// The time since which the remote node has had no connection to a node with quorum.
+    pub(crate) unreached_since: Option<u64>,
+}
