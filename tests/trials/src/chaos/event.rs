@@ -38,9 +38,16 @@ impl Resource {
     pub(super) const PRIMITIVES: [Self; 4] = [Self::RETURNING, Self("b"), Self("c"), Self("d")];
     /// The clone that runs on every host and is promoted on one.
     pub(super) const PROMOTABLE: Self = Self("p");
+    /// The resource that prefers the remote node and moves back to it.
+    pub(super) const FAR: Self = Self("far");
+    /// The resource that contains the guest node.
+    pub(super) const VM: Self = Self("vm");
+    /// The resource that prefers the guest node and moves back to it.
+    pub(super) const INNER: Self = Self("inner");
 
     fn parse(id: &str) -> Option<Self> {
-        Self::PRIMITIVES.into_iter().chain([Self::PROMOTABLE]).find(|resource| resource.0 == id)
+        let further = [Self::PROMOTABLE, Self::FAR, Self::VM, Self::INNER];
+        Self::PRIMITIVES.into_iter().chain(further).find(|resource| resource.0 == id)
     }
 }
 

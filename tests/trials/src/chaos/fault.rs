@@ -43,6 +43,11 @@ pub(super) enum Fault {
     QnetdRestart,
     /// Only this host cannot reach the quorum device.
     QnetdUnreachable,
+    /// The operator moves the connection to the remote node to this host.
+    MovedConnection,
+    /// The guest on this host is killed.
+    KilledGuest,
+    PausedGuest,
 }
 
 /// The strongest cluster reaction that a fault justifies.
@@ -60,7 +65,7 @@ pub(super) enum Impact {
 
 /// Each fault with its name for `--fault` and its weight in the random choice. Faults that take
 /// long to detect have low weights, to keep runs short.
-pub(super) const FAULTS: [(Fault, &str, usize); 23] = [
+pub(super) const FAULTS: [(Fault, &str, usize); 26] = [
     (Fault::PowerLoss, "power-loss", 8),
     (Fault::CutCable, "cut-cable", 4),
     (Fault::BriefCut, "brief-cut", 4),
@@ -84,6 +89,9 @@ pub(super) const FAULTS: [(Fault, &str, usize); 23] = [
     (Fault::QnetdPowerLoss, "qnetd-power-loss", 6),
     (Fault::QnetdRestart, "qnetd-restart", 4),
     (Fault::QnetdUnreachable, "qnetd-unreachable", 4),
+    (Fault::MovedConnection, "moved-connection", 8),
+    (Fault::KilledGuest, "killed-guest", 3),
+    (Fault::PausedGuest, "paused-guest", 3),
 ];
 
 impl Fault {
@@ -93,7 +101,10 @@ impl Fault {
             | Self::Maintenance
             | Self::QnetdPowerLoss
             | Self::QnetdRestart
-            | Self::QnetdUnreachable => Impact::None,
+            | Self::QnetdUnreachable
+            | Self::MovedConnection
+            | Self::KilledGuest
+            | Self::PausedGuest => Impact::None,
             Self::FullDisk | Self::OrderlyStop => Impact::Leaves,
             Self::PowerLoss
             | Self::PausedHost
@@ -119,10 +130,42 @@ impl Fault {
         matches!(self, Self::QnetdPowerLoss | Self::QnetdRestart | Self::QnetdUnreachable)
     }
 
+    pub(super) fn hits_guest(self) -> bool {
+        matches!(self, Self::KilledGuest | Self::PausedGuest)
+    }
+
+    /// Returns `true` if the fault can also hit a remote node, whose only program counts as its
+    /// node daemon.
+    pub(super) fn can_hit_remote(self) -> bool {
+        matches!(
+            self,
+            Self::PowerLoss
+                | Self::CutCable
+                | Self::BriefCut
+                | Self::UnevenCut
+                | Self::HearsNothing
+                | Self::IsNotHeard
+                | Self::LosesPackets
+                | Self::PausedHost
+                | Self::PausedDaemon
+                | Self::KilledDaemon
+                | Self::OrderlyStop
+        )
+    }
+
+    /// Returns `true` if the fault can break a connection of a node that still has its peers. The
+    /// cluster cannot tell which end of that connection is faulty.
+    pub(super) fn breaks_connections(self) -> bool {
+        matches!(self, Self::LosesPackets | Self::LosesLargePackets)
+    }
+
     /// Returns `true` if the fault exists in such a cluster, and the cluster can recover from it.
     pub(super) fn applies_to(self, layout: Layout) -> bool {
         match self {
             Self::EvenSplit => layout.breaks_ties(),
+            Self::MovedConnection | Self::KilledGuest | Self::PausedGuest => {
+                layout.remote().is_some()
+            }
             _ if self.hits_qnetd() => layout.kind.has_device(),
             // A single node has no links, and no peer that could fence it.
             _ => layout.nodes > 1 || !(self.impact() == Impact::LinkFails || self.is_permanent()),
@@ -197,6 +240,9 @@ impl fmt::Display for Fault {
             Self::QnetdPowerLoss => "has a quorum device without power",
             Self::QnetdRestart => "has a quorum device whose server is stopped",
             Self::QnetdUnreachable => "cannot reach the quorum device",
+            Self::MovedConnection => "is given the connection to the remote node",
+            Self::KilledGuest => "has its guest killed",
+            Self::PausedGuest => "has a guest that stands still",
         })
     }
 }

@@ -13,6 +13,7 @@ use super::disk::{disk_of, fill};
 use super::event::{HostId, Resource};
 use super::fault::Fault;
 use super::judge::Judge;
+use super::remotes::{KILL_GUEST, PAUSE_GUEST, REMOTE_DAEMON, RESUME_GUEST};
 use super::testbed::Testbed;
 use super::writers::reap;
 use lab::{LabError, Partition, io_error};
@@ -28,6 +29,7 @@ const UNEVEN_LEAD: Duration = Duration::from_millis(400);
 pub(super) struct Injection {
     pub(super) host: HostId,
     pub(super) fault: Fault,
+    is_remote: bool,
     /// A unique name for this fault's packet filter and files, so that faults can overlap.
     tag: String,
     /// The PID of the host's init process, which identifies the boot that the fault hit.
@@ -53,6 +55,7 @@ impl Injection {
         let mut injection = Self {
             host,
             fault,
+            is_remote: bed.layout.remote() == Some(host),
             tag: format!("chaos{number}"),
             boot: bed.host(host).init_pid(),
             duration,
@@ -69,11 +72,9 @@ impl Injection {
 
     fn apply(&mut self, bed: &mut Testbed) -> Result<(), LabError> {
         let host = self.host;
+        let daemon = if self.is_remote { REMOTE_DAEMON } else { NODE_DAEMON };
         match self.fault {
-            Fault::PowerLoss => {
-                let name = host.to_string();
-                bed.cluster.lab.host(&name)?.crash_and(|| bed.journal.record_host_lost(&name))?
-            }
+            Fault::PowerLoss => bed.power_off(host),
             Fault::CutCable | Fault::BriefCut => bed.host(host).cut(0),
             Fault::UnevenCut => self.cut_unevenly(bed),
             Fault::HearsNothing => self.filter(bed, &chain("input", "iifname eth0 drop")),
@@ -88,8 +89,8 @@ impl Injection {
                 self.filter(bed, &chain("input", "tcp dport 5405 drop; tcp sport 5405 drop"))
             }
             Fault::PausedHost => bed.host(host).pause(),
-            Fault::PausedDaemon => self.stop_process(bed, NODE_DAEMON),
-            Fault::KilledDaemon => bed.host(host).kill(NODE_DAEMON).map(drop),
+            Fault::PausedDaemon => self.stop_process(bed, daemon),
+            Fault::KilledDaemon => bed.host(host).kill(daemon).map(drop),
             Fault::KilledExecutor => bed.host(host).kill(EXECUTOR).map(drop),
             Fault::HungExecutor => {
                 self.stop_process(bed, EXECUTOR)?;
@@ -98,6 +99,17 @@ impl Injection {
                     .map(drop)
             }
             Fault::FullDisk => fill(&self.ballast(bed)).map_err(io_error("fill a disk")),
+            Fault::OrderlyStop if self.is_remote => {
+                self.stopped = bed.host(host).processes_like(daemon)?;
+                self.signal(Signal::SIGTERM);
+                Ok(())
+            }
+            Fault::MovedConnection => bed.layout.remote().map_or(Ok(()), |remote| {
+                self.spawn(bed, host, &format!("crm_resource --move -r {remote} --node {host}"))
+            }),
+            // The cluster may have stopped the guest just now.
+            Fault::KilledGuest => bed.cluster.run(host.0, KILL_GUEST).map(drop),
+            Fault::PausedGuest => bed.cluster.run(host.0, PAUSE_GUEST).map(drop),
             Fault::OrderlyStop => self.spawn(bed, host, "pcs cluster stop --force"),
             Fault::Maintenance => self.spawn(bed, host, "pcs property set maintenance-mode=true"),
             Fault::StopInMaintenance => {
@@ -186,7 +198,16 @@ impl Injection {
 
     /// Returns `true` if the fault ends at a known time, independent of the cluster.
     pub(super) fn is_timed(&self) -> bool {
-        self.commands.is_none() && !self.fault.is_permanent()
+        self.commands.is_none() && !self.fault.is_permanent() && !self.shuts_remote_down()
+    }
+
+    /// Returns `true` for the orderly stop of a remote node, whose host is then switched off.
+    fn shuts_remote_down(&self) -> bool {
+        self.is_remote && self.fault == Fault::OrderlyStop && !self.stopped.is_empty()
+    }
+
+    fn have_stopped_ended(&self) -> bool {
+        self.stopped.iter().all(|pid| kill(*pid, None).is_err())
     }
 
     fn is_same_boot(&self, bed: &Testbed) -> bool {
@@ -198,7 +219,8 @@ impl Injection {
     pub(super) fn is_over(&self, bed: &Testbed, judge: &Judge) -> bool {
         let has_expired = self.commands.is_none() && self.since.elapsed() >= self.duration;
         match self.fault {
-            Fault::HungExecutor => self.stopped.iter().all(|pid| kill(*pid, None).is_err()),
+            Fault::HungExecutor => self.have_stopped_ended(),
+            _ if self.shuts_remote_down() => self.have_stopped_ended(),
             // End the fault on time if the node has no resources, because the cluster need not
             // fence such a node.
             Fault::NoMessages if has_expired && judge.is_empty(self.host) => true,
@@ -235,6 +257,8 @@ impl Injection {
             }
             Fault::QnetdRestart => return bed.on_qnetd("pcs qdevice start net"),
             _ if !self.is_same_boot(bed) => Ok(()),
+            _ if self.shuts_remote_down() => bed.power_off(self.host),
+            Fault::PausedGuest => bed.cluster.run(self.host.0, RESUME_GUEST).map(drop),
             Fault::CutCable | Fault::BriefCut => bed.host(self.host).reconnect(0),
             Fault::UnevenCut
             | Fault::HearsNothing
@@ -257,7 +281,9 @@ impl Injection {
             | Fault::HungExecutor
             | Fault::OrderlyStop
             | Fault::Maintenance
-            | Fault::StopInMaintenance => Ok(()),
+            | Fault::StopInMaintenance
+            | Fault::MovedConnection
+            | Fault::KilledGuest => Ok(()),
         };
         bed.unless_off(self.host, undone).map(drop)
     }

@@ -4,7 +4,7 @@ use std::fmt;
 
 use clap::ValueEnum;
 
-use super::event::HostId;
+use super::event::{HostId, Resource};
 
 /// A kind of cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -21,6 +21,8 @@ pub(super) enum Kind {
     TieBreaker,
     /// Gains or loses a node before each round, between one node and all
     Growing,
+    /// With a remote node and a guest node
+    Remote,
 }
 
 impl Kind {
@@ -29,7 +31,7 @@ impl Kind {
         match self {
             Self::Plain => &[2, 3, 5],
             Self::Ffsplit | Self::Lms => &[2, 4],
-            Self::Arbitrator => &[3],
+            Self::Arbitrator | Self::Remote => &[3],
             Self::TieBreaker => &[4],
             Self::Growing => &[5],
         }
@@ -73,6 +75,33 @@ impl Layout {
         (self.kind == Kind::Arbitrator).then(|| HostId(self.nodes - 1))
     }
 
+    /// Returns the host of the remote node, which follows the last node.
+    pub(super) fn remote(self) -> Option<HostId> {
+        (self.kind == Kind::Remote).then_some(HostId(self.nodes))
+    }
+
+    /// Returns the guest node. It is named like the next host, but the lab has no such host.
+    pub(super) fn guest(self) -> Option<HostId> {
+        (self.kind == Kind::Remote).then_some(HostId(self.nodes + 1))
+    }
+
+    /// Returns the hosts of the nodes and of the remote node.
+    pub(super) fn machines(self) -> impl Iterator<Item = HostId> + Clone {
+        self.hosts().chain(self.remote())
+    }
+
+    /// Returns the resources that prefer the remote node and the guest node, each with that node.
+    pub(super) fn homes(self) -> impl Iterator<Item = (Resource, HostId)> {
+        let homes = [(Resource::FAR, self.remote()), (Resource::INNER, self.guest())];
+        homes.into_iter().filter_map(|(resource, home)| Some((resource, home?)))
+    }
+
+    /// Returns the resources that run on one host.
+    pub(super) fn primitives(self) -> impl Iterator<Item = Resource> {
+        let further = self.homes().map(|(resource, _)| resource);
+        Resource::PRIMITIVES.into_iter().chain(further).chain(self.guest().map(|_| Resource::VM))
+    }
+
     /// Returns the number of nodes that run resources. They are the first hosts.
     pub(super) fn workers(self) -> usize {
         self.nodes - usize::from(self.arbitrator().is_some())
@@ -86,7 +115,8 @@ impl Layout {
     /// Returns `true` if the nodes that run resources can split evenly, and a third vote or a tie
     /// breaker then selects one half.
     pub(super) fn breaks_ties(self) -> bool {
-        !matches!(self.kind, Kind::Plain | Kind::Growing) && self.workers().is_multiple_of(2)
+        !matches!(self.kind, Kind::Plain | Kind::Growing | Kind::Remote)
+            && self.workers().is_multiple_of(2)
     }
 
     /// Returns `true` if `host` is in the half that begins with `first`.
@@ -100,8 +130,8 @@ impl Layout {
         let device_votes = match self.kind {
             Kind::Ffsplit => 1,
             Kind::Lms => self.nodes - 1,
-            Kind::Plain | Kind::Growing if self.nodes == 2 => return left > 0,
-            Kind::Plain | Kind::Growing | Kind::Arbitrator | Kind::TieBreaker => 0,
+            Kind::Plain | Kind::Growing | Kind::Remote if self.nodes == 2 => return left > 0,
+            Kind::Plain | Kind::Growing | Kind::Arbitrator | Kind::TieBreaker | Kind::Remote => 0,
         };
         let votes = left + if has_device { device_votes } else { 0 };
         2 * left >= self.nodes && 2 * votes > self.nodes + device_votes
@@ -113,6 +143,7 @@ impl fmt::Display for Layout {
         match self.kind {
             Kind::Plain => write!(f, "{} nodes", self.nodes),
             Kind::Growing => write!(f, "1 to {} nodes", self.nodes),
+            Kind::Remote => write!(f, "{} nodes, a remote node and a guest", self.nodes),
             kind => write!(f, "{} nodes with {kind}", self.nodes),
         }
     }

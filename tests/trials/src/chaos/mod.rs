@@ -12,6 +12,7 @@ mod inject;
 mod judge;
 mod layout;
 mod observer;
+mod remotes;
 mod report;
 mod round;
 mod scenario;
@@ -39,7 +40,7 @@ use lab::enter;
 /// The clusters to test if neither `--cluster` nor `--nodes` is given.
 const CLUSTERS: [(Kind, u8); 8] = [
     (Kind::Plain, 2),
-    (Kind::Plain, 3),
+    (Kind::Remote, 3),
     (Kind::Plain, 5),
     (Kind::Ffsplit, 2),
     (Kind::Lms, 4),
@@ -219,6 +220,6 @@ mod tests {
             runs.fetch_add(1, Ordering::Relaxed);
             layout.kind != Kind::Plain
         });
-        assert_eq!((runs.into_inner(), failures), (8, 3));
+        assert_eq!((runs.into_inner(), failures), (8, 2));
     }
 }

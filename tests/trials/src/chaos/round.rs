@@ -254,16 +254,29 @@ impl Round<'_> {
             Victim::Actor => at.map(|(_, actor)| actor),
             Victim::First => self.first_victim(),
             Victim::Neighbor => self.first_victim().map(|first| HostId(first.0 + 1)),
+            Victim::Remote => self.runner.bed.layout.remote(),
+            // The connection moves to the node after its router.
+            Victim::Router => {
+                let moves = usize::from(strike.fault == Fault::MovedConnection);
+                self.runner.bed.router().map(|router| HostId(router.0 + moves))
+            }
         };
         let bed = &self.runner.bed;
         let mut candidates =
             bed.hosts().cycle().skip(wanted.map_or(0, |host| host.0)).take(bed.hosts().count());
         let PlannedFault { fault, duration, .. } = strike;
         let exempt = bed.layout.arbitrator().filter(|_| fault.needs_worker());
-        let Some(host) = candidates.find(|host| bed.host(*host).is_up() && Some(*host) != exempt)
-        else {
-            return Ok(());
+        let remote = bed.layout.remote().filter(|remote| {
+            wanted == Some(*remote) && fault.can_hit_remote() && bed.host(*remote).is_up()
+        });
+        let host = if fault.hits_guest() {
+            self.runner.judge.guest_host()
+        } else {
+            remote.or_else(|| {
+                candidates.find(|host| bed.host(*host).is_up() && Some(*host) != exempt)
+            })
         };
+        let Some(host) = host else { return Ok(()) };
         self.announce(Event::FaultBegan { host, fault })?;
         self.record.faults.push((host, strike, at.map(|(step, _)| step)));
         if fault == Fault::HungExecutor {
@@ -311,7 +324,7 @@ impl Round<'_> {
     }
 
     fn boot_hosts(&mut self) -> Result<(), Abort> {
-        for host in self.runner.bed.hosts() {
+        for host in self.runner.bed.layout.machines() {
             if self.runner.bed.host(host).is_up() {
                 continue;
             }
@@ -341,7 +354,8 @@ impl Round<'_> {
             let may_be_stopped =
                 matches!(strike.fault, Fault::OrderlyStop | Fault::StopInMaintenance)
                     || (strike.fault == Fault::FullDisk && bed.hosts().count() == 2);
-            if may_be_stopped && !bed.runs(*host, NODE_DAEMON) {
+            if may_be_stopped && bed.layout.remote() != Some(*host) && !bed.runs(*host, NODE_DAEMON)
+            {
                 bed.output(*host, "pcs cluster start");
             }
         }

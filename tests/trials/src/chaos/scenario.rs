@@ -103,6 +103,9 @@ pub(super) enum Victim {
     First,
     /// The host after the one that the round's first fault hit.
     Neighbor,
+    Remote,
+    /// The node that has the connection to the remote node.
+    Router,
 }
 
 /// A fault to inject, with its target host and duration.
@@ -143,9 +146,18 @@ impl Scenario {
         // If a second fault is planned, usually make the first one a node loss. Most points of a
         // recovery are reached only then.
         let needs_loss = step.is_some() && random.below(5) != 0;
-        let drawn = random.fault(layout, |fault| !needs_loss || fault.silences());
+        // The rounds take turns, so that even three of them hit a remote node, a router and a guest.
+        let turn = layout.remote().map_or(0, |_| round % 4);
+        let drawn = random.fault(layout, |fault| match turn {
+            1 if !fault.can_hit_remote() => false,
+            2 if fault.hits_guest() => false,
+            3 => fault.hits_guest(),
+            _ => !needs_loss || fault.silences(),
+        });
         let any = Victim::Host(HostId(random.below(nodes)));
         let victim = match step {
+            _ if turn == 1 => Victim::Remote,
+            _ if turn == 2 => Victim::Router,
             Some(Step::PromoteBegun) => Victim::Promoted,
             // To cause a stop, hit the host that one resource prefers. That resource is stopped
             // elsewhere when the host returns.
@@ -156,7 +168,7 @@ impl Scenario {
         let first = random.strike(first.unwrap_or(drawn), victim, shortest_ms);
 
         let fault = random.fault(layout, |fault| fault.combines_with(first.fault));
-        let other = Victim::Host(HostId(random.below(nodes)));
+        let other = Victim::Host(HostId(random.below(layout.machines().count())));
         let victim = match step {
             Some(_) => {
                 random.pick(&[Victim::Actor, Victim::Actor, Victim::Dc, Victim::First, other])
@@ -210,7 +222,10 @@ impl Random {
     fn strike(&mut self, fault: Fault, victim: Victim, shortest_ms: u64) -> PlannedFault {
         let duration = match fault {
             Fault::BriefCut | Fault::UnevenCut => self.millis(TOKEN_MS - 150, TOKEN_MS + 150),
-            Fault::KilledDaemon | Fault::KilledExecutor => Duration::ZERO,
+            Fault::KilledDaemon
+            | Fault::KilledExecutor
+            | Fault::KilledGuest
+            | Fault::MovedConnection => Duration::ZERO,
             // The pause may exceed the five seconds for which a stalled daemon still sends
             // heartbeats.
             Fault::PausedDaemon => self.millis(shortest_ms, 7 * TOKEN_MS),
@@ -237,6 +252,7 @@ mod tests {
     use super::*;
 
     const LAYOUT: Layout = Layout { kind: Kind::Lms, nodes: 4 };
+    const REMOTE: Layout = Layout { kind: Kind::Remote, nodes: 3 };
 
     #[test]
     fn a_round_depends_on_its_seed_and_number_only() {
@@ -247,8 +263,8 @@ mod tests {
 
     #[test]
     fn every_fault_step_and_device_is_drawn() {
-        let rounds: Vec<Scenario> =
-            (1..=1000).map(|round| Scenario::draw(1, LAYOUT, round, None)).collect();
+        let draw = |layout| (1..=1000).map(move |round| Scenario::draw(1, layout, round, None));
+        let rounds: Vec<Scenario> = [LAYOUT, REMOTE].into_iter().flat_map(draw).collect();
         let seconds = || rounds.iter().filter_map(|round| round.second);
         for (fault, name, _) in FAULTS {
             assert!(rounds.iter().any(|round| round.first.fault == fault), "{name}");
@@ -263,6 +279,16 @@ mod tests {
         assert!(rounds.iter().any(|round| matches!(round.device, Device::Failing(_))));
         let mut simultaneous = rounds.iter().filter_map(|round| round.simultaneous);
         assert!(simultaneous.any(|strike| strike.victim == Victim::Neighbor));
+    }
+
+    #[test]
+    fn three_rounds_hit_the_remote_node_its_router_and_the_guest() {
+        for seed in 1..=20 {
+            let [one, two, three] =
+                [1, 2, 3].map(|round| Scenario::draw(seed, REMOTE, round, None).first);
+            assert!(one.victim == Victim::Remote && one.fault.can_hit_remote());
+            assert!(two.victim == Victim::Router && three.fault.hits_guest());
+        }
     }
 
     #[test]

@@ -8,6 +8,7 @@ use super::event::{HostId, Resource};
 use super::judge::Judge;
 use super::layout::{Kind, Layout};
 use super::observer::Observer;
+use super::remotes;
 use super::scenario::TOKEN_MS;
 use super::violation::{Symptom, Violation};
 use super::writers::Writers;
@@ -48,16 +49,17 @@ impl Testbed {
         let directory = enter::directory();
         let journal = Journal::install(&directory)?;
         journal.install_promotable()?;
+        full.guest().map_or(Ok(()), |guest| remotes::install_agent(journal.path(), guest))?;
         let noted = journal.clone();
         // Record each power-off in the test agent's journal. Otherwise a failover would look like a
         // resource that is active twice.
         let power =
             PowerSwitch::install(&directory, move |host| drop(noted.record_host_lost(host)))?;
         power.record_in(journal.path()).map_err(io_error("connect the switch to the journal"))?;
-        for host in full.hosts() {
+        for host in full.machines() {
             mount_disk(&directory, &host.to_string())?;
         }
-        let nodes = u8::try_from(full.nodes).unwrap_or(u8::MAX);
+        let nodes = u8::try_from(full.machines().count()).unwrap_or(u8::MAX);
         let plan = ClusterPlan { nodes, links: 1, token_ms: Some(TOKEN_MS), own_agents: false };
         let mut cluster = Cluster::boot(plan, program, &directory)?;
         let options =
@@ -72,7 +74,7 @@ impl Testbed {
             cluster.must(0, &line)?;
         }
         let mut writers = Writers::new(directory);
-        for host in full.hosts() {
+        for host in full.machines() {
             writers.start(&cluster, host)?;
         }
         Ok(Self { layout, cluster, qnetd, power, journal, writers })
@@ -128,6 +130,18 @@ impl Testbed {
         }
     }
 
+    /// Cuts the power of a host, and records that in the journal.
+    pub(super) fn power_off(&mut self, host: HostId) -> Result<(), LabError> {
+        let name = host.to_string();
+        self.cluster.lab.host(&name)?.crash_and(|| self.journal.record_host_lost(&name))?
+    }
+
+    /// Returns the node that has the connection to the remote node.
+    pub(super) fn router(&self) -> Option<HostId> {
+        let line = format!("crm_resource --locate -r {}", self.layout.remote()?);
+        hosts_named_in(&self.output(HostId(0), &line)).first().copied()
+    }
+
     /// Powers on a host without starting any daemon.
     pub(super) fn power_on(&mut self, host: HostId) -> Result<(), LabError> {
         let booted = self.cluster.lab.host(&host.to_string())?.boot();
@@ -178,7 +192,7 @@ impl Testbed {
         if self.qnetd.iter().any(|qnetd| !qnetd.votes_for(&self.cluster, self.layout.nodes)) {
             return Err(Symptom::VotesMissing);
         }
-        for resource in Resource::PRIMITIVES.into_iter().chain([Resource::PROMOTABLE]) {
+        for resource in self.layout.primitives().chain([Resource::PROMOTABLE]) {
             let located = self.output(HostId(0), &format!("crm_resource --locate -r {resource}"));
             let (shown, actual) =
                 (hosts_named_in(&located), Vec::from_iter(judge.hosts_of(resource)));
@@ -234,9 +248,8 @@ fn configuration(layout: Layout) -> Vec<String> {
     lines.extend(
         layout.arbitrator().map(|host| format!("pcs cluster node add {host} --arbitrator {JOIN}")),
     );
-    lines.extend(Resource::PRIMITIVES.map(|id| {
-        format!("pcs resource create {id} ocf:test:journal {AGENT_TIMES} op monitor interval=2s")
-    }));
+    let agent = format!("ocf:test:journal {AGENT_TIMES} op monitor interval=2s");
+    lines.extend(Resource::PRIMITIVES.map(|id| format!("pcs resource create {id} {agent}")));
     lines.push("pcs resource group add both c d".to_owned());
     lines.push(format!("pcs constraint location {returning} prefers {}=1000", layout.preferred()));
     lines.extend(HostId::all(layout.workers()).map(promotion_score));
@@ -244,6 +257,13 @@ fn configuration(layout: Layout) -> Vec<String> {
         "pcs resource create {promotable} ocf:test:roles {AGENT_TIMES} op monitor interval=2s role=Promoted \
          op monitor interval=3s role=Unpromoted promotable"
     ));
+    if layout.remote().is_some() {
+        let avoid = |id: &str| {
+            format!("pcs constraint location {id} rule score=-INFINITY '#kind' ne cluster")
+        };
+        lines.extend(["a", "b", "both", "p-clone"].map(avoid));
+        lines.extend(remotes::configuration(layout, &agent));
+    }
     lines
 }
 

@@ -53,7 +53,9 @@ impl Judge {
             Event::ActionBegan { host, resource, action } => self.begin(host, resource, action)?,
             Event::ActionEnded { host, resource, action: Action::Stop }
             | Event::ResourceDied { host, resource } => {
-                self.instances.remove(&(resource, host));
+                if self.instances.remove(&(resource, host)).is_some() && resource == Resource::VM {
+                    self.end_guest();
+                }
             }
             // Record the resource as active and idle. If it died during the action, any action
             // except a demotion has made it active again.
@@ -68,8 +70,10 @@ impl Judge {
             }
             Event::Fenced { target, .. } => self.causes.attribute_fencing(target)?,
             Event::PoweredOff { host } => {
-                self.instances.retain(|(_, other), _| *other != host);
-                self.off.insert(host);
+                if self.instances.contains_key(&(Resource::VM, host)) {
+                    self.end_guest();
+                }
+                self.switch_off(host);
                 self.causes.lose_requests(host);
             }
             Event::Booted { host } => {
@@ -86,6 +90,22 @@ impl Judge {
         Ok(())
     }
 
+    fn switch_off(&mut self, host: HostId) {
+        self.instances.retain(|(_, other), _| *other != host);
+        self.off.insert(host);
+    }
+
+    /// Records that the guest is off. Even a killed guest counts as running until its resource is
+    /// stopped or its host is off, because only that tells the cluster.
+    fn end_guest(&mut self) {
+        self.causes.layout.guest().into_iter().for_each(|guest| self.switch_off(guest));
+    }
+
+    /// Returns the host that runs the guest.
+    pub(super) fn guest_host(&self) -> Option<HostId> {
+        self.hosts_of(Resource::VM).next()
+    }
+
     fn begin(&mut self, host: HostId, resource: Resource, action: Action) -> Result<(), Violation> {
         if self.causes.layout.arbitrator() == Some(host) {
             return Err(Violation::ActionOnArbitrator { resource, host });
@@ -98,6 +118,10 @@ impl Judge {
                 if let Some(other) = other.filter(|_| resource != Resource::PROMOTABLE) {
                     return Err(Violation::ActiveTwice { resource, hosts: [other, host] });
                 }
+                if let Some(guest) = self.causes.layout.guest().filter(|_| resource == Resource::VM)
+                {
+                    self.off.remove(&guest);
+                }
             }
             Action::Promote => {
                 if let Some(other) = self.promoted().filter(|other| *other != host) {
@@ -107,7 +131,12 @@ impl Judge {
             }
             Action::Stop | Action::Demote if known.is_none() => return Ok(()),
             Action::Stop | Action::Demote => {
-                if !self.causes.justify_move(resource, host) {
+                // What justifies a move of the guest also justifies the stops inside it.
+                let guest_host =
+                    self.guest_host().filter(|_| self.causes.layout.guest() == Some(host));
+                let (moved, from) =
+                    guest_host.map_or((resource, host), |from| (Resource::VM, from));
+                if !self.causes.justify_move(moved, from) {
                     return Err(Violation::NeedlessMove { resource, host });
                 }
                 if resource != Resource::RETURNING && self.causes.is_split_evenly() {
@@ -141,13 +170,14 @@ impl Judge {
         }
         let required = HostId::all(self.causes.layout.workers())
             .map(|host| (Resource::PROMOTABLE, host))
-            .chain([(Resource::RETURNING, self.causes.layout.preferred())]);
+            .chain([(Resource::RETURNING, self.causes.layout.preferred())])
+            .chain(self.causes.layout.homes());
         for (resource, host) in required {
             if !self.instances.contains_key(&(resource, host)) {
                 return Err(Symptom::NotRunningOn { resource, host });
             }
         }
-        for resource in Resource::PRIMITIVES {
+        for resource in self.causes.layout.primitives() {
             self.hosts_of(resource).next().ok_or(Symptom::NotRunning { resource })?;
         }
         self.promoted().map(drop).ok_or(Symptom::NotPromoted)
@@ -231,7 +261,10 @@ impl Causes {
                 && (*fault != Fault::FullDisk || self.layout.nodes <= 2)
         });
         let returns = resource == Resource::RETURNING && self.may_leave(self.layout.preferred());
-        is_hit || returns || self.may_lose_quorum()
+        let goes_home = self.layout.homes().any(|(one, home)| one == resource && home != host);
+        let guest_is_hit =
+            resource == Resource::VM && self.faults.iter().any(|(_, fault)| fault.hits_guest());
+        is_hit || returns || goes_home || guest_is_hit || self.may_lose_quorum()
     }
 
     /// Returns the indexes of the faults that justify fencing `target`. Faults that affect only
@@ -244,7 +277,8 @@ impl Causes {
         let justifies = |(victim, fault): (HostId, Fault)| {
             let fails =
                 fault.impact() >= Impact::Fails || (fault == Fault::OrderlyStop && stop_is_unclean);
-            self.splits(fault) || (victim == target && fails)
+            let is_other_end = self.layout.remote() == Some(target) && fault.breaks_connections();
+            self.splits(fault) || (victim == target && fails) || is_other_end
         };
         let mut found: Vec<usize> =
             (0..self.faults.len()).filter(|index| justifies(self.faults[*index])).collect();
@@ -253,7 +287,8 @@ impl Causes {
     }
 
     fn request(&mut self, by: HostId, target: HostId) -> Result<(), Violation> {
-        if self.failures_of(target).is_empty() || self.layout.arbitrator() == Some(target) {
+        let is_exempt = [self.layout.arbitrator(), self.layout.guest()].contains(&Some(target));
+        if self.failures_of(target).is_empty() || is_exempt {
             return Err(Violation::HealthyNodeFenced { by, target });
         }
         self.requests.insert((by, target));

@@ -250,3 +250,33 @@ fn the_removal_of_a_node_justifies_only_stops_on_that_node() {
     assert!(judged("ser1 b stop begin").is_err());
     assert!(judged("ser1 ser3 fence begin").is_err());
 }
+
+/// Like [`verdict`], for three nodes with the remote node ser4 and the guest ser5 on ser2.
+fn remote_verdict(faults: &[(HostId, Fault)], journal: &str) -> Result<(), Violation> {
+    let mut judge = cluster_of(Layout { kind: Kind::Remote, nodes: 3 }, faults);
+    for action in ["ser4 far start", "ser2 vm start", "ser5 inner start"] {
+        replay(&mut judge, &format!("{action} begin; {action} end")).unwrap();
+    }
+    judge.check_placement().unwrap();
+    replay(&mut judge, journal)
+}
+
+#[test]
+fn the_loss_of_a_node_justifies_nothing_on_the_remote_node() {
+    let lost = [(SER1, Fault::PowerLoss)];
+    let moved = Violation::NeedlessMove { resource: Resource::FAR, host: SER4 };
+    assert_eq!(remote_verdict(&lost, "ser4 far stop begin"), Err(moved));
+    let fenced = Violation::HealthyNodeFenced { by: SER2, target: SER4 };
+    assert_eq!(remote_verdict(&lost, &fencing(SER2, SER4)), Err(fenced));
+    assert_eq!(remote_verdict(&[(SER4, Fault::CutCable)], &fencing(SER2, SER4)), Ok(()));
+}
+
+#[test]
+fn a_guest_runs_until_its_resource_has_stopped_or_its_host_is_off() {
+    let (killed, start) = ([(SER2, Fault::KilledGuest)], "ser1 inner start begin");
+    assert!(matches!(remote_verdict(&killed, start), Err(Violation::ActiveTwice { .. })));
+    let stopped = format!("ser2 vm stop begin; ser2 vm stop end; {start}");
+    assert_eq!(remote_verdict(&killed, &stopped), Ok(()));
+    assert!(matches!(remote_verdict(&[], &stopped), Err(Violation::NeedlessMove { .. })));
+    assert_eq!(remote_verdict(&[], &format!("ser2 * lost end; {start}")), Ok(()));
+}
