@@ -432,6 +432,9 @@ impl Controller {
         let presence = Presence::Member(member.since());
         self.quarantined_node_joined(node);
         self.remote_joined(node);
+        let was_active =
+            self.records.get(node).is_some_and(|one| one.may_run() && one.boot == boot);
+        let is_blank = records.is_empty();
         let name = self.name(node);
         let before = self.history_of(node);
         let failures = self.uncounted_failures(node, boot, &records);
@@ -458,6 +461,7 @@ impl Controller {
         let has_changed =
             !status::same_history(before.as_deref(), self.history_of(node).as_deref());
         if first || has_changed {
+            self.note_empty_history(node, was_active && is_blank);
             // Discard any plan that is being computed, because it could start or promote a resource
             // that is active on this node.
             self.planning.discard_pending_plan();

@@ -1,15 +1,17 @@
 //! Decides whether a remote node needs a fence device, and records the end of guest nodes.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
-use model::{NodeId, ResourceId};
+use cib::Element;
+use model::{AgentAction, NodeId, ResourceId};
 
 use crate::core::controller::Controller;
 use crate::core::entry::{NodeRecord, RecordState};
 use crate::core::graph::{GraphAction, TransitionGraph};
-use crate::core::in_flight::executing_node;
+use crate::core::in_flight::{OperationKey, executing_node};
 use crate::core::interface::{Effect, Now};
-use crate::core::runner::StartOutcome;
+use crate::core::runner::{ActionState, Runner, StartOutcome};
 use crate::core::scheduler_input::is_active;
 use crate::core::state::Remote;
 use crate::core::status::{RemoteMark, StatusChange};
@@ -40,7 +42,7 @@ impl Controller {
         Some(StartOutcome::Done)
     }
 
-    /// Records which remote nodes a new plan fences.
+    /// Records which remote nodes a new plan fences, and which need no more probes.
     pub(in crate::core) fn note_unclean_remotes(&mut self, graph: &TransitionGraph) {
         let fencings = graph.actions.values().filter(|action| {
             action.task == Task::Fence && action.meta("stonith_action") != Some("on")
@@ -54,6 +56,43 @@ impl Controller {
                 remote.watch.is_unclean = is_unclean;
             }
         }
+        let is_probed = |(node, remote): &(NodeId, &Remote)| {
+            let concerns = |key: OperationKey| {
+                (key.node == *node && key.is_probe())
+                    || (key.resource.as_str() == remote.name.as_str() && key.is(&AgentAction::Stop))
+            };
+            remote.watch.is_unprobed
+                && self.members.is_responsive(*node)
+                && !self.in_flight.keys().cloned().any(concerns)
+                && !graph.actions.values().filter_map(OperationKey::of_action).any(concerns)
+        };
+        for node in self.remotes.listed().filter(is_probed).map(|one| one.0).collect::<Vec<_>>() {
+            if let Some(remote) = self.remotes.get_mut(node) {
+                remote.watch.is_unprobed = false;
+            }
+        }
+    }
+
+    /// Records that a remote node which may run resources has reported none, if `is_empty`.
+    pub(in crate::core) fn note_empty_history(&mut self, node: NodeId, is_empty: bool) {
+        if let Some(remote) = self.remotes.get_mut(node) {
+            remote.watch.is_unprobed |= is_empty;
+        }
+    }
+
+    /// Returns `true` if the history of a remote node may lack resources that run there.
+    pub(super) fn awaits_probes(&self, node: NodeId) -> bool {
+        let is_probe = |key: &OperationKey| key.node == node && key.is_probe();
+        let is_planned = |runner: &Runner| {
+            let open = runner.graph().actions.values();
+            let open = open.filter(|action| runner.state(action.id) == Some(ActionState::Waiting));
+            open.filter_map(OperationKey::of_action).any(|key| is_probe(&key))
+        };
+        let has_entry = |lrm: Arc<Element>| lrm.descendants().any(|one| one.name() == "lrm_rsc_op");
+        self.remotes.get(node).is_some_and(|remote| remote.watch.is_unprobed)
+            && (!self.history_of(node).is_some_and(has_entry)
+                || self.in_flight.keys().any(is_probe)
+                || self.transition.as_ref().is_some_and(|one| is_planned(&one.runner)))
     }
 
     /// Carries out what a pseudo-action means for remote nodes.

@@ -186,12 +186,13 @@ impl Controller {
     /// Handles a remote node that has left the view, but has not rebooted.
     pub(in crate::core) fn lose_route(&mut self, now: Now, member: &Member, out: &mut Vec<Effect>) {
         let (node, name) = (member.id, member.name.clone());
+        let is_known = !self.awaits_probes(node);
         let Some(remote) = self.remotes.get_mut(node) else { return };
         remote.watch.is_closing = false;
         // Its history may be incomplete, because a restarted executor is probed only afterwards.
         remote.watch.has_joined = false;
         // The stop of a failed connection proves nothing, even if its link has returned meanwhile.
-        let was_closed = remote.was_closed && !remote.watch.is_unclean;
+        let was_closed = remote.was_closed && !remote.watch.is_unclean && is_known;
         let has_failed = remote.route.is_some();
         let reason = self.remotes.get(node).and_then(|remote| self.link_failure(node, remote));
         let is_empty = self.members.is_responsive(node) && !self.may_run_anything(node);

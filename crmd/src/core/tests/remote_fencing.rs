@@ -142,3 +142,16 @@ fn the_stop_of_a_failed_connection_does_not_show_that_the_node_is_empty() {
         assert_eq!(world.records[&far].state, state);
     }
 }
+
+#[test]
+fn a_restarted_executor_that_was_not_probed_does_not_leave_in_order() {
+    let (mut world, far, _) = cluster();
+    connect(&mut world, "far", 7, 1);
+    world.set_view(&[1, 3], true);
+    world.set_view(&[1, 2, 3], true);
+    world.scheduler = false;
+    connect(&mut world, "far", 7, 2);
+    let links = Links { incarnation: Incarnation(1), links: [].into() };
+    world.handle(Event::RemoteLinks { router: NodeId(2), links });
+    assert_eq!(world.records[&far].state, RecordState::Active);
+}
