@@ -63,6 +63,8 @@ fn remote_nodes(setting: &Setting) -> (String, String) {
         ));
         resources.push(primitive(FAR, setting));
         constraints.extend([likes(FAR, REMOTE), likes(SLOW_RESOURCE, REMOTE)]);
+        // This resource runs there only while n1 is away, which a new DC cannot guess.
+        constraints.push(likes("a", REMOTE).replace("'100'", "'50'"));
     }
     if setting.has_guest {
         resources.extend([primitive(VM, setting), primitive(INNER, setting)]);

@@ -38,10 +38,12 @@ enum Fault {
     Move,
     /// The operator disables the connection, or the virtual machine of a guest, for a while.
     Disable,
+    /// n1 loses its power, and later all other cluster nodes. No node then knows what runs here.
+    ClusterLoss,
 }
 
 /// The faults with their relative weights.
-const FAULTS: [(u64, Fault); 13] = [
+const FAULTS: [(u64, Fault); 14] = [
     (8, Fault::PowerLoss),
     (5, Fault::ExecutorRestart),
     (3, Fault::ExecutorOutage),
@@ -55,6 +57,7 @@ const FAULTS: [(u64, Fault); 13] = [
     (5, Fault::OrderlyStop),
     (8, Fault::Move),
     (2, Fault::Disable),
+    (3, Fault::ClusterLoss),
 ];
 
 impl Fault {
@@ -66,6 +69,7 @@ impl Fault {
             | Self::CableOut
             | Self::RouterCut
             | Self::Disable
+            | Self::ClusterLoss
             | Self::OrderlyStop => !fencing.loses_only_power(),
             Self::FailingStop => fencing.works(),
             Self::PowerLoss
@@ -81,7 +85,11 @@ impl Fault {
         match self {
             Self::ExecutorRestart | Self::BrokenConnection => Harm::Restart,
             Self::OrderlyStop => Harm::Slight,
-            Self::ResourceCrash | Self::ClockStep | Self::Move | Self::Disable => Harm::None,
+            Self::ResourceCrash
+            | Self::ClockStep
+            | Self::Move
+            | Self::Disable
+            | Self::ClusterLoss => Harm::None,
             Self::PowerLoss
             | Self::ExecutorOutage
             | Self::Pause
@@ -163,6 +171,14 @@ impl World {
             Fault::Move => {
                 let to = self.any_node();
                 self.client.enqueue(AdminRequest::Prefer(resource, to));
+            }
+            Fault::ClusterLoss => {
+                let later_ms = self.random.between(2_000, 6_000);
+                let until = self.draw_end(later_ms + 500, later_ms + 2_000);
+                for node in self.ids() {
+                    let after = if node == NodeId(1) { 0 } else { later_ms };
+                    self.after(after, SimEvent::NextLoss { node, until });
+                }
             }
             Fault::Disable => {
                 let asked = self.any_node();

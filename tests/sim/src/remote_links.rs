@@ -137,7 +137,15 @@ impl World {
         let passes = |to: NodeId| !self.is_cut(router, to) && !self.is_cut(to, router);
         let is_on = |node| self.find_host(node).is_some_and(|host| host.powered);
         let host = self.remotes.guest_host.filter(|_| remote == GUEST);
-        is_on(router) && is_on(remote) && passes(remote) && host.is_none_or(passes)
+        // A router that exchanges only heartbeats has no connections either. That would rightly cost
+        // a remote node its lease, so it is not simulated with sbd.
+        let is_muted = remote != GUEST
+            && !self.setting.fencing.has_sbd()
+            && self
+                .hosts
+                .keys()
+                .all(|peer| *peer == router || self.muted.contains(&(router, *peer)));
+        !is_muted && is_on(router) && is_on(remote) && passes(remote) && host.is_none_or(passes)
     }
 
     /// Returns whether the router's and the remote node's processes are paused.
