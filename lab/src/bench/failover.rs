@@ -4,10 +4,12 @@ use std::time::{Duration, Instant};
 
 use super::keepalived;
 use super::options::{Algorithm, Holder, Options};
-use super::steps::{ADDRESS, TIMEOUT, failed, lose_power, probe, serve_address, until_idle};
+use super::steps::{
+    ADDRESS, TIMEOUT, add_remotes, failed, lose_power, probe, serve_address, until_idle,
+};
 use super::tab::open_tabs;
 use super::table::Table;
-use crate::cluster::Cluster;
+use crate::cluster::{Cluster, CommandOutput};
 use crate::console::{note, pause};
 use crate::error::LabError;
 use crate::qnetd::Qnetd;
@@ -55,6 +57,46 @@ pub(super) fn failover(
         }
         Some(_) | None => Ok(()),
     }
+}
+
+/// Cuts the power of a cluster node and of a remote node in turn, while each holds the address.
+pub(super) fn remote_failover(
+    cluster: &mut Cluster,
+    options: &Options,
+    table: &mut Table,
+) -> Result<(), LabError> {
+    serve_address(cluster, options)?;
+    cluster.must(0, "pcs resource defaults update resource-stickiness=1")?;
+    let members = usize::from(options.nodes);
+    let remote = members;
+    add_remotes(cluster, remote..remote + 1)?;
+    let remote_name = cluster.lab.hosts()[remote].name().to_owned();
+    let mut random = fastrand::Rng::with_seed(1);
+    for run in 0..options.runs {
+        let dc = cluster.dc(0)?.ok_or_else(|| failed("there is no DC"))?;
+        // The loss of a node that is not the DC causes the shortest outage.
+        let member = if options.holder == Holder::Dc { dc } else { (dc + 1) % members };
+        let observer = (member + 1) % members;
+        for (holder, row) in [(member, "outage_ms"), (remote, "remote_outage_ms")] {
+            move_address(cluster, observer, holder)?;
+            // The outage depends on the time since the last heartbeat.
+            let after = Duration::from_millis(random.u64(300..1300));
+            let outage = lose_power(cluster, ADDRESS, holder, after)?;
+            table.row(row).add_ms(outage);
+            if !options.json {
+                let name = cluster.lab.hosts()[holder].name();
+                note(&format!("run {}: {} ms ({name})", run + 1, outage.as_millis()));
+            }
+            cluster.reboot(holder)?;
+            cluster.wait_online(observer, members, TIMEOUT)?;
+            let online = format!("RemoteOnline: [ {remote_name} ]");
+            let is_online = |output: &CommandOutput| output.stdout.contains(&online);
+            cluster.wait(observer, TIMEOUT, "the remote node", is_online, "pcs status")?;
+            until_idle(cluster, observer)?;
+        }
+    }
+    table.add_ratio("remote_ratio_of_medians", "remote_outage_ms", "outage_ms");
+    Ok(())
 }
 
 /// Shrinks the cluster to a pair with a quorum device, measures the outage after a power loss, and
@@ -152,11 +194,19 @@ fn choose_holder(
         return Ok(holder);
     }
     let target = if wanted == Holder::Dc { dc } else { (dc + 1) % count };
+    move_address(cluster, observer, target).map(|()| target)
+}
+
+/// Moves the floating address to the host `target`, unless it is there.
+fn move_address(cluster: &Cluster, observer: usize, target: usize) -> Result<(), LabError> {
+    if home(cluster, observer)? == target {
+        return Ok(());
+    }
     let name = cluster.lab.hosts()[target].name();
     cluster.must(observer, &format!("pcs resource move ClusterIP {name}"))?;
     until_idle(cluster, observer)?;
     let now = home(cluster, observer)?;
-    if now == target { Ok(now) } else { Err(failed("the address does not move where it should")) }
+    if now == target { Ok(()) } else { Err(failed("the address does not move where it should")) }
 }
 
 /// Measures the outage caused by `pcs node standby` on the node that holds the address.

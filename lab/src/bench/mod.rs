@@ -6,8 +6,10 @@ mod commands;
 mod failover;
 mod journal;
 mod keepalived;
+mod memory;
 mod monitors;
 mod options;
+mod remote_scale;
 mod steps;
 mod tab;
 mod table;
@@ -19,13 +21,14 @@ use std::time::{Duration, Instant};
 pub use options::Arguments;
 use options::{Benchmark, Options};
 pub use steps::until_idle;
-use steps::{TIMEOUT, dummies, serve_address, wait_all_started};
+use steps::{TIMEOUT, dummies, wait_all_started};
 pub use table::{Samples, Table};
 
 use crate::cluster::{Cluster, ClusterPlan};
-use crate::console::{note, own_arguments, pause, report_error, run_in_lab};
+use crate::console::{note, own_arguments, report_error, run_in_lab};
 use crate::enter;
 use crate::error::LabError;
+use crate::journal::Journal;
 use crate::power::PowerSwitch;
 
 /// The simulated run time of the fence agent.
@@ -54,7 +57,7 @@ fn inside(options: &Options) -> Result<(), LabError> {
     let program = std::env::current_exe().map_err(io("find this program"))?;
     let directory = enter::directory();
     let plan = ClusterPlan {
-        nodes: options.nodes,
+        nodes: options.nodes + options.remotes,
         links: 1,
         token_ms: options.token_ms,
         own_agents: options.own_agents,
@@ -69,29 +72,40 @@ fn inside(options: &Options) -> Result<(), LabError> {
     } else {
         None
     };
+    let needs_journal = options.what == Benchmark::RemoteScale;
+    let journal = needs_journal.then(|| Journal::install(&directory)).transpose()?;
     let booted = Cluster::boot(plan, &program, &directory);
-    let measured = booted.and_then(|cluster| measure(cluster, options));
+    let measured = booted.and_then(|cluster| measure(cluster, options, journal.as_ref()));
     if measured.is_err() {
         note(&format!("the hosts' disks and logs are kept in {}", directory.display()));
     }
     measured
 }
 
-fn measure(mut cluster: Cluster, options: &Options) -> Result<(), LabError> {
+fn measure(
+    mut cluster: Cluster,
+    options: &Options,
+    journal: Option<&Journal>,
+) -> Result<(), LabError> {
     let mut table = Table::default();
     if options.what != Benchmark::Balancer {
-        cluster.set_up("bench")?;
+        cluster.set_up_with("bench", options.nodes.into(), "")?;
     }
     match options.what {
         Benchmark::Failover => failover::failover(&mut cluster, options, &mut table)?,
         Benchmark::Formation => formation(&cluster, options, &mut table)?,
         Benchmark::Commands => commands::run(&cluster, options, &mut table)?,
-        Benchmark::Memory => memory(&cluster, options, &mut table)?,
+        Benchmark::Memory => memory::run(&cluster, options, &mut table)?,
         Benchmark::Monitors => monitors::run(&cluster, options, &mut table)?,
         Benchmark::Journal => journal::run(&cluster, options, &mut table)?,
         Benchmark::Balancer => balancer::run(&mut cluster, options, &mut table)?,
         Benchmark::Web => web::run(&cluster, options, &mut table)?,
         Benchmark::Scale => scale(&cluster, options, &mut table)?,
+        Benchmark::RemoteFailover => failover::remote_failover(&mut cluster, options, &mut table)?,
+        Benchmark::RemoteScale => {
+            let journal = journal.ok_or_else(|| steps::failed("the test agent is missing"))?;
+            remote_scale::run(&mut cluster, options, journal, &mut table)?;
+        }
     }
     table.print(options);
     Ok(())
@@ -110,38 +124,6 @@ fn formation(cluster: &Cluster, options: &Options, table: &mut Table) -> Result<
         table.row("stop_all_ms").add_ms(began.elapsed());
     }
     Ok(())
-}
-
-fn memory(cluster: &Cluster, options: &Options, table: &mut Table) -> Result<(), LabError> {
-    serve_address(cluster, options)?;
-    until_idle(cluster, 0)?;
-    pause(Duration::from_secs(3));
-    for _ in 0..options.runs {
-        for host in cluster.lab.hosts() {
-            let mut total = 0_u64;
-            for pid in host.processes_like("")? {
-                let words = std::fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default();
-                let line = String::from_utf8_lossy(&words).replace('\0', " ");
-                let program = line.split(' ').next().unwrap_or_default();
-                if program.ends_with("systole") || program.ends_with("pcsd") {
-                    total += pss_kib(pid.as_raw());
-                }
-            }
-            #[allow(clippy::cast_precision_loss, reason = "kibibytes of a host fit by far")]
-            table.row("pss_mib").add((total as f64 / 10.24).round() / 100.0);
-        }
-        pause(Duration::from_millis(200));
-    }
-    Ok(())
-}
-
-fn pss_kib(pid: i32) -> u64 {
-    let text = std::fs::read_to_string(format!("/proc/{pid}/smaps_rollup")).unwrap_or_default();
-    text.lines()
-        .find_map(|line| line.strip_prefix("Pss:"))
-        .and_then(|rest| rest.split_whitespace().next())
-        .and_then(|number| number.parse().ok())
-        .unwrap_or(0)
 }
 
 /// The default number of resources in the `scale` benchmark.

@@ -70,7 +70,7 @@ fn addresses(count: u32, monitors_s: u32) -> String {
 
 /// Returns the CPU ticks of the processes whose command line contains `process`, including their
 /// reaped children.
-fn ticks(host: &Host, process: &str) -> Result<u32, LabError> {
+pub(super) fn ticks(host: &Host, process: &str) -> Result<u32, LabError> {
     let mut total = 0;
     for pid in host.processes_like(process)? {
         let text = fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();

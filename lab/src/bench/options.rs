@@ -12,6 +12,9 @@ pub struct Arguments {
     /// Hosts, 2 to 16
     #[arg(long, value_name = "N", default_value_t = 3, value_parser = value_parser!(u8).range(2..=16))]
     nodes: u8,
+    /// remote-scale, memory: remote nodes, up to 200 [default: 100; memory: 0]
+    #[arg(long, value_name = "N", value_parser = value_parser!(u8).range(1..=200))]
+    remotes: Option<u8>,
     /// Repetitions, 1 to 100
     #[arg(long, value_name = "N", default_value_t = 10, value_parser = value_parser!(u8).range(1..=100))]
     runs: u8,
@@ -37,10 +40,11 @@ pub struct Arguments {
     /// failover: keep N tabs with the overview open on the surviving nodes, up to 32
     #[arg(long, value_name = "N", default_value_t = 0, value_parser = value_parser!(u8).range(..=32))]
     tabs: u8,
-    /// scale, monitors, balancer, web: how many resources; commands: how many more run meanwhile
+    /// scale, monitors, balancer, web: how many resources; commands: how many more run meanwhile;
+    /// remote-scale: how many on each remote node
     #[arg(long, value_name = "N")]
     resources: Option<u32>,
-    /// scale, commands, monitors, web: the monitor interval of those resources
+    /// scale, remote-scale, commands, monitors, web: the monitor interval of those resources
     #[arg(long, value_name = "SECONDS", default_value_t = 30)]
     monitors: u32,
     /// Print one JSON object instead of a table
@@ -68,6 +72,10 @@ pub(crate) enum Benchmark {
     Balancer,
     /// Time of the overview page beside `pcs status`, and the delay until it shows a change
     Web,
+    /// Outage of an address after a power loss of a remote node, beside that of a cluster node
+    RemoteFailover,
+    /// Start and idle cost of 10 and of 100 remote nodes with 10 resources each; loss of a router
+    RemoteScale,
 }
 
 impl std::fmt::Display for Benchmark {
@@ -126,6 +134,8 @@ impl Token {
 pub(crate) struct Options {
     pub(crate) what: Benchmark,
     pub(crate) nodes: u8,
+    /// The number of further hosts, which become remote nodes.
+    pub(crate) remotes: u8,
     pub(crate) runs: u8,
     pub(crate) token_ms: Option<u64>,
     pub(crate) own_agents: bool,
@@ -148,15 +158,22 @@ impl From<&Arguments> for Options {
     fn from(given: &Arguments) -> Self {
         let is_balancer = given.what == Benchmark::Balancer;
         let default_token_ms = if is_balancer { 3000 } else { 1000 };
+        let (remotes, needs_fencing) = match given.what {
+            Benchmark::RemoteScale => (given.remotes.unwrap_or(100), true),
+            Benchmark::RemoteFailover => (1, true),
+            Benchmark::Memory => (given.remotes.unwrap_or(0), false),
+            _ => (0, false),
+        };
         Self {
             what: given.what,
+            remotes,
             // Two hosts run Systole, and two run keepalived.
             nodes: if is_balancer { 4 } else { given.nodes },
             runs: given.runs,
             token_ms: given.token.map_or(Some(default_token_ms), |token| token.0),
             own_agents: given.agents == Agents::Own,
             holder: given.holder,
-            fencing: given.fencing,
+            fencing: given.fencing || needs_fencing,
             keepalived_interval: given.keepalived.map(Duration::from_millis),
             device: given.device,
             tabs: given.tabs,

@@ -1,6 +1,7 @@
 //! Steps shared by several benchmarks.
 
 use std::net::Ipv4Addr;
+use std::ops::Range;
 use std::time::{Duration, Instant};
 
 use super::options::Options;
@@ -15,15 +16,30 @@ pub(super) const ADDRESS: Ipv4Addr = Ipv4Addr::new(172, 25, 0, 100);
 /// The timeout of a benchmark step.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(90);
 
-/// Starts the cluster with one floating address, and waits until the address responds.
-pub(crate) fn serve_address(cluster: &Cluster, options: &Options) -> Result<(), LabError> {
-    cluster.start_all()?;
+/// Starts and enables the cluster, with a fence device or without fencing.
+pub(super) fn start_members(cluster: &Cluster, options: &Options) -> Result<(), LabError> {
+    cluster.must(0, "pcs cluster start --all")?;
+    cluster.wait_online(0, options.nodes.into(), TIMEOUT)?;
     cluster.must(0, "pcs cluster enable --all")?;
     if options.fencing {
         cluster.must(0, "pcs stonith create power fence_lab")?;
     } else {
         cluster.must(0, "pcs property set stonith-enabled=false")?;
     }
+    Ok(())
+}
+
+/// Adds the hosts with these numbers as remote nodes.
+pub(super) fn add_remotes(cluster: &Cluster, hosts: Range<usize>) -> Result<(), LabError> {
+    for host in &cluster.lab.hosts()[hosts] {
+        cluster.must(0, &format!("pcs cluster node add-remote {}", host.name()))?;
+    }
+    until_idle(cluster, 0)
+}
+
+/// Starts the cluster with one floating address, and waits until the address responds.
+pub(crate) fn serve_address(cluster: &Cluster, options: &Options) -> Result<(), LabError> {
+    start_members(cluster, options)?;
     cluster.must(
         0,
         &format!(

@@ -60,6 +60,13 @@ impl Table {
         &mut self.rows[last].1
     }
 
+    /// Adds a row with the ratio of the medians of two rows, if both have samples.
+    pub(super) fn add_ratio(&mut self, name: &str, above: &str, below: &str) {
+        if let Some((above, below)) = self.row(above).averages().zip(self.row(below).averages()) {
+            self.row(name).add(above.0 / below.0);
+        }
+    }
+
     pub(super) fn print(&self, options: &Options) {
         if options.json {
             let mut object = Map::new();
@@ -83,6 +90,9 @@ impl Table {
             object.insert("fencing".to_owned(), json!(options.fencing));
             if let Some(algorithm) = options.device {
                 object.insert("device".to_owned(), json!(algorithm.name()));
+            }
+            if options.remotes > 0 {
+                object.insert("remotes".to_owned(), json!(options.remotes));
             }
             if options.tabs > 0 {
                 object.insert("tabs".to_owned(), json!(options.tabs));
