@@ -65,12 +65,13 @@ fn wait_replicating(world: &World, hosts: &[usize]) -> TestResult<usize> {
         }
         Ok(false)
     })?;
-    world.until_idle(primary)?;
     Ok(primary)
 }
 
 /// Checks that all `hosts` have the `earlier` entries, and appends `entry` on all of them.
 fn append(world: &World, hosts: &[usize], earlier: &str, entry: &str) -> TestResult<usize> {
+    // The cluster may still promote a replica that has just returned.
+    world.until_idle(wait_replicating(world, hosts)?)?;
     let (primary, replicas) = (wait_replicating(world, hosts)?, hosts.len() - 1);
     let write = format!("printf 'append log {entry}\\nwait {replicas} 60000\\n' | redis-cli");
     world.run_ok(primary, &write)?;
