@@ -130,12 +130,12 @@ fn orderly(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs cluster start --all --wait")?;
     world.wait_started_on(0, "one", REMOTE)?;
 
+    world.run_ok(0, "pcs resource meta one resource-stickiness=1")?;
     let executor = "pgrep -f '^[^ ]*pacemaker-remoted' || echo ended";
     world.run_ok(REMOTE, &KILL_EXECUTOR.replace("KILL", "TERM"))?;
     world.until_output(REMOTE, executor, &["ended"])?;
     world.wait_moved(0, "one", REMOTE)?;
     // A new plan must not stop the resource for a node that is still away.
-    world.run_ok(0, "pcs resource meta one resource-stickiness=1")?;
     world.run_ok(0, "pcs resource create two ocf:test:journal")?;
     world.wait_started(0, "two")?;
     ensure(world.journal.count("one", "stop begin")? == 2, || "it was stopped again".to_owned())?;

@@ -96,6 +96,15 @@ fn unmanaged(world: &mut World) -> TestResult {
         let entries = world.journal.entries_of("one")?;
         ensure(entries.len() == 2, || format!("one was touched after '{on}': {entries:?}"))?;
     }
+
+    // A restart of the cluster forgets the history of a node that was left alone.
+    world.run_ok(0, "pcs node maintenance ser4 && pcs resource disable ser4")?;
+    world.until_idle(0)?;
+    world.run_ok(0, "pcs cluster stop --all && pcs cluster start --all --wait")?;
+    world.until_output(0, "pcs status", &["ser4 may run resources and has no connection, so"])?;
+    world.run_ok(0, "pcs resource enable ser4 && pcs node unmaintenance ser4")?;
+    world.wait_started_on(0, "one", REMOTE)?;
+    ensure(world.journal.entries_of("one")?.len() == 2, || "one was touched".to_owned())?;
     ensure(fencings(world, 0, "ser4")? == 0, || "ser4 was fenced".to_owned())
 }
 

@@ -37,12 +37,22 @@ impl Session {
 
     /// Checks that `hosts` belong to no cluster, and returns the key for them. If the cluster has no
     /// key for remote nodes, all its nodes get a new one.
-    pub fn prepare_remote_hosts(&self, hosts: &[RemoteHost], offline: Offline) -> Result<Vec<u8>> {
+    pub fn prepare_remote_hosts(
+        &mut self,
+        hosts: &[RemoteHost],
+        offline: Offline,
+    ) -> Result<Vec<u8>> {
         self.check_new_hosts(hosts, false)?;
         let path = self.host().paths.pacemaker_authkey();
         match std::fs::read(&path) {
             Ok(key) => Ok(key),
-            Err(error) if error.kind() == ErrorKind::NotFound => self.create_remote_key(offline),
+            // Other nodes may have a key that is in use, which a new one must not replace.
+            Err(error)
+                if error.kind() == ErrorKind::NotFound
+                    && pengine::remote_nodes(&self.configuration()?).is_empty() =>
+            {
+                self.create_remote_key(offline)
+            }
             Err(source) => Err(HostsError::Read { path, source }.into()),
         }
     }

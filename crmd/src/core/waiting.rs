@@ -83,6 +83,8 @@ pub enum Waiting {
         /// The time until the node is fenced, in milliseconds.
         remaining_ms: u64,
     },
+    /// A remote node that the cluster will not fence may run any resource, so none starts.
+    UnknownRemoteNode { node: NodeName },
     /// The whole cluster is in maintenance mode.
     Maintenance,
 }

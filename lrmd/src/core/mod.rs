@@ -631,9 +631,12 @@ impl Executor {
 
     /// Returns `true` if any resource may be active.
     pub fn has_active_resources(&self) -> bool {
-        self.lanes
-            .values()
-            .any(|lane| lane.activity != lane::Activity::Inactive || lane.active.is_some())
+        self.lanes.values().any(|lane| {
+            // A former executor has started it, and it has not been probed since.
+            let is_inherited = lane.started.is_some() && lane.latest.is_none();
+            let is_busy = lane.active.is_some() || !lane.queue.is_empty();
+            lane.activity != lane::Activity::Inactive || is_busy || is_inherited
+        })
     }
 
     fn can_start_requested(&self) -> bool {

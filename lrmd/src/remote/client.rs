@@ -22,6 +22,8 @@ const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(10);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 /// The buffer between a tool's connection and the node daemon, in bytes.
 const TOOL_BUFFER: usize = 64 << 10;
+/// The most tools of one remote node at a time, so that it cannot exhaust its router.
+const TOOLS_MAX: usize = 128;
 
 /// An event on a connection.
 #[allow(clippy::large_enum_variant, reason = "reports are most of them")]
@@ -94,6 +96,10 @@ async fn run(
         Frame::Message(message) => events(Event::Message(message)),
         Frame::Tool { id, uid } => {
             while tools.try_join_next().is_some() {}
+            if tools.len() >= TOOLS_MAX {
+                // The tool reports that it got no connection.
+                return;
+            }
             let (near, far) = tokio::io::duplex(TOOL_BUFFER);
             tools.spawn(carry_tool(key_file.to_owned(), endpoint.clone(), id, near));
             events(Event::Tool { uid, stream: far });

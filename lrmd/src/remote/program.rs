@@ -158,8 +158,11 @@ fn listen_for_tools(paths: &Paths) -> io::Result<UnixListener> {
 async fn end_if_hung(executor: mpsc::Sender<Input>) {
     let second = Duration::from_secs(1);
     loop {
-        let (answer, mut response) = oneshot::channel();
-        drop(executor.try_send(Input::ActivityQuery { answer }));
+        let (answer, response) = oneshot::channel();
+        let mut response = std::pin::pin!(async {
+            drop(executor.send(Input::ActivityQuery { answer }).await);
+            response.await
+        });
         // Count single seconds, so that a pause of the whole process counts only once.
         let mut seconds = 0;
         while tokio::time::timeout(second, &mut response).await.is_err() {

@@ -59,7 +59,8 @@ impl Identity {
         let mut roots = RootCertStore::empty();
         roots.add(ca.self_signed(&ca_key)?.der().clone())?;
         let key = KeyPair::generate()?;
-        let own = CertificateParams::new(vec![NAME.to_owned()])?;
+        let mut own = CertificateParams::new(vec![NAME.to_owned()])?;
+        own.not_before = rcgen::date_time_ymd(1970, 1, 1);
         let chain = vec![own.signed_by(&key, &Issuer::new(ca, ca_key))?.der().clone()];
         Ok(Self { roots, chain, key: PrivatePkcs8KeyDer::from(key.serialize_der()).into() })
     }

@@ -53,7 +53,11 @@ impl NodeCore {
         // Also report members whose executor has not joined the DC in time. Pings miss them if they
         // run an earlier version, which does not report a hung executor, or if the executor
         // responds to pings but refuses the DC's commands.
-        let unjoined: Vec<NodeId> = self.controller.unknown_members().collect();
+        let mut unjoined: Vec<NodeId> = self.controller.unknown_members().collect();
+        // Remote nodes are not pinged.
+        unjoined.extend(self.controller.silent_remotes());
+        unjoined.sort_unstable();
+        unjoined.dedup();
         for node in self.pings.overdue_joins(&unjoined) {
             if self.pings.may_judge() {
                 self.report_fault(now, node, Fault::Executor);

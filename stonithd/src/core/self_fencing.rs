@@ -238,7 +238,7 @@ fn fill_incarnation(guard: &mut WatchdogGuarantee, (boot, life): (BootId, Incarn
 mod tests {
     use model::{BootId, Incarnation, Member, Monotonic, NodeId, View};
 
-    use super::{SelfFencing, Verdict, WatchdogGuarantee};
+    use super::{GuardedRemote, SelfFencing, Verdict, WatchdogGuarantee};
     use crate::core::request::Target;
 
     const LOST: NodeId = NodeId(3);
@@ -291,6 +291,21 @@ mod tests {
         ] {
             assert_eq!(off_after(&after_loss(timeout)), seconds, "{timeout:?}");
         }
+    }
+
+    #[test]
+    fn the_wait_for_a_remote_node_begins_when_no_member_can_have_a_connection() {
+        let remote = |is_connected| [(LOST, GuardedRemote { name: "n3".into(), is_connected })];
+        let mut all = SelfFencing::default();
+        all.set_logged_guarantees(vec![guard(LOST, 1)]);
+        all.view_changed(Monotonic(1_000), &View::default(), &view(&[1, 2, 4], true));
+        all.set_remotes(Monotonic(1_000), remote(true).into());
+        assert_eq!(off_after(&all), None);
+        all.set_remotes(Monotonic(12_000), remote(false).into());
+        all.set_remotes(Monotonic(13_000), remote(false).into());
+        assert_eq!(off_after(&all), Some(12));
+        all.view_changed(Monotonic(15_000), &view(&[1, 2, 4], true), &view(&[1, 2], true));
+        assert_eq!(off_after(&all), Some(15));
     }
 
     #[test]

@@ -19,7 +19,7 @@ use crate::core::in_flight::executing_node;
 use crate::core::interface::{Duty, Effect, Now};
 use crate::core::link::LinkState;
 use crate::core::scheduler_input::is_active;
-use crate::core::state::{Remote, Urgency};
+use crate::core::state::{Remote, Search, Urgency};
 use crate::core::status::{self, RemoteMark, StatusChange};
 use crate::core::task::Task;
 use crate::core::waiting::Waiting;
@@ -142,9 +142,22 @@ impl Controller {
 
     fn time_absence(&mut self, now: Now, node: NodeId, is_missing: bool) {
         let limit_ms = self.config.options().dc_deadtime_ms;
+        let search = match self.remotes.get(node) {
+            Some(remote) if is_missing && self.is_moving(remote) => Search::Connecting,
+            _ if self.planning.is_idle() => Search::Planned,
+            _ => Search::Unplanned,
+        };
         let Some(Remote { name, watch, .. }) = self.remotes.get_mut(node) else { return };
+        // The time begins again with each step, so that a slow DC fences no node that it has not
+        // tried to reach.
+        if is_missing
+            && !watch.is_overdue
+            && (search > watch.search || watch.search == Search::Unplanned)
+        {
+            (watch.search, watch.due) = (search, None);
+        }
         if !is_missing {
-            (watch.due, watch.is_overdue) = (None, false);
+            (watch.due, watch.is_overdue, watch.search) = (None, false, Search::Unplanned);
         } else if now.monotonic >= *watch.due.get_or_insert(now.monotonic + limit_ms)
             && !std::mem::replace(&mut watch.is_overdue, true)
         {
@@ -160,6 +173,30 @@ impl Controller {
         waiting.filter_map(|(_, remote)| Some((remote, remote.watch.due?)))
     }
 
+    /// Returns the remote nodes that may run resources of which the scheduler knows nothing, and
+    /// that it would not fence: they were removed, or are in maintenance and have no history.
+    fn unaccounted_remotes(&self) -> impl Iterator<Item = &Remote> {
+        let options = self.config.options();
+        let is_unaccounted = move |(node, remote): &(NodeId, &Remote)| {
+            let is_hidden = || match options.remotes.contains_key(&remote.name) {
+                true => self.is_in_maintenance(*node) && self.history_of(*node).is_none(),
+                false => !self.has_mark(*node, RemoteMark::Closed),
+            };
+            options.fencing
+                && remote.container.is_none()
+                && !self.view.members.contains_key(node)
+                && !self.is_empty(*node)
+                && is_hidden()
+        };
+        self.remotes.listed().filter(is_unaccounted).map(|(_, remote)| remote)
+    }
+
+    /// Returns the remote nodes that are connected, but do not respond to this DC.
+    pub fn silent_remotes(&self) -> impl Iterator<Item = NodeId> {
+        let silent = self.members.all().filter(|(_, member)| member.is_silent());
+        silent.map(|(node, _)| node).filter(|node| self.remotes.contains(*node))
+    }
+
     pub(in crate::core) fn remotes_deadline(&self) -> Option<Monotonic> {
         let slow = self.remotes.listed().filter_map(|(_, remote)| remote.watch.slow_at);
         self.awaited_remotes().map(|(_, due)| due).chain(slow).min()
@@ -167,10 +204,15 @@ impl Controller {
 
     pub(in crate::core) fn remote_waits(&self, now: Now) -> impl Iterator<Item = Waiting> {
         let without_router = self.awaited_remotes().filter(|(remote, _)| remote.route.is_none());
-        without_router.map(move |(remote, due)| Waiting::RemoteNode {
-            node: remote.name.clone(),
-            remaining_ms: due.since(now.monotonic),
-        })
+        let unaccounted = self.unaccounted_remotes();
+        let unaccounted =
+            unaccounted.map(|remote| Waiting::UnknownRemoteNode { node: remote.name.clone() });
+        without_router
+            .map(move |(remote, due)| Waiting::RemoteNode {
+                node: remote.name.clone(),
+                remaining_ms: due.since(now.monotonic),
+            })
+            .chain(unaccounted)
     }
 
     /// Returns the actions of a plan that must wait because of a remote node.
@@ -202,7 +244,8 @@ impl Controller {
                 executing_node(action).is_some_and(|node| self.remotes.contains(node))
             });
         }
-        let is_unknown = self.awaited_remotes().any(|(remote, _)| !remote.watch.has_joined);
+        let is_unknown = self.awaited_remotes().any(|(remote, _)| !remote.watch.has_joined)
+            || self.unaccounted_remotes().next().is_some();
         if !is_unknown || !Safeguard::AwaitRemoteNodes.is_enabled() {
             return BTreeSet::new();
         }
@@ -251,6 +294,10 @@ impl Controller {
                 &[(pengine::UNREACHABLE_ATTRIBUTE, "true")]
             } else if lacks_quorum && is_absent {
                 status::apply(Arc::make_mut(section), &StatusChange::ForgetHistory { node });
+                &[NO_PROBES]
+            } else if self.members.get(node).is_some_and(|one| one.is_silent())
+                && self.has_started_nothing(node)
+            {
                 &[NO_PROBES]
             } else if is_absent && remote.container.is_none() && self.is_set_aside(node) {
                 // The scheduler expects each start of a connection to succeed. Resources would wait

@@ -28,6 +28,6 @@ pub(super) use plan_requests::{Planning, Urgency};
 pub(super) use quarantine::{Quarantines, Stage as QuarantineStage};
 pub(super) use records::Records;
 pub(super) use rejoin::Reunion;
-pub(super) use remotes::{Arming, Remote, Remotes, Route};
+pub(super) use remotes::{Arming, Remote, Remotes, Route, Search};
 pub(super) use status_section::StatusSection;
 pub(super) use transition::Transition;

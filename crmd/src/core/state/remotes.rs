@@ -63,11 +63,21 @@ pub(in crate::core) struct Watch {
     pub(in crate::core) due: Option<Monotonic>,
     /// `true` if that time has passed.
     pub(in crate::core) is_overdue: bool,
+    pub(in crate::core) search: Search,
     /// The time at which resources stop waiting for the connection that is starting.
     pub(in crate::core) slow_at: Option<Monotonic>,
     pub(in crate::core) arming: Arming,
     /// `true` while the connection is about to stop although resources stay on the node.
     pub(in crate::core) is_closing: bool,
+}
+
+/// How far a DC has come in connecting to a remote node that it misses.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(in crate::core) enum Search {
+    #[default]
+    Unplanned,
+    Planned,
+    Connecting,
 }
 
 /// What a DC has last asked of a remote node's watchdog.

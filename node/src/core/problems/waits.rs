@@ -175,6 +175,13 @@ impl NodeCore {
             )
             .with_remedy(Remedy::manual(format!("If one cannot be stopped, reboot {node}"))),
             Waiting::Leaving { node, stuck } => leaving(node.as_str(), &stuck),
+            Waiting::UnknownRemoteNode { node } => {
+                let message =
+                    format!("{node} may run resources and has no connection, so none starts");
+                of_node(ProblemKind::NodeUnresponsive, &node, message).with_remedy(Remedy::manual(
+                    format!("Connect {node} again, or switch it off and run 'pcs stonith confirm {node}'"),
+                ))
+            }
             Waiting::RemoteNode { node, remaining_ms } => {
                 end_time = Some(after(remaining_ms));
                 let message = format!(

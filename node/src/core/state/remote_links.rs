@@ -225,6 +225,14 @@ impl RemoteLinks {
         self.attempts
     }
 
+    /// Makes all working connections again, because only a new one learns of a new token.
+    pub(in crate::core) fn reconnect(&mut self, now: Monotonic, token_ms: u64) {
+        let reason = LinkError::Unreachable("it has not responded yet".to_owned());
+        for link in self.links.values_mut().filter(|link| link.is_up()) {
+            link.ended(now, token_ms, &reason);
+        }
+    }
+
     /// Records that a link may have changed.
     pub(in crate::core) fn touch(&mut self) {
         self.is_stale = true;
