@@ -124,14 +124,14 @@ fn update_at(
 ) {
     crate::references::inline_references(cib, owner);
     let set_id = {
-        let Some(owner_element) = cib.find_id(owner) else { return };
+        let Some(owner_element) = crate::references::find_owner(cib, owner) else { return };
         match owner_element.child(kind) {
             Some(set) => set.id().unwrap_or_default().to_owned(),
             None if pairs.iter().all(|(_, value)| value.is_empty()) => return,
             None => {
                 let id = ids::free(cib, &format!("{owner}-{kind}"));
                 let set = Element::new(kind).with("id", id.as_str());
-                if let Some(owner_element) = cib.find_id_mut(owner) {
+                if let Some(owner_element) = crate::references::find_owner_mut(cib, owner) {
                     let at = if in_front { 0 } else { owner_element.content().len() };
                     owner_element.content_mut().insert(at, set.into());
                 }

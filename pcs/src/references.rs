@@ -35,7 +35,7 @@ pub fn resolved<'a>(cib: &Element, element: &'a Element) -> Cow<'a, Element> {
 /// Replaces a resource's `id-ref` references with copies of the elements that they refer to, so
 /// that a later change affects only this resource.
 pub fn inline_references(cib: &mut Element, owner: &str) {
-    let Some(element) = cib.find_id(owner) else { return };
+    let Some(element) = find_owner(cib, owner) else { return };
     let refers = |part: &Element| PARTS.contains(&part.name()) && part.get("id-ref").is_some();
     if !element.children().any(refers) {
         return;
@@ -47,10 +47,26 @@ pub fn inline_references(cib: &mut Element, owner: &str) {
         rename(cib, &mut copy, owner);
         *part = copy;
     }
-    if let Some(place) = cib.find_id_mut(owner) {
+    if let Some(place) = find_owner_mut(cib, owner) {
         *place = element;
     }
 }
+
+/// Returns the element with this id. It prefers a resource, because the entry of a remote node has
+/// the id of its connection.
+pub(crate) fn find_owner<'a>(cib: &'a Element, id: &str) -> Option<&'a Element> {
+    cib.at(&RESOURCES).and_then(|all| all.find_id(id)).or_else(|| cib.find_id(id))
+}
+
+/// Like [`find_owner`], but returns a mutable reference.
+pub(crate) fn find_owner_mut<'a>(cib: &'a mut Element, id: &str) -> Option<&'a mut Element> {
+    if cib.at(&RESOURCES).is_some_and(|all| all.find_id(id).is_some()) {
+        return cib.at_mut(&RESOURCES)?.find_id_mut(id);
+    }
+    cib.find_id_mut(id)
+}
+
+const RESOURCES: [&str; 2] = ["configuration", "resources"];
 
 /// Prefixes the ids of an element and its descendants with the id `owner`.
 fn rename(cib: &Element, element: &mut Element, owner: &str) {

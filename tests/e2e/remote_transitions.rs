@@ -118,24 +118,24 @@ fn unfencing(world: &mut World) -> TestResult {
         let lines = (0..3).map(|host| Ok(world.run_ok(host, "cat /run/unfenced")?.stdout));
         lines.collect::<TestResult<String>>().map(|text| text.lines().count())
     };
-    world.run_ok(0, "pcs cluster stop ser3")?;
+    world.run_ok(1, "pcs cluster stop ser1")?;
     let create = "pcs stonith create switch fence_switch pcmk_host_list='ser1 ser2 ser3 ser4'";
-    world.run_ok(0, &format!("{create} meta provides=unfencing --force"))?;
+    world.run_ok(1, &format!("{create} meta provides=unfencing --force"))?;
     world.wait("the unfencing of ser4", || Ok(count(world)? == 1))?;
-    world.until_idle(0)?;
-    world.run_ok(0, "pcs cluster start ser3 --wait")?;
-    world.until_idle(0)?;
+    world.until_idle(1)?;
+    world.run_ok(1, "pcs cluster start ser1 --wait")?;
+    world.until_idle(1)?;
     let starts = world.journal.count("one", "start end")?;
-    world.wait("ser3 as the DC", || {
-        let dc = world.dc(2)?;
-        if dc != 2 {
+    world.wait("ser1 as the DC", || {
+        let dc = world.dc(0)?;
+        if dc != 0 {
             let name = world.name(dc);
             world.run_ok(
-                2,
+                0,
                 &format!("pcs cluster stop {name} && pcs cluster start {name} --wait"),
             )?;
         }
-        world.until_idle(2).map(|()| dc == 2)
+        world.until_idle(0).map(|()| dc == 0)
     })?;
     ensure(count(world)? == 1, || "ser4 was unfenced again".to_owned())?;
     ensure(world.journal.count("one", "start end")? == starts, || "one restarted".to_owned())

@@ -483,10 +483,11 @@ pub fn utilization(env: &mut Environment<'_>, owner: &str, set_id: &str, pairs: 
             }));
         }
     }
-    let has_set = env.cib.find_id(owner).is_some_and(|o| o.child("utilization").is_some());
+    let has_set = crate::references::find_owner(&env.cib, owner)
+        .is_some_and(|o| o.child("utilization").is_some());
     if !has_set && pairs.iter().any(|(_, value)| !value.is_empty()) {
         let id = ids::free(&env.cib, set_id);
-        if let Some(owner) = env.cib.find_id_mut(owner) {
+        if let Some(owner) = crate::references::find_owner_mut(&mut env.cib, owner) {
             let set = Element::new("utilization").with("id", id);
             owner.push(set);
         }
