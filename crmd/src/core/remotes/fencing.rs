@@ -116,7 +116,12 @@ impl Controller {
     pub(in crate::core) fn end_guests_of(&mut self, now: Now, host: NodeId, out: &mut Vec<Effect>) {
         let is_only_there = |container: &ResourceId| {
             let runs_on = |node: NodeId| is_active(self.status(), node, container.as_str());
-            runs_on(host) && !self.view.members.keys().any(|other| runs_on(*other))
+            // The target of an unfinished migration may have the guest already.
+            let history = self.resource_history(host, container);
+            let is_migrating = history.into_iter().flat_map(|all| all.children()).any(|entry| {
+                entry.get("operation") == Some("migrate_to") && entry.get("op-status") == Some("-1")
+            });
+            runs_on(host) && !is_migrating && !self.view.members.keys().any(|other| runs_on(*other))
         };
         let guests = self
             .remotes
