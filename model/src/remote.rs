@@ -1,4 +1,4 @@
-//! What a cluster node and the executor of a remote node tell each other.
+//! The messages between a cluster node and the executor of a remote node.
 //!
 //! A remote node runs only an executor. One cluster node, its *router*, holds the connection and
 //! passes on the DC's commands. Guest nodes and the replicas of bundles are remote nodes, too.

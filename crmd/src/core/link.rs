@@ -1,4 +1,4 @@
-//! What a router tells the other members about its connections to remote nodes.
+//! A router's report to the other members about its connections to remote nodes.
 
 use std::collections::BTreeMap;
 

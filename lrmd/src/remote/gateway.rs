@@ -41,7 +41,7 @@ pub fn admit(known: Session, dial: Dial, now_ms: u64) -> Option<Session> {
     }
 }
 
-/// What the gateway needs to run.
+/// The sockets, files and channels of the gateway.
 #[derive(Debug)]
 pub(super) struct Setup {
     pub(super) routers: TcpListener,

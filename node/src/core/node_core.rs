@@ -80,7 +80,7 @@ pub struct NodeCore {
     pub(super) tickets: Tickets,
     pub(super) dlm: DlmClient,
     pub(super) remote_links: RemoteLinks,
-    /// What this node has last told its remote nodes.
+    /// The settings last sent to this node's remote nodes.
     pub(super) remote_terms: Terms,
     /// The boots of remote nodes that the attribute store knows.
     pub(super) remote_boots: BTreeMap<NodeId, BootId>,

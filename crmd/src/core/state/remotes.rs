@@ -17,7 +17,7 @@ pub(in crate::core) struct Route {
     pub(in crate::core) link: Link,
 }
 
-/// What the controller knows of one remote node.
+/// The controller's state for one remote node.
 #[derive(Clone, Debug)]
 pub(in crate::core) struct Remote {
     pub(in crate::core) name: NodeName,
@@ -49,7 +49,7 @@ impl Remote {
     }
 }
 
-/// What a DC has observed of a remote node since it took over.
+/// A DC's observations of a remote node since it took over.
 #[derive(Clone, Debug, Default)]
 pub(in crate::core) struct Watch {
     /// `true` if the last plan, or one whose operations on the connection still run, fences it.
@@ -71,7 +71,7 @@ pub(in crate::core) struct Watch {
     pub(in crate::core) is_closing: bool,
 }
 
-/// How far a DC has come in connecting to a remote node that it misses.
+/// A DC's progress in reconnecting to a remote node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::core) enum Search {
     #[default]
@@ -80,7 +80,7 @@ pub(in crate::core) enum Search {
     Connecting,
 }
 
-/// What a DC has last asked of a remote node's watchdog.
+/// A DC's last request to a remote node's watchdog.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(in crate::core) enum Arming {
     /// Nothing, or the request to disarm it may have been lost.

@@ -23,7 +23,7 @@ use super::node_core::NodeCore;
 use super::remote_io::{LinkEvent, RemoteInput, RemoteOutput};
 use super::state::{RemoteLink, Standing};
 
-/// What this node tells each of its remote nodes, whenever it changes.
+/// The settings that a router sends to each of its remote nodes whenever they change.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Terms {
     may_start: bool,

@@ -41,7 +41,7 @@ impl Doubt {
     }
 }
 
-/// What this node must know to judge a remote node.
+/// The state of this node that decides whether a broken connection counts as failed.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::core) struct Standing {
     pub(in crate::core) token_ms: u64,

@@ -131,7 +131,7 @@ impl Judge {
             }
             Action::Stop | Action::Demote if known.is_none() => return Ok(()),
             Action::Stop | Action::Demote => {
-                // What justifies a move of the guest also justifies the stops inside it.
+                // A valid reason to move the guest is also a valid reason for the stops inside it.
                 let guest_host =
                     self.guest_host().filter(|_| self.causes.layout.guest() == Some(host));
                 let (moved, from) =
