@@ -92,7 +92,7 @@ pub fn main() -> ExitCode {
         let names = host.unsupported.join(", ");
         tracing::warn!("these settings of /etc/default/pacemaker have no effect here: {names}");
     }
-    if let Err(error) = sbd::unit::check_started(&paths) {
+    if let Err(error) = sbd::unit::check_started(&paths, sbd::unit::NodeKind::Cluster) {
         record_start_failure(&paths, &error);
         refuse(&error.to_string());
         return ExitCode::from(NO_RESTART);
