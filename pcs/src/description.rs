@@ -4,6 +4,7 @@ use cib::Element;
 
 use crate::environment::Environment;
 use crate::message::Message;
+use crate::references::{find_configured, find_owner_mut};
 use crate::removal;
 use crate::report::{Failed, Outcome};
 
@@ -55,11 +56,9 @@ pub fn set(env: &mut Environment<'_>, id: &str, text: &str) -> Outcome {
 }
 
 fn find<'a>(env: &'a mut Environment<'_>, id: &str) -> Outcome<&'a mut Element> {
-    let configuration = env.cib.child("configuration");
-    let message = match configuration.and_then(|c| c.find_id(id)).map(kind) {
+    let message = match find_configured(&env.cib, id).map(kind) {
         Some(kind) if DESCRIBED.contains(&kind.as_str()) => {
-            let found = env.cib.child_mut("configuration").and_then(|c| c.find_id_mut(id));
-            return found.ok_or(Failed::Reported);
+            return find_owner_mut(&mut env.cib, id).ok_or(Failed::Reported);
         }
         Some(kind) => Message::CannotBeDescribed {
             id: id.into(),

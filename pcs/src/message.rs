@@ -493,6 +493,8 @@ pub enum Message {
         "Cannot set name of the guest node to '{name}' because that ID already exists in the cluster configuration."
     )]
     GuestNameTaken { name: String },
+    #[error("the promoted role of bundle '{bundle}' belongs to a replica, not to a host; name one of {}", quoted(.replicas))]
+    ReplicaNeeded { bundle: String, replicas: Vec<String> },
     #[error(
         "Node address '{address}' is already used by existing nodes; please, use other address"
     )]

@@ -58,6 +58,12 @@ pub(crate) fn find_owner<'a>(cib: &'a Element, id: &str) -> Option<&'a Element> 
     cib.at(&RESOURCES).and_then(|all| all.find_id(id)).or_else(|| cib.find_id(id))
 }
 
+/// Like [`find_owner`], but ignores the status section.
+pub(crate) fn find_configured<'a>(cib: &'a Element, id: &str) -> Option<&'a Element> {
+    let resource = cib.at(&RESOURCES).and_then(|all| all.find_id(id));
+    resource.or_else(|| cib.child("configuration")?.find_id(id))
+}
+
 /// Like [`find_owner`], but returns a mutable reference.
 pub(crate) fn find_owner_mut<'a>(cib: &'a mut Element, id: &str) -> Option<&'a mut Element> {
     if cib.at(&RESOURCES).is_some_and(|all| all.find_id(id).is_some()) {

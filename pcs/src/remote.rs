@@ -74,15 +74,25 @@ pub(crate) fn check_free(env: &mut Environment<'_>, name: Option<&str>, address:
     }
 }
 
-fn begin(env: &mut Environment<'_>, name: &str, address: Option<&str>) -> String {
+/// A remote node or guest that is to be added.
+#[derive(Clone, Copy, Debug)]
+pub struct NewRemote<'a> {
+    pub name: &'a str,
+    /// The address to use if the user gives none.
+    pub default_address: &'a str,
+}
+
+/// Returns the address of a new node.
+fn begin(env: &mut Environment<'_>, node: NewRemote<'_>, address: Option<&str>) -> String {
     if !env.live {
         env.info(Message::ConflictsNotChecked);
     }
     match address {
         Some(address) => address.to_owned(),
         None => {
-            env.info(Message::AddressGuessed { node: name.into(), address: name.into() });
-            name.to_owned()
+            let address = node.default_address.to_owned();
+            env.info(Message::AddressGuessed { node: node.name.into(), address: address.clone() });
+            address
         }
     }
 }
@@ -90,11 +100,11 @@ fn begin(env: &mut Environment<'_>, name: &str, address: Option<&str>) -> String
 /// Adds a remote node by creating its connection resource.
 pub fn add_remote(
     env: &mut Environment<'_>,
-    name: &str,
+    node: NewRemote<'_>,
     address: Option<&str>,
     request: &Request,
 ) -> Outcome {
-    let address = begin(env, name, address);
+    let (name, address) = (node.name, begin(env, node, address));
     // If the `server` option is given, run the creation now only to report that option as invalid.
     // Errors about the name would otherwise hide it.
     let placed_twice = nvset::get(&request.parameters, "server").is_some();
@@ -126,8 +136,13 @@ pub fn add_remote(
 const GUEST_OPTIONS: [&str; 3] = ["remote-addr", "remote-connect-timeout", "remote-port"];
 
 /// Turns a resource into a guest node.
-pub fn add_guest(env: &mut Environment<'_>, name: &str, id: &str, typed: &Pairs) -> Outcome {
-    begin_guest(env, name, typed);
+pub fn add_guest(
+    env: &mut Environment<'_>,
+    node: NewRemote<'_>,
+    id: &str,
+    typed: &Pairs,
+) -> Outcome {
+    let (name, address) = (node.name, begin(env, node, nvset::get(typed, "remote-addr")));
     env.check_names(typed.iter().map(|(n, _)| n.as_str()), &GUEST_OPTIONS, "guest", None);
     if let Some(timeout) = nvset::get(typed, "remote-connect-timeout") {
         let wanted = ValidValues::Words("time interval (e.g. 1, 2s, 3m, 4h, ...)");
@@ -137,7 +152,7 @@ pub fn add_guest(env: &mut Environment<'_>, name: &str, id: &str, typed: &Pairs)
         let good = port.parse::<u16>().is_ok_and(|port| port > 0);
         env.check_value("remote-port", port, good, ValidValues::Words("a port number (1..65535)"));
     }
-    check_free(env, Some(name), Some(nvset::get(typed, "remote-addr").unwrap_or(name)));
+    check_free(env, Some(name), Some(&address));
     match resource::find(&env.cib, id) {
         None => {
             let message = Message::IdNotFound {
@@ -161,16 +176,12 @@ pub fn add_guest(env: &mut Environment<'_>, name: &str, id: &str, typed: &Pairs)
     env.checked()?;
     let mut meta = typed.clone();
     if nvset::get(&meta, "remote-addr").is_none() {
-        meta.push(("remote-addr".into(), name.into()));
+        meta.push(("remote-addr".into(), address));
     }
     meta.push(("remote-node".into(), name.into()));
     nvset::update_in_front(&mut env.cib, id, "meta_attributes", &nvset::sorted(&meta));
     report_manual_steps(env, &[name.to_owned()], true);
     Ok(())
-}
-
-fn begin_guest(env: &mut Environment<'_>, name: &str, typed: &Pairs) {
-    begin(env, name, nvset::get(typed, "remote-addr"));
 }
 
 fn purge(env: &mut Environment<'_>, names: &[String]) {
@@ -191,13 +202,9 @@ fn check_one_match(env: &mut Environment<'_>, text: &str, resources: Vec<String>
     }
 }
 
-/// Removes the remote node whose name or address is `text`. If several nodes match, fails unless
-/// `force` is set, which removes them all.
-pub fn remove_remote(env: &mut Environment<'_>, text: &str, force: bool) -> Outcome {
-    if !env.live {
-        env.warn(Message::NotStoppedBeforeDelete);
-    }
-    let mut names: Vec<String> = resource::primitives(&env.cib)
+/// Returns the remote nodes whose name or address is `text`.
+pub fn matching_remotes(cib: &Element, text: &str) -> Vec<String> {
+    let mut names: Vec<String> = resource::primitives(cib)
         .filter(|p| crate::agent::AgentName::of(p).is_remote())
         .filter(|p| {
             p.id() == Some(text) || nvset::value(p, "instance_attributes", "server") == Some(text)
@@ -205,6 +212,16 @@ pub fn remove_remote(env: &mut Environment<'_>, text: &str, force: bool) -> Outc
         .filter_map(|p| p.id().map(str::to_owned))
         .collect();
     names.sort();
+    names
+}
+
+/// Removes the remote node whose name or address is `text`. If several nodes match, fails unless
+/// `force` is set, which removes them all.
+pub fn remove_remote(env: &mut Environment<'_>, text: &str, force: bool) -> Outcome {
+    if !env.live {
+        env.warn(Message::NotStoppedBeforeDelete);
+    }
+    let names = matching_remotes(&env.cib, text);
     if names.is_empty() {
         env.error(Message::NodeOfKindNotFound { node: text.into(), kind: "remote".into() });
         return Err(Failed::Reported);
@@ -222,10 +239,13 @@ pub fn remove_remote(env: &mut Environment<'_>, text: &str, force: bool) -> Outc
     Ok(())
 }
 
-/// Turns a guest node back into an ordinary resource. `text` is the node's name, address or
-/// resource id. If several nodes match, fails unless `force` is set, which changes them all.
-pub fn remove_guest(env: &mut Environment<'_>, text: &str, force: bool) -> Outcome {
-    let mut found: Vec<(String, String)> = resource::primitives(&env.cib)
+/// Returns the guest nodes whose name, address or resource id is `text`.
+pub fn matching_guests(cib: &Element, text: &str) -> Vec<String> {
+    guests_with_resources(cib, text).into_iter().map(|(name, _)| name).collect()
+}
+
+fn guests_with_resources(cib: &Element, text: &str) -> Vec<(String, String)> {
+    let mut found: Vec<(String, String)> = resource::primitives(cib)
         .filter_map(|p| {
             let name = nvset::value(p, "meta_attributes", "remote-node")?;
             let address = nvset::value(p, "meta_attributes", "remote-addr");
@@ -234,6 +254,13 @@ pub fn remove_guest(env: &mut Environment<'_>, text: &str, force: bool) -> Outco
         })
         .collect();
     found.sort();
+    found
+}
+
+/// Turns a guest node back into an ordinary resource. `text` is the node's name, address or
+/// resource id. If several nodes match, fails unless `force` is set, which changes them all.
+pub fn remove_guest(env: &mut Environment<'_>, text: &str, force: bool) -> Outcome {
+    let found = guests_with_resources(&env.cib, text);
     if found.is_empty() {
         env.error(Message::NodeOfKindNotFound { node: text.into(), kind: "guest".into() });
         return Err(Failed::Reported);

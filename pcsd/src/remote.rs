@@ -382,8 +382,10 @@ impl Remote {
 
     async fn host_state(&self) -> Result<HostState, RequestError> {
         let services = self.services.states(&self.paths).await.map_err(RequestError::Host)?;
+        let remote = crate::services::remote_executor(&self.paths).await;
+        let services = services.into_iter().chain(remote);
         Ok(HostState {
-            services: services.into_iter().map(|(name, state)| (name.to_owned(), state)).collect(),
+            services: services.map(|(name, state)| (name.to_owned(), state)).collect(),
             cluster_configuration_exists: files::has_cluster(&self.paths),
         })
     }

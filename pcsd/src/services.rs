@@ -260,6 +260,15 @@ impl Services {
     }
 }
 
+/// Returns the state of `pacemaker_remote` if it runs. It has the node daemon's socket on a host
+/// without a cluster.
+pub(crate) async fn remote_executor(paths: &Paths) -> Option<(&'static str, ServiceState)> {
+    let running = !paths.corosync_conf().exists()
+        && tokio::net::UnixStream::connect(paths.node_socket()).await.is_ok();
+    let state = ServiceState { installed: true, running, ..ServiceState::default() };
+    running.then_some(("pacemaker_remote", state))
+}
+
 #[cfg(test)]
 mod tests {
     use std::time::Duration;

@@ -168,3 +168,12 @@ fn utilization_without_a_placement_strategy_has_a_warning_in_text() {
     home.assert_silent(&["property set placement-strategy=balanced"]);
     assert!(!warns("node utilization"));
 }
+
+#[test]
+fn the_entry_of_a_remote_node_does_not_hide_its_connection() {
+    let home = TestDir::new();
+    home.pcs("cluster node add-remote far");
+    home.assert_silent(&["node attribute far rack=r1", "resource description far gateway"]);
+    assert_eq!(home.pcs("resource description far"), "gateway\n");
+    assert!(home.pcs("resource config far").contains("Description: gateway"));
+}

@@ -78,6 +78,8 @@ fn router_changes(world: &mut World) -> TestResult {
     world.expect_output(REMOTE, "crm_node -n", &["ser4"])?;
     world.expect_output(REMOTE, "crm_mon -1", &["RemoteOnline: [ ser4 ]"])?;
     world.run_ok(REMOTE, "attrd_updater -n score -U 5")?;
+    world.run_ok(REMOTE, "crm_attribute --lifetime forever -n rack -v r1")?;
+    world.expect_output(0, "pcs node attribute ser4", &["rack=r1"])?;
     let dc = world.dc(0)?;
     let other = (dc + 1) % 3;
     for router in [other, dc] {
@@ -106,6 +108,7 @@ fn lost(world: &mut World) -> TestResult {
     let reasons = ["ser4 must be confirmed off", "its heartbeats have stopped"];
     world.until_output(0, "pcs status", &reasons)?;
     ensure(world.journal.count("one", "start begin")? == 1, || "it started unfenced".to_owned())?;
+    world.expect_failure(0, "pcs cluster node remove-remote ser4", &["may still run resources"])?;
     world.run_ok(0, "pcs stonith history cleanup")?;
     world.power.set_broken(false)?;
     world.wait_moved(0, "one", REMOTE)?;
@@ -139,10 +142,19 @@ fn orderly(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs resource create two ocf:test:journal")?;
     world.wait_started(0, "two")?;
     ensure(world.journal.count("one", "stop begin")? == 2, || "it was stopped again".to_owned())?;
+    let plan = world.run_ok(0, "pcs resource meta two priority=1 --plan")?.stdout;
+    ensure(!plan.contains("one"), || format!("a move is promised: {plan}"))?;
     world.run_ok(REMOTE, "setsid -f pacemaker-remoted >/dev/null 2>&1")?;
     world.wait_started_on(0, "one", REMOTE)?;
 
-    world.run_ok(0, "pcs cluster node remove-remote ser4")?;
+    world.expect_failure(0, "pcs cluster node add ser4 --force", &["remote or guest node"])?;
+    world.run_ok(0, "pcs resource unmanage one")?;
+    world.expect_failure(
+        0,
+        "pcs cluster node remove-remote ser4",
+        &["'one' would keep running"],
+    )?;
+    world.run_ok(0, "pcs resource manage one && pcs cluster node remove-remote ser4")?;
     world.wait_moved(0, "one", REMOTE)?;
     world.run_ok(REMOTE, "test ! -e /etc/pacemaker/authkey")?;
     world.until_absent(0, "pcs status nodes", "ser4")?;
@@ -162,6 +174,7 @@ fn other_key(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs resource cleanup ser4")?;
     world.until_output(0, "pcs status", &["cannot use the key"])?;
     world.until_idle(0)?;
+    world.expect_failure(0, "pcs cluster node add-remote ser4", &["'pacemaker_remote'"])?;
     each_node(world, "mv /run/key /etc/pacemaker/authkey")?;
     world.run_ok(0, "pcs resource update ser4 port=3999 op start timeout=3s --force")?;
     world.run_ok(0, "pcs resource cleanup ser4")?;
@@ -204,5 +217,13 @@ fn guest(world: &mut World) -> TestResult {
     world.crash(host)?;
     started(world, 3)?;
     world.until_output(observer, "pcs resource status one", &["Started inner"])?;
-    ensure(fencings(world, observer, "inner")? == 0, || "a device fenced the guest".to_owned())
+    ensure(fencings(world, observer, "inner")? == 0, || "a device fenced the guest".to_owned())?;
+
+    let host = world.wait_started(observer, "box")?;
+    let executor = "pgrep -f '^[^ ]*pacemaker-remoted'";
+    let before = world.run_ok(host, executor)?.stdout;
+    world.run_ok(observer, "pcs cluster node remove-guest inner --skip-offline")?;
+    started(world, 4)?;
+    world.until_absent(observer, "pcs status nodes", "inner")?;
+    ensure(world.run_ok(host, executor)?.stdout == before, || "the guest was restarted".to_owned())
 }

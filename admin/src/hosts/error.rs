@@ -31,6 +31,27 @@ pub enum HostsError {
     NoCluster { path: PathBuf },
     #[error("this host is a remote node; run the command on a cluster node")]
     OnRemoteNode,
+    #[error(
+        "this node has no '{}', which the cluster's remote nodes use; copy it from a node that has it",
+        path.display()
+    )]
+    RemoteKeyMissing { path: PathBuf },
+    #[error(
+        "'{name}' is the name or address of a remote or guest node; remove that node first with \
+         'pcs cluster node remove-remote' or 'remove-guest'"
+    )]
+    IsRemoteNode { name: String },
+    #[error(
+        "node '{node}' has no connection and may still run resources; wait until it is fenced, or \
+         switch it off and run 'pcs stonith confirm {node}', use --force to override"
+    )]
+    RemoteNodeLost { node: String },
+    #[error(
+        "{} would keep running on node '{node}'; end the maintenance or let the cluster manage \
+         them, use --force to override",
+        quoted(resources)
+    )]
+    RemoteNodeUnmanaged { node: String, resources: Vec<String> },
     #[error("Unable to read '{}': {}", path.display(), reason(source))]
     Read { path: PathBuf, source: io::Error },
     /// The file of [`ConfFile::Detached`](crate::ConfFile::Detached) cannot be read.

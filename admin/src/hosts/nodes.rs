@@ -83,6 +83,7 @@ impl Session {
         let before = self.host().corosync_conf()?;
         let mut conf = before.document.clone();
         self.validate(|reports| request.add_to(&mut conf, &node, reports))?;
+        self.refuse_remote_name(&node)?;
         let members = self.reachable(peers(&known, &node_names(&before))?, request.offline)?;
         self.check_new_hosts(&newcomer, request.force)?;
         let sbd = if request.arbitrator {

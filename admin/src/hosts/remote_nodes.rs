@@ -5,10 +5,14 @@ use std::io::ErrorKind;
 use cib::Element;
 use pcs::cluster::protocol::{FileKind, Request};
 use pcs::cluster::service::{Service, ServiceAction};
+use pcs::cluster::setup::NewNode;
+use pengine::status::ResourceStatus;
+use status::remote_nodes::RemoteState;
 
 use super::random::new_key;
 use super::requests::names;
 use super::{HostProgress, HostsError, Offline, RemoteHost, peers};
+use crate::status::StatusRequest;
 use crate::{Result, Session};
 
 impl Session {
@@ -35,22 +39,23 @@ impl Session {
         Ok(self.reachable(peers(&known, &found)?, offline)?)
     }
 
-    /// Checks that `hosts` belong to no cluster, and returns the key for them. If the cluster has no
-    /// key for remote nodes, all its nodes get a new one.
+    /// Checks that `hosts` belong to no cluster, unless `force` is set, and returns the key for them.
+    /// If the cluster has no key for remote nodes, all its nodes get a new one.
     pub fn prepare_remote_hosts(
         &mut self,
         hosts: &[RemoteHost],
         offline: Offline,
+        force: bool,
     ) -> Result<Vec<u8>> {
-        self.check_new_hosts(hosts, false)?;
+        self.check_new_hosts(hosts, force)?;
         let path = self.host().paths.pacemaker_authkey();
         match std::fs::read(&path) {
             Ok(key) => Ok(key),
-            // Other nodes may have a key that is in use, which a new one must not replace.
-            Err(error)
-                if error.kind() == ErrorKind::NotFound
-                    && pengine::remote_nodes(&self.configuration()?).is_empty() =>
-            {
+            Err(error) if error.kind() == ErrorKind::NotFound => {
+                // Other nodes may have a key that is in use, which a new one must not replace.
+                if !pengine::remote_nodes(&self.configuration()?).is_empty() {
+                    return Err(HostsError::RemoteKeyMissing { path }.into());
+                }
                 self.create_remote_key(offline)
             }
             Err(source) => Err(HostsError::Read { path, source }.into()),
@@ -84,6 +89,35 @@ impl Session {
         self.control_executors(hosts, [ServiceAction::Enable, ServiceAction::Start])
     }
 
+    /// Fails if the cluster could not stop the resources on one of the remote nodes `names`.
+    pub fn check_remote_removal(&mut self, names: &[String]) -> Result {
+        let state = self.state(&StatusRequest::default())?;
+        for node in state.remote_nodes().into_iter().filter(|node| names.contains(&node.name)) {
+            let is_lost = matches!(node.state, RemoteState::Awaited | RemoteState::Unclean);
+            if is_lost {
+                return Err(HostsError::RemoteNodeLost { node: node.name }.into());
+            }
+            let resources = unmanaged_on(&state.snapshot.status.resources, &node.name);
+            if !resources.is_empty() {
+                return Err(HostsError::RemoteNodeUnmanaged { node: node.name, resources }.into());
+            }
+        }
+        Ok(())
+    }
+
+    /// Fails if a remote node or guest has the name or an address of a new cluster node.
+    pub(super) fn refuse_remote_name(&mut self, node: &NewNode) -> Result {
+        if !self.is_running()? {
+            return Ok(());
+        }
+        let cib = self.configuration()?;
+        let taken = [pcs::remote::names(&cib), pcs::remote::addresses(&cib)].concat();
+        match node.addresses.iter().chain([&node.name]).find(|text| taken.contains(text)) {
+            Some(name) => Err(HostsError::IsRemoteNode { name: name.clone() }.into()),
+            None => Ok(()),
+        }
+    }
+
     /// Stops and disables the executor of `hosts`, and removes their key.
     pub fn stop_remote_hosts(&self, hosts: &[RemoteHost]) -> Result {
         self.control_executors(hosts, [ServiceAction::Disable, ServiceAction::Stop])?;
@@ -102,6 +136,15 @@ impl Session {
         }
         Ok(())
     }
+}
+
+/// Returns the unmanaged primitives that are active on `node`.
+fn unmanaged_on(resources: &[ResourceStatus], node: &str) -> Vec<String> {
+    let within = |one: &ResourceStatus| {
+        let stays = !one.managed && one.children.is_empty() && one.nodes.iter().any(|n| n == node);
+        if stays { vec![one.id.clone()] } else { unmanaged_on(&one.children, node) }
+    };
+    resources.iter().flat_map(within).collect()
 }
 
 fn bundles_with_primitive(cib: &Element) -> impl Iterator<Item = &Element> {

@@ -1,6 +1,6 @@
 //! The `pcs cluster node` commands that add and remove remote and guest nodes.
 
-use pcs::remote;
+use pcs::remote::{self, NewRemote};
 use pcs::resource::create::Request;
 
 use crate::context::{Cli, Context, Failure, fail};
@@ -17,10 +17,10 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     match command {
         "add-remote" => add_remote(context, rest),
         "add-guest" => add_guest(context, rest),
-        "delete-remote" => remove(context, rest, "node delete-remote", remote::remove_remote),
-        "remove-remote" => remove(context, rest, "node remove-remote", remote::remove_remote),
-        "delete-guest" => remove(context, rest, "node delete-guest", remote::remove_guest),
-        "remove-guest" => remove(context, rest, "node remove-guest", remote::remove_guest),
+        "delete-remote" => remove(context, rest, "node delete-remote", REMOTE),
+        "remove-remote" => remove(context, rest, "node remove-remote", REMOTE),
+        "delete-guest" => remove(context, rest, "node delete-guest", GUEST),
+        "remove-guest" => remove(context, rest, "node remove-guest", GUEST),
         "rename-cib" => rename(context, rest),
         "clear" => clear(context, rest),
         _ => Err(usage("node")),
@@ -31,17 +31,22 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
 fn add(
     context: &mut Context,
     name: &str,
-    change: impl Fn(&mut pcs::Environment<'_>) -> pcs::Outcome,
+    change: impl Fn(&mut pcs::Environment<'_>, NewRemote<'_>) -> pcs::Outcome,
 ) -> Cli {
     let (names, offline) = ([name.to_owned()], crate::hosts::offline(context));
     let hosts = match context.is_live() {
         true => context.call(|session| session.hosts_of_remote_nodes(&names, offline))?,
         false => Vec::new(),
     };
+    // A user without access to the known hosts can still plan the change, or make it in a file.
+    let known = context.is_live().then(|| crate::hosts::known_hosts().ok()).flatten();
+    let default_address = known.as_ref().and_then(|known| known.address(name)).unwrap_or(name);
+    let change = |env: &mut pcs::Environment<'_>| change(env, NewRemote { name, default_address });
     if hosts.is_empty() {
         return context.change(change);
     }
-    let key = context.call(|session| session.prepare_remote_hosts(&hosts, offline))?;
+    let force = context.force();
+    let key = context.call(|session| session.prepare_remote_hosts(&hosts, offline, force))?;
     context.change(change)?;
     context.call(|session| session.start_remote_hosts(&hosts, key))
 }
@@ -74,7 +79,7 @@ fn add_remote(context: &mut Context, words: &[String]) -> Cli {
         ..Request::default()
     };
     let wait = context.wait()?;
-    add(context, name, |env| remote::add_remote(env, name, address, &request))?;
+    add(context, name, |env, node| remote::add_remote(env, node, address, &request))?;
     context.wait_until_done(wait)
 }
 
@@ -90,13 +95,23 @@ fn add_guest(context: &mut Context, words: &[String]) -> Cli {
     let [name, id, rest @ ..] = words else { return Err(usage("node add-guest")) };
     let options = words::pairs(rest)?;
     let wait = context.wait()?;
-    add(context, name, |env| remote::add_guest(env, name, id, &options))?;
+    add(context, name, |env, node| remote::add_guest(env, node, id, &options))?;
     context.wait_until_done(wait)
 }
 
-type Remove = fn(&mut pcs::Environment<'_>, &str, bool) -> pcs::Outcome;
+/// The functions that find and remove nodes of one kind.
+#[derive(Clone, Copy)]
+struct Removal {
+    matching: fn(&cib::Element, &str) -> Vec<String>,
+    remove: fn(&mut pcs::Environment<'_>, &str, bool) -> pcs::Outcome,
+}
 
-fn remove(context: &mut Context, words: &[String], command: &'static str, remove: Remove) -> Cli {
+const REMOTE: Removal =
+    Removal { matching: remote::matching_remotes, remove: remote::remove_remote };
+const GUEST: Removal = Removal { matching: remote::matching_guests, remove: remote::remove_guest };
+
+fn remove(context: &mut Context, words: &[String], command: &'static str, kind: Removal) -> Cli {
+    let Removal { matching, remove } = kind;
     context.supports(&[
         "--wait",
         "--force",
@@ -112,17 +127,18 @@ fn remove(context: &mut Context, words: &[String], command: &'static str, remove
         context.change(|env| remove(env, name, force))?;
         return context.wait_until_done(wait);
     }
-    let mut removed = remote::names(&context.cib()?);
+    let (nodes, offline) = (matching(&context.cib()?, name), crate::hosts::offline(context));
+    if !force {
+        context.call(|session| session.check_remote_removal(&nodes))?;
+    }
+    let hosts = context.call(|session| session.hosts_of_remote_nodes(&nodes, offline))?;
     context.change(|env| remove(env, name, force))?;
-    let remaining = remote::names(&context.cib()?);
-    removed.retain(|node| !remaining.contains(node));
     // The executor must run until the cluster has stopped the node's resources.
     context.wait_until_done(wait.or(Some(admin::DEFAULT_WAIT_TIMEOUT)))?;
-    let offline = crate::hosts::offline(context);
-    context.call(|session| {
-        let hosts = session.hosts_of_remote_nodes(&removed, offline)?;
-        if hosts.is_empty() { Ok(()) } else { session.stop_remote_hosts(&hosts) }
-    })
+    if hosts.is_empty() {
+        return Ok(());
+    }
+    context.call(|session| session.stop_remote_hosts(&hosts))
 }
 
 /// Runs `pcs cluster node rename-cib OLD NEW`.

@@ -31,8 +31,9 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
 fn as_json(context: &mut Context, which: &str) -> Cli {
     let mut all = serde_json::Map::new();
     if matches!(which, "pacemaker" | "both") {
-        let nodes = context.cluster_state()?.snapshot.status.nodes;
-        all.insert("pacemaker".to_owned(), serde_json::json!(nodes));
+        let state = context.cluster_state()?;
+        all.insert("pacemaker".to_owned(), serde_json::json!(state.snapshot.status.nodes));
+        all.insert("remote_nodes".to_owned(), serde_json::json!(state.remote_nodes()));
     }
     match which {
         "pacemaker" => {}

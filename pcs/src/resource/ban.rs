@@ -11,12 +11,17 @@ use crate::report::{Failed, Outcome};
 const KINDS: [&str; 4] = ["bundle", "clone", "group", "resource"];
 
 fn is_promotable(element: &Element) -> bool {
+    if element.name() == "bundle" {
+        let limits =
+            element.children().filter_map(|one| one.get("promoted-max").or(one.get("masters")));
+        return limits.filter_map(|limit| limit.parse::<u32>().ok()).any(|limit| limit > 0);
+    }
     let wanted = nvset::value(element, "meta_attributes", "promotable");
     element.name() == "master" || (is_clone(element) && wanted.is_some_and(crate::options::is_true))
 }
 
-/// Reports an error unless `id` is a promotable clone. The error names the enclosing promotable
-/// clone, if any.
+/// Reports an error unless `id` is a promotable clone or bundle. The error names the enclosing one,
+/// if any.
 fn check_promotable(env: &mut Environment<'_>, id: &str) {
     if find(&env.cib, id).is_some_and(is_promotable) {
         return;
@@ -37,6 +42,20 @@ fn check_node(env: &mut Environment<'_>, node: &str) {
     if !known.iter().any(|name| name == node) {
         let near = crate::options::nearest(node, known.iter().map(String::as_str));
         env.error(Message::NodeNotFound { node: node.into(), near });
+    }
+}
+
+/// Reports an error if `id` is a promotable bundle and `node` is none of its replicas. The scheduler
+/// ignores a constraint on the promoted role that names a host.
+fn check_replica(env: &mut Environment<'_>, id: &str, node: &str) {
+    if !find(&env.cib, id).is_some_and(|one| one.name() == "bundle" && is_promotable(one)) {
+        return;
+    }
+    let nodes = pengine::remote_nodes(&env.cib);
+    let mut replicas = pengine::history_ids(&env.cib, id);
+    replicas.retain(|part| nodes.contains_key(part.as_str()));
+    if !replicas.iter().any(|replica| replica == node) {
+        env.error(Message::ReplicaNeeded { bundle: id.into(), replicas });
     }
 }
 
@@ -109,6 +128,9 @@ fn check(env: &mut Environment<'_>, request: &Request<'_>, verb: &str) -> Outcom
     }
     if let Some(node) = request.node {
         check_node(env, node);
+        if request.promoted {
+            check_replica(env, request.resource, node);
+        }
     }
     env.checked()?;
     match request.bad_lifetime {

@@ -45,8 +45,7 @@ pub fn check_place(env: &mut Environment<'_>, group: &str, place: &InsertPositio
 /// Finds the configuration element with this id.
 fn existing<'a>(cib: &'a Element, id: &str) -> Option<&'a Element> {
     // Exclude ACL users, whose `id` is a user name and not an element id.
-    let found = cib.child("configuration").and_then(|configuration| configuration.find_id(id));
-    found.filter(|element| element.name() != "acl_target")
+    crate::references::find_configured(cib, id).filter(|element| element.name() != "acl_target")
 }
 
 /// Checks that the resource next to which `place` inserts exists in the CIB.

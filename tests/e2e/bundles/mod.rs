@@ -134,6 +134,24 @@ fn promotable(world: &mut World) -> TestResult {
     let after = container_ids(world, &survivors)?;
     ensure(before == after, || format!("{before:?} became {after:?}"))?;
 
+    let target = (wait_replicating(world, &ALL)? + 1) % 3;
+    let replica = world.run_ok(target, CONTAINERS)?.stdout.trim().replace("-podman", "");
+    world.expect_failure(0, "pcs resource move db ser1 --promoted", &["'db-0', 'db-1', 'db-2'"])?;
+    world.run_ok(0, &format!("pcs resource move-with-constraint db {replica} --promoted"))?;
+    world.wait("the move of the promoted role", || Ok(wait_replicating(world, &ALL)? == target))?;
+    world.run_ok(0, "pcs resource clear db")?;
+    world.until_idle(0)?;
+
+    let mut before = container_ids(world, &ALL)?;
+    let has_last =
+        |host: &usize| world.run(*host, CONTAINERS).is_ok_and(|all| all.stdout.contains("-2"));
+    let (surplus, kept): (Vec<_>, Vec<_>) = ALL.into_iter().partition(has_last);
+    surplus.into_iter().for_each(|host| before[host].clear());
+    world.run_ok(0, "pcs resource bundle update db container replicas=2")?;
+    world.wait("the end of one replica", || Ok(container_ids(world, &ALL)? == before))?;
+    append(world, &kept, "abcde", "f")?;
+    world.until_absent(0, "pcs status nodes", "db-2")?;
+
     let seen = watch.finish()?;
     let last = world.cluster.lab.addresses([third, fourth]);
     ensure(seen.windows(2).any(|pair| pair == last), || format!("the primaries were {seen:?}"))
@@ -178,6 +196,11 @@ fn commands(world: &mut World) -> TestResult {
     ensure(container_ids(world, &[1])? == before, || "a refresh restarted it".to_owned())?;
     world.run_ok(0, "pcs resource restart box")?;
     ensure(container_ids(world, &[1])? != before, || "it was not restarted".to_owned())?;
+    let before = container_ids(world, &[1])?;
+    world.run_ok(0, "crm_resource --fail --resource box-podman-0")?;
+    world.wait("a new container", || Ok(container_ids(world, &[1])? != before))?;
+    runs_on("ser2")?;
+    world.run_ok(0, "pcs resource cleanup box")?;
     world.run_ok(0, "pcs resource disable box --wait")?;
     check_nothing_is_left(world)?;
     let status = world.run_ok(0, "pcs status")?.stdout;
