@@ -155,7 +155,14 @@ impl AttributeSelector {
         let node = self.node.as_deref();
         Some(match self.section {
             Section::Nodes | Section::Utilization => {
-                Element::new("node").with("id", node?).with_child(set)
+                let mut entry = Element::new("node").with("id", node?);
+                if self.owner(document).is_none()
+                    && pengine::remote_nodes(document).contains_key(node?)
+                {
+                    // A remote node gets its entry with its first attribute.
+                    entry = entry.with("type", "remote").with("uname", node?);
+                }
+                entry.with_child(set)
             }
             Section::Status => {
                 let state = document

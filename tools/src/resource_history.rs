@@ -297,10 +297,16 @@ fn act(kind: Kind) -> Result<(), ToolOutput> {
 pub(super) fn fail_resource(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> {
     let id = call.resource()?.to_owned();
     let document = call.document()?;
-    let element = call.element(&document)?;
+    // The containers and connections that the scheduler adds are not in the configuration.
+    let is_implicit = pengine::all_history_ids(&document).contains(&id)
+        || pengine::remote_nodes(&document).contains_key(id.as_str());
+    let element = match call.element(&document) {
+        Err(_) if is_implicit => None,
+        found => Some(found?),
+    };
     let node = call.node().unwrap_or_default().to_owned();
     check_node(&document, Some(node.as_str()).filter(|node| !node.is_empty()))?;
-    if element.name() != "primitive" {
+    if let Some(element) = element.filter(|element| element.name() != "primitive") {
         return Err(fail(
             ExitCode::Usage,
             format!("'{id}' is a {}; name the primitive that is to fail", element.name()),

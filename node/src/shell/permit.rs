@@ -71,7 +71,13 @@ impl LocalUser {
     /// Returns the effective caller: the `claimed` user if this user is trusted, and otherwise this
     /// user.
     pub(crate) fn caller(&self, claimed: Option<Caller>, document: &Element) -> Caller {
-        let claimed = claimed.unwrap_or_default();
+        let mut claimed = claimed.unwrap_or_default();
+        // The cluster records `HOST/TOOL`. The host is the node that was asked, unless it is given.
+        let tool = claimed.client.rsplit('/').next().unwrap_or_default();
+        claimed.client = self
+            .remote_node
+            .as_ref()
+            .map_or_else(|| tool.to_owned(), |node| format!("{node}/{tool}"));
         if let Some(node) = self.remote_node.as_ref().filter(|_| acl::enabled(document)) {
             // The cluster does not trust the user accounts of a remote node.
             let groups = vec![REMOTE_GROUP.to_owned()];
@@ -140,6 +146,30 @@ pub(crate) fn may_change_status(caller: &Caller, document: &Element) -> Result<(
         .map_err(|_| refused(caller, "change the status"))
 }
 
+/// Checks that the caller may change the transient attributes of `node`, or the whole status section.
+pub(crate) fn may_change_attributes(
+    caller: &Caller,
+    document: &Element,
+    node: &str,
+) -> Result<(), Status> {
+    let with = |attributes: Element| {
+        let mut document = document.clone();
+        let status = document.child_or_insert("status");
+        let known = status.children().find(|state| state.get("uname") == Some(node));
+        let id = known.and_then(Element::id).unwrap_or(node).to_owned();
+        status.retain_children(|state| state.get("uname") != Some(node));
+        let state = Element::new("node_state").with("id", id.as_str()).with("uname", node);
+        status.push(state.with_child(attributes.with("id", id)));
+        document
+    };
+    may_change_status(caller, document).or_else(|_| {
+        let attributes = Element::new("transient_attributes");
+        let (before, after) = (with(attributes.clone()), with(attributes.with("changed", "1")));
+        let refusal = |_| refused(caller, "change the status or this node's attributes");
+        permissions(caller, &before).check(&before, &after).map_err(refusal)
+    })
+}
+
 /// Checks that the caller is exempt from ACLs. An ACL only grants access to parts of the CIB, so it
 /// cannot permit an action such as stopping a node.
 pub(crate) fn may_manage(caller: &Caller, document: &Element) -> Result<(), Status> {
@@ -173,6 +203,15 @@ mod tests {
 
     fn claims(user: &str) -> Option<Caller> {
         Some(Caller { user: user.to_owned(), client: "t".to_owned(), groups: vec!["x".to_owned()] })
+    }
+
+    #[test]
+    fn only_the_client_of_a_remote_node_has_a_host() {
+        let claimed = Some(Caller { client: "n9/pcs".to_owned(), ..Caller::default() });
+        let remote = LocalUser { remote_node: Some("r1".into()), ..peer(0, "root") };
+        for (user, client) in [(peer(0, "root"), "pcs"), (remote, "r1/pcs")] {
+            assert_eq!(user.caller(claimed.clone(), &document(false)).client, client);
+        }
     }
 
     /// A UID other than that of the test process.
@@ -210,6 +249,19 @@ mod tests {
         assert!(may_change_status(&reader, &document).is_err());
         assert!(may_manage(&root, &document).is_ok());
         assert!(may_manage(&operator, &document).is_err());
+    }
+
+    #[test]
+    fn a_role_can_grant_the_attributes_of_one_node() {
+        let own = "//node_state[@uname='far']/transient_attributes";
+        let document =
+            cib::parse(&document(true).to_xml_compact().replace("//status", own)).unwrap();
+        let caller = Caller { user: "operator".to_owned(), ..Caller::default() };
+        assert!(may_change_attributes(&caller, &document, "far").is_ok());
+        for other in ["near", "*", ""] {
+            assert!(may_change_attributes(&caller, &document, other).is_err(), "{other}");
+        }
+        assert!(may_change_status(&caller, &document).is_err());
     }
 
     #[test]

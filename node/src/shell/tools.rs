@@ -395,7 +395,7 @@ impl Cluster for Tools {
         if request.verb == query {
             permit::may_see_status(&caller, &document)?;
         } else {
-            permit::may_change_status(&caller, &document)?;
+            permit::may_change_attributes(&caller, &document, &request.node)?;
         }
         request.caller = Some(caller.clone());
         if request.verb == query {

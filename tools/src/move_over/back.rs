@@ -25,6 +25,7 @@ pub(super) fn prepare(force: bool) -> Result<(), MoveError> {
     let mut findings = configuration::unsettled(&document);
     findings.extend(only_in_systole(&document));
     findings.extend(super::remote_nodes::findings(&document, "pacemaker-remote"));
+    findings.extend(super::remote_nodes::key_owner(&document));
     findings.extend(lockspaces::before_move_back(&document));
     super::output::accept(&Report { findings }, force)?;
     cluster::save(Phase::Leaving)?;

@@ -78,6 +78,16 @@ pub(super) fn findings(document: &Element, package: &str) -> Vec<Finding> {
     owners.iter().map(|(owner, is_online)| owner.finding(*is_online, package)).collect()
 }
 
+/// Returns a warning if Pacemaker will need the key, which Systole writes for root alone.
+pub(super) fn key_owner(document: &Element) -> Option<Finding> {
+    (!pengine::remote_nodes(document).is_empty()).then(|| {
+        Finding::warning(
+            "Pacemaker reads the key of remote nodes as hacluster",
+            "on all nodes run 'chown -R hacluster:haclient /etc/pacemaker'",
+        )
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
