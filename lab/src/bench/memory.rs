@@ -19,34 +19,54 @@ pub(super) fn run(cluster: &Cluster, options: &Options, table: &mut Table) -> Re
     pause(Duration::from_secs(3));
     for _ in 0..options.runs {
         for (number, host) in hosts.iter().enumerate() {
-            let row = if number < members { "pss_mib" } else { "remote_pss_mib" };
-            table.row(row).add(pss_mib(host)?);
+            let [shared, alone] = match number < members {
+                true => ["pss_mib", "alone_mib"],
+                false => ["remote_pss_mib", "remote_alone_mib"],
+            };
+            table.row(shared).add(pss_mib(host)?);
+            table.row(alone).add(alone_mib(host)?);
         }
         pause(Duration::from_millis(200));
     }
     table.add_ratio("remote_ratio_of_medians", "remote_pss_mib", "pss_mib");
+    table.add_ratio("remote_alone_ratio_of_medians", "remote_alone_mib", "alone_mib");
     Ok(())
 }
 
 /// Returns the proportional set size of all processes of Systole on a host.
 pub(super) fn pss_mib(host: &Host) -> Result<f64, LabError> {
-    let mut total = 0_u32;
+    Ok(mib(memory_summaries(host)?.iter().map(|summary| kib(summary, "Pss:")).sum()))
+}
+
+/// Estimates the memory of Systole on a host that does not share the program file with other hosts.
+/// The pages of files count once, for the process that maps most of them.
+fn alone_mib(host: &Host) -> Result<f64, LabError> {
+    let summaries = memory_summaries(host)?;
+    let anonymous: u32 = summaries.iter().map(|summary| kib(summary, "Anonymous:")).sum();
+    let of_files =
+        summaries.iter().map(|one| kib(one, "Rss:").saturating_sub(kib(one, "Anonymous:")));
+    Ok(mib(anonymous + of_files.max().unwrap_or(0)))
+}
+
+/// Returns the `smaps_rollup` of each process of Systole on a host.
+fn memory_summaries(host: &Host) -> Result<Vec<String>, LabError> {
+    let mut summaries = Vec::new();
     for pid in host.processes_like("")? {
         let words = std::fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default();
         let line = String::from_utf8_lossy(&words).replace('\0', " ");
         let program = line.split(' ').next().unwrap_or_default();
         if ["systole", "pcsd", "pacemaker-remoted"].iter().any(|name| program.ends_with(name)) {
-            total += pss_kib(pid.as_raw());
+            summaries.extend(std::fs::read_to_string(format!("/proc/{pid}/smaps_rollup")));
         }
     }
-    Ok((f64::from(total) / 10.24).round() / 100.0)
+    Ok(summaries)
 }
 
-fn pss_kib(pid: i32) -> u32 {
-    let text = std::fs::read_to_string(format!("/proc/{pid}/smaps_rollup")).unwrap_or_default();
-    text.lines()
-        .find_map(|line| line.strip_prefix("Pss:"))
-        .and_then(|rest| rest.split_whitespace().next())
-        .and_then(|number| number.parse().ok())
-        .unwrap_or(0)
+fn kib(summary: &str, field: &str) -> u32 {
+    let value = summary.lines().find_map(|line| line.strip_prefix(field));
+    value.and_then(|rest| rest.split_whitespace().next()?.parse().ok()).unwrap_or(0)
+}
+
+fn mib(kib: u32) -> f64 {
+    (f64::from(kib) / 10.24).round() / 100.0
 }
