@@ -203,7 +203,7 @@ impl Placing {
         self.surveys.invalidate_all();
         let next = self.cluster[rsc].next_role;
         if self.home(rsc).node.is_some() && next != Role::Stopped {
-            self.cluster[node].online = true;
+            self.cluster[node].online = !self.cluster[node].is_absent;
             if self.cluster[node].unseen {
                 // Do not fence a remote node whose state is merely unknown, because its connection
                 // is about to be started.

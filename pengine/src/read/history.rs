@@ -409,6 +409,10 @@ fn multiply_active(unpacked: &mut Unpacked, rsc: ResourceIx) {
 fn find(unpacked: &mut Unpacked, node: NodeIx, id: &str) -> Option<ResourceIx> {
     let cluster = &unpacked.cluster;
     let mut rsc = cluster.resource_by_id.get(id).copied();
+    if rsc.is_some_and(|found| cluster[found].removed) && is_in_replica(cluster, node, id) {
+        // The orphan stands for a surplus replica, and must not take the histories of the others.
+        rsc = None;
+    }
     let clone;
     match rsc {
         None => {
@@ -445,6 +449,13 @@ fn find(unpacked: &mut Unpacked, node: NodeIx, id: &str) -> Option<ResourceIx> {
         }
     }
     rsc
+}
+
+/// Returns `true` if `node` is a replica of the bundle whose primitive is `id`.
+fn is_in_replica(cluster: &Cluster, node: NodeIx, id: &str) -> bool {
+    let first = cluster.resource_by_id.get(&format!("{id}:0"));
+    let clone = first.and_then(|first| cluster.clone_of(*first));
+    clone.and_then(|clone| find_bundled_instance(cluster, clone, node)).is_some()
 }
 
 fn find_bundled_instance(cluster: &Cluster, clone: ResourceIx, node: NodeIx) -> Option<ResourceIx> {

@@ -18,6 +18,10 @@ use crate::state::cluster::{Cluster, QuorumPolicy};
 /// had no connection for too long. It is fenced without further attempts to connect.
 pub const UNREACHABLE_ATTRIBUTE: &str = "#unreachable";
 
+/// The attribute of a `node_state` with which the controller marks a remote node that runs nothing
+/// and is not expected back at once. Resources are placed without it until it has connected.
+pub const ABSENT_ATTRIBUTE: &str = "absent";
+
 /// Unpacks the whole status section.
 pub(crate) fn unpack(unpacked: &mut Unpacked) {
     crate::read::unpacked::tickets(&mut unpacked.cluster);
@@ -112,6 +116,7 @@ fn node_state(unpacked: &mut Unpacked, state: &Element) {
     if cluster[node].remote {
         cluster[node].was_fenced = values::truth(state.get("node_fenced"))
             || state.get("node_fenced").and_then(values::number).is_some_and(|n| n > 0);
+        cluster[node].is_absent = values::truth(state.get(ABSENT_ATTRIBUTE));
         return;
     }
     cluster[node].unclean = false;
@@ -303,6 +308,8 @@ fn unpack_histories(unpacked: &mut Unpacked, status: &Element, all: bool) -> boo
             continue;
         }
         if cluster[node].remote {
+            // A removed node exists only since the history of its connection was unpacked.
+            cluster[node].is_absent = values::truth(state.get(ABSENT_ATTRIBUTE));
             update_remote_online(cluster, node);
             remote_attributes(cluster, node, state);
         }
@@ -359,7 +366,7 @@ pub(crate) fn update_remote_online(cluster: &mut Cluster, node: NodeIx) {
     };
     let (role, next_role, failed) = (rsc.role, rsc.next_role, rsc.failed);
     if role == Role::Started {
-        cluster[node].online = true;
+        cluster[node].online = !cluster[node].is_absent;
         if next_role == Role::Stopped {
             cluster[node].shutdown = true;
         }

@@ -104,6 +104,8 @@ pub(crate) struct Node {
     pub(crate) requires_reset: bool,
     pub(crate) was_fenced: bool,
     pub(crate) remote_maintenance: bool,
+    /// `true` if a remote node stays offline although its connection starts.
+    pub(crate) is_absent: bool,
     pub(crate) unpacked: bool,
     /// The connection resource of a remote node.
     pub(crate) connection: Option<ResourceIx>,
