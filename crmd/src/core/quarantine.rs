@@ -141,8 +141,7 @@ impl Controller {
     pub(super) fn returned_voters_changed(&mut self, now: Now, nodes: BTreeSet<NodeId>) {
         let former = std::mem::replace(&mut self.returned_voters, nodes);
         if let Some(node) = self.returned_voters.difference(&former).next().copied() {
-            let reason =
-                format!("{} has returned from a fencing and is lost again", self.name(node));
+            let reason = format!("{} has returned and is lost again", self.name(node));
             self.want_plan(now, Urgency::Now, reason);
         }
     }

@@ -75,15 +75,21 @@ impl NodeCore {
             || (self.has_record(node, RecordState::Clean) && is_orderly())
     }
 
-    /// Tells the controller which missing voters it must have fenced again. They were cut off from
-    /// their storage and have taken part in the log since, so that fencing allows no half to
-    /// continue.
+    /// Tells the controller which missing voters it must have fenced although they are recorded as
+    /// empty. They have taken part in the log since, in a later boot or without their storage, so
+    /// their record allows no half to continue.
     pub(super) fn publish_returned_voters(&mut self, now: Now) {
         let mut nodes = self.missing_half().filter(|_| self.is_survivor()).unwrap_or_default();
+        let is_pair = nodes.len() == 1;
         nodes.retain(|node| {
-            self.has_record(*node, RecordState::Fenced)
-                && !self.has_ended(*node)
-                && self.fencer.storage_fencing(&self.target(&self.name_of(*node))).is_some()
+            let Some(record) = self.store.records().get(node) else { return false };
+            let is_cut_off = record.state == RecordState::Fenced
+                && self.fencer.storage_fencing(&self.target(&self.name_of(*node))).is_some();
+            let has_rebooted = !record.may_run()
+                && record.boot != self.controller.boot_to_fence(*node)
+                && !self.controller.is_arbitrator(*node);
+            let is_off = if is_pair { self.licence().is_some() } else { self.has_ended(*node) };
+            (is_cut_off || has_rebooted) && !is_off
         });
         if self.going_alone.note_returned(&nodes) {
             self.notify_controller(now, crmd::core::Event::ReturnedVoters(nodes));

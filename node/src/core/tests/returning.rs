@@ -179,6 +179,45 @@ fn a_pair_continues_when_a_node_is_lost_again_before_it_is_unfenced() {
 }
 
 #[test]
+fn a_pair_continues_when_a_node_that_returned_during_its_fencing_is_lost_again() {
+    let (mut cluster, home) = with_shared_disks(2);
+    let rest = without(&nodes(2), home);
+    cluster.slow_agents = Some(Vec::new());
+    cluster.host(home).executor.unstoppable.insert("a".into());
+    cluster.host(home).stalled = true;
+    cluster.view(&rest, true);
+    cluster.run(1_000);
+    resume(&mut cluster, home, 2);
+    let [(node, run)] = cluster.slow_agents.take().unwrap()[..] else { panic!("one agent") };
+    cluster.input(node, Input::FenceAgentEnded { run, result: Ok("Success".to_owned()) });
+    cluster.run(5_000);
+    cluster.power_off(home);
+    cluster.view(&rest, true);
+    cluster.run(5_000);
+    assert_eq!([cluster.dc()], rest[..]);
+}
+
+#[test]
+fn a_pair_continues_when_a_rebooted_node_is_lost_before_its_executor_has_joined() {
+    let mut cluster = Cluster::with(2, FENCED, &["a"]);
+    let home = cluster.follower();
+    let rest = without(&nodes(2), home);
+    cluster.power_off(home);
+    cluster.view(&rest, true);
+    cluster.run(5_000);
+    cluster.start(home, false);
+    cluster.host(home).executor_hangs = true;
+    cluster.view(&nodes(2), true);
+    cluster.run(3_000);
+    assert_eq!(cluster.core(rest[0]).consensus().voters().len(), 2);
+    cluster.power_off(home);
+    cluster.view(&rest, true);
+    cluster.run(5_000);
+    assert_eq!(actions_on(&cluster, home), ["reboot", "reboot"]);
+    assert_eq!([cluster.dc()], rest[..]);
+}
+
+#[test]
 fn a_node_that_was_cut_off_from_the_disks_serves_again_without_a_reboot() {
     for (count, forgets) in [(2, false), (2, true), (3, false), (3, true)] {
         let (mut cluster, home) = cut_off_while_paused(count);

@@ -7,8 +7,8 @@
 //!
 //! Exemptions, because the partition cannot confirm that the missing nodes are off:
 //! - The fence devices always fail, or no fence device is configured yet.
-//! - The cluster has only watchdogs, and `have-watchdog` is not set or the log has no watchdog of a
-//!   missing node. That is so for a moment after all nodes have booted.
+//! - The cluster has only watchdogs, and `have-watchdog` is not set or the log has no watchdog for the
+//!   last boot of a missing node. That is so for a moment after a node has booted.
 //! - Maintenance mode prevents fencing.
 //! - A member is cut off from the storage or from sbd's disk, through which it would fence.
 //!
@@ -93,10 +93,14 @@ fn knows_watchdogs(core: &NodeCore) -> bool {
             pair.get("name") == Some("have-watchdog") && pair.get("value") == Some("true")
         });
     let (guaranteed, settings) = (core.fencer().self_fencing_nodes(), core.settings());
+    let is_of_last_boot = |node: &NodeId| {
+        let record = core.store().records().get(node);
+        record.is_some_and(|record| record.boot == core.controller().boot_to_fence(*node))
+    };
     let is_covered = |node: &NodeId| {
         core.view().members.contains_key(node)
             || settings.arbitrators.contains(node)
-            || guaranteed.contains(&core.name_of(*node))
+            || (guaranteed.contains(&core.name_of(*node)) && is_of_last_boot(node))
     };
     is_set && settings.nodelist.keys().all(is_covered)
 }
