@@ -69,6 +69,7 @@ impl Controller {
         let holds_starts = self.awaits_unplanned_stops(&mut transition);
         let mut held = self.held_for_remotes(now, transition.runner.graph());
         held.extend(self.held_for_guests(&transition.runner));
+        held.extend(self.held_for_moves(transition.runner.graph()));
         let is_held = |action: &GraphAction| {
             use AgentAction::{Promote, Start};
             (holds_starts && matches!(action.task, Task::Agent(Start | Promote)))
@@ -295,8 +296,10 @@ impl Controller {
             return StartOutcome::NotYet;
         }
         // Discard the results for this resource on this node that arrived after the scheduler's
-        // input was captured, because the new operation supersedes them.
-        early_results.retain(|other, _| !other.is_for(key.node, &key.resource));
+        // input was captured, because the new operation supersedes them. A notification does not.
+        if !key.is(&AgentAction::Notify) {
+            early_results.retain(|other, _| !other.is_for(key.node, &key.resource));
+        }
         if !self.members.get(key.node).is_some_and(MemberState::has_joined) {
             return StartOutcome::Failed;
         }

@@ -527,8 +527,8 @@ impl Controller {
     }
 
     /// Returns `record` with `readmissions`, the number of times that the node returned from being
-    /// fenced in this boot, updated from the node's previous record, and with the name of a
-    /// remote node.
+    /// fenced in this boot, updated from the node's previous record, and with the name and the
+    /// container of a remote node.
     pub(super) fn with_readmissions(&self, record: NodeRecord) -> NodeRecord {
         let former = self.records.proposed(record.node).or_else(|| self.records.get(record.node));
         let readmissions = former.filter(|former| former.boot == record.boot).map_or(0, |former| {
@@ -536,7 +536,10 @@ impl Controller {
                 former.state == RecordState::Fenced && record.state != RecordState::Fenced;
             former.readmissions.saturating_add(is_readmitted.into())
         });
-        NodeRecord { readmissions, name: self.remote_name(record.node).cloned(), ..record }
+        let remote = self.remotes.get(record.node);
+        let name = remote.map(|remote| remote.name.clone());
+        let container = remote.and_then(|remote| remote.container.clone());
+        NodeRecord { readmissions, name, container, ..record }
     }
 
     fn repeat_proposals(&mut self, now: Now, out: &mut Vec<Effect>) {

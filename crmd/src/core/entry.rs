@@ -71,6 +71,9 @@ pub struct NodeRecord {
     /// The name of a remote node, which corosync.conf does not list. It needs feature level 3.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub name: Option<NodeName>,
+    /// The resource that contains a guest node, which the configuration may no longer have.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub container: Option<ResourceId>,
 }
 
 /// A resource that was still active when its node shut down cleanly.
@@ -125,6 +128,7 @@ impl NodeRecord {
             left_running,
             readmissions: 0,
             name: None,
+            container: None,
         }
     }
 

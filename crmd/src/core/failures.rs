@@ -99,7 +99,7 @@ impl Controller {
             return;
         }
         let operation = record.name().to_string();
-        let (resource, fatal) = (&record.resource, self.is_fatal(&record.action));
+        let (resource, fatal) = (&record.resource, self.is_fatal(record));
         let name = format!("fail-count-{resource}#{operation}");
         let request = if fatal { "INFINITY" } else { "value++" };
         let count = super::attributes::evaluate(request, self.attributes.get(node, &name));
@@ -110,12 +110,16 @@ impl Controller {
         Self::journal(now, JournalEvent::FailCount { resource, node, operation, count }, out);
     }
 
-    fn is_fatal(&self, action: &AgentAction) -> bool {
+    fn is_fatal(&self, record: &OpRecord) -> bool {
+        let action = &record.action;
         let head = |name: &str| {
             let head = self.transition.as_ref().map(|t| &t.runner.graph().head);
             head.and_then(|head| head.get(name)).map(|value| value == "INFINITY")
         };
-        if *action == AgentAction::Start {
+        // A connection stays where it is if its target cannot connect, and would be moved again.
+        let connects =
+            *action == AgentAction::MigrateFrom && model::remote::is_connection(&record.agent);
+        if *action == AgentAction::Start || connects {
             return head("failed-start-offset")
                 .unwrap_or(self.config.options().start_failure_is_fatal);
         }
@@ -159,15 +163,28 @@ impl Controller {
         }
     }
 
-    /// Returns `true` if a resource is active on `node` as the connection or the container of a
-    /// connected remote node.
+    /// Returns `true` if `node` is the source or the target of a resource's unfinished live
+    /// migration.
+    pub(super) fn is_migrating(&self, node: NodeId, resource: &ResourceId) -> bool {
+        let history = self.resource_history(node, resource);
+        history.into_iter().flat_map(Element::children).any(|entry| match entry.get("operation") {
+            Some("migrate_to" | "migrate_from") if entry.get("op-status") == Some("-1") => true,
+            Some("migrate_to") => entry.get("rc-code") == Some("0"),
+            _ => false,
+        })
+    }
+
+    /// Returns `true` if a resource is active or migrating on `node` as the connection or the
+    /// container of a connected remote node.
     fn carries_remote_node(&self, node: NodeId, resource: &ResourceId) -> bool {
         let is_carried = self.remotes.listed().any(|(id, remote)| {
             self.view.members.contains_key(&id)
                 && (remote.name.as_str() == resource.as_str()
                     || remote.container.as_ref() == Some(resource))
         });
-        is_carried && is_active(self.status(), node, resource.as_str())
+        is_carried
+            && (is_active(self.status(), node, resource.as_str())
+                || self.is_migrating(node, resource))
     }
 
     fn clear_counts(
@@ -266,7 +283,7 @@ impl Controller {
                     self.forget_last_failure(node, &resource, out);
                 }
                 self.journal_cleared(now, node, resource.clone(), by, out);
-            } else {
+            } else if !self.hides_resources(node) {
                 self.forget_history(now, node, &resource, by, out);
             }
             cleared.insert(resource);

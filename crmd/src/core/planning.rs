@@ -135,6 +135,7 @@ impl Controller {
         document.retain_children(|child| child.name() != "status");
         self.name_members(&mut document);
         self.name_removed(&mut document);
+        self.let_connections_migrate(&mut document);
         document.push(self.status_for_planning());
         self.add_tickets(&mut document);
         document.set("have-quorum", if self.view.quorate { "1" } else { "0" });
@@ -201,6 +202,7 @@ impl Controller {
         let Some(mut asked) = self.planning.take_asked(plan) else { return };
         self.identify_remotes(&mut graph);
         self.free_connections(&mut graph);
+        self.order_guest_ends(&mut graph);
         self.note_unclean_remotes(&graph);
         let (document, wall) = (Arc::clone(&asked.document), asked.wall);
         out.push(Effect::SaveInput { plan, severity, document, now: wall });

@@ -114,7 +114,10 @@ impl Controller {
         let is_coordinator = self.duty() == Duty::Coordinator;
         let lacks_quorum = is_coordinator && !self.view.quorate && stops_resources;
         self.show_absent_remotes(&mut section, lacks_quorum);
+        self.show_removed_guests(&mut section);
+        self.show_forgotten_remotes(&mut section);
         self.undo_broken_moves(&mut section);
+        self.hide_monitors_of_failed_links(&mut section);
         let awaits_fencing =
             |node: NodeId| (is_coordinator && self.view.quorate) || self.fencings.is_awaited(node);
         for node in self.nodelist.keys().copied() {
@@ -146,41 +149,6 @@ impl Controller {
             }
         }
         section
-    }
-
-    /// Shows a connection as started on its router if the target of its migration does not respond.
-    ///
-    /// The scheduler would take the connection for failed and fence the remote node. But the first
-    /// half of such a migration changes nothing.
-    fn undo_broken_moves(&self, section: &mut Arc<Element>) {
-        for (_, remote) in self.remotes.listed().filter(|(_, one)| one.container.is_none()) {
-            let Some(router) = remote.route.as_ref().map(|route| route.router) else { continue };
-            let resource = remote.name.as_str();
-            let is_half = |entry: &Element| {
-                (entry.get("operation"), entry.get("rc-code")) == (Some("migrate_to"), Some("0"))
-            };
-            let last =
-                history(section, router, resource).and_then(|all| newest(all, indicates_role));
-            let name =
-                last.filter(|last| is_half(last)).and_then(|last| last.get("migrate_target"));
-            let target = self.nodelist.iter().find(|(_, known)| Some(known.as_str()) == name);
-            let Some((&target, _)) = target.filter(|(node, _)| !self.members.is_responsive(**node))
-            else {
-                continue;
-            };
-            let section = Arc::make_mut(section);
-            let entry =
-                history_mut(section, router, resource).and_then(|all| find_mut(all, is_half));
-            if let Some(entry) = entry {
-                entry.set("operation", "start");
-                entry.set("operation_key", format!("{resource}_start_0"));
-                entry.unset("migrate_source");
-                entry.unset("migrate_target");
-            }
-            if let Some(all) = history_mut(section, target, resource) {
-                all.retain_children(|entry| entry.get("operation") != Some("migrate_from"));
-            }
-        }
     }
 
     /// Returns `true` if a member was fenced by a device that leaves it running, such as a storage
@@ -250,13 +218,17 @@ pub(super) fn has_history(section: &Element, node: NodeId, resource: &str) -> bo
 }
 
 /// Returns the operation history of a resource on a node.
-fn history<'a>(section: &'a Element, node: NodeId, resource: &str) -> Option<&'a Element> {
+pub(super) fn history<'a>(
+    section: &'a Element,
+    node: NodeId,
+    resource: &str,
+) -> Option<&'a Element> {
     let id = node.to_string();
     let state = section.children().find(|state| status::is_state_of(state, &id))?;
     status::history_of(state, resource)
 }
 
-fn history_mut<'a>(
+pub(super) fn history_mut<'a>(
     section: &'a mut Element,
     node: NodeId,
     resource: &str,
@@ -272,7 +244,7 @@ fn call_id(entry: &Element) -> i64 {
 }
 
 /// Returns the most recently completed operation for which `counts` returns `true`.
-fn newest(history: &Element, counts: impl Fn(&Element) -> bool) -> Option<&Element> {
+pub(super) fn newest(history: &Element, counts: impl Fn(&Element) -> bool) -> Option<&Element> {
     let entries = history.children_named("lrm_rsc_op").filter(|entry| counts(entry));
     entries.max_by_key(|entry| call_id(entry))
 }

@@ -48,6 +48,10 @@ pub enum RemoteMark {
     Closed,
     /// The node runs nothing, and an attempt to connect has had no prompt success.
     Slow,
+    /// Whether the scheduler places resources without the node.
+    Absent(bool),
+    /// Whether the node may run resources, and is fenced unless a router connects soon.
+    Awaited(bool),
     /// Whether the scheduler leaves the node alone.
     Maintenance(bool),
 }
@@ -58,6 +62,8 @@ impl RemoteMark {
             Self::Fenced(time) => ("node_fenced", time.secs().to_string()),
             Self::Closed => ("closed", "true".to_owned()),
             Self::Slow => ("slow", "true".to_owned()),
+            Self::Absent(is_on) => (pengine::ABSENT_ATTRIBUTE, is_on.to_string()),
+            Self::Awaited(is_on) => ("awaited", is_on.to_string()),
             Self::Maintenance(is_on) => ("node_in_maintenance", u8::from(is_on).to_string()),
         }
     }
@@ -258,6 +264,7 @@ fn set_presence(state: &mut Element, name: &NodeName, presence: Presence) {
             state.set("node_fenced", "0");
             state.unset(RemoteMark::Closed.attribute().0);
             state.unset(RemoteMark::Slow.attribute().0);
+            state.unset(pengine::ABSENT_ATTRIBUTE);
         }
         return;
     }

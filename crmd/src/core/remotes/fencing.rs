@@ -14,7 +14,7 @@ use crate::core::interface::{Effect, Now};
 use crate::core::runner::{ActionState, Runner, StartOutcome};
 use crate::core::scheduler_input::is_active;
 use crate::core::state::Remote;
-use crate::core::status::{RemoteMark, StatusChange};
+use crate::core::status::{self, RemoteMark, StatusChange};
 use crate::core::task::Task;
 
 impl Controller {
@@ -80,6 +80,14 @@ impl Controller {
         }
     }
 
+    /// Returns `true` for a remote node that may run resources and cannot be probed. Its history is
+    /// all that keeps them from starting elsewhere.
+    pub(in crate::core) fn hides_resources(&self, node: NodeId) -> bool {
+        self.remotes.contains(node)
+            && !self.view.members.contains_key(&node)
+            && !self.is_empty(node)
+    }
+
     /// Returns `true` if the history of a remote node may lack resources that run there.
     pub(super) fn awaits_probes(&self, node: NodeId) -> bool {
         let is_probe = |key: &OperationKey| key.node == node && key.is_probe();
@@ -116,12 +124,12 @@ impl Controller {
     pub(in crate::core) fn end_guests_of(&mut self, now: Now, host: NodeId, out: &mut Vec<Effect>) {
         let is_only_there = |container: &ResourceId| {
             let runs_on = |node: NodeId| is_active(self.status(), node, container.as_str());
+            // Another node may have the guest even if it is lost too.
+            let mut others = self.status().children().filter_map(status::node_of);
             // The target of an unfinished migration may have the guest already.
-            let history = self.resource_history(host, container);
-            let is_migrating = history.into_iter().flat_map(|all| all.children()).any(|entry| {
-                entry.get("operation") == Some("migrate_to") && entry.get("op-status") == Some("-1")
-            });
-            runs_on(host) && !is_migrating && !self.view.members.keys().any(|other| runs_on(*other))
+            runs_on(host)
+                && !self.is_migrating(host, container)
+                && !others.any(|other| other != host && runs_on(other))
         };
         let guests = self
             .remotes

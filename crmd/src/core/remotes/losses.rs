@@ -15,10 +15,11 @@ use model::{
 use crate::core::controller::Controller;
 use crate::core::entry::{NodeRecord, RecordState};
 use crate::core::graph::{ActionId, GraphAction, TransitionGraph};
-use crate::core::in_flight::executing_node;
+use crate::core::in_flight::{OperationKey, executing_node};
 use crate::core::interface::{Duty, Effect, Now};
 use crate::core::link::LinkState;
-use crate::core::scheduler_input::is_active;
+use crate::core::runner::ActionState;
+use crate::core::scheduler_input::{history_mut, is_active};
 use crate::core::state::{Remote, Search, Urgency};
 use crate::core::status::{self, RemoteMark, StatusChange};
 use crate::core::task::Task;
@@ -29,6 +30,8 @@ use crate::core::waiting::Waiting;
 const TAKEOVER_MS: u64 = 3_000;
 /// The time for which resources wait for the connection to a remote node that runs nothing.
 const SLOW_MS: u64 = 5_000;
+/// The time by which a fencing is postponed while the start of the connection has not been sent.
+const POSTPONE_MS: u64 = 250;
 
 impl Controller {
     /// Acts on the state of each remote node.
@@ -52,11 +55,16 @@ impl Controller {
             } else if may_judge && !self.view.members.contains_key(&node) {
                 self.record_moved_over(now, node, out);
                 self.fail_connection(now, node, out);
+                self.forget_removed_guest(now, node, out);
             }
             let is_missing = may_judge && self.is_missing(node);
             self.time_absence(now, node, is_missing);
             self.time_connecting(now, node, out);
             self.journal_if_overdue(now, node, out);
+            self.mark_awaited(node, out);
+            if let Some(change) = self.absence_change(node) {
+                self.emit(change, out);
+            }
         }
     }
 
@@ -119,8 +127,35 @@ impl Controller {
                 status: ExecStatus::Done,
                 ..record
             };
+        } else {
+            // The next call ID may be that of the stop, which could then pass for the older entry.
+            // With equal call IDs, the scheduler compares the times.
+            let latest = entries().filter_map(|entry| number(entry, "last-rc-change")).max();
+            let after = model::WallTime::from_secs(latest.unwrap_or_default().saturating_add(1));
+            record.call_id = newest.unwrap_or_default();
+            record.last_rc_change = record.last_rc_change.max(after);
         }
         self.operation_ended(now, router, &record, out);
+    }
+
+    /// Hides the successful monitors of each connection whose link has failed.
+    ///
+    /// The agent does not watch the link. Its monitor has the call ID of the recorded failure, so
+    /// the scheduler could take it for a recovery, and would never restart the connection.
+    pub(in crate::core) fn hide_monitors_of_failed_links(&self, section: &mut Arc<Element>) {
+        for (node, remote) in self.remotes.listed() {
+            let route = remote.route.as_ref().filter(|_| self.link_failure(node, remote).is_some());
+            let Some(router) = route.map(|route| route.router) else { continue };
+            let resource = ResourceId::from(remote.name.as_str());
+            let Some(failure) = self.last_failure(router, &resource) else { continue };
+            if let Some(all) = history_mut(Arc::make_mut(section), router, resource.as_str()) {
+                all.retain_children(|entry| {
+                    entry.id() == failure.id()
+                        || entry.get("interval") == Some("0")
+                        || entry.get("call-id") != failure.get("call-id")
+                });
+            }
+        }
     }
 
     /// Returns `true` if a remote node may run resources, and only a connection or a fencing can
@@ -142,9 +177,12 @@ impl Controller {
 
     fn time_absence(&mut self, now: Now, node: NodeId, is_missing: bool) {
         let limit_ms = self.config.options().dc_deadtime_ms;
+        let is_queued = is_missing && self.is_start_queued(node);
+        let has_plan = self.planning.is_idle() && self.planning.failure().is_none();
         let search = match self.remotes.get(node) {
+            Some(_) if is_queued => Search::Planned,
             Some(remote) if is_missing && self.is_moving(remote) => Search::Connecting,
-            _ if self.planning.is_idle() => Search::Planned,
+            _ if has_plan => Search::Planned,
             _ => Search::Unplanned,
         };
         let Some(Remote { name, watch, .. }) = self.remotes.get_mut(node) else { return };
@@ -156,6 +194,10 @@ impl Controller {
         {
             (watch.search, watch.due) = (search, None);
         }
+        let is_untried = is_queued || (!has_plan && watch.search < Search::Connecting);
+        if is_untried && !watch.is_overdue && watch.due.is_some_and(|due| now.monotonic >= due) {
+            watch.due = Some(now.monotonic + POSTPONE_MS);
+        }
         if !is_missing {
             (watch.due, watch.is_overdue, watch.search) = (None, false, Search::Unplanned);
         } else if now.monotonic >= *watch.due.get_or_insert(now.monotonic + limit_ms)
@@ -164,6 +206,39 @@ impl Controller {
             let reason = format!("{name} cannot be reached");
             self.planning.discard_pending_plan();
             self.want_plan(now, Urgency::Now, reason);
+        }
+    }
+
+    /// Returns `true` if the current plan starts a remote node's connection, but that start waits
+    /// for another action or for its router's record.
+    fn is_start_queued(&self, node: NodeId) -> bool {
+        let Some((remote, transition)) = self.remotes.get(node).zip(self.transition.as_ref())
+        else {
+            return false;
+        };
+        let runner = &transition.runner;
+        let (.., failed) = runner.counts();
+        runner.graph().actions.values().any(|action| {
+            let connects = |key: &OperationKey| {
+                key.is(&AgentAction::Start) && key.resource.as_str() == remote.name.as_str()
+            };
+            OperationKey::of_action(action).filter(connects).is_some_and(|key| {
+                match self.in_flight.get(&key) {
+                    Some(start) => start.is_held(),
+                    // The start may wait for the action that has failed.
+                    None => failed == 0 && runner.state(action.id) == Some(ActionState::Waiting),
+                }
+            })
+        })
+    }
+
+    /// Shows all members whether this DC waits for a router to connect to a remote node.
+    fn mark_awaited(&mut self, node: NodeId, out: &mut Vec<Effect>) {
+        let is_awaited = self.remotes.get(node).is_some_and(|remote| {
+            remote.route.is_none() && remote.watch.due.is_some() && !remote.watch.is_overdue
+        });
+        if is_awaited != self.has_mark(node, RemoteMark::Awaited(true)) {
+            self.emit(StatusChange::Remote { node, mark: RemoteMark::Awaited(is_awaited) }, out);
         }
     }
 
@@ -182,11 +257,20 @@ impl Controller {
                 true => self.is_in_maintenance(*node) && self.history_of(*node).is_none(),
                 false => !self.has_mark(*node, RemoteMark::Closed),
             };
+            // The container of a bundle is no configured resource. What runs in it runs nowhere else.
+            let may_hide_resources = |container: &ResourceId| {
+                let runs_on = |host: &NodeId| is_active(self.status(), *host, container.as_str());
+                self.view.members.keys().any(runs_on)
+                    && self
+                        .config
+                        .document()
+                        .is_some_and(|all| all.find_id(container.as_str()).is_some())
+            };
             options.fencing
-                && remote.container.is_none()
                 && !self.view.members.contains_key(node)
                 && !self.is_empty(*node)
                 && is_hidden()
+                && remote.container.as_ref().is_none_or(may_hide_resources)
         };
         self.remotes.listed().filter(is_unaccounted).map(|(_, remote)| remote)
     }
@@ -290,6 +374,9 @@ impl Controller {
         for (node, remote) in self.remotes.listed() {
             const NO_PROBES: (&str, &str) = ("resource-discovery-enabled", "false");
             let is_absent = !self.view.members.contains_key(&node);
+            if let Some(change) = self.absence_change(node) {
+                status::apply(Arc::make_mut(section), &change);
+            }
             let attributes: &[(&str, &str)] = if remote.watch.is_overdue {
                 &[(pengine::UNREACHABLE_ATTRIBUTE, "true")]
             } else if lacks_quorum && is_absent {
@@ -299,10 +386,6 @@ impl Controller {
                 && self.has_started_nothing(node)
             {
                 &[NO_PROBES]
-            } else if is_absent && remote.container.is_none() && self.is_set_aside(node) {
-                // The scheduler expects each start of a connection to succeed. Resources would wait
-                // for a host that may never return.
-                &[NO_PROBES, ("standby", "true")]
             } else {
                 continue;
             };
@@ -314,6 +397,20 @@ impl Controller {
         }
     }
 
+    /// Returns the change that corrects a node's [`RemoteMark::Absent`], if it is wrong.
+    ///
+    /// The scheduler expects each start of a connection to succeed. Without the mark, resources
+    /// would wait for a host that may never return.
+    fn absence_change(&self, node: NodeId) -> Option<StatusChange> {
+        let remote = self.remotes.get(node)?;
+        let is_absent = !self.view.members.contains_key(&node)
+            && remote.container.is_none()
+            && !remote.watch.is_overdue
+            && self.is_set_aside(node);
+        (is_absent != self.has_mark(node, RemoteMark::Absent(true)))
+            .then_some(StatusChange::Remote { node, mark: RemoteMark::Absent(is_absent) })
+    }
+
     /// Returns `true` if an absent remote node runs nothing and is not expected back at once,
     /// because it was confirmed off, has left, or does not respond.
     fn is_set_aside(&self, node: NodeId) -> bool {
@@ -322,7 +419,7 @@ impl Controller {
         time.is_some_and(|time| time != "0") || (has_mark.contains(&true) && self.is_empty(node))
     }
 
-    fn is_empty(&self, node: NodeId) -> bool {
+    pub(super) fn is_empty(&self, node: NodeId) -> bool {
         !self
             .records
             .proposed(node)

@@ -6,10 +6,15 @@
 //!
 //! [`routes`] keeps the view, [`losses`] notices lost nodes, and [`fencing`] records their end.
 //! [`watchdogs`] arms and disarms their watchdogs, and [`ordering`] corrects the order of plans.
+//! [`migration`] handles the live migration of guests.
+//! [`moves`] handles interrupted migrations of connections, and [`removed`] deleted nodes.
 
 mod events;
 mod fencing;
 mod losses;
+mod migration;
+mod moves;
 mod ordering;
+mod removed;
 mod routes;
 mod watchdogs;

@@ -168,6 +168,11 @@ impl Remotes {
         for record in records {
             let Some(name) = &record.name else { continue };
             self.add(name, record.node);
+            if let Some(remote) = self.nodes.get_mut(&record.node)
+                && remote.container.is_none()
+            {
+                remote.container.clone_from(&record.container);
+            }
             listed.extend(record.may_run().then(|| name.clone()));
         }
         for name in &listed {

@@ -12,6 +12,8 @@ const RESUME_PAUSE_MS: u64 = 50;
 const FAILED_PAUSE_MS: u64 = 1_000;
 /// The time within which a majority must respond for a loss to count. It doubles with each miss.
 const POLL_MS: u64 = 250;
+/// The time for the last attempt to connect, which follows the majority's response.
+const LAST_ATTEMPT_MS: u64 = 100;
 
 /// The state of a connection.
 #[derive(Debug)]
@@ -28,16 +30,25 @@ enum Phase {
 #[derive(Debug)]
 struct Doubt {
     reason: String,
-    /// The time at which the members are pinged, or their responses are overdue.
+    /// The time at which the step ends.
     until: Monotonic,
     poll_ms: u64,
-    /// The members that have responded, once they were pinged.
-    heard: Option<BTreeSet<NodeId>>,
+    step: Step,
+}
+
+/// A step towards the decision that a broken connection has failed.
+#[derive(Debug, PartialEq, Eq)]
+enum Step {
+    Redialing,
+    /// The members were pinged, and these have responded.
+    Polling(BTreeSet<NodeId>),
+    /// A majority has responded. All earlier attempts may have failed because this node was cut off.
+    LastAttempt,
 }
 
 impl Doubt {
     fn phase(reason: String, until: Monotonic) -> Phase {
-        Phase::Resuming(Self { reason, until, poll_ms: POLL_MS, heard: None })
+        Phase::Resuming(Self { reason, until, poll_ms: POLL_MS, step: Step::Redialing })
     }
 }
 
@@ -58,6 +69,8 @@ pub(in crate::core) struct RemoteLink {
     pub(in crate::core) endpoint: Endpoint,
     /// The number of the latest attempt to connect. Events of other attempts are stale.
     pub(in crate::core) attempt: u64,
+    /// The token timeout that was last sent to the remote node.
+    pub(in crate::core) token_ms: u64,
     pub(in crate::core) is_leaving: bool,
     /// The newest join request, and its sender, which gets the reports.
     pub(in crate::core) joined_by: Option<(Authority, NodeId)>,
@@ -71,7 +84,7 @@ pub(in crate::core) struct RemoteLink {
     pub(in crate::core) lease_request: Option<Monotonic>,
     phase: Phase,
     session: Option<Session>,
-    /// The last greeting, and the attempt that it answered.
+    /// The last greeting, and the number of the connection.
     greeting: Option<(Greeting, u64)>,
     redial_at: Option<Monotonic>,
 }
@@ -81,6 +94,7 @@ impl RemoteLink {
         Self {
             endpoint,
             attempt: 0,
+            token_ms: 0,
             is_leaving: false,
             joined_by: None,
             commander: None,
@@ -137,7 +151,12 @@ impl RemoteLink {
             (Phase::Up | Phase::Claiming(_), _) => {
                 self.phase = Doubt::phase(error.to_string(), now + token_ms);
             }
-            (Phase::Resuming(doubt), _) => doubt.reason = error.to_string(),
+            (Phase::Resuming(doubt), _) => {
+                doubt.reason = error.to_string();
+                if doubt.step == Step::LastAttempt {
+                    doubt.until = now;
+                }
+            }
             (Phase::Failed(_) | Phase::Displaced, _) => {
                 self.redial_at = Some(now + FAILED_PAUSE_MS)
             }
@@ -151,7 +170,7 @@ impl RemoteLink {
 
     /// Records that a member has responded to a ping.
     pub(in crate::core) fn note_witness(&mut self, node: NodeId) {
-        if let Phase::Resuming(Doubt { heard: Some(heard), .. }) = &mut self.phase {
+        if let Phase::Resuming(Doubt { step: Step::Polling(heard), .. }) = &mut self.phase {
             heard.insert(node);
         }
     }
@@ -159,7 +178,7 @@ impl RemoteLink {
     /// Decides whether a broken connection has failed. Returns `true` if the members must be pinged.
     ///
     /// A node that is itself cut off or paused loses all its remote nodes. So a loss counts only if
-    /// a majority responds promptly afterwards.
+    /// a majority responds promptly afterwards, and one more attempt fails then.
     pub(in crate::core) fn judge(&mut self, now: Monotonic, standing: Standing) -> bool {
         let later = now + standing.token_ms;
         let doubt = match &mut self.phase {
@@ -171,18 +190,25 @@ impl RemoteLink {
             Phase::Claiming(_) | Phase::Up | Phase::Failed(_) | Phase::Displaced => return false,
         };
         let is_due = now >= doubt.until;
-        if !standing.has_quorum {
-            (doubt.until, doubt.heard) = (later, None);
-        } else if standing.is_listening {
-            doubt.heard = None;
-        } else if is_due && doubt.heard.take().is_some() {
-            (doubt.until, doubt.poll_ms) = (later, doubt.poll_ms.saturating_mul(2));
-        } else if is_due && standing.witnesses > 0 {
-            (doubt.until, doubt.heard) = (now + doubt.poll_ms, Some(BTreeSet::new()));
-            return true;
-        } else if is_due || doubt.heard.as_ref().is_some_and(|all| all.len() >= standing.witnesses)
-        {
-            self.phase = Phase::Failed(std::mem::take(&mut doubt.reason));
+        match &doubt.step {
+            _ if !standing.has_quorum => (doubt.until, doubt.step) = (later, Step::Redialing),
+            _ if standing.is_listening => doubt.step = Step::Redialing,
+            Step::Polling(_) if is_due => {
+                (doubt.until, doubt.step) = (later, Step::Redialing);
+                doubt.poll_ms = doubt.poll_ms.saturating_mul(2);
+            }
+            Step::Polling(heard) if heard.len() >= standing.witnesses => {
+                (doubt.until, doubt.step) = (now + LAST_ATTEMPT_MS, Step::LastAttempt);
+                self.redial_at = Some(now);
+            }
+            Step::Redialing if is_due && standing.witnesses > 0 => {
+                (doubt.until, doubt.step) = (now + doubt.poll_ms, Step::Polling(BTreeSet::new()));
+                return true;
+            }
+            Step::Redialing | Step::LastAttempt if is_due => {
+                self.phase = Phase::Failed(std::mem::take(&mut doubt.reason));
+            }
+            Step::Redialing | Step::Polling(_) | Step::LastAttempt => {}
         }
         false
     }
@@ -225,12 +251,20 @@ impl RemoteLinks {
         self.attempts
     }
 
-    /// Makes all working connections again, because only a new one learns of a new token.
-    pub(in crate::core) fn reconnect(&mut self, now: Monotonic, token_ms: u64) {
-        let reason = LinkError::Unreachable("it has not responded yet".to_owned());
-        for link in self.links.values_mut().filter(|link| link.is_up()) {
-            link.ended(now, token_ms, &reason);
+    /// Gives the working connections a new token, and returns those that had another one.
+    ///
+    /// Each gets a new number, so that the DC asks again how soon the watchdog ends the node.
+    pub(in crate::core) fn change_token(&mut self, token_ms: u64) -> Vec<NodeName> {
+        let mut changed = Vec::new();
+        for (name, link) in &mut self.links {
+            if link.is_up() && std::mem::replace(&mut link.token_ms, token_ms) != token_ms {
+                self.attempts += 1;
+                link.greeting = link.greeting.map(|(greeting, _)| (greeting, self.attempts));
+                self.is_stale = true;
+                changed.push(name.clone());
+            }
         }
+        changed
     }
 
     /// Records that a link may have changed.
@@ -289,9 +323,25 @@ mod tests {
         assert!(link.judge(Monotonic(POLL_MS + 1_000), MEMBER));
         link.note_witness(NodeId(2));
         link.judge(Monotonic(POLL_MS + 1_001), MEMBER);
+        link.judge(Monotonic(POLL_MS + 1_001 + LAST_ATTEMPT_MS), MEMBER);
         assert!(has_failed(&link));
         link.judge(Monotonic(2_000), Standing { has_quorum: false, ..MEMBER });
         assert!(!has_failed(&link), "a node without quorum does not judge");
+    }
+
+    #[test]
+    fn a_loss_counts_only_when_an_attempt_after_the_response_of_the_majority_fails() {
+        let mut link = broken(&LinkError::Silent);
+        assert!(link.judge(Monotonic(0), MEMBER));
+        assert!(link.take_redial(Monotonic(RESUME_PAUSE_MS)).is_some());
+        link.note_witness(NodeId(2));
+        link.judge(Monotonic(200), MEMBER);
+        assert_eq!(link.take_redial(Monotonic(200)), Some(Session(5)));
+        link.judge(Monotonic(201), MEMBER);
+        assert!(!has_failed(&link));
+        link.ended(Monotonic(202), MEMBER.token_ms, &LinkError::Unreachable("closed".to_owned()));
+        link.judge(Monotonic(202), MEMBER);
+        assert!(has_failed(&link));
     }
 
     #[test]

@@ -1,0 +1,123 @@
+//! Prevents the fencing of a healthy remote node when a move of its connection is interrupted.
+//!
+//! The scheduler takes such a connection for failed, or for active on two nodes. But the first half
+//! of the migration changes nothing, and the routers' reports say where the connection is.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use cib::Element;
+use model::{AgentAction, NodeId, ResourceId};
+
+use crate::core::controller::Controller;
+use crate::core::graph::{ActionId, TransitionGraph};
+use crate::core::history::find_mut;
+use crate::core::in_flight::{OperationKey, executing_node};
+use crate::core::scheduler_input::{history, history_mut, newest};
+use crate::core::task::Task;
+
+impl Controller {
+    /// Corrects the scheduler's input for each connection whose migration is incomplete.
+    pub(in crate::core) fn undo_broken_moves(&self, section: &mut Arc<Element>) {
+        for (_, remote) in self.remotes.listed().filter(|(_, one)| one.container.is_none()) {
+            let Some(router) = remote.route.as_ref().map(|route| route.router) else { continue };
+            let resource = remote.name.as_str();
+            for node in self.nodelist.keys().copied() {
+                if !ends_with(section, node, resource, "migrate_to") {
+                    continue;
+                }
+                if node == router && !self.is_arriving(section, resource) {
+                    self.undo_move(Arc::make_mut(section), router, resource);
+                } else if let Some(all) = history_mut(Arc::make_mut(section), node, resource) {
+                    // A monitor that was started while the move was undone would show the
+                    // connection as active on its former router.
+                    all.retain_children(|entry| !is_recurring(entry) || !has_succeeded(entry));
+                }
+            }
+        }
+    }
+
+    /// Returns `true` if a responsive member runs the second half of a migration, or has done so.
+    fn is_arriving(&self, section: &Element, resource: &str) -> bool {
+        self.is_half_in_flight(resource, &AgentAction::MigrateFrom)
+            || self.cluster_view.members.keys().any(|node| {
+                self.members.is_responsive(*node)
+                    && ends_with(section, *node, resource, "migrate_from")
+            })
+    }
+
+    /// Returns `true` if this half of a connection's migration was sent to a responsive member.
+    fn is_half_in_flight(&self, resource: &str, half: &AgentAction) -> bool {
+        let resource = ResourceId::from(resource);
+        let nodes = self.cluster_view.members.keys();
+        nodes.filter(|node| self.members.is_responsive(**node)).any(|node| {
+            self.in_flight.of(*node, &resource).any(|(key, sent)| key.is(half) && !sent.is_held())
+        })
+    }
+
+    /// Shows a connection as started on its router, and hides all attempts to take it over.
+    fn undo_move(&self, section: &mut Element, router: NodeId, resource: &str) {
+        let is_half = |entry: &Element| is_operation(entry, "migrate_to") && has_succeeded(entry);
+        let entry = history_mut(section, router, resource).and_then(|all| find_mut(all, is_half));
+        if let Some(entry) = entry {
+            entry.set("operation", "start");
+            entry.set("operation_key", format!("{resource}_start_0"));
+            entry.unset("migrate_source");
+            entry.unset("migrate_target");
+        }
+        for node in self.nodelist.keys().filter(|node| **node != router) {
+            if let Some(all) = history_mut(section, *node, resource) {
+                all.retain_children(|entry| !is_operation(entry, "migrate_from"));
+            }
+        }
+    }
+
+    /// Returns the actions that would end a connected remote node while its connection migrates.
+    ///
+    /// The scheduler plans them if it now prefers another target. The end of the migration causes a
+    /// new plan.
+    pub(in crate::core) fn held_for_moves(&self, graph: &TransitionGraph) -> BTreeSet<ActionId> {
+        let mut held = BTreeSet::new();
+        if self.remotes.is_empty() {
+            return held;
+        }
+        for fencing in graph.actions.values().filter(|action| action.task == Task::Fence) {
+            let node = executing_node(fencing).filter(|node| self.view.members.contains_key(node));
+            let remote = node.and_then(|node| self.remotes.get(node));
+            let Some(remote) = remote.filter(|one| one.container.is_none()) else { continue };
+            let name = remote.name.as_str();
+            let halves = [AgentAction::MigrateTo, AgentAction::MigrateFrom];
+            if fencing.meta("stonith_action") == Some("on")
+                || !halves.iter().any(|half| self.is_half_in_flight(name, half))
+            {
+                continue;
+            }
+            let stops = graph.actions.values().filter(|action| {
+                OperationKey::of_action(action)
+                    .is_some_and(|key| key.is(&AgentAction::Stop) && key.resource.as_str() == name)
+            });
+            held.extend(stops.map(|stop| stop.id).chain([fencing.id]));
+        }
+        held
+    }
+}
+
+/// Returns `true` if a successful `operation` is the last one of a resource on a node, apart from
+/// recurring monitors.
+fn ends_with(section: &Element, node: NodeId, resource: &str, operation: &str) -> bool {
+    history(section, node, resource)
+        .and_then(|all| newest(all, |entry| !is_recurring(entry) || !has_succeeded(entry)))
+        .is_some_and(|last| is_operation(last, operation) && has_succeeded(last))
+}
+
+fn is_operation(entry: &Element, operation: &str) -> bool {
+    entry.get("operation") == Some(operation)
+}
+
+fn is_recurring(entry: &Element) -> bool {
+    entry.get("interval").is_some_and(|interval| interval != "0")
+}
+
+fn has_succeeded(entry: &Element) -> bool {
+    entry.get("rc-code") == Some("0")
+}

@@ -1,0 +1,72 @@
+//! Handles nodes that have left the configuration, such as a surplus replica of a bundle.
+
+use std::sync::Arc;
+
+use cib::Element;
+use model::{NodeId, ResourceId};
+
+use crate::core::controller::Controller;
+use crate::core::entry::{NodeRecord, RecordState};
+use crate::core::interface::{Effect, Now};
+use crate::core::scheduler_input::{history_mut, is_active};
+use crate::core::state::Remote;
+use crate::core::status::{self, RemoteMark, StatusChange};
+
+impl Controller {
+    /// Returns the resource that contains a guest node, if the node is no longer configured.
+    fn former_container<'a>(&self, remote: &'a Remote) -> Option<&'a ResourceId> {
+        let is_removed = !self.config.options().remotes.contains_key(&remote.name);
+        remote.container.as_ref().filter(|_| is_removed)
+    }
+
+    /// Names the container in the history of each removed guest's connection.
+    ///
+    /// Otherwise the scheduler would take the guest for a remote node. It would stop the container
+    /// before the resources inside, and then look for a fence device.
+    pub(in crate::core) fn show_removed_guests(&self, section: &mut Arc<Element>) {
+        for (_, remote) in self.remotes.listed() {
+            let Some(container) = self.former_container(remote) else { continue };
+            for router in self.nodelist.keys() {
+                let history = history_mut(Arc::make_mut(section), *router, remote.name.as_str());
+                history.into_iter().for_each(|one| one.set("container", container.as_str()));
+            }
+        }
+    }
+
+    /// Shows a forgotten node as absent until the history of its connection is deleted, too.
+    ///
+    /// The scheduler derives a node from that history, and would plan probes there that cannot run.
+    pub(in crate::core) fn show_forgotten_remotes(&self, section: &mut Arc<Element>) {
+        for (node, remote) in self.remotes.all().filter(|(_, remote)| !remote.is_listed) {
+            let connection = ResourceId::from(remote.name.as_str());
+            let has_history = |router| self.resource_history(router, &connection).is_some();
+            if self.nodelist.keys().copied().any(has_history)
+                && self.section.state_of(node).is_none()
+            {
+                let section = Arc::make_mut(section);
+                status::add_remote(section, node, &remote.name);
+                status::apply(
+                    section,
+                    &StatusChange::Remote { node, mark: RemoteMark::Absent(true) },
+                );
+            }
+        }
+    }
+
+    /// Records that nothing runs in a removed guest whose container runs nowhere.
+    pub(super) fn forget_removed_guest(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
+        let remote = self.remotes.get(node).filter(|remote| remote.route.is_none());
+        let Some(container) = remote.and_then(|remote| self.former_container(remote)) else {
+            return;
+        };
+        let hosts = self.nodelist.keys().copied().chain(self.remotes.listed().map(|one| one.0));
+        let may_contain = |host: NodeId| {
+            is_active(self.status(), host, container.as_str())
+                || (self.view.members.contains_key(&host) && !self.members.is_responsive(host))
+        };
+        if !self.is_empty(node) && !hosts.into_iter().any(may_contain) {
+            let clean = NodeRecord::new(node, self.boot_to_fence(node), RecordState::Clean);
+            self.propose(now, clean, out);
+        }
+    }
+}

@@ -1,0 +1,248 @@
+//! A fixture with the real scheduler, and with executors and routers that act at once.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use model::remote::{Greeting, Session, is_connection};
+use model::{AgentAction, ExecStatus, Incarnation, NodeId, NodeName, OpRecord, Operation};
+
+use crate::core::in_flight::pending_record;
+use crate::core::interface::{Effect, Event, Severity};
+use crate::core::link::{Link, LinkState, Links};
+use crate::core::testing::World;
+
+/// The remote node `far`.
+pub(super) const FAR: &str = "<primitive id='far' class='ocf' provider='pacemaker' type='remote'/>";
+/// The guest node `inner` in `vm`.
+pub(super) const GUEST: &str = "<primitive id='vm' class='ocf' provider='test' type='Dummy'>\
+    <meta_attributes id='m'><nvpair id='n' name='remote-node' value='inner'/>\
+    <nvpair id='l' name='allow-migrate' value='true'/></meta_attributes>\
+    <operations><op id='o' name='monitor' interval='10s'/></operations></primitive>";
+pub(super) const WEB: &str = "<primitive id='web' class='ocf' provider='test' type='Dummy'/>";
+
+const STEP_MS: u64 = 100;
+
+/// Three nodes with fencing, of which ser1 is the DC.
+pub(super) struct Cluster {
+    pub(super) world: World,
+    /// The beginnings of the operations that do not end, such as `start far`.
+    pub(super) slow: Vec<&'static str>,
+    /// `false` while the scheduler does not respond.
+    pub(super) schedules: bool,
+    /// The operations that were sent, such as `start far on ser2`.
+    pub(super) sent: Vec<String>,
+    /// The error of the executors' clocks in milliseconds.
+    pub(super) clock_error_ms: i64,
+    running: Vec<Operation>,
+    /// The node and the ID of each active resource.
+    active: BTreeSet<(String, String)>,
+    links: BTreeMap<NodeId, BTreeMap<NodeName, Link>>,
+    /// The last call ID of each executor.
+    calls: BTreeMap<NodeId, i64>,
+    sessions: u64,
+    plans: usize,
+}
+
+impl Cluster {
+    /// Creates a cluster that has started its resources. See [`Self::configure`].
+    pub(super) fn new(resources: &[&str], homes: &[(&str, &str)]) -> Self {
+        let mut cluster = Self::empty();
+        cluster.configure(resources, homes);
+        cluster.run(1_000);
+        cluster.sent.clear();
+        cluster.world.effects.clear();
+        cluster
+    }
+
+    pub(super) fn empty() -> Self {
+        Self {
+            world: World { scheduler: false, ..World::formed() },
+            slow: Vec::new(),
+            schedules: true,
+            sent: Vec::new(),
+            clock_error_ms: 0,
+            running: Vec::new(),
+            active: BTreeSet::new(),
+            links: BTreeMap::new(),
+            calls: BTreeMap::new(),
+            sessions: 0,
+            plans: 1,
+        }
+    }
+
+    /// Replaces the configuration. `homes` has the preferred node of resources.
+    pub(super) fn configure(&mut self, resources: &[&str], homes: &[(&str, &str)]) {
+        let location = |(id, node): &(&str, &str)| {
+            format!("<rsc_location id='{id}-{node}' rsc='{id}' node='{node}' score='INFINITY'/>")
+        };
+        let text = format!(
+            "<cib><configuration><crm_config/><nodes/><resources>{}\
+             <primitive id='device' class='stonith' type='fence_test'/></resources>\
+             <constraints>{}</constraints></configuration></cib>",
+            resources.concat(),
+            homes.iter().map(location).collect::<String>()
+        );
+        let text = crate::core::testing::with_nodes(&text);
+        self.world.handle(Event::Config(Arc::new(cib::parse(&text).unwrap())));
+    }
+
+    pub(super) fn id(&self, name: &str) -> NodeId {
+        let member = || NodeId(name.trim_start_matches("ser").parse().unwrap());
+        let mut remotes = self.world.controller.remotes.all();
+        remotes.find(|(_, one)| one.name.as_str() == name).map_or_else(member, |(id, _)| id)
+    }
+
+    pub(super) fn run(&mut self, ms: u64) {
+        for _ in 0..ms / STEP_MS {
+            self.world.advance(STEP_MS);
+            while self.schedule() || self.execute() {}
+        }
+    }
+
+    /// Makes ser1 a new DC, to which the executors report their running operations.
+    pub(super) fn replace_dc(&mut self) {
+        for operation in &self.running {
+            let record = pending_record(self.world.clock(), operation);
+            let node = self.id(&operation.node);
+            self.world.histories.entry(node).or_default().push(record);
+        }
+        self.world.lead(2);
+    }
+
+    /// Returns the operations sent so far that begin with `prefix`.
+    pub(super) fn sent_like(&self, prefix: &str) -> Vec<&str> {
+        self.sent.iter().map(String::as_str).filter(|one| one.starts_with(prefix)).collect()
+    }
+
+    /// Returns `true` if the DC has asked for the fencing of a node.
+    pub(super) fn wants_fencing(&self, name: &str) -> bool {
+        let id = self.id(name);
+        self.world
+            .effects
+            .iter()
+            .any(|one| matches!(one, Effect::Fence { node, .. } if *node == id))
+    }
+
+    /// Removes ser2 or ser3 from the view.
+    pub(super) fn lose(&mut self, name: &str) {
+        let lost = self.id(name).0;
+        self.running.retain(|operation| operation.node != name);
+        self.world.set_view(&[1, 5 - lost], true);
+    }
+
+    pub(super) fn confirm_off(&mut self, name: &str) {
+        let node = self.id(name);
+        let boot = Some(self.world.boot(node));
+        self.world.handle(Event::Fenced { node, boot, proof: "it is off".to_owned() });
+    }
+
+    /// Lets a slow operation fail, such as `start far`.
+    pub(super) fn fail(&mut self, name: &str) {
+        let is_meant = |one: &Operation| format!("{} {}", one.action, one.resource) == name;
+        let operation = self.running.remove(self.running.iter().position(is_meant).unwrap());
+        self.world.ends(&operation, 1);
+    }
+
+    /// Reports that the link to a remote node has failed.
+    pub(super) fn fail_link(&mut self, name: &str) {
+        let router = self.world.controller.router(self.id(name)).unwrap();
+        let link = self.links.get_mut(&router).unwrap().get_mut(name).unwrap();
+        link.state = LinkState::Failed("its heartbeats have stopped".to_owned());
+        self.report_links(router);
+    }
+
+    /// Closes the link to a remote node, as the stop of its connection does before it ends.
+    pub(super) fn close_link(&mut self, name: &str) {
+        let router = self.world.controller.router(self.id(name)).unwrap();
+        self.set_link(router, name, false);
+    }
+
+    /// Ends a connection as a restart of the cluster does, which leaves no history of it.
+    pub(super) fn forget_connection(&mut self, name: &str) {
+        let router = self.world.controller.router(self.id(name)).unwrap();
+        self.set_link(router, name, false);
+        for history in self.world.histories.values_mut() {
+            history.retain(|record| record.resource.as_str() != name);
+        }
+        self.replace_dc();
+    }
+
+    fn report_links(&mut self, router: NodeId) {
+        let links = Links { incarnation: Incarnation(1), links: self.links[&router].clone() };
+        self.world.handle(Event::RemoteLinks { router, links });
+    }
+
+    fn schedule(&mut self) -> bool {
+        if !self.schedules || self.plans == self.world.plan_requests.len() {
+            return false;
+        }
+        self.plans = self.world.plan_requests.len();
+        let (plan, document) = self.world.plan_requests.last().unwrap().clone();
+        let options = pengine::Options::for_controller();
+        let graph = Arc::new(pengine::schedule(&document, self.world.clock().wall, &options).graph);
+        self.world.handle(Event::Planned { plan, graph, severity: Severity::Good });
+        true
+    }
+
+    /// Ends the oldest operation that is not slow. Returns `false` if there is none.
+    fn execute(&mut self) -> bool {
+        let describe = |one: &Operation| format!("{} {} on {}", one.action, one.resource, one.node);
+        let new = self.world.operations();
+        self.sent.extend(new.iter().map(describe));
+        self.running.extend(new);
+        let is_fast =
+            |one: &Operation| !self.slow.iter().any(|slow| describe(one).starts_with(slow));
+        let Some(at) = self.running.iter().position(is_fast) else { return false };
+        let operation = self.running.remove(at);
+        let (node, key) =
+            (self.id(&operation.node), (operation.node.clone(), operation.resource.to_string()));
+        let begins = matches!(operation.action, AgentAction::Start | AgentAction::MigrateFrom);
+        let ends = operation.action == AgentAction::Stop;
+        let is_absent = operation.action == AgentAction::Monitor && !self.active.contains(&key);
+        if begins {
+            self.active.insert(key);
+        } else if ends {
+            self.active.remove(&key);
+        }
+        if is_connection(&operation.agent) && (begins || ends) {
+            self.set_link(node, operation.resource.as_str(), begins);
+        }
+        let call_id = *self.calls.entry(node).and_modify(|id| *id += 1).or_insert(1);
+        let record = OpRecord {
+            call_id,
+            rc: if is_absent { 7 } else { 0 },
+            status: ExecStatus::Done,
+            last_rc_change: model::WallTime(self.world.clock().wall.0 + self.clock_error_ms),
+            ..pending_record(self.world.clock(), &operation)
+        };
+        let history = self.world.histories.entry(node).or_default();
+        history.retain(|old| {
+            old.resource != record.resource
+                || (old.interval_ms != record.interval_ms && !ends)
+                || record.action == AgentAction::Notify
+        });
+        history.push(record.clone());
+        self.world.report(node.0, record);
+        true
+    }
+
+    fn set_link(&mut self, router: NodeId, name: &str, is_up: bool) {
+        let (node, links) = (self.id(name), self.links.entry(router).or_default());
+        links.remove(name);
+        if is_up {
+            self.sessions += 1;
+            let (boot, session) = (self.world.boot(node), Session(self.sessions));
+            let link = Link {
+                state: LinkState::Alive,
+                session,
+                greeting: Some(Greeting { boot, session }),
+                number: session.0,
+                is_leaving: false,
+                watchdog: None,
+            };
+            links.insert(name.into(), link);
+            self.world.histories.entry(node).or_default();
+        }
+        self.report_links(router);
+    }
+}

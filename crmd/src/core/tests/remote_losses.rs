@@ -1,0 +1,318 @@
+//! Tests of what follows the loss of a remote node, of its router, or of a guest's host.
+
+use super::remote_cluster::{Cluster, FAR, GUEST, WEB};
+use crate::core::entry::RecordState;
+use crate::core::interface::{Cleanup, Effect, Event};
+use crate::core::journal::JournalEvent;
+use crate::core::status::RemoteMark;
+use crate::core::waiting::Waiting;
+
+/// The default of `dc-deadtime`.
+const DEADTIME_MS: u64 = 20_000;
+
+/// Returns a cluster in which `web` runs on `far`, whose router is ser2.
+fn with_remote_node() -> Cluster {
+    Cluster::new(&[FAR, WEB], &[("far", "ser2"), ("web", "far")])
+}
+
+/// Returns a cluster in which `web` runs on `inner`, whose host is ser2.
+fn with_guest() -> Cluster {
+    Cluster::new(&[GUEST, WEB], &[("vm", "ser2"), ("web", "inner")])
+}
+
+fn waiting(cluster: &Cluster) -> Vec<Waiting> {
+    cluster.world.controller.waiting(cluster.world.clock())
+}
+
+fn events_of<'a>(cluster: &'a Cluster, name: &str) -> Vec<&'a JournalEvent> {
+    let events = cluster.world.effects.iter().filter_map(|effect| {
+        if let Effect::Journal(entry) = effect { Some(&entry.what) } else { None }
+    });
+    let concerns = |event: &&JournalEvent| {
+        matches!(event, JournalEvent::Lost { node, .. } | JournalEvent::ConnectionMoved { node, .. }
+            if node.as_str() == name)
+    };
+    events.filter(concerns).collect()
+}
+
+fn is_marked_as_awaited(cluster: &Cluster) -> bool {
+    let state = cluster.world.controller.section.state_of(cluster.id("far"));
+    RemoteMark::Awaited(true).is_on(state.unwrap())
+}
+
+fn state_of(cluster: &Cluster, name: &str) -> RecordState {
+    cluster.world.records[&cluster.id(name)].state
+}
+
+#[test]
+fn the_loss_of_a_router_is_only_a_move_of_the_connection() {
+    let mut cluster = with_remote_node();
+    cluster.slow = vec!["start far"];
+    cluster.lose("ser2");
+    cluster.run(1_000);
+    assert!(waiting(&cluster).iter().any(|one| matches!(one, Waiting::RemoteNode { .. })));
+    assert!(is_marked_as_awaited(&cluster));
+    cluster.slow.clear();
+    cluster.run(2 * DEADTIME_MS);
+    let to = cluster.world.controller.router(cluster.id("far")).unwrap();
+    let (node, from, to) = ("far".into(), "ser2".into(), format!("ser{to}").into());
+    assert_eq!(events_of(&cluster, "far"), [&JournalEvent::ConnectionMoved { node, from, to }]);
+    assert!(!is_marked_as_awaited(&cluster) && !cluster.wants_fencing("far"));
+    assert!(cluster.sent_like("stop web").is_empty() && cluster.sent_like("start web").is_empty());
+}
+
+#[test]
+fn a_remote_node_that_no_router_reaches_is_lost_after_dc_deadtime() {
+    let mut cluster = with_remote_node();
+    cluster.slow = vec!["start far"];
+    cluster.lose("ser2");
+    cluster.confirm_off("ser2");
+    cluster.run(DEADTIME_MS - 1_000);
+    assert!(events_of(&cluster, "far").is_empty() && !cluster.wants_fencing("far"));
+    cluster.run(3_000);
+    let reason = Some("no node has connected to it within dc-deadtime".to_owned());
+    let lost = JournalEvent::Lost { node: "far".into(), orderly: false, reason };
+    assert_eq!(events_of(&cluster, "far"), [&lost]);
+    assert!(cluster.wants_fencing("far") && !is_marked_as_awaited(&cluster));
+    assert!(cluster.sent_like("start web").is_empty());
+    cluster.confirm_off("far");
+    cluster.run(1_000);
+    assert_eq!(cluster.sent_like("start web").len(), 1);
+}
+
+#[test]
+fn a_slow_new_dc_gives_the_attempt_to_connect_the_whole_time() {
+    let mut cluster = with_remote_node();
+    (cluster.slow, cluster.schedules) = (vec!["start far"], false);
+    cluster.lose("ser2");
+    cluster.replace_dc();
+    cluster.run(2 * DEADTIME_MS);
+    cluster.schedules = true;
+    cluster.run(DEADTIME_MS - 1_000);
+    assert_eq!(cluster.sent_like("start far").len(), 1);
+    assert!(!cluster.wants_fencing("far"));
+    cluster.run(3_000);
+    assert!(cluster.wants_fencing("far"));
+}
+
+#[test]
+fn a_remote_node_is_not_fenced_for_the_time_in_which_the_scheduler_fails() {
+    let mut cluster = with_remote_node();
+    cluster.schedules = false;
+    cluster.lose("ser2");
+    for _ in 0..2 {
+        let plan = cluster.world.plan_requests.last().unwrap().0;
+        cluster.world.handle(Event::PlanFailed { plan, reason: "no memory".to_owned() });
+        cluster.run(2 * DEADTIME_MS);
+    }
+    cluster.schedules = true;
+    cluster.run(1_000);
+    assert!(cluster.world.controller.router(cluster.id("far")).is_some());
+    assert!(!cluster.wants_fencing("far"));
+}
+
+#[test]
+fn a_lost_node_that_is_removed_holds_starts_until_it_is_confirmed_off() {
+    let plain_vm = WEB.replace("web", "vm");
+    for (mut cluster, name, rest) in
+        [(with_remote_node(), "far", ""), (with_guest(), "inner", plain_vm.as_str())]
+    {
+        // The DC has no history of the connection, so the scheduler has never heard of the node.
+        cluster.schedules = false;
+        cluster.fail_link(name);
+        cluster.configure(&[rest, WEB], &[("vm", "ser2")][..usize::from(!rest.is_empty())]);
+        cluster.forget_connection(name);
+        cluster.schedules = true;
+        cluster.run(2 * DEADTIME_MS);
+        assert!(cluster.sent_like("start web").is_empty(), "{name}: {:?}", cluster.sent);
+        assert!(waiting(&cluster).contains(&Waiting::UnknownRemoteNode { node: name.into() }));
+        cluster.confirm_off(name);
+        cluster.run(1_000);
+        assert_eq!(cluster.sent_like("start web").len(), 1, "{name}");
+    }
+}
+
+#[test]
+fn a_connected_node_that_is_removed_holds_nothing() {
+    let plain_vm = WEB.replace("web", "vm");
+    for (mut cluster, rest) in [(with_remote_node(), ""), (with_guest(), plain_vm.as_str())] {
+        // `pcs` first disables the connection, or moves the resources away.
+        let own = if rest.is_empty() { FAR } else { GUEST };
+        cluster.configure(&[own, WEB], &[("web", "ser3")]);
+        cluster.run(1_000);
+        cluster.configure(&[rest, WEB], &[("web", "ser1")]);
+        cluster.run(1_000);
+        assert_eq!(cluster.sent_like("start web"), ["start web on ser3", "start web on ser1"]);
+        assert_eq!(waiting(&cluster), []);
+    }
+}
+
+#[test]
+fn a_guest_is_off_with_its_host() {
+    let mut cluster = with_guest();
+    (cluster.schedules, cluster.slow) = (false, vec!["start vm"]);
+    cluster.lose("ser2");
+    cluster.confirm_off("ser2");
+    assert_eq!(state_of(&cluster, "inner"), RecordState::Fenced);
+}
+
+/// Returns a cluster in which the guest is at `step` of its migration from ser2 to ser3.
+fn with_migrating_guest(step: &'static str) -> Cluster {
+    let mut cluster = with_guest();
+    cluster.slow = vec![step];
+    cluster.configure(&[GUEST, WEB], &[("vm", "ser3"), ("web", "inner")]);
+    cluster.run(1_000);
+    assert_eq!(cluster.sent_like(step).len(), 1, "{:?}", cluster.sent);
+    cluster
+}
+
+#[test]
+fn a_guest_migrates_with_its_connection_and_its_resources_even_across_plans() {
+    for step in ["migrate_to vm", "migrate_from vm", "stop vm"] {
+        let mut cluster = with_migrating_guest(step);
+        cluster.world.handle(Event::Replan { reason: "a test".to_owned() });
+        cluster.run(1_000);
+        cluster.slow.clear();
+        cluster.run(1_000);
+        assert_eq!(cluster.sent_like("st"), ["stop inner on ser2", "stop vm on ser2"], "{step}");
+        assert_eq!(cluster.world.controller.router(cluster.id("inner")), Some(cluster.id("ser3")));
+    }
+}
+
+#[test]
+fn a_migrating_guest_is_off_only_when_it_is_stopped_on_the_target_too() {
+    for step in ["migrate_to vm", "migrate_from vm"] {
+        let mut cluster = with_migrating_guest(step);
+        cluster.slow.extend(["stop vm", "start vm"]);
+        cluster.lose("ser2");
+        cluster.run(1_000);
+        cluster.confirm_off("ser2");
+        cluster.slow.remove(0);
+        cluster.run(1_000);
+        assert_eq!(cluster.sent_like("stop vm"), ["stop vm on ser3"], "{step}");
+        assert_eq!(state_of(&cluster, "inner"), RecordState::Active, "{step}");
+        cluster.slow.remove(0);
+        cluster.run(1_000);
+        assert_eq!(state_of(&cluster, "inner"), RecordState::Fenced, "{step}");
+        assert_eq!(cluster.sent_like("start vm"), ["start vm on ser3"], "{step}");
+    }
+}
+
+#[test]
+fn a_cleanup_keeps_the_history_of_what_carries_a_connected_node() {
+    for (mut cluster, name, resource) in [
+        (with_remote_node(), "far", "far"),
+        (with_guest(), "inner", "inner"),
+        (with_guest(), "inner", "vm"),
+    ] {
+        let resource = Some(resource.into());
+        cluster.world.handle(Event::Cleanup(Cleanup { resource, ..Cleanup::default() }));
+        cluster.run(1_000);
+        let only_probes_elsewhere =
+            |sent: &String| sent.starts_with("monitor") && !sent.ends_with("ser2");
+        assert!(cluster.sent.iter().all(only_probes_elsewhere), "{:?}", cluster.sent);
+        assert!(!cluster.wants_fencing(name));
+        assert_eq!(state_of(&cluster, name), RecordState::Active);
+    }
+}
+
+#[test]
+fn a_cleanup_during_a_migration_ends_no_node() {
+    for (step, own, name) in [
+        ("migrate_to far", FAR, "far"),
+        ("migrate_from far", FAR, "far"),
+        ("migrate_to vm", GUEST, "inner"),
+        ("migrate_from vm", GUEST, "inner"),
+    ] {
+        let resource = step.split_once(' ').unwrap().1;
+        let mut cluster = Cluster::new(&[own, WEB], &[(resource, "ser2"), ("web", name)]);
+        cluster.slow = vec![step];
+        cluster.configure(&[own, WEB], &[(resource, "ser3"), ("web", name)]);
+        cluster.run(1_000);
+        assert_eq!(cluster.sent_like(step).len(), 1);
+        let cleanup = Cleanup { resource: Some(resource.into()), ..Cleanup::default() };
+        cluster.world.handle(Event::Cleanup(cleanup));
+        cluster.run(1_000);
+        cluster.slow.clear();
+        cluster.run(1_000);
+        let touches = |sent: &String| sent.contains(" web ") || sent.starts_with("start");
+        assert!(!cluster.sent.iter().any(touches), "{step}: {:?}", cluster.sent);
+        assert!(!cluster.wants_fencing(name), "{step}");
+        assert_eq!(state_of(&cluster, name), RecordState::Active, "{step}");
+    }
+}
+
+#[test]
+fn a_successful_monitor_or_probe_of_a_lost_connection_does_not_cancel_the_fencing() {
+    let monitor =
+        "><operations><op id='o' name='monitor' interval='60s'/></operations></primitive>";
+    let far = FAR.replace("/>", monitor);
+    for cleans_up_again in [false, true] {
+        let mut cluster = Cluster::new(&[&far, WEB], &[("far", "ser2"), ("web", "far")]);
+        let cleanup =
+            Event::Cleanup(Cleanup { resource: Some("far".into()), ..Cleanup::default() });
+        cluster.world.handle(cleanup.clone());
+        cluster.run(9_000);
+        cluster.slow = vec!["start far"];
+        cluster.fail_link("far");
+        cluster.run(9_000);
+        if cleans_up_again {
+            cluster.world.handle(cleanup);
+        } else {
+            // After a cleanup, the executor reports the next run although its result is the same.
+            let history = &cluster.world.histories[&cluster.id("ser2")];
+            let mut record = history.iter().find(|one| one.interval_ms > 0).unwrap().clone();
+            record.last_rc_change = cluster.world.clock().wall;
+            cluster.world.report(2, record);
+        }
+        cluster.run(1_000);
+        let kept = cluster.world.effects.iter().rev().find_map(|effect| {
+            if let Effect::KeepFencings(nodes) = effect { Some(nodes) } else { None }
+        });
+        assert!(kept.unwrap().contains(&cluster.id("far")), "{cleans_up_again}");
+        assert!(cluster.sent_like("start web").is_empty(), "{cleans_up_again}");
+        cluster.confirm_off("far");
+        cluster.run(1_000);
+        assert_eq!(cluster.sent_like("stop far"), ["stop far on ser2"], "{cleans_up_again}");
+    }
+}
+
+#[test]
+fn a_link_that_fails_before_the_first_monitor_is_stopped_once() {
+    for clock_error_ms in [-2_000, 0, 2_000] {
+        let mut cluster = Cluster::empty();
+        cluster.clock_error_ms = clock_error_ms;
+        cluster.configure(&[FAR], &[("far", "ser2")]);
+        cluster.run(100);
+        // The connection starts elsewhere, so the stop stays its last operation on ser2.
+        (cluster.schedules, cluster.slow) = (false, vec!["start far"]);
+        cluster.fail_link("far");
+        cluster.configure(&[FAR], &[("far", "ser3")]);
+        cluster.schedules = true;
+        cluster.run(200);
+        assert!(cluster.wants_fencing("far"), "{clock_error_ms}");
+        cluster.confirm_off("far");
+        cluster.run(100);
+        cluster.world.handle(Event::Replan { reason: "a test".to_owned() });
+        cluster.slow.clear();
+        cluster.run(1_000);
+        assert_eq!(cluster.sent_like("stop far"), ["stop far on ser2"], "{clock_error_ms}");
+    }
+}
+
+#[test]
+fn a_start_in_a_bundle_runs_once_although_a_new_plan_notifies_its_replica() {
+    let bundle = "<bundle id='pod'><podman image='i' replicas='2'/><network control-port='3122'/>\
+        <primitive id='db' class='ocf' provider='test' type='Dummy'><meta_attributes id='m'>\
+        <nvpair id='n' name='notify' value='true'/></meta_attributes></primitive></bundle>";
+    let mut cluster = Cluster::empty();
+    cluster.slow = vec!["start db on pod-0"];
+    cluster.configure(&[bundle], &[]);
+    cluster.run(1_000);
+    cluster.world.handle(Event::Replan { reason: "a test".to_owned() });
+    cluster.run(1_000);
+    cluster.slow.clear();
+    cluster.run(1_000);
+    let starts = ["start db on pod-0", "start db on pod-1"];
+    assert_eq!(cluster.sent_like("start db"), starts, "{:?}", cluster.sent);
+}

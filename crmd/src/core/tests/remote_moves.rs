@@ -1,0 +1,100 @@
+//! Tests of connections that move, wait or fail.
+
+use model::{NodeId, OpRecord};
+
+use super::remote_cluster::{Cluster, WEB};
+use crate::core::interface::Event;
+use crate::core::testing::planned;
+
+const MONITORED: &str = "<primitive id='far' class='ocf' provider='pacemaker' type='remote'>\
+    <operations><op id='far-monitor' name='monitor' interval='30s'/></operations></primitive>";
+
+/// Returns a cluster in which `web` runs on `far`, whose connection is on ser2.
+fn cluster() -> Cluster {
+    Cluster::new(&[MONITORED, WEB], &[("far", "ser2"), ("web", "far"), ("device", "ser1")])
+}
+
+fn prefer(cluster: &mut Cluster, router: &str) {
+    cluster.configure(&[MONITORED, WEB], &[("far", router), ("web", "far"), ("device", "ser1")]);
+}
+
+/// Returns a cluster whose connection moves to ser3, until the operation `half` hangs.
+fn moving(half: &'static str) -> Cluster {
+    let mut cluster = cluster();
+    cluster.slow.push(half);
+    prefer(&mut cluster, "ser3");
+    cluster.run(500);
+    assert_eq!(cluster.sent_like(half).len(), 1);
+    cluster
+}
+
+fn assert_undisturbed(cluster: &Cluster, router: &str) {
+    assert!(!cluster.wants_fencing("far"), "{:?}", cluster.world.journal());
+    assert_eq!(cluster.sent_like("stop web"), [""; 0]);
+    assert_eq!(cluster.world.controller.router(cluster.id("far")), Some(cluster.id(router)));
+}
+
+#[test]
+fn a_moving_connection_can_get_another_target() {
+    for half in ["migrate_to far", "migrate_from far"] {
+        let mut cluster = moving(half);
+        prefer(&mut cluster, "ser1");
+        cluster.run(500);
+        cluster.slow.clear();
+        cluster.run(500);
+        assert_undisturbed(&cluster, "ser1");
+        assert!(cluster.world.controller.is_idle());
+    }
+}
+
+#[test]
+fn a_connection_stays_if_its_target_cannot_connect() {
+    let mut cluster = moving("migrate_from far");
+    cluster.fail("migrate_from far");
+    cluster.run(500);
+    assert!(!cluster.wants_fencing("far"));
+    assert_eq!(cluster.sent_like("migrate_from far on ser3").len(), 1);
+    assert_undisturbed(&cluster, "ser2");
+}
+
+#[test]
+fn a_connection_stays_if_its_target_is_lost() {
+    let mut cluster = moving("migrate_from far");
+    cluster.lose("ser3");
+    cluster.run(500);
+    assert_eq!(cluster.sent_like("monitor far"), ["monitor far on ser2"]);
+    cluster.confirm_off("ser3");
+    cluster.world.handle(Event::Replan { reason: "a test".to_owned() });
+    cluster.run(500);
+    assert_undisturbed(&cluster, "ser2");
+}
+
+#[test]
+fn a_successful_monitor_does_not_hide_a_failed_link() {
+    let mut cluster = cluster();
+    cluster.fail_link("far");
+    let mut history = cluster.world.histories[&NodeId(2)].iter();
+    let monitor = history.find(|record| record.interval_ms > 0).unwrap().clone();
+    let last_rc_change = monitor.last_rc_change + 30_000;
+    cluster.world.report(2, OpRecord { last_rc_change, ..monitor });
+    cluster.world.advance(100);
+    assert!(planned(&cluster.world).contains(&"stop far on ser2".to_owned()));
+}
+
+#[test]
+fn a_remote_node_is_not_fenced_before_the_start_of_its_connection_is_sent() {
+    let mut cluster = cluster();
+    cluster.slow.push("start far");
+    cluster.world.handle(Event::BeingFenced([NodeId(3)].into()));
+    prefer(&mut cluster, "ser3");
+    cluster.lose("ser2");
+    cluster.confirm_off("ser2");
+    cluster.run(60_000);
+    assert!(cluster.sent_like("start far").is_empty() && !cluster.wants_fencing("far"));
+
+    cluster.world.handle(Event::BeingFenced([].into()));
+    cluster.run(19_000);
+    assert!(cluster.sent_like("start far").len() == 1 && !cluster.wants_fencing("far"));
+    cluster.run(2_000);
+    assert!(planned(&cluster.world).contains(&"fence far".to_owned()));
+}

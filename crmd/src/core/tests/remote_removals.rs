@@ -1,0 +1,96 @@
+//! Tests that remove a remote node, or its history, while it runs resources.
+
+use super::remote_cluster::{Cluster, FAR, GUEST, WEB};
+use crate::core::interface::{Cleanup, Effect, Event};
+
+fn bundle(replicas: u8) -> String {
+    format!(
+        "<bundle id='db'><podman image='i' replicas='{replicas}'/><network control-port='3122'/>{WEB}</bundle>"
+    )
+}
+
+fn names(cluster: &Cluster) -> Vec<String> {
+    let mut names: Vec<_> =
+        cluster.world.controller.remote_nodes().map(|node| node.name.to_string()).collect();
+    names.sort();
+    names
+}
+
+/// Returns the resources that were stopped, in order, except for the fence device.
+fn stopped(cluster: &Cluster) -> Vec<&str> {
+    let ids = cluster.sent_like("stop").into_iter().filter_map(|line| line.split(' ').nth(1));
+    ids.filter(|id| *id != "device").collect()
+}
+
+#[test]
+fn fewer_replicas_stop_only_the_surplus_ones() {
+    let mut cluster = Cluster::new(&[&bundle(3)], &[]);
+    for (replicas, left) in [(2, &["db-0", "db-1"][..]), (1, &["db-0"])] {
+        cluster.sent.clear();
+        cluster.configure(&[&bundle(replicas)], &[]);
+        cluster.run(1_000);
+        let (connection, container) = (format!("db-{replicas}"), format!("db-podman-{replicas}"));
+        assert_eq!(stopped(&cluster), ["web", &connection, &container]);
+        assert_eq!(cluster.sent_like("start web"), [""; 0]);
+        assert_eq!(names(&cluster), left);
+    }
+}
+
+#[test]
+fn a_removed_guest_that_is_lost_needs_no_fence_device() {
+    let mut cluster = Cluster::new(&[GUEST, WEB], &[("web", "inner")]);
+    cluster.slow.push("stop web");
+    cluster.configure(&[WEB], &[]);
+    cluster.run(1_000);
+    assert_eq!(stopped(&cluster), ["web"]);
+    cluster.fail_link("inner");
+    cluster.run(1_000);
+    assert!(!cluster.world.effects.iter().any(|effect| matches!(effect, Effect::Fence { .. })));
+    assert_eq!(stopped(&cluster), ["web", "inner", "vm"]);
+    assert_eq!(cluster.sent_like("start web").len(), 1);
+    assert_eq!(names(&cluster), [""; 0]);
+}
+
+#[test]
+fn a_remote_node_that_is_removed_before_its_probes_end_is_forgotten() {
+    let mut cluster = Cluster::empty();
+    cluster.slow.push("monitor web on far");
+    cluster.configure(&[FAR, WEB], &[]);
+    cluster.run(1_000);
+    cluster.configure(&[WEB], &[]);
+    cluster.run(1_000);
+    cluster.slow.clear();
+    cluster.run(1_000);
+    assert_eq!(cluster.sent_like("start web").len(), 1, "{:?}", cluster.sent);
+    assert_eq!(names(&cluster), [""; 0]);
+}
+
+#[test]
+fn a_refresh_keeps_the_history_of_an_unmanaged_guest_without_a_connection() {
+    let mut cluster = Cluster::new(&[GUEST, WEB], &[("web", "inner")]);
+    let unmanaged = GUEST.replace("allow-migrate' value='true", "is-managed' value='false");
+    cluster.configure(&[&unmanaged, WEB], &[("web", "inner")]);
+    cluster.run(1_000);
+    cluster.fail_link("inner");
+    cluster.run(1_000);
+    cluster.world.handle(Event::Cleanup(Cleanup::default()));
+    cluster.run(30_000);
+    assert!(cluster.sent_like("monitor web on ser").len() >= 3, "{:?}", cluster.sent);
+    assert_eq!(cluster.sent_like("start web"), [""; 0]);
+}
+
+#[test]
+fn nothing_is_planned_on_a_removed_node_whose_connection_still_stops() {
+    let mut cluster = Cluster::new(&[FAR, WEB], &[("web", "far")]);
+    cluster.slow.push("stop far");
+    cluster.configure(&[WEB], &[]);
+    cluster.run(1_000);
+    cluster.close_link("far");
+    cluster.run(1_000);
+    assert_eq!(names(&cluster), [""; 0]);
+    let (_, input) = cluster.world.plan_requests.last().unwrap();
+    let options =
+        pengine::Options { dot: pengine::Dot::Needed, ..pengine::Options::for_controller() };
+    let plan = pengine::schedule(input, cluster.world.clock().wall, &options).dot;
+    assert!(plan.contains("far_delete_0") && !plan.contains("monitor_0 far"), "{plan}");
+}
