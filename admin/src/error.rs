@@ -4,7 +4,7 @@ use std::io;
 use std::path::PathBuf;
 
 use client::cib_source::SourceError;
-use client::hosts::{ReadKnownHostsError, reason, start_advice};
+use client::hosts::{HostRole, ReadKnownHostsError, reason};
 use client::live::LiveError;
 use client::peers::PcsdError;
 use model::ExitCode;
@@ -26,12 +26,8 @@ pub type Result<T = (), E = Error> = std::result::Result<T, E>;
 #[derive(Debug, thiserror::Error)]
 #[expect(clippy::error_impl_error, reason = "callers name it `admin::Error`, as in `io::Error`")]
 pub enum Error {
-    #[error("cluster is not currently running on this node; {}", not_running_advice(*is_set_up, start_failure.as_ref()))]
-    NotRunning {
-        /// `true` if this host has a corosync.conf.
-        is_set_up: bool,
-        start_failure: Option<StartFailure>,
-    },
+    #[error("cluster is not currently running on this node; {}", not_running_advice(*role, start_failure.as_ref()))]
+    NotRunning { role: HostRole, start_failure: Option<StartFailure> },
     /// A request to the node daemon failed.
     #[error(transparent)]
     Daemon(#[from] LiveError),
@@ -168,9 +164,9 @@ impl Error {
     }
 }
 
-fn not_running_advice(is_set_up: bool, failure: Option<&StartFailure>) -> String {
-    let advice = start_advice(is_set_up);
-    match failure.filter(|_| is_set_up) {
+fn not_running_advice(role: HostRole, failure: Option<&StartFailure>) -> String {
+    let advice = role.start_advice();
+    match failure.filter(|_| role == HostRole::ClusterNode) {
         Some(failure) => format!("{failure}. Correct that, then {advice}"),
         None => advice.to_owned(),
     }

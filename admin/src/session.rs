@@ -145,9 +145,9 @@ impl Session {
             None => match self.host.endpoint.connect() {
                 Ok(connection) => connection.with_force(self.is_forced),
                 Err(LiveError::NotRunning) => {
-                    let is_set_up = self.host.paths.corosync_conf().exists();
+                    let role = client::hosts::HostRole::of(&self.host.paths);
                     let start_failure = StartFailure::read(&self.host.paths);
-                    return Err(Error::NotRunning { is_set_up, start_failure });
+                    return Err(Error::NotRunning { role, start_failure });
                 }
                 Err(error) => return Err(error.into()),
             },
@@ -183,7 +183,8 @@ impl Session {
         if !self.is_dry_run() {
             return Ok(cib);
         }
-        let (is_filtered, cib) = (self.is_filtered(), self.without_false_changes(cib));
+        let (is_filtered, mut cib) = (self.is_filtered(), self.without_false_changes(cib));
+        self.mark_unreachable(&mut cib);
         if let Some(dry_run) = &mut self.dry_run {
             let devices = match self.source {
                 _ if is_filtered => DeviceAccess::Hidden,

@@ -15,18 +15,50 @@ pub fn paths() -> Paths {
     Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE))
 }
 
-/// Returns advice for when the cluster is not running. The advice depends on whether a cluster has
-/// been set up.
-pub fn how_to_start() -> &'static str {
-    start_advice(paths().corosync_conf().exists())
+/// The part that a host has in a cluster, according to its files.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum HostRole {
+    /// The host has a corosync.conf.
+    ClusterNode,
+    /// The host has the key of remote nodes, but no file of a cluster node.
+    RemoteNode,
+    Unconfigured,
 }
 
-/// Returns the advice for a host on which no cluster runs. `is_set_up` is `true` if it has a corosync.conf.
-pub fn start_advice(is_set_up: bool) -> &'static str {
-    if is_set_up {
-        "start it with 'pcs cluster start'"
-    } else {
-        "this host is in no cluster, make one with 'pcs cluster setup'"
+impl HostRole {
+    pub fn of(paths: &Paths) -> Self {
+        if paths.corosync_conf().exists() {
+            Self::ClusterNode
+        } else if paths.pacemaker_authkey().exists() && !paths.corosync_authkey().exists() {
+            Self::RemoteNode
+        } else {
+            Self::Unconfigured
+        }
+    }
+
+    /// Returns the advice for a host whose tools cannot reach the cluster.
+    pub fn start_advice(self) -> &'static str {
+        match self {
+            Self::ClusterNode => "start it with 'pcs cluster start'",
+            Self::RemoteNode => {
+                "this remote node has no connection to a cluster node, and 'pcs status' there shows why"
+            }
+            Self::Unconfigured => "this host is in no cluster, make one with 'pcs cluster setup'",
+        }
+    }
+}
+
+/// Returns the advice for this host if its tools cannot reach the cluster.
+pub fn how_to_start() -> &'static str {
+    HostRole::of(&paths()).start_advice()
+}
+
+/// Returns the end of an error that says that no cluster runs here. It is empty except on a remote
+/// node, where the error alone would mislead.
+pub(crate) fn remote_node_note() -> String {
+    match HostRole::of(&paths()) {
+        role @ HostRole::RemoteNode => format!("; {}", role.start_advice()),
+        HostRole::ClusterNode | HostRole::Unconfigured => String::new(),
     }
 }
 
@@ -92,4 +124,25 @@ pub fn read_token(path: &Path) -> Option<String> {
 pub fn reason(error: &io::Error) -> String {
     let text = error.to_string();
     text.split(" (os error").next().unwrap_or_default().to_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_host_without_the_files_of_a_cluster_node_is_a_remote_node() {
+        let root = tempfile::tempdir().unwrap();
+        let paths = Paths::under(Some(root.path().into()));
+        assert_eq!(HostRole::of(&paths), HostRole::Unconfigured);
+        for (file, role) in [
+            (paths.pacemaker_authkey(), HostRole::RemoteNode),
+            (paths.corosync_authkey(), HostRole::Unconfigured),
+            (paths.corosync_conf(), HostRole::ClusterNode),
+        ] {
+            std::fs::create_dir_all(file.parent().unwrap()).unwrap();
+            std::fs::write(file, "").unwrap();
+            assert_eq!(HostRole::of(&paths), role);
+        }
+    }
 }

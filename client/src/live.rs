@@ -39,7 +39,7 @@ const PROBES_TIMEOUT: Duration = Duration::from_secs(60);
 #[derive(Debug, thiserror::Error)]
 pub enum LiveError {
     /// The cluster is not running on this host.
-    #[error("cluster is not currently running on this node")]
+    #[error("cluster is not currently running on this node{}", crate::hosts::remote_node_note())]
     NotRunning,
     /// The given environment variable selects a cluster on another host, which is unsupported.
     #[error(

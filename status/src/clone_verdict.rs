@@ -1,7 +1,7 @@
 //! Summarizes the placement of a clone: where it runs, why other nodes have no instance, and which
 //! instances are promoted.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::Score;
 use pengine::explain::{
@@ -16,10 +16,10 @@ use crate::indexed_cib::IndexedCib;
 use crate::last_operation::describe_failures;
 use crate::problem::Remedy;
 use crate::promotion::MissingPromotion;
-use crate::remedies::{self, is_failure};
+use crate::remedies::{self, base_id, is_failure};
 use crate::root_cause::remedy_lines;
 
-/// The placement of the instances of an anonymous clone.
+/// The placement of the instances of an anonymous clone, or of the resource in a bundle.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct CloneSummary {
     pub id: String,
@@ -28,6 +28,9 @@ pub struct CloneSummary {
     pub without_instance: Vec<MissingInstance>,
     /// `None` if the clone is not promotable.
     pub promotion: Option<PromotionSummary>,
+    /// The hosts of those `nodes` that are replicas of a bundle.
+    #[serde(skip)]
+    hosts: BTreeMap<String, String>,
 }
 
 /// A node that has no instance of a clone.
@@ -55,6 +58,9 @@ impl CloneSummary {
     /// resource is not in a clone or the clone is globally unique.
     pub fn of(explanations: &[&Explanation], cib: &IndexedCib<'_>) -> Option<Self> {
         let first = explanations.first()?;
+        if let Some(bundle) = cib.bundle_of(first) {
+            return Self::of_bundle(bundle, explanations, cib);
+        }
         let mut ancestors = first.inside.iter().filter_map(|id| cib.element(id));
         let element = ancestors.find(|found| matches!(found.name(), "clone" | "master"))?;
         let clone = element.id()?;
@@ -73,11 +79,38 @@ impl CloneSummary {
             without_instance: idle.map(missing).collect(),
             nodes: homes.iter().map(|node| (*node).to_owned()).collect(),
             promotion: promotion(clone, explanations, cib),
+            hosts: BTreeMap::new(),
+        })
+    }
+
+    /// Summarizes the resource inside a bundle. Returns `None` if it runs in no replica.
+    fn of_bundle(id: &str, explanations: &[&Explanation], cib: &IndexedCib<'_>) -> Option<Self> {
+        let inner = cib.element(id)?.child("primitive")?.id()?;
+        let mut instances = explanations.to_vec();
+        instances.retain(|one| base_id(&one.resource) == inner);
+        let running = instances.iter().filter(|one| one.will_run());
+        let nodes: BTreeSet<String> = running.filter_map(|one| one.target.clone()).collect();
+        let with_host = |node: &String| {
+            let container = cib.remote_node(node)?.as_ref()?;
+            let container = explanations.iter().find(|one| one.resource == container.as_str())?;
+            Some((node.clone(), container.target.clone()?))
+        };
+        (!nodes.is_empty()).then(|| Self {
+            id: id.to_owned(),
+            hosts: nodes.iter().filter_map(with_host).collect(),
+            nodes: nodes.iter().cloned().collect(),
+            without_instance: Vec::new(),
+            promotion: promotion(id, &instances, cib),
         })
     }
 
     pub fn lines(&self) -> Vec<String> {
-        let mut lines = vec![match self.nodes.as_slice() {
+        let with_host = |node: &String| match self.hosts.get(node) {
+            Some(host) => format!("{node} (on {host})"),
+            None => node.clone(),
+        };
+        let nodes: Vec<String> = self.nodes.iter().map(with_host).collect();
+        let mut lines = vec![match nodes.as_slice() {
             [] => format!("{} is to run nowhere", self.id),
             nodes => format!("{} is to run on {}", self.id, nodes.join(", ")),
         }];
@@ -330,6 +363,25 @@ mod tests {
             lines[1].starts_with("  n1 has no instance: ") && lines[1].contains("no"),
             "{lines:?}"
         );
+    }
+
+    #[test]
+    fn a_bundle_has_its_replicas_with_their_hosts() {
+        let document = cib::parse(
+            "<cib have-quorum='1'><configuration><crm_config><cluster_property_set id='p'>\
+             <nvpair id='s' name='stonith-enabled' value='false'/></cluster_property_set></crm_config>\
+             <nodes><node id='1' uname='n1'/></nodes><resources><bundle id='db'>\
+             <podman image='i' promoted-max='1'/><network control-port='3124'/>\
+             <primitive id='redis' class='ocf' provider='pacemaker' type='Stateful'/></bundle>\
+             </resources></configuration><status><node_state id='1' uname='n1' in_ccm='true' \
+             crmd='online' join='member' expected='member'/></status></cib>",
+        )
+        .unwrap();
+        let explained = explain(&document, WallTime(0), &pengine::Options::default());
+        let cib = super::IndexedCib::new(&document);
+        let lines = super::CloneSummary::of(&explained.of("db"), &cib).unwrap().lines();
+        assert_eq!(lines[0], "db is to run on db-0 (on n1)");
+        assert!(lines[1].starts_with("  None is promoted: "), "{lines:?}");
     }
 
     #[test]

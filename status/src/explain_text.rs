@@ -204,7 +204,7 @@ pub fn cause(cause: &Cause) -> String {
             format!("colocation constraint {constraint} with {with}")
         }
         Cause::Group { with } => format!("in one group with {with}"),
-        Cause::Container { with } => format!("runs in {with}"),
+        Cause::Container { with } => format!("placed with {with}"),
         Cause::FailCount { count, threshold, resource } => {
             let (subject, owner) = match resource {
                 Some(id) => (id.as_str(), format!("{id}'s")),

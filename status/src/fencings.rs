@@ -10,6 +10,9 @@ use crate::problem::Remedy;
 use crate::summary_text::time;
 use crate::time::Time;
 
+/// The maximum time between the end of a fencing and the cluster noticing that the node is gone.
+pub(crate) const NOTICE_DELAY_SECS: i64 = 15;
+
 /// The state of a fencing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
@@ -162,6 +165,8 @@ impl Resolution {
             (Some(node), _) if node.online => Some(Self::Member),
             (_, Some(proof)) if proof.is_confirmation() => Some(Self::Confirmed),
             (_, Some(_)) => Some(Self::Fenced),
+            // A remote node that may run resources is fenced unless it connects.
+            (Some(node), None) if !node.kind.is_cluster_node() && !node.running.is_empty() => None,
             (_, None) => Some(Self::NotNeeded),
         }
     }

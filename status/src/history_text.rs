@@ -52,7 +52,7 @@ impl NodeFailures {
     /// Returns the failures of a primitive or clone instance, for each node that has some.
     pub fn of(subject: &Explanation, status: &Status, document: &Element) -> Vec<Self> {
         let (id, base) = (&subject.resource, base_id(&subject.resource));
-        let Some(element) = document.find_id(base) else { return Vec::new() };
+        let Some(element) = find_resource(document, base) else { return Vec::new() };
         let timeout = effective(document, element, "meta_attributes", "failure-timeout");
         let timeout_ms = timeout.and_then(|text| text.parse().ok()).map_or(0, |Interval(ms)| ms);
         let is_excluded = |account: &NodeScoreBreakdown| {
@@ -114,7 +114,7 @@ impl fmt::Display for NodeFailures {
 /// Returns the timeout of a resource's operation.
 pub fn limit_ms(document: &Element, id: &str, name: &str, interval_ms: u64) -> u64 {
     let base = id.split(':').next().unwrap_or(id);
-    let Some(resource) = document.find_id(base) else { return millis(OPERATION_TIMEOUT) };
+    let Some(resource) = find_resource(document, base) else { return millis(OPERATION_TIMEOUT) };
     primitive_limit_ms(document, resource, name, interval_ms)
 }
 
@@ -131,6 +131,11 @@ pub fn primitive_limit_ms(
         operation.get("name") == Some(name) && interval.map_or(0, |Interval(ms)| ms) == interval_ms
     };
     millis(timeout_of(document, &resource, is_meant))
+}
+
+/// Finds a resource by its ID, which a connection shares with the `<node>` of its remote node.
+fn find_resource<'a>(document: &'a Element, id: &str) -> Option<&'a Element> {
+    document.at(&["configuration", "resources"])?.find_id(id)
 }
 
 fn millis(duration: Duration) -> u64 {
@@ -275,6 +280,12 @@ mod tests {
         let cib = crate::indexed_cib::IndexedCib::new(&document);
         let failed = ["web", "web:1", "we", "web2"].map(|id| cib.has_failed(id));
         assert_eq!(failed, [true, true, false, false]);
+    }
+
+    #[test]
+    fn a_node_with_the_id_of_a_resource_does_not_hide_its_timeout() {
+        let text = document("").to_xml_compact().replace("</nodes>", "<node id='web'/></nodes>");
+        assert_eq!(limit_ms(&cib::parse(&text).unwrap(), "web", "monitor", 10_000), 5_000);
     }
 
     #[test]

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use cib::Element;
 use model::{NodeName, ResourceId, Score};
+use pengine::explain::Explanation;
 
 use crate::remedies::{base_id, value};
 use crate::tickets::Ticket;
@@ -86,6 +87,11 @@ impl<'a> IndexedCib<'a> {
             all
         };
         self.elements.get_or_init(build).get(id).copied()
+    }
+
+    /// Returns the ID of the bundle that a resource is part of.
+    pub fn bundle_of(&self, resource: &Explanation) -> Option<&'a str> {
+        self.element(resource.inside.last()?).filter(|top| top.name() == "bundle")?.id()
     }
 
     /// Returns the value of a cluster property.

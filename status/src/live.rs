@@ -10,7 +10,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::events::Departure;
-use crate::fencings::{FencerInfo, Fencing};
+use crate::fencings::{self, FencerInfo, Fencing, NOTICE_DELAY_SECS, Outcome};
 use crate::lockspaces::Lockspace;
 use crate::problem::{Problem, ProblemKind, Severity, Subject};
 use crate::time::Time;
@@ -102,6 +102,16 @@ impl LiveInfo {
     /// Returns the names of the absent nodes that are confirmed off.
     pub fn fenced_nodes(&self) -> Vec<String> {
         self.nodes.iter().filter(|node| node.is_fenced).map(|node| node.name.clone()).collect()
+    }
+
+    /// Returns `true` if the fencing of a node is on hold, or has failed since its `departure`.
+    pub(crate) fn is_fencing_blocked(&self, name: &str, departure: Option<Departure>) -> bool {
+        let subject = Subject::Node(name.to_owned());
+        let mut waits = self.waits.iter().map(|wait| &wait.problem);
+        let since = departure.map_or(0, |away| away.since.saturating_sub(NOTICE_DELAY_SECS));
+        let failed = fencings::with_outcome(&self.fencings, Outcome::Failed);
+        waits.any(|wait| wait.kind == ProblemKind::FencingBlocked && wait.subject == subject)
+            || failed.iter().any(|one| one.target == name && one.began >= since)
     }
 
     /// Returns the problems that the node daemons report. Plain-text warnings from an older version

@@ -56,10 +56,11 @@ impl ClusterSnapshot {
                 }),
             }
         }
+        self.summary.nodes_configured = self.status.nodes.len();
+        crate::remote_nodes::merge_live(&mut self.status, info);
         self.is_live = true;
         self.fencings.clone_from(&info.fencings);
         self.status.nodes.sort_by(|a, b| a.name.cmp(&b.name));
-        self.summary.nodes_configured = self.status.nodes.len();
         self.summary.quorate = info.quorate;
         self.summary.dc = info.dc.as_ref().map(|name| {
             let id = info.nodes.iter().find(|node| node.name == *name);

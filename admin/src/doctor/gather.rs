@@ -63,9 +63,11 @@ impl Session {
             let agents = missing.filter_map(|agent| agent.strip_prefix("stonith:"));
             fencing.missing_agents.extend(agents.map(|agent| (node.clone(), agent.to_owned())));
         }
+        let mut status = pengine::status::read(&cib, now, &options);
+        status::remote_nodes::merge_live(&mut status, &info);
         Ok(Facts {
             placements: explain_into(&cib, now, &options, ExplainScope::Everything, ()).resources,
-            status: pengine::status::read(&cib, now, &options),
+            status,
             operations: operations(host),
             superblocks: superblocks(host, &roles),
             is_filtered: self.is_filtered(),

@@ -33,7 +33,8 @@ impl Session {
     ) -> Result<Element> {
         let document = match &request.input {
             ExplainInput::Current => {
-                let document = self.cib()?;
+                let mut document = self.cib()?;
+                self.mark_unreachable(&mut document);
                 self.without_false_changes(document)
             }
             ExplainInput::File(path) => cib_source::read_cib(path).map_err(Error::File)?,

@@ -75,7 +75,9 @@ impl ExplainRequest {
         let options = pengine::Options { is_last: self.is_last, ..options };
         let scope =
             self.id.as_deref().map_or(ExplainScope::Everything, ExplainScope::ResourceAndStopped);
-        explain_into(document, now, &options, scope, ())
+        let mut explained = explain_into(document, now, &options, scope, ());
+        explained.resources.iter_mut().for_each(remote_nodes::remove_fencing);
+        explained
     }
 }
 
@@ -167,7 +169,8 @@ impl Session {
         request: &ExplainRequest,
         id: &str,
     ) -> Result<Option<(Element, Explained<()>)>> {
-        let Excerpt { document, is_whole } = self.resource_excerpt(id)?;
+        let Excerpt { mut document, is_whole } = self.resource_excerpt(id)?;
+        self.mark_unreachable(&mut document);
         let document = upgrade(self.without_false_changes(document))?;
         let explained = request.explain(&document);
         // Fall back to the whole CIB if any action is planned, because the column widths of the

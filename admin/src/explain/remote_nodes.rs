@@ -1,6 +1,7 @@
 //! Adds the remote nodes on which a resource depends to its explanation.
 
 use cib::Element;
+use pengine::explain::{Explanation, InactionReason};
 use status::live::LiveInfo;
 use status::remote_nodes::{self, RemoteNode};
 use status::root_cause::RootCause;
@@ -9,6 +10,15 @@ use super::report::{ExplainReport, ResourceReport};
 
 /// The maximum number of nodes that are described, unless they are the subject of the request.
 const NODES_MAX: usize = 5;
+
+/// Removes the fencing of a remote node from the actions of its connection, which has the same name.
+pub(super) fn remove_fencing(connection: &mut Explanation) {
+    let count = connection.actions.len();
+    connection.actions.retain(|action| !action.verb.starts_with("Fence"));
+    if count > 0 && connection.actions.is_empty() {
+        connection.still.get_or_insert(InactionReason::InPlace);
+    }
+}
 
 impl ExplainReport {
     /// Adds the remote nodes that the resources connect to, contain, run on or would prefer, and

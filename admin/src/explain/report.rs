@@ -217,6 +217,14 @@ impl ExplainReport {
 impl ResourceReport {
     pub(super) fn new(subject: &Explanation, verdict: Verdict, cib: &IndexedCib<'_>) -> Self {
         let mut explanation = subject.clone();
+        if let Some(bundle) = cib.bundle_of(subject) {
+            // The clone between a bundle and its resource exists only in the scheduler.
+            explanation.inside = vec![bundle.to_owned()];
+        }
+        for account in &mut explanation.nodes {
+            // A repeated ban changes nothing, unlike a repeated finite score.
+            account.contributions.dedup_by(|one, other| one == other && one.score.forbids());
+        }
         for action in &mut explanation.actions {
             action.reason = verdict::action_reason(action, subject, cib);
         }

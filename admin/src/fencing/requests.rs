@@ -15,6 +15,10 @@ impl Session {
     /// Fences a node without a delay, and waits for the result.
     pub fn fence(&mut self, node: &str, action: FenceAction) -> Result {
         if self.is_dry_run() {
+            if let Some((advice, dry_run)) = self.restart_advice(node).zip(self.dry_run()) {
+                dry_run
+                    .warn(format!("The command fails unless a fence device covers {node}{advice}"));
+            }
             return self.simulate_fencing(node, action);
         }
         let request = Fence {

@@ -112,7 +112,12 @@ impl Scope {
         let related = related.difference(&own).map(|id| (*id).to_owned()).collect();
         let mut elements = own.iter().filter_map(|id| resources.by_id.get(id));
         let uses_lockspaces = elements.any(|element| Role::of(document, element).is_some());
-        Self { own: own.into_iter().map(str::to_owned).collect(), related, uses_lockspaces }
+        // The containers, addresses and connections of a bundle are not in the configuration.
+        let is_bundle =
+            |id: &&&str| resources.by_id.get(**id).is_some_and(|one| one.name() == "bundle");
+        let parts = own.iter().filter(is_bundle).flat_map(|id| pengine::history_ids(document, id));
+        let own = parts.chain(own.iter().map(|id| (*id).to_owned())).collect();
+        Self { own, related, uses_lockspaces }
     }
 
     pub(super) fn is_own(&self, resource: &str) -> bool {

@@ -120,6 +120,16 @@ fn the_loss_of_a_remote_node_is_the_cause_of_a_failover() {
 }
 
 #[test]
+fn the_history_of_a_bundle_has_its_containers() {
+    let bundle = "<bundle id='pod'><podman image='i' replicas='2'/></bundle></resources>";
+    let document = cib::parse(&DOCUMENT.replace("</resources>", bundle)).unwrap();
+    let starts = ["pod-podman-1", "other"].map(|id| operation("start", id, "ser1", 0));
+    let scope = Scope::new(&document, &["pod".to_owned()]);
+    let texts = sentences(scope.select(analyzed(starts.into()), false));
+    assert_eq!(texts, ["start of pod-podman-1 on ser1: ok after 5 ms"]);
+}
+
+#[test]
 fn an_earlier_lack_of_quorum_is_not_the_cause_of_a_failover() {
     let lost =
         |by: u32, node: &str| json!({"by": by, "kind": "lost", "node": node, "orderly": false});

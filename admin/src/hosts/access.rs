@@ -49,9 +49,8 @@ impl Host {
 
     /// Returns `true` if this host has the key of remote nodes, but no file of a cluster node.
     pub fn is_remote_node(&self) -> bool {
-        self.paths.pacemaker_authkey().exists()
-            && !self.corosync_conf_path().exists()
-            && !self.paths.corosync_authkey().exists()
+        use client::hosts::HostRole;
+        HostRole::of(&self.paths) == HostRole::RemoteNode && !self.corosync_conf_path().exists()
     }
 
     /// Fails on a remote node, which has neither corosync.conf nor the history of the cluster.

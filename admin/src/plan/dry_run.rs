@@ -12,6 +12,7 @@ use status::clock;
 use status::problem::{Problem, ProblemKind, Subject};
 
 use super::fencing::{self, DeviceAccess};
+use super::remote_nodes::{BAN_PREFIX, is_simulated_failure};
 use super::requested_fencing::RequestedFencing;
 use super::{HostStep, agents, leaving, simulate_lost};
 use crate::{ConfigVersion, Error, Result};
@@ -148,7 +149,8 @@ impl DryRun {
         };
         let (before, mut after) = (upgrade(before)?, upgrade(after)?);
         let request = self.fencing.take();
-        let target = request.as_ref().map(|request| request.node.as_str());
+        let name = request.as_ref().map(|request| request.node.clone());
+        let target = name.as_deref();
         let mut step = compare(&before, &after, teardown);
         let scheduled = target.and_then(|node| fencing::scheduled_action(&step.graph, node));
         let mut problems = fencing::review(&mut step, (&before, &after), &self.devices, target)?;
@@ -169,6 +171,9 @@ impl DryRun {
                 step = fenced;
                 step.warnings.extend(request.abandoned(&step, &before));
             }
+        }
+        if let Some(node) = target {
+            step.warnings.retain(|warning| !is_simulated_failure(warning, node));
         }
         if std::mem::take(&mut self.is_stalled) {
             fencing::block(&mut step, "too few nodes are left", |_| true);
@@ -210,7 +215,7 @@ pub fn compare(before: &Element, after: &Element, teardown: Teardown) -> Stage {
     let (now, options) = clock::scheduler();
     let options = pengine::Options { is_last: teardown == Teardown::ProcessExit, ..options };
     let unchanged = || Baseline::of(before, now, &options);
-    std::thread::scope(|scope| {
+    let mut step = std::thread::scope(|scope| {
         let thread = std::thread::Builder::new().stack_size(STACK_BYTES);
         let second = thread.spawn_scoped(scope, unchanged);
         let masking = client::agent_files::masking(after);
@@ -218,5 +223,7 @@ pub fn compare(before: &Element, after: &Element, teardown: Teardown) -> Stage {
             Ok(second) => second.join().unwrap_or_else(|panic| resume_unwind(panic)),
             Err(_no_thread) => unchanged(),
         })
-    })
+    });
+    step.configuration.retain(|change| !change.id.starts_with(BAN_PREFIX));
+    step
 }

@@ -160,6 +160,9 @@ pub(crate) fn simulate_lost(
     nodes: &[String],
     is_fenced: impl Fn(&str) -> bool,
 ) -> Result {
+    for host in nodes.iter().filter(|name| is_fenced(name)) {
+        remote_nodes::end_guests_of(cib, host);
+    }
     let (remote, nodes) = remote_nodes::partition(cib, nodes);
     for name in remote {
         remote_nodes::simulate_lost(cib, &name, is_fenced(&name))?;

@@ -61,6 +61,7 @@ impl Session {
         let live = if self.is_live() { Some(self.cluster()?.info_with_obstacles()?) } else { None };
         if let Some(info) = &live {
             crate::fenced::mark_down(&mut cib, info)?;
+            crate::fenced::mark_unreachable(&mut cib, info);
         }
         let mut snapshot = ClusterSnapshot::of(&cib, now, &options);
         if let Some(info) = &live {

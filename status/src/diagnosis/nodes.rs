@@ -4,18 +4,15 @@
 use std::collections::BTreeMap;
 
 use model::group::ContactState;
-use pengine::status::Status;
+use pengine::status::{NodeKind, Status};
 
-use crate::fencings::{self, Fencing, Outcome};
+use crate::fencings::{Fencing, NOTICE_DELAY_SECS, Outcome};
 use crate::live::{LiveInfo, LiveNode};
 use crate::names::abridged;
 use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 use crate::start_failure::StartFailure;
 use crate::summary_text::time;
 use crate::time::Time;
-
-/// The maximum time between the end of a fencing and the cluster noticing that the node is gone.
-const NOTICE_DELAY_SECS: i64 = 15;
 
 /// The state of the cluster's daemons on an absent node, as its pcsd reports it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -74,31 +71,24 @@ pub(super) fn problems(
         let name = node.name.as_str();
         let lost =
             status.nodes.iter().find(|one| one.name == name && one.unclean && status.fencing);
+        // The connection to a remote node starts elsewhere without waiting for the fencing.
+        let waits = |id: &&str| {
+            status.nodes.iter().all(|one| one.kind != NodeKind::Remote || one.name != *id)
+        };
         let waiting: Vec<&str> =
-            lost.iter().flat_map(|one| &one.running).map(String::as_str).collect();
+            lost.iter().flat_map(|one| &one.running).map(String::as_str).filter(waits).collect();
         // Ignore the fencing history of a node that still has to be fenced, because its entries
         // concern an earlier absence.
         let fencings = if lost.is_some() { &[] } else { info.fencings.as_slice() };
         let presence = presence(node, info, hosts.get(name), reported);
         let problem = describe(name, exit(node, fencings), presence, &waiting)?;
         let may_be_off = matches!(presence, Presence::HostDown | Presence::Unknown);
-        if !(lost.is_some() && may_be_off && is_fencing_blocked(node, info)) {
+        if !(lost.is_some() && may_be_off && info.is_fencing_blocked(name, node.away)) {
             return Some(problem);
         }
-        let advice = format!("If you have made sure that {name} is off, say so");
-        Some(problem.with_remedy(Remedy::run(advice, ["pcs", "stonith", "confirm", name])))
+        Some(problem.with_remedy(Remedy::confirm_off(name)))
     };
     info.nodes.iter().filter(|node| !node.member).filter_map(problem).collect()
-}
-
-/// Returns `true` if the fencing of a node is on hold, or has failed since the node left.
-fn is_fencing_blocked(node: &LiveNode, info: &LiveInfo) -> bool {
-    let subject = Subject::Node(node.name.clone());
-    let mut waits = info.waits.iter().map(|wait| &wait.problem);
-    let since = node.away.map_or(0, |away| away.since.saturating_sub(NOTICE_DELAY_SECS));
-    let failed = fencings::with_outcome(&info.fencings, Outcome::Failed);
-    waits.any(|wait| wait.kind == ProblemKind::FencingBlocked && wait.subject == subject)
-        || failed.iter().any(|one| one.target == node.name && one.began >= since)
 }
 
 fn exit<'a>(node: &LiveNode, fencings: &'a [Fencing]) -> Exit<'a> {
@@ -214,10 +204,10 @@ fn describe(
         }
         (Presence::HostUp, _) => {
             let text = format!(
-                "{departure}; its pcsd answers, but no packets of the cluster arrive: the cluster does not run \
-                 there, or a firewall drops them"
+                "{departure}; its pcsd's port is open, but no packets of the cluster arrive: the cluster does \
+                 not run there, the host hangs, or a firewall drops them"
             );
-            (kind, text, start("Start the cluster there"))
+            (kind, text, start("If the cluster does not run there, start it"))
         }
         (Presence::HostDown | Presence::Unknown, Exit::Fenced(fencing))
             if fencing.action == "off" =>

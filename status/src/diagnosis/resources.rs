@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use model::{Interval, Score};
-use pengine::status::{FailCountStatus, FailedOperation, ResourceStatus, Status};
+use pengine::status::{FailCountStatus, FailedOperation, ResourceKind, ResourceStatus, Status};
 
 use crate::exit_codes::exit_status;
 use crate::failures::failure_time;
@@ -29,6 +29,8 @@ struct Failures<'a> {
     instances: Vec<&'a ResourceStatus>,
     operations: Vec<&'a FailedOperation>,
     counts: Vec<&'a FailCountStatus>,
+    /// The bundle that the resource is part of.
+    bundle: Option<&'a str>,
 }
 
 /// Returns the most serious problem of each resource that has failed.
@@ -51,12 +53,13 @@ pub(super) fn problems(status: &Status, now: Time) -> Vec<Problem> {
             None => counts.push(count),
         }
     }
-    let mut open: Vec<&ResourceStatus> = status.resources.iter().collect();
-    while let Some(resource) = open.pop() {
-        open.extend(&resource.children);
-        failed
-            .entry(resource.configured_id())
-            .and_modify(|failures| failures.instances.push(resource));
+    let mut open: Vec<_> = status.resources.iter().map(|top| (top, top)).collect();
+    while let Some((resource, top)) = open.pop() {
+        open.extend(resource.children.iter().map(|child| (child, top)));
+        failed.entry(resource.configured_id()).and_modify(|failures| {
+            failures.instances.push(resource);
+            failures.bundle = matches!(top.kind, ResourceKind::Bundle { .. }).then_some(&top.id);
+        });
     }
     failed.iter().filter_map(|(id, failures)| failures.problem(id, status, now)).collect()
 }
@@ -75,7 +78,8 @@ impl Failures<'_> {
             |matches: fn(&ResourceStatus) -> bool| self.instances.iter().any(|one| matches(one));
         let is_device = any(|one| one.agent.starts_with("stonith:"));
         let area = if is_device { "stonith" } else { "resource" };
-        let cleanup = |advice| Remedy::run(advice, ["pcs", area, "cleanup", id]);
+        let cleanup =
+            |advice| Remedy::run(advice, ["pcs", area, "cleanup", self.bundle.unwrap_or(id)]);
         let is_wanted = any(|one| {
             one.managed && !one.orphaned && one.target_role.as_deref() != Some("Stopped")
         });
@@ -196,6 +200,7 @@ mod tests {
 
     fn problems_of(resources: &str, failed: (&str, u32), count: &str, now: i64) -> Vec<Problem> {
         let (operation, interval) = failed;
+        let id = if resources.starts_with("<bundle") { "pod-podman-0" } else { "web" };
         let text = format!(
             "<cib have-quorum='1'><configuration><crm_config><cluster_property_set id='s'>\
              <nvpair id='f' name='stonith-enabled' value='false'/></cluster_property_set></crm_config>\
@@ -211,7 +216,7 @@ mod tests {
              transition-magic='0:1;3:1:0:u' last-rc-change='1000'/>\
              </lrm_resource></lrm_resources></lrm></node_state></status></cib>"
         );
-        let cib = cib::parse(&text).unwrap();
+        let cib = cib::parse(&text.replace("web", id)).unwrap();
         let status =
             pengine::status::read(&cib, WallTime::from_secs(now), &pengine::Options::default());
         problems(&status, Time::from_unix_secs(now))
@@ -233,6 +238,13 @@ mod tests {
         );
         let found = problems_of(&clone, ("start", 0), "INFINITY", 1_001);
         assert!(found[0].message.contains("is kept off n1 by its failures"), "{found:?}");
+    }
+
+    #[test]
+    fn the_failure_of_a_container_is_cleaned_up_through_its_bundle() {
+        let bundle = "<bundle id='pod'><podman image='i'/></bundle>";
+        let text = problems_of(bundle, ("start", 0), "INFINITY", 1_001)[0].to_string();
+        assert!(text.starts_with("pod-podman-0") && text.ends_with("cleanup pod"), "{text}");
     }
 
     #[test]

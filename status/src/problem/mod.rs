@@ -116,6 +116,12 @@ impl Problem {
 }
 
 impl Remedy {
+    /// Returns the remedy for a node whose fencing cannot succeed.
+    pub(crate) fn confirm_off(node: &str) -> Self {
+        let advice = format!("If you have made sure that {node} is off, say so");
+        Self::run(advice, ["pcs", "stonith", "confirm", node])
+    }
+
     /// Creates a remedy with a command that can run on any node.
     pub fn run<S: Into<String>>(
         advice: impl Into<String>,

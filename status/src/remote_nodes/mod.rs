@@ -1,5 +1,6 @@
 //! The state of remote nodes, guest nodes and bundle nodes, and of their connections.
 
+mod live;
 mod problems;
 #[cfg(test)]
 mod tests;
@@ -14,12 +15,13 @@ use pengine::status::{
 use schemars::JsonSchema;
 use serde::Serialize;
 
+pub use live::merge_live;
 pub use text::lines;
 
 use crate::effective::effective_below;
 use crate::failures::failure_time;
 use crate::live::{LiveInfo, LiveRemoteNode};
-use crate::problem::{ProblemKind, Subject};
+use crate::summary::property;
 use crate::time::Time;
 
 /// A node that runs resources through a connection, and has no vote.
@@ -47,6 +49,17 @@ pub struct RemoteNode {
     pub host: Option<String>,
     /// The resources that are active on the node, or may be.
     pub running: Vec<String>,
+    #[serde(skip)]
+    obstacle: Option<Obstacle>,
+}
+
+/// A reason outside a [`RemoteNode`] why its state does not change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Obstacle {
+    /// This partition has no quorum, so it neither connects to the node nor fences it.
+    NoQuorum,
+    /// The node's fencing has failed, is on hold, or is not attempted.
+    FencingBlocked,
 }
 
 /// The kind of a [`RemoteNode`].
@@ -165,6 +178,8 @@ impl<'a> Index<'a> {
         let router = link.and_then(|link| link.router.as_ref());
         let router = router.or_else(|| connection?.nodes.first()).filter(|_| is_connected);
         let starting = connection.filter(|one| one.pending.as_deref() == Some("start"));
+        let is_online =
+            |name: &String| self.status.nodes.iter().any(|one| one.name == *name && one.online);
         let since = match state {
             RemoteState::Online | RemoteState::Leaving => self.time(name, "in_ccm"),
             RemoteState::Fenced => self.time(name, "node_fenced"),
@@ -181,14 +196,26 @@ impl<'a> Index<'a> {
             router: router.cloned(),
             connecting_node: starting
                 .and_then(|one| one.pending_node.clone())
-                .filter(|_| !is_connected),
+                .filter(|node| !is_connected && is_online(node)),
             failure: failure.filter(|_| !is_connected && state != RemoteState::Disabled),
             address,
             port,
             resource: bundle.map(|bundle| bundle.id.clone()).or_else(|| node.container.clone()),
             host: host.cloned(),
             running: node.running.clone(),
+            obstacle: self.obstacle(name),
         }
+    }
+
+    /// Returns the obstacle of a node that has no connection.
+    fn obstacle(&self, name: &str) -> Option<Obstacle> {
+        let info = self.live?;
+        let link = self.links.get(name).filter(|link| !link.is_connected)?;
+        if !info.quorate && property(self.cib, "no-quorum-policy") != Some("ignore") {
+            return Some(Obstacle::NoQuorum);
+        }
+        let is_blocked = info.awaits_operator(name) || info.is_fencing_blocked(name, link.away);
+        is_blocked.then_some(Obstacle::FencingBlocked)
     }
 
     fn state(&self, node: &NodeStatus, failure: Option<&ConnectionFailure>) -> RemoteState {
@@ -200,19 +227,23 @@ impl<'a> Index<'a> {
             let mut both = std::iter::once(own).chain(bundle);
             both.any(|one| one.target_role.as_deref() == Some("Stopped"))
         });
-        let mut waits = self.live.into_iter().flat_map(|info| &info.waits).map(|one| &one.problem);
-        let is_awaited = waits.any(|wait| {
-            wait.kind == ProblemKind::NodeUnresponsive
-                && matches!(&wait.subject, Subject::Node(node) if node == name)
-        });
+        let is_awaited =
+            self.states.get(name).is_some_and(|one| one.get("awaited") == Some("true"));
+        let must_be_off =
+            self.live.is_some_and(|info| info.awaits_fencing(name) || info.awaits_operator(name));
         let has_link = link.is_none_or(|link| link.is_connected);
         let has_left = link.and_then(|link| link.away).is_some_and(|away| away.orderly);
-        if is_awaited && !has_link {
+        if must_be_off && container.is_none() {
+            RemoteState::Unclean
+        } else if is_awaited && !has_link {
             RemoteState::Awaited
         } else if node.unclean && self.status.fencing {
             RemoteState::Unclean
         } else if node.online && has_link {
             if node.shutdown { RemoteState::Leaving } else { RemoteState::Online }
+        } else if container.is_some_and(|(one, _)| one.failed) && !node.running.is_empty() {
+            // Only the stop of its resource fences a guest.
+            RemoteState::Unclean
         } else if is_disabled {
             RemoteState::Disabled
         } else if container.is_some_and(|(container, _)| !container.active || container.failed) {
@@ -223,7 +254,9 @@ impl<'a> Index<'a> {
             RemoteState::Fenced
         } else if container.is_none() && has_left {
             RemoteState::Stopped
-        } else if failure.is_some() {
+        } else if failure.is_some()
+            || (self.obstacle(name) == Some(Obstacle::NoQuorum) && !node.running.is_empty())
+        {
             RemoteState::Unreachable
         } else {
             RemoteState::Offline

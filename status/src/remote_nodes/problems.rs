@@ -1,6 +1,6 @@
 //! Describes why a remote node is not online, and how to bring it back.
 
-use super::{ConnectionFailure, RemoteKind, RemoteNode, RemoteState};
+use super::{ConnectionFailure, Obstacle, RemoteKind, RemoteNode, RemoteState};
 use crate::names::abridged;
 use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 use crate::summary_text::time;
@@ -20,6 +20,15 @@ impl RemoteNode {
             RemoteState::Online | RemoteState::Leaving | RemoteState::Awaited => return None,
             RemoteState::Disabled | RemoteState::Offline if self.kind != RemoteKind::Remote => {
                 return None;
+            }
+            RemoteState::Unclean
+            | RemoteState::Unreachable
+            | RemoteState::Stopped
+            | RemoteState::Offline
+                if self.obstacle == Some(Obstacle::NoQuorum) =>
+            {
+                let state = "has no connection to this partition, which has no quorum".to_owned();
+                (NodeUnreachable, Severity::Warning, state)
             }
             RemoteState::Unclean if self.running.is_empty() => {
                 (NodeLost, Severity::Warning, "must be fenced".to_owned())
@@ -48,7 +57,7 @@ impl RemoteNode {
         let mut parts = vec![format!("{} node {name} {state}", self.kind.name())];
         parts.extend(self.failure.as_ref().map(ConnectionFailure::describe));
         parts.extend(self.connecting_node.as_ref().map(|node| format!("{node} tries to connect")));
-        if self.state == RemoteState::Unclean && !self.running.is_empty() {
+        if kind == NodeLost && !self.running.is_empty() {
             let ids: Vec<&str> = self.running.iter().map(String::as_str).collect();
             let verb = if ids.len() == 1 { "waits" } else { "wait" };
             parts.push(format!("{} {verb} for its fencing", abridged(&ids)));
@@ -62,7 +71,14 @@ impl RemoteNode {
     pub fn remedy(&self) -> Option<Remedy> {
         let name = self.name.as_str();
         let resource = self.resource.as_deref().unwrap_or(name);
+        let explain = || {
+            let advice = format!("See why {resource} does not run");
+            Remedy::run(advice, ["pcs", "resource", "explain", resource])
+        };
         let advice = match self.state {
+            RemoteState::Unclean if self.obstacle == Some(Obstacle::FencingBlocked) => {
+                return Some(Remedy::confirm_off(name));
+            }
             RemoteState::Online
             | RemoteState::Leaving
             | RemoteState::Awaited
@@ -70,9 +86,12 @@ impl RemoteNode {
             RemoteState::Disabled => {
                 return Some(Remedy::run("Enable it", ["pcs", "resource", "enable", resource]));
             }
-            RemoteState::Offline if self.connecting_node.is_none() => {
-                let advice = format!("See why {resource} does not run");
-                return Some(Remedy::run(advice, ["pcs", "resource", "explain", resource]));
+            // The problem of the quorum has the remedy.
+            _ if self.obstacle == Some(Obstacle::NoQuorum) => return None,
+            RemoteState::Offline if self.connecting_node.is_none() => return Some(explain()),
+            // No node has tried to connect, so the connection was stopped, and not the service.
+            RemoteState::Stopped if self.connecting_node.is_none() && self.failure.is_none() => {
+                return Some(explain());
             }
             _ if self.failure.as_ref().is_some_and(|one| one.is_rejected) => "Correct that",
             RemoteState::Fenced => "Check that it boots and starts pacemaker_remote.service",

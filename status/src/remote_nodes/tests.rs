@@ -1,5 +1,7 @@
 //! Tests of the states and problems of remote nodes.
 
+mod live;
+
 use model::WallTime;
 
 use super::*;
@@ -31,7 +33,11 @@ fn nodes(last: (&str, i32, &str), marks: &str, link: Option<LiveRemoteNode>) -> 
     let cib = cib::parse(&text).unwrap();
     let status =
         pengine::status::read(&cib, WallTime::from_secs(2_000), &pengine::Options::default());
-    let live = link.map(|link| LiveInfo { remote_nodes: vec![link], ..LiveInfo::default() });
+    let live = link.map(|link| LiveInfo {
+        remote_nodes: vec![link],
+        quorate: true,
+        ..LiveInfo::default()
+    });
     read(&cib, &status, live.as_ref())
 }
 
@@ -95,6 +101,14 @@ fn a_failed_link_counts_before_the_cib_shows_it() {
 }
 
 #[test]
+fn a_node_that_the_dc_awaits_is_awaited_on_every_member_until_it_is_connected() {
+    for (is_connected, state) in [(false, RemoteState::Awaited), (true, RemoteState::Online)] {
+        let link = LiveRemoteNode { name: "far".to_owned(), is_connected, ..Default::default() };
+        assert_eq!(far(("start", 0, ""), "awaited='true'", Some(link)).state, state);
+    }
+}
+
+#[test]
 fn a_hundred_nodes_take_a_few_short_lines() {
     let node = far(("start", 0, ""), "", None);
     let all: Vec<_> =
@@ -102,4 +116,32 @@ fn a_hundred_nodes_take_a_few_short_lines() {
     let lines = lines(&all);
     assert!(lines.len() < 12 && lines.iter().all(|line| line.len() < 100), "{lines:#?}");
     assert_eq!(lines.concat().matches("far").count(), 100);
+}
+
+#[test]
+fn a_guest_is_unclean_until_its_failed_resource_has_stopped() {
+    let history = |id: &str, agent: &str, operation: &str, rc: u8| {
+        format!(
+            "<lrm_resource id='{id}' {agent}><lrm_rsc_op id='{id}_last_0' operation='{operation}' \
+             call-id='3' rc-code='{rc}' op-status='0' interval='0' transition-key='3:1:0:u' \
+             transition-magic='0:{rc};3:1:0:u'/></lrm_resource>"
+        )
+    };
+    let dummy = "class='ocf' provider='pacemaker' type='Dummy'";
+    let text = format!(
+        "<cib have-quorum='1'><configuration><crm_config/><nodes><node id='1' uname='n1'/></nodes>\
+         <resources><primitive id='web' {dummy}/><primitive id='vm' {dummy}><meta_attributes id='m'>\
+         <nvpair id='g' name='remote-node' value='inner'/></meta_attributes></primitive></resources>\
+         </configuration><status><node_state id='1' uname='n1' in_ccm='true' crmd='online' \
+         join='member' expected='member'><lrm><lrm_resources>{}{}</lrm_resources></lrm></node_state>\
+         <node_state id='inner' uname='inner' remote_node='true'><lrm><lrm_resources>{}\
+         </lrm_resources></lrm></node_state></status></cib>",
+        history("vm", dummy, "stop", 1),
+        history("inner", CONNECTION, "stop", 0),
+        history("web", dummy, "start", 0),
+    );
+    let cib = cib::parse(&text).unwrap();
+    let status = pengine::status::read(&cib, WallTime(0), &pengine::Options::default());
+    let message = read(&cib, &status, None)[0].problem().unwrap().message;
+    assert_eq!(message, "guest node inner must be fenced; web waits for its fencing");
 }

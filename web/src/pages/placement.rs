@@ -91,6 +91,7 @@ fn card(
                 p.secondary {
                     (remote_nodes::kind(remote.kind))
                     @if let Some(id) = &remote.resource { " in " (ui::resource_link(id)) }
+                    @if let Some(host) = &remote.host { " on " (ui::node_link(host)) }
                     @if remote.router.is_some() { ", connected " (remote_nodes::connection(remote)) }
                 }
             }

@@ -63,7 +63,7 @@ pub(super) fn render(cluster: &ClusterState, all: &[RemoteNode]) -> Markup {
                 tr {
                     th scope="row" { (ui::node_link(&node.name)) }
                     td { (state.label(word)) }
-                    td { (kind(node.kind)) @if let Some(id) = &node.resource { " in " (ui::resource_link(id)) } }
+                    td { (kind(node.kind)) @if let Some(id) = &node.resource { " in " (ui::resource_link(id)) } @if let Some(host) = &node.host { " on " (ui::node_link(host)) } }
                     td data-label="resources" { (node.running.len()) }
                     td.grow { (connection(node)) }
                 }

@@ -98,7 +98,13 @@ fn navigation(current: Option<Section>) -> Markup {
 
 /// Renders the line with the vital signs of the cluster.
 fn summary(status: &ClusterStatus) -> Markup {
-    let (summary, nodes) = (&status.state.snapshot.summary, &status.state.snapshot.status.nodes);
+    let summary = &status.state.snapshot.summary;
+    // The containers of bundles count as resources, not as nodes.
+    let mut replicas = status.state.remote_nodes();
+    replicas.retain(|node| node.kind == status::remote_nodes::RemoteKind::Bundle);
+    let nodes = status.state.snapshot.status.nodes.iter();
+    let nodes: Vec<_> =
+        nodes.filter(|node| replicas.iter().all(|one| one.name != node.name)).collect();
     let online = nodes.iter().filter(|node| node.online).count();
     let problems = || status.problems.iter().filter(|one| one.severity > Severity::Notice);
     let is_log_blocked = status.state.live.as_ref().is_some_and(|info| info.log.obstacle.is_some());

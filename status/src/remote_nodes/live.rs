@@ -1,0 +1,102 @@
+//! Corrects the scheduler's view of remote nodes with the state of their connections.
+//!
+//! The scheduler counts a remote node as online while its connection resource starts, or runs on a
+//! lost node. The CIB also does not show that the DC fences a node which it cannot reach.
+
+use std::collections::BTreeSet;
+
+use pengine::status::{NodeKind, NodeStatus, ResourceStatus, Status};
+
+use super::is_remote;
+use crate::fencings::Outcome;
+use crate::live::{LiveInfo, Wait};
+use crate::problem::{ProblemKind, Subject};
+
+impl LiveInfo {
+    /// Returns `true` if the cluster is fencing the remote node `name`, or has failed to.
+    pub fn awaits_fencing(&self, name: &str) -> bool {
+        use ProblemKind::{FencingBlocked, FencingInProgress};
+        let last = self.fencings.iter().rfind(|one| one.target == name);
+        // The DC's waits have the same kinds for an unfencing, and are missing if the DC is silent.
+        let mut waits = self.waits_about(name);
+        last.is_none_or(|one| one.action != "on")
+            && (waits.any(|one| matches!(one.problem.kind, FencingInProgress | FencingBlocked))
+                || last.is_some_and(|one| one.outcome == Outcome::Pending && one.user.is_none()))
+    }
+
+    /// Returns `true` if no resource starts until the remote node `name` connects or an operator
+    /// confirms that it is off. Unlike the wait before a fencing, this one has no end.
+    pub(super) fn awaits_operator(&self, name: &str) -> bool {
+        self.remote_nodes.iter().any(|link| link.name == name && !link.is_connected)
+            && self.waits_about(name).any(|wait| {
+                wait.problem.kind == ProblemKind::NodeUnresponsive && wait.end_time.is_none()
+            })
+    }
+
+    fn waits_about(&self, name: &str) -> impl Iterator<Item = &Wait> {
+        let is_own = move |wait: &&Wait| matches!(&wait.problem.subject, Subject::Node(node) if node == name);
+        self.waits.iter().filter(is_own)
+    }
+}
+
+/// Shows each remote node without a connection as offline, and each that must be fenced as unclean.
+pub fn merge_live(status: &mut Status, info: &LiveInfo) {
+    if info.remote_nodes.is_empty() {
+        return;
+    }
+    // The nodes on which the state of the resources is only the last known one.
+    let mut unknown = BTreeSet::new();
+    for link in &info.remote_nodes {
+        let awaits_operator = info.awaits_operator(&link.name);
+        if awaits_operator && status.nodes.iter().all(|node| node.name != link.name) {
+            status.nodes.push(removed_node(&link.name));
+        }
+        let is_own = |node: &&mut NodeStatus| node.name == link.name && is_remote(node);
+        let Some(node) = status.nodes.iter_mut().find(is_own) else { continue };
+        node.unclean |=
+            awaits_operator || (node.kind == NodeKind::Remote && info.awaits_fencing(&link.name));
+        if !link.is_connected && (std::mem::take(&mut node.online) || node.unclean) {
+            unknown.insert(link.name.as_str());
+        }
+    }
+    let Status { nodes, resources, .. } = status;
+    let mut open: Vec<&mut ResourceStatus> = resources.iter_mut().collect();
+    while let Some(resource) = open.pop() {
+        if resource.children.is_empty() {
+            forget_lost_routers(resource, nodes, info);
+            resource.unclean |=
+                matches!(resource.nodes.as_slice(), [node] if unknown.contains(node.as_str()));
+        }
+        open.extend(&mut resource.children);
+    }
+}
+
+/// Returns the status of a remote node that is no longer configured.
+fn removed_node(name: &str) -> NodeStatus {
+    NodeStatus {
+        id: name.to_owned(),
+        name: name.to_owned(),
+        kind: NodeKind::Remote,
+        health: "green".to_owned(),
+        ..NodeStatus::default()
+    }
+}
+
+/// If `resource` is a connection that a member has taken over, removes it from the lost nodes. A
+/// remote node accepts one router at a time, so the connection is not active twice.
+fn forget_lost_routers(resource: &mut ResourceStatus, nodes: &mut [NodeStatus], info: &LiveInfo) {
+    let is_member = |name: &String| info.nodes.iter().any(|one| one.member && one.name == *name);
+    if resource.nodes.len() < 2
+        || !resource.nodes.iter().any(is_member)
+        || info.remote_nodes.iter().all(|link| link.name != resource.id)
+    {
+        return;
+    }
+    resource.nodes.retain(is_member);
+    if resource.pending_node.as_ref().is_some_and(|node| !is_member(node)) {
+        (resource.pending, resource.pending_node) = (None, None);
+    }
+    for node in nodes.iter_mut().filter(|node| !is_member(&node.name)) {
+        node.running.retain(|id| *id != resource.id);
+    }
+}
