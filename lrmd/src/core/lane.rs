@@ -77,6 +77,9 @@ pub(crate) struct Lane {
     pub(crate) history: History,
     pub(crate) started: Option<Started>,
     pub(crate) activity: Activity,
+    /// `true` if the resource may be active whatever `activity` says, because a former executor has
+    /// started it or a monitor has not found it stopped.
+    pub(crate) is_in_doubt: bool,
     /// The resource's position in activation order. If the node daemon is lost, resources are
     /// stopped in reverse order.
     pub(crate) activated: u64,
@@ -177,6 +180,14 @@ impl Lane {
             (Start | MigrateFrom, _) => Activity::Active,
             _ => was,
         };
+        self.is_in_doubt = match (&record.action, code) {
+            (_, _) if record.status == ExecStatus::NotInstalled => self.is_in_doubt,
+            (Monitor, OcfCode::NotRunning) | (Stop, OcfCode::Ok) if ran => false,
+            // The scheduler takes these results of a probe for "not running".
+            (Monitor, OcfCode::NotInstalled | OcfCode::InvalidParam) if ran => self.is_in_doubt,
+            (Monitor, _) => true,
+            _ => self.is_in_doubt,
+        };
         if was == Activity::Inactive && self.activity != Activity::Inactive {
             self.activated = order;
         }
@@ -184,15 +195,17 @@ impl Lane {
         // start or `migrate_from`. After those, the resource may be partly active and must be
         // stopped with the same parameters.
         let begins = matches!(record.action, Start | MigrateFrom);
-        if record.is_unexpected() && !begins {
+        let is_found = record.action == Monitor
+            && record.interval_ms == 0
+            && self.activity != Activity::Inactive;
+        // A probe that finds a resource is unexpected, but the next executor must learn of it.
+        let is_new = is_found && self.started.is_none();
+        if record.is_unexpected() && !begins && !is_new {
             return false;
         }
         if record.action == Stop && self.activity == Activity::Inactive {
             return self.started.take().is_some();
         }
-        let is_found = record.action == Monitor
-            && record.interval_ms == 0
-            && self.activity != Activity::Inactive;
         if !begins && !is_found && !matches!(record.action, Reload | ReloadAgent) {
             return false;
         }
@@ -218,7 +231,12 @@ impl Lane {
             && self.active.is_none()
             && self.history.is_empty()
             && self.started.is_none()
-            && self.activity == Activity::Inactive
+            && !self.may_be_active()
+    }
+
+    /// Returns `true` unless the results so far show that the resource is stopped.
+    pub(crate) fn may_be_active(&self) -> bool {
+        self.activity != Activity::Inactive || self.is_in_doubt
     }
 }
 

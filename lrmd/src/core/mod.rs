@@ -156,7 +156,8 @@ impl Executor {
                 self.recover_operation(now, call_id, operation, ran_ms, out);
             }
             Event::Remembered { resource, started } => {
-                self.lanes.entry(resource).or_default().started = Some(started);
+                let lane = self.lanes.entry(resource).or_default();
+                (lane.started, lane.is_in_doubt) = (Some(started), true);
             }
             Event::Load { percent } => self.capacity.set_load(percent),
             Event::Tick => {}
@@ -631,12 +632,8 @@ impl Executor {
 
     /// Returns `true` if any resource may be active.
     pub fn has_active_resources(&self) -> bool {
-        self.lanes.values().any(|lane| {
-            // A former executor has started it, and it has not been probed since.
-            let is_inherited = lane.started.is_some() && lane.latest.is_none();
-            let is_busy = lane.active.is_some() || !lane.queue.is_empty();
-            lane.activity != lane::Activity::Inactive || is_busy || is_inherited
-        })
+        self.running.values().any(|running| !running.repeat)
+            || self.lanes.values().any(|lane| lane.may_be_active() || !lane.queue.is_empty())
     }
 
     fn can_start_requested(&self) -> bool {

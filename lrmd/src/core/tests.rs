@@ -8,6 +8,7 @@ use model::{BootId, ExecutorId, ExecutorPolicy, Generation, Term};
 
 use super::*;
 
+mod activity;
 mod authority;
 mod outages;
 mod parameters;
