@@ -12,6 +12,7 @@ pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[(NAME, || {
         set_up(world)?;
         healthy(world)?;
         risks(world)?;
+        disabled(world)?;
         loss(world)
     })
 })];
@@ -63,6 +64,7 @@ fn healthy(world: &World) -> TestResult {
     world.expect_output(0, "pcs resource explain box", &["inner is a guest node in box on ser"])?;
     world.expect_output(0, "pcs stonith fence ser4 --plan", &["Fence (reboot)", "one"])?;
     world.expect_output(0, "pcs resource explain one --node-down ser4", &["one will start"])?;
+    world.expect_output(0, "pcs stonith fence inner --plan 2>&1", &["pcs resource restart box"])?;
     world.expect_failure(0, "pcs stonith fence inner", &["pcs resource restart box"])?;
     world.run_ok(0, "pcs stonith history cleanup")?;
     world.expect_failure(0, "pcs cluster stop ser4", &["pcs node standby ser4"])?;
@@ -70,6 +72,9 @@ fn healthy(world: &World) -> TestResult {
     for line in ["pcs cluster doctor", "pcs status history"] {
         world.expect_failure(REMOTE, line, &["run the command on a cluster node"])?;
     }
+
+    world.run_ok(REMOTE, "pcs node attribute ser4 rack=7")?;
+    world.until_output(0, "pcs status history ser4", &["on ser4 with pcs", "rack=7"])?;
 
     let client = ApiClient::log_in(world, 0, "hacluster")?;
     let nodes = client.get("nodes")?.json;
@@ -102,9 +107,20 @@ fn risks(world: &World) -> TestResult {
     world.until_idle(0)
 }
 
+fn disabled(world: &World) -> TestResult {
+    world.run_ok(0, "pcs resource disable ser4 --wait")?;
+    for line in ["pcs status", "crm_mon -1"] {
+        world.expect_failure(REMOTE, line, &["this remote node has no connection"])?;
+    }
+    world.run_ok(0, "pcs resource enable ser4")?;
+    world.wait_started_on(0, "one", REMOTE)?;
+    world.until_idle(0)
+}
+
 fn loss(world: &mut World) -> TestResult {
     world.crash(REMOTE)?;
-    world.until_output(0, "pcs status", &["remote node ser4 was fenced at"])?;
+    let lines = ["remote node ser4 was fenced at", "RemoteOFFLINE: [ ser4 ]"];
+    world.until_output(0, "pcs status", &lines)?;
     let events = ["ser4 is lost: ", "ser4 is confirmed off", "because ser4 was lost ("];
     world.until_output(0, "pcs status history one", &events)?;
     world.until_output(0, "pcs resource explain one", &["Warning: remote node ser4 was fenced"])

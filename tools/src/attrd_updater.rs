@@ -96,7 +96,7 @@ fn execute(options: &Options, arguments: &[String], xml: bool) -> Result<ToolOut
         let reply = live.attributes(request).map_err(|error| unreachable(&error))?;
         return values(name, &reply, xml, arguments);
     }
-    change(&mut live, request).map(|()| ToolOutput::default())
+    change(TOOL, &mut live, request).map(|()| ToolOutput::default())
 }
 
 /// Validates `--wait`. Only `no` and `local` are supported, because a change is acknowledged once
@@ -128,7 +128,7 @@ fn change_matching(
     let all = request(options, Some("query"), "")?;
     let all = live.attributes(all).map_err(|error| unreachable(&error))?;
     for value in all.values.iter().filter(|value| names.is_match(&value.name)) {
-        change(&mut live, request(options, Some(operation), &value.name)?)?;
+        change(TOOL, &mut live, request(options, Some(operation), &value.name)?)?;
     }
     Ok(ToolOutput::default())
 }
@@ -199,17 +199,21 @@ fn request(
 }
 
 /// Sends a request to set or delete a transient attribute.
-pub(crate) fn change(live: &mut Live, request: AttributeRequest) -> Result<(), ToolOutput> {
+pub(crate) fn change(
+    tool: &str,
+    live: &mut Live,
+    request: AttributeRequest,
+) -> Result<(), ToolOutput> {
     let value = if request.verb == Verb::Delete as i32 { "(null)" } else { request.value.as_str() };
     let what = format!("{}={value}", request.name);
     let reply = live.attributes(request).map_err(|error| {
-        ToolOutput::fail(error.code(), format!("{TOOL}: Could not update {what}: {error}"))
+        ToolOutput::fail(error.code(), format!("{tool}: Could not update {what}: {error}"))
     })?;
     match ExitCode::from_code(reply.code) {
         ExitCode::Ok => Ok(()),
         code => Err(ToolOutput::fail(
             code,
-            format!("{TOOL}: Could not update {what}: {}", reply.message),
+            format!("{tool}: Could not update {what}: {}", reply.message),
         )),
     }
 }

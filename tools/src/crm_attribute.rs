@@ -410,7 +410,7 @@ fn change_transient(
             request.verb = Verb::Update as i32;
             request.value.clone_from(value);
         }
-        attrd_updater::change(&mut live, request)?;
+        attrd_updater::change(TOOL, &mut live, request)?;
     }
     Ok(ToolOutput::default())
 }

@@ -51,14 +51,22 @@ impl NodeCore {
         action: &str,
         out: &mut Vec<Output>,
     ) {
-        let tool = caller.client.rsplit('/').next().unwrap_or_default();
         let what = JournalEvent::FencingRequested {
             node: self.target(target).name.as_str().into(),
             action: action.to_owned(),
             user: caller.user.clone(),
-            client: format!("{}/{tool}", self.name_of(self.settings.me)),
+            client: self.recorded_client(self.settings.me, caller),
         };
         self.record_event(JournalEntry { time: now.wall, what }, out);
+    }
+
+    /// Returns `HOST/TOOL` for a request that the member `from` has received. The client of a
+    /// caller on a remote node has its host already.
+    pub(super) fn recorded_client(&self, from: NodeId, caller: &Caller) -> String {
+        match caller.client.contains('/') {
+            true => caller.client.clone(),
+            false => format!("{}/{}", self.name_of(from), caller.client),
+        }
     }
 
     /// Records a journal event if the changed node attribute reports that a backend server of a

@@ -31,6 +31,7 @@ pub fn describe_change(
     patch: &Element,
     masking: &Masking<'_>,
 ) -> Option<JournalEvent> {
+    let (before, patch) = &without_remote_entries(before, patch);
     let mut changes = patch_words::in_words(before, patch, masking);
     let more = changes.len().saturating_sub(PARTS_MAX);
     changes.truncate(PARTS_MAX);
@@ -43,6 +44,30 @@ pub fn describe_change(
         summary: patch_words::summary(before, patch),
         standby: patch_words::standby(before, patch),
     })
+}
+
+/// Returns `before` and `patch` as if each new `<node>` of a remote node had existed without
+/// content. Tools create that element for the node's first attribute, which adds no node.
+fn without_remote_entries(before: &Element, patch: &Element) -> (Element, Element) {
+    let (mut before, mut rewritten) = (before.clone(), patch.without_content());
+    for change in patch.shared_children() {
+        let entry = change.child("node").filter(|node| {
+            change.get("operation") == Some("create")
+                && node.get("type") == Some("remote")
+                && node.children().next().is_some()
+        });
+        let Some((entry, id)) = entry.and_then(|entry| Some((entry, entry.id()?))) else {
+            rewritten.push(change.clone());
+            continue;
+        };
+        let nodes = before.child_or_insert("configuration").child_or_insert("nodes");
+        nodes.push(entry.without_content());
+        for set in entry.shared_children() {
+            let path = format!("/cib/configuration/nodes/node[@id='{id}']");
+            rewritten.push(change.without_content().with("path", path).with_child(set.clone()));
+        }
+    }
+    (before, rewritten)
 }
 
 /// A journal synchronization message between members.
@@ -206,6 +231,28 @@ mod tests {
 
     fn event(by: u32, number: u64) -> Event {
         Event { by: NodeId(by), number, line: "x".repeat(100) }
+    }
+
+    #[test]
+    fn the_first_attribute_of_a_remote_node_adds_no_node() {
+        let document = |nodes: &str| {
+            let text = format!("<cib><configuration><nodes>{nodes}</nodes></configuration></cib>");
+            cib::parse(&text).unwrap()
+        };
+        let before = document("");
+        let after = document(
+            "<node id='r1' uname='r1' type='remote'><instance_attributes id='a'>\
+             <nvpair id='s' name='standby' value='on'/></instance_attributes></node>",
+        );
+        let patch = cib::patch::diff(&before, &after);
+        let masking = Masking::new(|_| None);
+        let event = describe_change("root", "n1/pcs", &before, &patch, &masking);
+        let Some(JournalEvent::Changed { changes, summary, standby, .. }) = event else {
+            panic!("{event:?}")
+        };
+        assert_eq!(summary.as_deref(), Some("put r1 in standby"));
+        assert_eq!(standby.get("r1"), Some(&true));
+        assert!(changes.concat().contains("standby=on"), "{changes:?}");
     }
 
     #[test]

@@ -221,7 +221,7 @@ impl NodeCore {
         if let Err(outcome) = is_allowed {
             return self.respond(requester, outcome, out);
         }
-        let client = format!("{}/{}", self.name_of(from), change.caller.client);
+        let client = self.recorded_client(from, &change.caller);
         self.start_task(now, Task::Change { requester, change, from, client, time: now.wall }, out);
     }
 

@@ -102,7 +102,7 @@ pub(crate) fn move_resource(context: &mut Context, words: &[String]) -> Cli {
     if !outcome.stayed {
         context.warn(&format!(
             "resource '{id}' did not stay where it was moved to: without the constraint another node has a higher \
-             score (a resource-stickiness above 0 keeps it)"
+             score (a resource-stickiness above the difference keeps it)"
         ));
     }
     context.progress(&outcome.location.to_string());

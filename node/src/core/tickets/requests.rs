@@ -155,7 +155,7 @@ impl NodeCore {
     fn revoke(&mut self, now: Now, caller: &Caller, edit: &TicketEdit, out: &mut Vec<Output>) {
         let before = self.tickets.state_of(self.store.tickets(), &edit.ticket, now.monotonic);
         if let Some(before) = before.filter(|before| before.is_granted()) {
-            let client = format!("{}/{}", self.name_of(self.settings.me), caller.client);
+            let client = self.recorded_client(self.settings.me, caller);
             for event in differences(Some(&before), edit.apply(Some(&before), now.wall).as_ref()) {
                 self.record_ticket_event(now, &edit.ticket, event, (&caller.user, &client), out);
             }
@@ -243,7 +243,7 @@ impl NodeCore {
             edit,
             lease,
             author: change.caller.user.clone(),
-            client: format!("{}/{}", self.name_of(from), change.caller.client),
+            client: self.recorded_client(from, &change.caller),
             time: now.wall,
         })
     }
