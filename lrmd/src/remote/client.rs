@@ -1,6 +1,7 @@
 //! The router's end of a connection to a remote node.
 
 use std::io;
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -13,7 +14,7 @@ use tokio_rustls::client::TlsStream;
 
 use model::remote::{Endpoint, FromRemote, Greeting, Hello, LinkError, ToRemote};
 
-use super::frames::{self, Frame, Opening, Welcome};
+use super::frames::{self, Frame, Opening, Slot, TOOLS_MAX, Welcome};
 use super::tls;
 
 /// The time limit of one attempt to connect.
@@ -22,20 +23,20 @@ const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(10);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 /// The buffer between a tool's connection and the node daemon, in bytes.
 const TOOL_BUFFER: usize = 64 << 10;
-/// The most tools of one remote node at a time, so that it cannot exhaust its router.
-const TOOLS_MAX: usize = 128;
+/// The most connections for the tools of one remote node. The node keeps to [`TOOLS_MAX`] itself,
+/// but may notice the end of a tool before its router does.
+pub(super) const TOOL_CONNECTIONS_MAX: usize = TOOLS_MAX + 32;
 
 /// An event on a connection.
 #[allow(clippy::large_enum_variant, reason = "reports are most of them")]
 #[derive(Debug)]
 pub enum Event {
-    Up(Greeting),
-    Message(FromRemote),
+    /// The connection is made. The endpoint has the address to which the host's name has resolved.
+    Up(Greeting, Endpoint),
+    /// A message. The receiver keeps the slot for as long as the message is queued.
+    Message(FromRemote, Slot),
     /// A tool on the remote node speaks the node daemon's protocol on `stream`.
-    Tool {
-        uid: u32,
-        stream: DuplexStream,
-    },
+    Tool { uid: u32, stream: DuplexStream },
     /// The last event, also of a failed attempt.
     Down(LinkError),
 }
@@ -66,6 +67,11 @@ impl Link {
     pub fn send(&self, message: ToRemote) {
         let _ended = self.0.send(Frame::Message(message));
     }
+
+    /// Changes the token timeout of both ends.
+    pub fn set_token(&self, token_ms: u64) {
+        let _ended = self.0.send(Frame::Token(token_ms));
+    }
 }
 
 async fn run(
@@ -89,14 +95,15 @@ async fn run(
     };
     let silent = |_| LinkError::Unreachable(format!("{endpoint} is open, but does not respond"));
     let (stream, greeting) = timeout(ATTEMPT_TIMEOUT, attempt).await.map_err(silent)??;
-    events(Event::Up(greeting));
+    let endpoint = resolved(&stream).unwrap_or_else(|| endpoint.clone());
+    events(Event::Up(greeting, endpoint.clone()));
     // Dropping the set ends the tools' connections together with this one.
     let mut tools = JoinSet::new();
-    frames::exchange(stream, token, outgoing, |frame| match frame {
-        Frame::Message(message) => events(Event::Message(message)),
+    frames::exchange(stream, token, outgoing, |frame, slot| match frame {
+        Frame::Message(message) => events(Event::Message(message, slot)),
         Frame::Tool { id, uid } => {
             while tools.try_join_next().is_some() {}
-            if tools.len() >= TOOLS_MAX {
+            if tools.len() >= TOOL_CONNECTIONS_MAX {
                 // The tool reports that it got no connection.
                 return;
             }
@@ -104,9 +111,21 @@ async fn run(
             tools.spawn(carry_tool(key_file.to_owned(), endpoint.clone(), id, near));
             events(Event::Tool { uid, stream: far });
         }
-        Frame::Heartbeat | Frame::Displaced | Frame::Bye => {}
+        Frame::Heartbeat | Frame::Token(_) | Frame::Displaced | Frame::Bye => {}
     })
     .await
+}
+
+/// Returns the peer of a connection in a form that needs no name server.
+fn resolved(stream: &TlsStream<TcpStream>) -> Option<Endpoint> {
+    let peer = stream.get_ref().0.peer_addr().ok()?;
+    let host = match peer {
+        SocketAddr::V6(peer) if peer.scope_id() != 0 => {
+            format!("{}%{}", peer.ip(), peer.scope_id())
+        }
+        SocketAddr::V4(_) | SocketAddr::V6(_) => peer.ip().to_string(),
+    };
+    Some(Endpoint { host, port: peer.port() })
 }
 
 /// Opens the connection for one tool and copies its bytes. The tool reports any failure.
@@ -137,7 +156,7 @@ async fn connect(key_file: &Path, endpoint: &Endpoint) -> Result<TlsStream<TcpSt
     let stream = connected.map_err(|error: io::Error| {
         LinkError::Unreachable(match error.kind() {
             io::ErrorKind::ConnectionRefused => {
-                format!("{endpoint} is closed; start pacemaker_remote there")
+                format!("{endpoint} is closed: no pacemaker-remoted listens there")
             }
             _ => format!("cannot reach {endpoint}: {error}"),
         })

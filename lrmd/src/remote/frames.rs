@@ -1,12 +1,13 @@
 //! The frames of a connection, each a length and JSON, and the heartbeats between them.
 
 use std::io;
+use std::sync::Arc;
 use std::time::Duration;
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
-use tokio::sync::{mpsc, watch};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, watch};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use model::remote::{Greeting, Hello, LinkError};
@@ -14,6 +15,20 @@ use model::remote::{Greeting, Hello, LinkError};
 /// The size limit of a frame, which holds the history of tens of thousands of resources.
 const FRAME_MAX: usize = 64 << 20;
 const HEARTBEATS_PER_TOKEN: u32 = 5;
+/// The most bytes of a connection's frames that wait to be processed. A larger frame waits alone.
+const BACKLOG_MAX: u32 = 256 << 10;
+/// The least size with which a frame counts towards [`BACKLOG_MAX`].
+const SLOT_MIN: u32 = 1 << 10;
+/// The most tools of one remote node at a time, so that it cannot exhaust its router.
+pub(super) const TOOLS_MAX: usize = 128;
+
+/// The place of a received frame in the backlog of its connection. Dropping it frees the place.
+///
+/// A connection with a full backlog is not read, so its peer has to wait.
+#[derive(Debug)]
+pub struct Slot {
+    _permit: OwnedSemaphorePermit,
+}
 
 /// The first frame of a router.
 #[derive(Debug, Serialize, Deserialize)]
@@ -36,6 +51,9 @@ pub(super) enum Frame<M> {
         id: u64,
         uid: u32,
     },
+    /// A new token timeout in milliseconds, which sets the pace of its sender's heartbeats from here
+    /// on. The remote node responds with the same frame.
+    Token(u64),
     /// The last frame of a remote node that another router has taken over.
     Displaced,
     /// The last frame of a router whose connection resource stops.
@@ -55,13 +73,21 @@ pub(super) async fn write<T: Serialize>(
 pub(super) async fn read<T: DeserializeOwned>(
     stream: &mut (impl AsyncRead + Unpin),
 ) -> io::Result<T> {
-    let length = usize::try_from(stream.read_u32().await?).map_err(io::Error::other)?;
+    Ok(read_sized(stream).await?.0)
+}
+
+/// Returns the next frame and its size in bytes.
+async fn read_sized<T: DeserializeOwned>(
+    stream: &mut (impl AsyncRead + Unpin),
+) -> io::Result<(T, u32)> {
+    let size = stream.read_u32().await?;
+    let length = usize::try_from(size).map_err(io::Error::other)?;
     if length > FRAME_MAX {
         return Err(io::Error::other(format!("a message has more than {FRAME_MAX} bytes")));
     }
     let mut json = vec![0; length];
     stream.read_exact(&mut json).await?;
-    Ok(serde_json::from_slice(&json)?)
+    Ok((serde_json::from_slice(&json)?, size))
 }
 
 /// Sends `outgoing` with heartbeats and passes the peer's frames to `received`, until the connection
@@ -70,10 +96,11 @@ pub(super) async fn exchange<In: DeserializeOwned, Out: Serialize>(
     stream: impl AsyncRead + AsyncWrite,
     token: Duration,
     mut outgoing: mpsc::UnboundedReceiver<Frame<Out>>,
-    mut received: impl FnMut(Frame<In>),
+    mut received: impl FnMut(Frame<In>, Slot),
 ) -> Result<(), LinkError> {
     let (mut reader, mut writer) = tokio::io::split(stream);
-    let (heard, heard_at) = watch::channel(Instant::now());
+    let (hearing, heard) = watch::channel(Hearing { at: Some(Instant::now()), token });
+    let backlog = Arc::new(Semaphore::new(BACKLOG_MAX as usize));
     let broke = |error: io::Error| match error.kind() {
         io::ErrorKind::UnexpectedEof => {
             LinkError::Unreachable("it has closed the connection".to_owned())
@@ -82,19 +109,33 @@ pub(super) async fn exchange<In: DeserializeOwned, Out: Serialize>(
     };
     let reading = async {
         loop {
-            match read(&mut reader).await.map_err(broke)? {
+            let (frame, size) = read_sized(&mut reader).await.map_err(broke)?;
+            if let Frame::Token(token_ms) = frame {
+                hearing.send_modify(|hearing| hearing.token = token_of(token_ms));
+            }
+            match frame {
                 Frame::Heartbeat => {}
                 Frame::Displaced => return Err(LinkError::Displaced),
                 Frame::Bye => return Ok(()),
-                frame @ (Frame::Message(_) | Frame::Tool { .. }) => received(frame),
+                Frame::Message(_) | Frame::Tool { .. } | Frame::Token(_) => {
+                    hearing.send_modify(|hearing| hearing.at = None);
+                    let size = size.clamp(SLOT_MIN, BACKLOG_MAX);
+                    let permit = Arc::clone(&backlog).acquire_many_owned(size).await;
+                    let _permit = permit.map_err(|closed| broke(io::Error::other(closed)))?;
+                    received(frame, Slot { _permit });
+                }
             }
-            heard.send_replace(Instant::now());
+            hearing.send_modify(|hearing| hearing.at = Some(Instant::now()));
         }
     };
     let writing = async {
+        let mut token = token;
         loop {
             let frame = timeout(token / HEARTBEATS_PER_TOKEN, outgoing.recv()).await;
             let frame = frame.unwrap_or(Some(Frame::Heartbeat)).unwrap_or(Frame::Bye);
+            if let Frame::Token(token_ms) = frame {
+                token = token_of(token_ms);
+            }
             if write(&mut writer, &frame).await.is_err()
                 || matches!(frame, Frame::Bye | Frame::Displaced)
             {
@@ -108,15 +149,29 @@ pub(super) async fn exchange<In: DeserializeOwned, Out: Serialize>(
         biased;
         ended = reading => ended,
         () = writing => Err(broke(io::ErrorKind::UnexpectedEof.into())),
-        () = silence(token, &heard_at) => Err(LinkError::Silent),
+        () = silence(&heard) => Err(LinkError::Silent),
     }
 }
 
-/// Returns once nothing was heard for `token`. The time starts again after a pause of this process.
-async fn silence(token: Duration, heard_at: &watch::Receiver<Instant>) {
+/// Converts a token timeout that a peer has sent.
+pub(super) fn token_of(token_ms: u64) -> Duration {
+    Duration::from_millis(token_ms.clamp(1, u32::MAX.into()))
+}
+
+/// The state from which the peer's silence is measured.
+#[derive(Clone, Copy)]
+struct Hearing {
+    /// The time of the last frame, or `None` while this end does not read.
+    at: Option<Instant>,
+    token: Duration,
+}
+
+/// Returns once nothing was heard for a token. The time starts again after a pause of this process.
+async fn silence(heard: &watch::Receiver<Hearing>) {
     let mut awake_since = Instant::now();
     loop {
-        let (now, deadline) = (Instant::now(), awake_since.max(*heard_at.borrow()) + token);
+        let (now, Hearing { at, token }) = (Instant::now(), *heard.borrow());
+        let deadline = awake_since.max(at.unwrap_or(now)) + token;
         if now >= deadline {
             return;
         }
@@ -125,5 +180,72 @@ async fn silence(token: Duration, heard_at: &watch::Receiver<Instant>) {
         if wake.elapsed() > token / 4 {
             awake_since = Instant::now();
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const TOKEN: Duration = Duration::from_millis(200);
+
+    #[tokio::test]
+    async fn a_full_backlog_delays_the_peer_without_losing_a_frame_or_the_connection() {
+        for (size, total, backlog) in [(1, 300, BACKLOG_MAX / SLOT_MIN), (BACKLOG_MAX, 3, 1)] {
+            let (near, mut far) = tokio::io::duplex(1 << 20);
+            for number in 0..total {
+                let frame = Frame::Message((number, "x".repeat(size as usize)));
+                write(&mut far, &frame).await.unwrap();
+            }
+            write(&mut far, &Frame::<()>::Bye).await.unwrap();
+            let (_open, outgoing) = mpsc::unbounded_channel::<Frame<()>>();
+            let (sender, mut queue) = mpsc::unbounded_channel();
+            let received =
+                move |frame: Frame<(u32, String)>, slot| drop(sender.send((frame, slot)));
+            let link = tokio::spawn(exchange(near, TOKEN, outgoing, received));
+            for _ in 0..2 * HEARTBEATS_PER_TOKEN {
+                assert!(matches!(read(&mut far).await.unwrap(), Frame::<()>::Heartbeat));
+            }
+            assert_eq!(queue.len(), backlog as usize);
+            let mut numbers = Vec::new();
+            while let Some((Frame::Message((number, _)), _slot)) = queue.recv().await {
+                numbers.push(number);
+            }
+            assert_eq!(numbers, (0..total).collect::<Vec<_>>());
+            assert_eq!(link.await.unwrap(), Ok(()));
+        }
+    }
+
+    #[tokio::test]
+    async fn a_longer_token_of_the_peer_allows_a_longer_silence() {
+        let (near, mut far) = tokio::io::duplex(1 << 10);
+        write(&mut far, &Frame::<()>::Token(600_000)).await.unwrap();
+        let (_open, outgoing) = mpsc::unbounded_channel::<Frame<()>>();
+        let _link = tokio::spawn(exchange(near, TOKEN, outgoing, |_: Frame<()>, _| {}));
+        for _ in 0..2 * HEARTBEATS_PER_TOKEN {
+            assert!(matches!(read(&mut far).await.unwrap(), Frame::<()>::Heartbeat));
+        }
+    }
+
+    #[tokio::test]
+    async fn a_shorter_token_speeds_up_the_heartbeats_but_waits_for_the_peer_to_confirm_it() {
+        let (near, mut far) = tokio::io::duplex(1 << 10);
+        let (sender, outgoing) = mpsc::unbounded_channel::<Frame<()>>();
+        sender.send(Frame::Token(10)).unwrap();
+        let token = Duration::from_secs(600);
+        let _link = tokio::spawn(exchange(near, token, outgoing, |_: Frame<()>, _| {}));
+        for _ in 0..4 * HEARTBEATS_PER_TOKEN {
+            let frame = timeout(token / 10, read::<Frame<()>>(&mut far)).await;
+            frame.unwrap().unwrap();
+        }
+    }
+
+    #[tokio::test]
+    async fn a_peer_that_stops_sending_is_silent() {
+        let (near, mut far) = tokio::io::duplex(1 << 10);
+        write(&mut far, &Frame::Message(())).await.unwrap();
+        let (_open, outgoing) = mpsc::unbounded_channel::<Frame<()>>();
+        let ended = exchange(near, TOKEN, outgoing, |_: Frame<()>, _| {});
+        assert_eq!(timeout(Duration::from_secs(60), ended).await, Ok(Err(LinkError::Silent)));
     }
 }

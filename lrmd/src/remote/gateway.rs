@@ -19,9 +19,9 @@ use model::remote::{
 };
 use model::{BootId, ExecutorCommand, Paths};
 
-use super::frames::{self, Frame, Opening, Welcome};
-use super::tls;
+use super::frames::{self, Frame, Opening, TOOLS_MAX, Welcome};
 use super::watchdog::{self, Watchdog};
+use super::{refusal, tls};
 use crate::shell::{Input, reports_max, wall_time};
 
 /// The most handshakes at a time. The oldest one gives way, so that silent clients block nobody.
@@ -60,14 +60,17 @@ pub(super) struct Setup {
 enum Event {
     Opened(TlsStream<TcpStream>, Opening),
     Message { number: u64, message: ToRemote },
+    Token { number: u64, token_ms: u64 },
     Ended { number: u64, result: Result<(), LinkError> },
 }
 
 /// The connection of the current router.
 struct Router {
     outgoing: mpsc::UnboundedSender<Frame<FromRemote>>,
-    /// The tasks that end with the connection.
-    tasks: JoinSet<()>,
+    /// The task that passes on the executor's reports. It ends with the connection.
+    _reports: JoinSet<()>,
+    /// The tasks that carry the connections of tools.
+    tools: JoinSet<()>,
 }
 
 /// A tool that has no connection yet.
@@ -197,7 +200,22 @@ impl Gateway {
     }
 
     fn add_tool(&mut self, stream: UnixStream) {
-        let Some(peer) = stream.peer_cred().ok().filter(|_| self.expects_router()) else { return };
+        let Ok(peer) = stream.peer_cred() else { return };
+        if !self.expects_router() {
+            return refusal::refuse_unconnected(stream);
+        }
+        let connected = self.router.as_mut().map_or(0, |router| {
+            while router.tools.try_join_next().is_some() {}
+            router.tools.len()
+        });
+        if connected + self.tools.len() >= TOOLS_MAX {
+            let reason = format!(
+                "{TOOLS_MAX} tools on this remote node use the cluster, which is the limit; try \
+                 again when one has ended"
+            );
+            tokio::spawn(refusal::refuse(stream, tonic::Status::resource_exhausted(reason)));
+            return;
+        }
         self.last_tool += 1;
         let (id, uid) = (self.last_tool, peer.uid());
         self.tools.insert(id, Tool { stream, uid, since: Instant::now() });
@@ -205,7 +223,13 @@ impl Gateway {
     }
 
     fn drop_late_tools(&mut self) {
-        self.tools.retain(|_, tool| tool.since.elapsed() < self.patience);
+        for (id, tool) in std::mem::take(&mut self.tools) {
+            if tool.since.elapsed() < self.patience {
+                self.tools.insert(id, tool);
+            } else {
+                refusal::refuse_unconnected(tool.stream);
+            }
+        }
     }
 
     async fn tell_executor(&self, input: Input) {
@@ -219,15 +243,21 @@ impl Gateway {
             Event::Opened(stream, Opening::Link(hello)) => self.connect(stream, hello).await,
             Event::Opened(mut stream, Opening::Tool(id)) => {
                 if let Some((router, mut tool)) = self.router.as_mut().zip(self.tools.remove(&id)) {
-                    while router.tasks.try_join_next().is_some() {}
-                    router.tasks.spawn(async move {
+                    router.tools.spawn(async move {
                         // The tool reports a broken connection.
                         let _copied =
                             tokio::io::copy_bidirectional(&mut stream, &mut tool.stream).await;
                     });
                 }
             }
-            Event::Message { number, .. } | Event::Ended { number, .. } if number != daemon => {}
+            Event::Message { number, .. }
+            | Event::Token { number, .. }
+            | Event::Ended { number, .. }
+                if number != daemon => {}
+            Event::Token { token_ms, .. } => {
+                self.set_token(token_ms);
+                self.send(Frame::Token(token_ms));
+            }
             Event::Message {
                 message: ToRemote::Command(ExecutorCommand::Quorate { quorate }),
                 ..
@@ -294,6 +324,11 @@ impl Gateway {
         response.await.unwrap_or(true)
     }
 
+    fn set_token(&mut self, token_ms: u64) {
+        self.patience = ROUTER_TIMEOUT + frames::token_of(token_ms) * 2;
+        self.watchdog.connected(token_ms);
+    }
+
     /// Makes the sender of `hello` the router, unless a newer one is known.
     async fn connect(&mut self, mut stream: TlsStream<TcpStream>, hello: Hello) {
         let session = admit(self.session, hello.dial, u64::try_from(wall_time().0).unwrap_or(0));
@@ -313,20 +348,19 @@ impl Gateway {
             }
         }
         tracing::info!("{} has connected to this node as {}", hello.router, hello.name);
-        let token = Duration::from_millis(hello.token_ms.clamp(1, u32::MAX.into()));
-        self.patience = ROUTER_TIMEOUT + token * 2;
+        let token = frames::token_of(hello.token_ms);
+        self.set_token(hello.token_ms);
         self.number += 1;
         self.is_quorate = false;
-        self.watchdog.connected(hello.token_ms);
         let (number, events) = (self.number, self.events.clone());
         let (outgoing, queued) = mpsc::unbounded_channel();
         tokio::spawn(async move {
             // A failed write shows again in the exchange.
             let _written = frames::write(&mut stream, &welcome).await;
-            let received = |frame| {
-                if let Frame::Message(message) = frame {
-                    drop(events.send(Event::Message { number, message }));
-                }
+            let received = |frame, _| match frame {
+                Frame::Message(message) => drop(events.send(Event::Message { number, message })),
+                Frame::Token(token_ms) => drop(events.send(Event::Token { number, token_ms })),
+                Frame::Heartbeat | Frame::Tool { .. } | Frame::Displaced | Frame::Bye => {}
             };
             let result = frames::exchange(stream, token, queued, received).await;
             drop(events.send(Event::Ended { number, result }));
@@ -338,7 +372,7 @@ impl Gateway {
                 drop(sender.send(Frame::Message(FromRemote::Report(report))));
             }
         });
-        self.router = Some(Router { outgoing, tasks });
+        self.router = Some(Router { outgoing, _reports: tasks, tools: JoinSet::new() });
         if self.is_leaving {
             self.send(Frame::Message(FromRemote::Leaving));
         }

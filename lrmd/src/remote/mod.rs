@@ -2,17 +2,20 @@
 //!
 //! [`client`] is the router's end of a connection and [`gateway`] the remote node's. Both use
 //! [`frames`] over [`tls`]. [`program`] is the process, and [`init`] its duties in a container.
-//! [`watchdog`] connects it to sbd.
+//! [`watchdog`] connects it to sbd, [`hang`] watches its executor, and [`refusal`] turns tools away.
 
 pub mod client;
 mod frames;
 mod gateway;
+mod hang;
 mod init;
 pub mod program;
+mod refusal;
 #[cfg(test)]
 mod tests;
 mod tls;
 mod watchdog;
 
+pub use frames::Slot;
 pub use gateway::admit;
 pub use tls::key_file;

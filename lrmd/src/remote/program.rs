@@ -3,21 +3,16 @@
 use std::io::{self, Write as _};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::os::unix::fs::PermissionsExt as _;
-use std::time::Duration;
 
 use clap::Parser as _;
 use tokio::net::{TcpListener, UnixListener};
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::oneshot;
 
 use model::Paths;
 use model::remote::{PORT, PROGRAM};
 
-use super::{gateway, init, tls};
-use crate::shell::{self, Input};
-
-/// The number of seconds after which an executor that does not respond ends the program, so that
-/// its supervisor starts another one.
-const HANG_SECONDS: u32 = 30;
+use super::{gateway, hang, init, tls};
+use crate::shell;
 
 /// Run resource agents for a cluster on a remote node, in a guest or in a container.
 ///
@@ -88,7 +83,7 @@ fn new_runtime() -> io::Result<tokio::runtime::Runtime> {
 async fn serve(options: &Options, paths: Paths, config: crate::Config) -> io::Result<()> {
     let key_file = tls::key_file(&paths);
     tls::acceptor(&key_file).map_err(io::Error::other)?;
-    sbd::unit::check_started(&paths).map_err(io::Error::other)?;
+    sbd::unit::check_started(&paths, sbd::unit::NodeKind::Remote).map_err(io::Error::other)?;
     let (process, executor) = shell::Process::open(config).map_err(io::Error::other)?;
     let (routers, tools) =
         (listen(options, &paths).await?.into_std()?, listen_for_tools(&paths)?.into_std()?);
@@ -100,7 +95,7 @@ async fn serve(options: &Options, paths: Paths, config: crate::Config) -> io::Re
         new_runtime()?.block_on(async {
             let (routers, tools) =
                 (TcpListener::from_std(routers)?, UnixListener::from_std(tools)?);
-            tokio::spawn(end_if_hung(executor.clone()));
+            tokio::spawn(hang::end_if_hung(executor.clone()));
             let setup = gateway::Setup {
                 routers,
                 tools,
@@ -152,29 +147,4 @@ fn listen_for_tools(paths: &Paths) -> io::Result<UnixListener> {
         std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o660))?;
     }
     Ok(listener)
-}
-
-/// Ends the process if the executor hangs, because the heartbeats would hide that.
-async fn end_if_hung(executor: mpsc::Sender<Input>) {
-    let second = Duration::from_secs(1);
-    loop {
-        let (answer, response) = oneshot::channel();
-        let mut response = std::pin::pin!(async {
-            drop(executor.send(Input::ActivityQuery { answer }).await);
-            response.await
-        });
-        // Count single seconds, so that a pause of the whole process counts only once.
-        let mut seconds = 0;
-        while tokio::time::timeout(second, &mut response).await.is_err() {
-            seconds += 1;
-            if seconds == HANG_SECONDS {
-                tracing::error!(
-                    "the executor has not responded for {seconds} s, so this program ends"
-                );
-                tokio::time::sleep(second).await;
-                std::process::abort();
-            }
-        }
-        tokio::time::sleep(second * 5).await;
-    }
 }

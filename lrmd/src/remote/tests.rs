@@ -5,10 +5,12 @@ use tokio::net::{TcpListener, TcpStream, UnixListener, UnixStream};
 use tokio::sync::mpsc;
 
 use model::BootId;
-use model::remote::{Dial, Endpoint, FromRemote, Hello, LinkError, Session, ToRemote};
+use model::remote::{Dial, Endpoint, FromRemote, Greeting, Hello, LinkError, Session, ToRemote};
 
-use super::client::{Event, Link};
+use super::client::{Event, Link, TOOL_CONNECTIONS_MAX};
+use super::frames::{self, Frame, Opening, TOOLS_MAX};
 use super::gateway::{self, Setup, admit};
+use super::tls;
 
 /// A gateway whose executor runs nothing, with the files `key` and `other`.
 struct Remote {
@@ -59,7 +61,7 @@ impl Remote {
         let link =
             Link::dial(key_file, self.endpoint.clone(), hello, move |one| drop(sender.send(one)));
         let result = match events.recv().await.unwrap() {
-            Event::Up(greeting) => Ok(greeting.session),
+            Event::Up(greeting, _) => Ok(greeting.session),
             Event::Down(error) => Err(error),
             other => panic!("{other:?}"),
         };
@@ -113,9 +115,9 @@ async fn a_shutdown_waits_for_the_cluster_and_is_told_to_each_new_router() {
     let remote = Remote::start(async { drop(shutdown.await) }).await;
     let (_old, mut events, _) = remote.dial("key", Dial::Claim).await;
     drop(signal);
-    assert!(matches!(events.recv().await, Some(Event::Message(FromRemote::Leaving))));
+    assert!(matches!(events.recv().await, Some(Event::Message(FromRemote::Leaving, _))));
     let (link, mut events, _) = remote.dial("key", Dial::Claim).await;
-    assert!(matches!(events.recv().await, Some(Event::Message(FromRemote::Leaving))));
+    assert!(matches!(events.recv().await, Some(Event::Message(FromRemote::Leaving, _))));
     assert!(!remote.task.is_finished());
     link.send(ToRemote::MayLeave);
     remote.task.await.unwrap();
@@ -127,9 +129,93 @@ async fn a_container_without_a_router_does_not_wait_for_one_to_shut_down() {
     let remote = Remote::start_as(true, async { drop(shutdown.await) }).await;
     let (link, mut events, _) = remote.dial("key", Dial::Claim).await;
     drop(signal);
-    assert!(matches!(events.recv().await, Some(Event::Message(FromRemote::Leaving))));
+    assert!(matches!(events.recv().await, Some(Event::Message(FromRemote::Leaving, _))));
     assert!(!remote.task.is_finished());
     drop(link);
     // A host would wait for two token timeouts.
     tokio::time::timeout(std::time::Duration::from_secs(60), remote.task).await.unwrap().unwrap();
+}
+
+#[tokio::test]
+async fn a_tool_beyond_the_limit_gets_the_reason_until_another_one_ends() {
+    let remote = Remote::start(std::future::pending()).await;
+    let (_link, mut events, _) = remote.dial("key", Dial::Claim).await;
+    let socket = remote.directory.path().join("tools");
+    let mut tools = Vec::new();
+    for _ in 0..TOOLS_MAX {
+        let mut tool = UnixStream::connect(&socket).await.unwrap();
+        tool.write_u8(1).await.unwrap();
+        let Some(Event::Tool { mut stream, .. }) = events.recv().await else { panic!("no tool") };
+        stream.read_u8().await.unwrap();
+        tools.push((tool, stream));
+    }
+    let ask = async || {
+        let mut client = wire::client::cluster(&socket).await.unwrap();
+        client.apply(wire::tools::Change::default()).await.unwrap_err()
+    };
+    let refusal = tokio::select! {
+        refusal = ask() => refusal,
+        event = events.recv() => panic!("{event:?}"),
+    };
+    assert!(refusal.message().starts_with("128 tools on this remote node"), "{refusal}");
+
+    tools.pop();
+    let retry = async { while ask().await.code() == refusal.code() {} };
+    tokio::select! {
+        event = events.recv() => assert!(matches!(event, Some(Event::Tool { .. }))),
+        () = retry => panic!("the tool has failed for another reason"),
+    }
+}
+
+#[tokio::test]
+async fn a_router_limits_the_tools_of_a_remote_node_that_does_not() {
+    let mut remote = Remote::start(std::future::pending()).await;
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    remote.endpoint.port = listener.local_addr().unwrap().port();
+    let acceptor = tls::acceptor(&remote.directory.path().join("key")).unwrap();
+    let announce = async {
+        let mut stream = acceptor.accept(listener.accept().await.unwrap().0).await.unwrap();
+        let _hello: Opening = frames::read(&mut stream).await.unwrap();
+        let greeting = Greeting { boot: BootId(7), session: Session(1) };
+        frames::write(&mut stream, &Some(greeting)).await.unwrap();
+        let tools = (0..).take(TOOL_CONNECTIONS_MAX + 1).map(|id| Frame::Tool { id, uid: 0 });
+        for frame in tools.chain([Frame::Message(FromRemote::Leaving)]) {
+            frames::write(&mut stream, &frame).await.unwrap();
+        }
+        stream
+    };
+    let (_stream, (_link, mut events, _)) = tokio::join!(announce, remote.dial("key", Dial::Claim));
+    let mut tools = Vec::new();
+    while let Some(Event::Tool { stream, .. }) = events.recv().await {
+        tools.push(stream);
+    }
+    assert_eq!(tools.len(), TOOL_CONNECTIONS_MAX);
+}
+
+#[tokio::test]
+async fn a_remote_node_confirms_a_new_token_on_the_open_connection() {
+    let remote = Remote::start(std::future::pending()).await;
+    let address = (remote.endpoint.host.as_str(), remote.endpoint.port);
+    let connector = tls::connector(&remote.directory.path().join("key")).unwrap();
+    let stream = TcpStream::connect(address).await.unwrap();
+    let mut stream = connector.connect(tls::NAME.try_into().unwrap(), stream).await.unwrap();
+    let hello =
+        Hello { name: "far".into(), router: "near".into(), dial: Dial::Claim, token_ms: 300_000 };
+    frames::write(&mut stream, &Opening::Link(hello)).await.unwrap();
+    let _greeting: Greeting = frames::read(&mut stream).await.unwrap();
+    frames::write(&mut stream, &Frame::<ToRemote>::Token(200_000)).await.unwrap();
+    let response: Frame<FromRemote> = frames::read(&mut stream).await.unwrap();
+    assert!(matches!(response, Frame::Token(200_000)), "{response:?}");
+}
+
+#[tokio::test]
+async fn a_connection_tells_the_address_to_which_the_name_has_resolved() {
+    let remote = Remote::start(std::future::pending()).await;
+    let (sender, mut events) = mpsc::unbounded_channel();
+    let hello =
+        Hello { name: "far".into(), router: "near".into(), dial: Dial::Claim, token_ms: 60_000 };
+    let named = Endpoint { host: "localhost".to_owned(), ..remote.endpoint.clone() };
+    let key_file = remote.directory.path().join("key");
+    let _link = Link::dial(key_file, named, hello, move |one| drop(sender.send(one)));
+    assert!(matches!(events.recv().await, Some(Event::Up(_, found)) if found == remote.endpoint));
 }

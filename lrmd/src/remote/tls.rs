@@ -96,3 +96,26 @@ pub(super) fn acceptor(path: &Path) -> Result<TlsAcceptor, KeyError> {
     let config = build().map_err(|cause| KeyError { path: path.to_owned(), cause })?;
     Ok(Arc::new(config).into())
 }
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use rustls::pki_types::UnixTime;
+
+    use super::*;
+
+    #[test]
+    fn a_certificate_is_valid_whatever_the_clock_says() {
+        let key = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&key, "key").unwrap();
+        let [own, peer] = [(); 2].map(|()| Identity::derive(key.path()).unwrap());
+        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let verifier = WebPkiClientVerifier::builder_with_provider(own.roots.into(), provider);
+        let verifier = verifier.build().unwrap();
+        for secs in [0, u32::MAX.into()] {
+            let now = UnixTime::since_unix_epoch(Duration::from_secs(secs));
+            verifier.verify_client_cert(&peer.chain[0], &[], now).unwrap();
+        }
+    }
+}

@@ -228,7 +228,6 @@ impl NodeCore {
             Input::Listen { ms } => self.listening.begin(now.monotonic, ms),
             Input::Token(token_ms) => {
                 self.settings.token_ms = token_ms;
-                self.remote_links.reconnect(now.monotonic, token_ms);
                 self.notify_consensus(now, raft::Event::Token(token_ms));
                 self.notify_fencer(now, stonithd::core::Event::Token(token_ms));
                 out.push(Output::Executor(self.executor_policy()));

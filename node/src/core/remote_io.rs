@@ -37,6 +37,8 @@ pub enum RemoteOutput {
     Dial { attempt: u64, endpoint: Endpoint, hello: Hello },
     /// Send a message, or drop it if there is no connection.
     Send { name: NodeName, message: ToRemote },
+    /// Change the token timeout of an open connection.
+    Token { name: NodeName, token_ms: u64 },
     /// Send the queued messages and close the connection, or give up the attempt.
     Close { name: NodeName },
     /// Respond to an agent.

@@ -1,10 +1,11 @@
 //! The connections to remote nodes, and the socket on which their agent asks for them.
 //!
-//! The connections have their own thread, so that a busy event loop delays no heartbeat.
+//! The connections have their own thread, so that a busy event loop delays no heartbeat. Each
+//! queued message holds a [`Slot`] of its connection, which bounds the queue.
 
 use std::collections::BTreeMap;
 use std::io;
-use std::os::unix::fs::PermissionsExt as _;
+use std::os::unix::fs::{DirBuilderExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 
 use tokio::io::{
@@ -14,8 +15,9 @@ use tokio::net::{UnixListener, UnixStream};
 use tokio::runtime::Handle;
 use tokio::sync::{mpsc, oneshot};
 
+use lrmd::remote::Slot;
 use lrmd::remote::client::{Event, Link};
-use model::remote::{LinkError, Request, Response};
+use model::remote::{Dial, Endpoint, LinkError, Request, Response};
 use model::{NodeName, Paths};
 
 use super::permit::RemoteUser;
@@ -30,12 +32,13 @@ pub(super) type RemoteTools = mpsc::UnboundedSender<(RemoteUser, DuplexStream)>;
 #[allow(clippy::large_enum_variant, reason = "reports are most of them")]
 enum Arrival {
     Request(Request, oneshot::Sender<Response>),
-    Input(RemoteInput),
+    Input(RemoteInput, Option<Slot>),
 }
 
 /// Carries out [`RemoteOutput`] and yields [`RemoteInput`].
 pub(super) struct RemoteLinks {
     key_file: PathBuf,
+    addresses: Addresses,
     tools: RemoteTools,
     /// The runtime of the connections, once there has been one.
     runtime: Option<Handle>,
@@ -59,6 +62,7 @@ impl RemoteLinks {
         tokio::spawn(accept_agents(listener, sender.clone()));
         let links = Self {
             key_file: lrmd::remote::key_file(paths),
+            addresses: Addresses(paths.remotes_dir()),
             tools,
             runtime: None,
             links: BTreeMap::new(),
@@ -75,7 +79,7 @@ impl RemoteLinks {
     /// Waits for the next input. This is cancel safe.
     pub(super) async fn next(&mut self) -> Option<RemoteInput> {
         Some(match self.arrivals.recv().await? {
-            Arrival::Input(input) => input,
+            Arrival::Input(input, _slot) => input,
             Arrival::Request(request, agent) => {
                 self.last_request += 1;
                 self.agents.insert(self.last_request, agent);
@@ -88,6 +92,7 @@ impl RemoteLinks {
         match output {
             RemoteOutput::Dial { attempt, endpoint, hello } => {
                 let name = hello.name.clone();
+                let endpoint = self.addresses.choose(&name, hello.dial, endpoint);
                 let events = self.event_handler(name.clone(), attempt);
                 match self.runtime() {
                     Ok(runtime) => {
@@ -107,7 +112,13 @@ impl RemoteLinks {
             RemoteOutput::Send { name, message } => {
                 self.links.get(&name).into_iter().for_each(|link| link.send(message.clone()));
             }
-            RemoteOutput::Close { name } => drop(self.links.remove(&name)),
+            RemoteOutput::Token { name, token_ms } => {
+                self.links.get(&name).into_iter().for_each(|link| link.set_token(token_ms));
+            }
+            RemoteOutput::Close { name } => {
+                self.links.remove(&name);
+                self.addresses.forget(&name);
+            }
             // The agent may have reached its timeout.
             RemoteOutput::Respond { id, response } => {
                 drop(self.agents.remove(&id).map(|agent| agent.send(response)))
@@ -117,20 +128,21 @@ impl RemoteLinks {
 
     fn event_handler(&self, name: NodeName, attempt: u64) -> impl Fn(Event) + Send + Sync + use<> {
         let (sender, tools) = (self.sender.clone(), self.tools.clone());
+        let addresses = self.addresses.clone();
         move |event| {
-            let event = match event {
-                Event::Up(greeting) => LinkEvent::Up(greeting),
-                Event::Message(message) => LinkEvent::Message(message),
-                Event::Down(error) => LinkEvent::Down(error),
+            let (event, slot) = match event {
+                Event::Up(greeting, endpoint) => {
+                    addresses.save(&name, &endpoint);
+                    (LinkEvent::Up(greeting), None)
+                }
+                Event::Message(message, slot) => (LinkEvent::Message(message), Some(slot)),
+                Event::Down(error) => (LinkEvent::Down(error), None),
                 Event::Tool { uid, stream } => {
                     return drop(tools.send((RemoteUser { node: name.clone(), uid }, stream)));
                 }
             };
-            drop(sender.send(Arrival::Input(RemoteInput::Link {
-                name: name.clone(),
-                attempt,
-                event,
-            })));
+            let input = RemoteInput::Link { name: name.clone(), attempt, event };
+            drop(sender.send(Arrival::Input(input, slot)));
         }
     }
 
@@ -143,6 +155,43 @@ impl RemoteLinks {
         let thread = std::thread::Builder::new().name("remote-links".to_owned());
         thread.spawn(move || runtime.block_on(std::future::pending::<()>()))?;
         Ok(self.runtime.insert(handle).clone())
+    }
+}
+
+/// The directory that has the address of each connection in `NAME.address`.
+///
+/// A connection must resume within a token, also after a restart of this daemon. A name server may
+/// take longer.
+#[derive(Clone)]
+struct Addresses(PathBuf);
+
+impl Addresses {
+    fn file(&self, name: &NodeName) -> PathBuf {
+        self.0.join(format!("{name}.address"))
+    }
+
+    fn save(&self, name: &NodeName, endpoint: &Endpoint) {
+        let write = || {
+            std::fs::DirBuilder::new().recursive(true).mode(0o700).create(&self.0)?;
+            std::fs::write(self.file(name), serde_json::to_vec(endpoint)?)
+        };
+        if let Err(error) = write() {
+            tracing::warn!("cannot save the address of {name}: {error}");
+        }
+    }
+
+    fn forget(&self, name: &NodeName) {
+        // The connection may never have been made.
+        drop(std::fs::remove_file(self.file(name)));
+    }
+
+    /// Returns the endpoint for an attempt. Only a claim resolves the configured name again.
+    fn choose(&self, name: &NodeName, dial: Dial, configured: Endpoint) -> Endpoint {
+        let saved = || serde_json::from_slice(&std::fs::read(self.file(name)).ok()?).ok();
+        match dial {
+            Dial::Claim => configured,
+            Dial::Resume(_) => saved().unwrap_or(configured),
+        }
     }
 }
 
@@ -176,4 +225,31 @@ async fn serve_agent(
     arrivals.send(Arrival::Request(serde_json::from_str(&line).ok()?, agent)).ok()?;
     let line = serde_json::to_string(&response.await.ok()?).ok()? + "\n";
     stream.write_all(line.as_bytes()).await.ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use model::BootId;
+    use model::remote::{Greeting, Session};
+
+    use super::*;
+
+    #[tokio::test]
+    async fn the_next_daemon_resumes_a_connection_at_its_address_until_it_is_closed() {
+        let root = tempfile::tempdir().unwrap();
+        let paths = Paths::under(Some(root.path().into()));
+        std::fs::create_dir_all(paths.run_dir()).unwrap();
+        let bind = || RemoteLinks::bind(&paths, mpsc::unbounded_channel().0).unwrap().0;
+        let [named, found] =
+            ["far", "127.0.0.1"].map(|host| Endpoint { host: host.to_owned(), port: 3121 });
+        let (name, session) = (NodeName::from("far"), Session(1));
+        let greeting = Greeting { boot: BootId(7), session };
+        bind().event_handler(name.clone(), 1)(Event::Up(greeting, found.clone()));
+
+        let mut links = bind();
+        assert_eq!(links.addresses.choose(&name, Dial::Resume(session), named.clone()), found);
+        assert_eq!(links.addresses.choose(&name, Dial::Claim, named.clone()), named);
+        links.carry_out(RemoteOutput::Close { name: name.clone() });
+        assert_eq!(links.addresses.choose(&name, Dial::Resume(session), named.clone()), named);
+    }
 }

@@ -52,6 +52,8 @@ impl World {
                     self.flow_soon(id);
                 }
             }
+            // The simulated cluster never changes its token.
+            RemoteOutput::Token { .. } => {}
             RemoteOutput::Close { name } => self.close_link(router, &name),
             RemoteOutput::Respond { id, response } => self.connection_agent_hears(id, response),
         }

@@ -101,7 +101,7 @@ impl NodeCore {
     fn dial(&mut self, name: NodeName, dial: Dial, out: &mut Vec<Output>) {
         let (attempt, router) = (self.remote_links.next_attempt(), self.name_of(self.settings.me));
         let Some(link) = self.remote_links.links.get_mut(&name) else { return };
-        link.attempt = attempt;
+        (link.attempt, link.token_ms) = (attempt, self.settings.token_ms);
         let hello = Hello { name, router: router.into(), dial, token_ms: self.settings.token_ms };
         out.push(Output::Remote(RemoteOutput::Dial {
             attempt,
@@ -298,6 +298,10 @@ impl NodeCore {
             for (name, _) in self.remote_links.links.iter().filter(|(_, link)| link.is_up()) {
                 self.send_terms(name, out);
             }
+        }
+        let token_ms = self.settings.token_ms;
+        for name in self.remote_links.change_token(token_ms) {
+            out.push(Output::Remote(RemoteOutput::Token { name, token_ms }));
         }
         let asks_majority = Safeguard::RouterAsksMajority.is_enabled();
         let standing = Standing {

@@ -5,5 +5,6 @@ mod cluster;
 mod fencing;
 mod leaving;
 mod liveness;
+mod remote_links;
 mod returning;
 mod standstill;

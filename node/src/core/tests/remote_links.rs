@@ -1,0 +1,86 @@
+//! Tests of a router's connections to remote nodes.
+
+use model::remote::{
+    Endpoint, FromRemote, Greeting, LinkError, Request, Session, ToRemote, WatchdogCommand,
+};
+use model::{BootId, ExecutorId, ExecutorReport, NodeId};
+
+use crate::core::testing::{Cluster, FENCED, TOKEN_MS};
+use crate::core::{Input, LinkEvent, Output, RemoteInput, RemoteOutput};
+
+const ROUTER: NodeId = NodeId(1);
+const GREETING: Greeting = Greeting { boot: BootId(7), session: Session(1) };
+
+/// Returns a cluster of one node that has begun to connect to the remote node `far`.
+fn connecting() -> Cluster {
+    let mut cluster = Cluster::with(1, FENCED, &[]);
+    let far = "<primitive id='far' class='ocf' provider='pacemaker' type='remote'/>";
+    cluster.change(ROUTER, &format!("<resources>{far}</resources>"));
+    cluster.run(100);
+    let endpoint = Endpoint { host: "far".to_owned(), port: 3121 };
+    let request = Request::Connect { name: "far".into(), endpoint };
+    cluster.input(ROUTER, Input::Remote(RemoteInput::Request { id: 1, request }));
+    cluster
+}
+
+fn link_input(cluster: &Cluster, event: LinkEvent) -> Input {
+    let attempt = cluster.core(ROUTER).remote_links.links["far"].attempt;
+    Input::Remote(RemoteInput::Link { name: "far".into(), attempt, event })
+}
+
+fn link_event(cluster: &mut Cluster, event: LinkEvent) {
+    cluster.input(ROUTER, link_input(cluster, event));
+}
+
+/// Returns the actions on connections that follow from `input` and the next tick.
+fn outputs(cluster: &mut Cluster, input: Input) -> Vec<RemoteOutput> {
+    let mut out = Vec::new();
+    for input in [input, Input::Tick] {
+        cluster.now += 100;
+        let now = cluster.clocks();
+        cluster.host(ROUTER).core.as_mut().unwrap().handle(now, input, &mut out);
+    }
+    let remote = |output| if let Output::Remote(one) = output { Some(one) } else { None };
+    out.into_iter().filter_map(remote).collect()
+}
+
+#[test]
+fn a_new_token_reaches_a_connection_without_breaking_it_even_while_it_is_being_made() {
+    for is_up in [true, false] {
+        let mut cluster = connecting();
+        let (name, token_ms) = ("far".into(), 3 * TOKEN_MS);
+        let mut inputs = [link_input(&cluster, LinkEvent::Up(GREETING)), Input::Token(token_ms)];
+        inputs.rotate_left((!is_up).into());
+        let [first, second] = inputs;
+        cluster.input(ROUTER, first);
+        let sent = outputs(&mut cluster, second);
+        let token = RemoteOutput::Token { name, token_ms };
+        assert_eq!(sent.iter().filter(|one| **one == token).count(), 1, "{sent:?}");
+        assert!(!sent.iter().any(|one| matches!(one, RemoteOutput::Dial { .. })), "{sent:?}");
+        // The time after which the watchdog ends the node depends on the token.
+        let arms = |one: &RemoteOutput| {
+            use {ToRemote::Watchdog, WatchdogCommand::Arm};
+            matches!(one, RemoteOutput::Send { message: Watchdog(Arm(_)), .. })
+        };
+        assert!(sent.iter().skip_while(|one| **one != token).any(arms), "{sent:?}");
+    }
+}
+
+#[test]
+fn a_connected_remote_node_whose_executor_stops_responding_is_fenced() {
+    let mut cluster = connecting();
+    link_event(&mut cluster, LinkEvent::Up(GREETING));
+    let (authority, _) = cluster.core(ROUTER).remote_links.links["far"].joined_by.unwrap();
+    let (boot, executor) = (GREETING.boot, ExecutorId(1));
+    let history = ExecutorReport::History { authority, boot, executor, records: Vec::new() };
+    link_event(&mut cluster, LinkEvent::Message(FromRemote::Report(history)));
+    cluster.run(100);
+    // The DC asks for the history again after a break.
+    link_event(&mut cluster, LinkEvent::Down(LinkError::Unreachable("closed".to_owned())));
+    cluster.run(100);
+    link_event(&mut cluster, LinkEvent::Up(GREETING));
+    cluster.run(60_000);
+    assert!(cluster.fenced.is_empty(), "a restart of the executor may still help");
+    cluster.run(130_000);
+    assert_eq!(cluster.fenced, ["reboot far"]);
+}
