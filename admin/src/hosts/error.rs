@@ -47,6 +47,10 @@ pub enum HostsError {
     )]
     RemoteNodeLost { node: String },
     #[error(
+        "node '{node}' is in standby and still runs resources; see 'pcs status', use --force to override"
+    )]
+    RemoteNodeBusy { node: String },
+    #[error(
         "{} would keep running on node '{node}'; end the maintenance or let the cluster manage \
          them, use --force to override",
         quoted(resources)

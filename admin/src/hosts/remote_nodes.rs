@@ -13,7 +13,7 @@ use super::random::new_key;
 use super::requests::names;
 use super::{HostProgress, HostsError, Offline, RemoteHost, peers};
 use crate::status::StatusRequest;
-use crate::{Result, Session};
+use crate::{DEFAULT_WAIT_TIMEOUT, Progress, Result, Session};
 
 impl Session {
     /// Returns those hosts of remote nodes that respond. A dry run returns none.
@@ -89,8 +89,27 @@ impl Session {
         self.control_executors(hosts, [ServiceAction::Enable, ServiceAction::Start])
     }
 
-    /// Fails if the cluster could not stop the resources on one of the remote nodes `names`.
-    pub fn check_remote_removal(&mut self, names: &[String]) -> Result {
+    /// Moves all resources off the remote nodes `names`, which are left in standby.
+    ///
+    /// The nodes are still configured meanwhile, so they are fenced if they fail.
+    pub fn empty_remote_nodes(&mut self, names: &[String]) -> Result {
+        let busy = self.check_remote_removal(names)?;
+        if busy.is_empty() {
+            return Ok(());
+        }
+        self.report_step(Progress::EmptyingNodes { nodes: busy.clone() });
+        self.change(|env| pcs::node::set_attribute(env, &busy, "standby", "on"))?;
+        self.wait(DEFAULT_WAIT_TIMEOUT)?;
+        match self.check_remote_removal(names)?.into_iter().next() {
+            Some(node) => Err(HostsError::RemoteNodeBusy { node }.into()),
+            None => Ok(()),
+        }
+    }
+
+    /// Returns those of the remote nodes `names` that run resources. Fails if the cluster cannot
+    /// stop them.
+    pub fn check_remote_removal(&mut self, names: &[String]) -> Result<Vec<String>> {
+        let mut busy = Vec::new();
         let state = self.state(&StatusRequest::default())?;
         for node in state.remote_nodes().into_iter().filter(|node| names.contains(&node.name)) {
             let is_lost = matches!(node.state, RemoteState::Awaited | RemoteState::Unclean);
@@ -101,8 +120,9 @@ impl Session {
             if !resources.is_empty() {
                 return Err(HostsError::RemoteNodeUnmanaged { node: node.name, resources }.into());
             }
+            busy.extend((!node.running.is_empty()).then_some(node.name));
         }
-        Ok(())
+        Ok(busy)
     }
 
     /// Fails if a remote node or guest has the name or an address of a new cluster node.

@@ -102,6 +102,10 @@ pub enum Progress {
     StoppingBeforeDeletion {
         resources: Vec<String>,
     },
+    /// Remote nodes are put in standby before their removal.
+    EmptyingNodes {
+        nodes: Vec<String>,
+    },
     MoveConstraintCreated {
         resource: String,
     },
@@ -146,6 +150,9 @@ impl fmt::Display for Progress {
             }
             Self::StoppingBeforeDeletion { resources } => {
                 write!(f, "Stopping resources {} before deletion", quoted(resources))
+            }
+            Self::EmptyingNodes { nodes } => {
+                write!(f, "Putting {} in standby to move the resources away", quoted(nodes))
             }
             Self::MoveConstraintCreated { resource } => {
                 write!(f, "Location constraint to move resource '{resource}' has been created")

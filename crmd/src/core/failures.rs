@@ -16,7 +16,7 @@ use super::interface::{Cleanup, Effect, Now};
 use super::journal::JournalEvent;
 use super::runner::StartOutcome;
 use super::scheduler_input::is_active;
-use super::state::Urgency;
+use super::state::{Remote, Urgency};
 use super::status::{self, StatusChange};
 
 /// The maximum time between two failures of an operation for them to count as a repeated failure,
@@ -135,6 +135,9 @@ impl Controller {
         out: &mut Vec<Effect>,
     ) -> StartOutcome {
         let Some((node, resource)) = resource_on_node(action) else { return StartOutcome::Failed };
+        if self.is_last_trace(&resource) {
+            return StartOutcome::Done;
+        }
         self.clear_counts(node, &resource, None, out);
         self.forget_last_failure(node, &resource, out);
         if self.remotes.id(resource.as_str()).is_some() {
@@ -216,7 +219,9 @@ impl Controller {
         out: &mut Vec<Effect>,
     ) -> StartOutcome {
         let Some((node, resource)) = resource_on_node(action) else { return StartOutcome::Failed };
-        self.forget_history(now, node, &resource, "plan", out);
+        if !self.is_last_trace(&resource) {
+            self.forget_history(now, node, &resource, "plan", out);
+        }
         StartOutcome::Done
     }
 
@@ -299,7 +304,15 @@ impl Controller {
     fn cleanup_targets(&self, cleanup: &Cleanup) -> Vec<(NodeId, ResourceId, bool)> {
         let wanted = cleanup.resource.as_ref().map(|id| {
             let parts = self.config.document().map(|all| pengine::history_ids(all, id.as_str()));
-            parts.into_iter().flatten().chain([id.to_string()]).collect::<BTreeSet<_>>()
+            let mut ids: BTreeSet<_> =
+                parts.into_iter().flatten().chain([id.to_string()]).collect();
+            // The connection to a guest is a part of the resource that contains it.
+            let is_inside =
+                |one: &&Remote| one.container.as_ref().is_some_and(|id| ids.contains(id.as_str()));
+            let guests = self.remotes.listed().map(|(_, remote)| remote).filter(is_inside);
+            let connections: Vec<_> = guests.map(|guest| guest.name.to_string()).collect();
+            ids.extend(connections);
+            ids
         });
         let mut targets = Vec::new();
         for state in self.status().children() {

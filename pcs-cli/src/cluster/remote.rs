@@ -132,6 +132,9 @@ fn remove(context: &mut Context, words: &[String], command: &'static str, kind: 
         context.call(|session| session.check_remote_removal(&nodes))?;
     }
     let hosts = context.call(|session| session.hosts_of_remote_nodes(&nodes, offline))?;
+    if !force {
+        context.call(|session| session.empty_remote_nodes(&nodes))?;
+    }
     context.change(|env| remove(env, name, force))?;
     // The executor must run until the cluster has stopped the node's resources.
     context.wait_until_done(wait.or(Some(admin::DEFAULT_WAIT_TIMEOUT)))?;

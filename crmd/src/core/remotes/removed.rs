@@ -19,6 +19,18 @@ impl Controller {
         remote.container.as_ref().filter(|_| is_removed)
     }
 
+    /// Returns `true` if `connection` belongs to a removed node that is lost with its resources.
+    /// The scheduler fences that node only as long as the connection's history remains.
+    pub(in crate::core) fn is_last_trace(&self, connection: &ResourceId) -> bool {
+        let options = self.config.options();
+        self.remotes.id(connection.as_str()).is_some_and(|node| {
+            options.fencing
+                && !options.remotes.contains_key(connection.as_str())
+                && self.hides_resources(node)
+                && !self.has_mark(node, RemoteMark::Closed)
+        })
+    }
+
     /// Names the container in the history of each removed guest's connection.
     ///
     /// Otherwise the scheduler would take the guest for a remote node. It would stop the container

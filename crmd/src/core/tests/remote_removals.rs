@@ -94,3 +94,58 @@ fn nothing_is_planned_on_a_removed_node_whose_connection_still_stops() {
     let plan = pengine::schedule(input, cluster.world.clock().wall, &options).dot;
     assert!(plan.contains("far_delete_0") && !plan.contains("monitor_0 far"), "{plan}");
 }
+
+#[test]
+fn a_lost_guest_whose_resource_stays_is_stopped_before_its_resources_move() {
+    const VM: &str = "<primitive id='vm' class='ocf' provider='test' type='Dummy'/>";
+    for is_lost_first in [false, true] {
+        let mut cluster = Cluster::new(&[GUEST, WEB], &[("web", "inner")]);
+        cluster.slow.push("stop web on inner");
+        if is_lost_first {
+            cluster.fail_link("inner");
+        }
+        cluster.configure(&[VM, WEB], &[]);
+        if !is_lost_first {
+            cluster.run(1_000);
+            cluster.fail_link("inner");
+        }
+        cluster.run(30_000);
+        let place = |prefix: &str| cluster.sent.iter().position(|line| line.starts_with(prefix));
+        let (stop, start) = (place("stop vm"), place("start web"));
+        assert!(stop.is_some() && stop < start, "{is_lost_first}: {:?}", cluster.sent);
+    }
+}
+
+#[test]
+fn a_remote_node_that_is_lost_during_its_removal_is_fenced() {
+    let mut cluster = Cluster::new(&[FAR, WEB], &[("web", "far")]);
+    cluster.slow.push("stop web on far");
+    cluster.configure(&[WEB], &[]);
+    cluster.run(1_000);
+    cluster.fail_link("far");
+    cluster.run(5_000);
+    assert!(cluster.wants_fencing("far") && cluster.sent_like("start web").is_empty());
+    cluster.confirm_off("far");
+    cluster.run(1_000);
+    assert_eq!(cluster.sent_like("start web").len(), 1, "{:?}", cluster.sent);
+    assert_eq!(names(&cluster), [""; 0]);
+    let connection = "far".into();
+    let has_history =
+        |id| cluster.world.controller.resource_history(model::NodeId(id), &connection);
+    assert!((1..=3).all(|id| has_history(id).is_none()));
+}
+
+#[test]
+fn a_cleanup_of_a_resource_covers_the_connection_to_its_guest() {
+    let mut cluster = Cluster::new(&[GUEST, WEB], &[("web", "inner")]);
+    cluster.fail_link("inner");
+    cluster.run(1_000);
+    let has_failure = |cluster: &Cluster| {
+        cluster.world.controller.status().to_xml_compact().contains("inner_last_failure")
+    };
+    assert!(has_failure(&cluster));
+    let cleanup = Cleanup { resource: Some("vm".into()), only_failed: true, ..Cleanup::default() };
+    cluster.world.handle(Event::Cleanup(cleanup));
+    cluster.run(1_000);
+    assert!(!has_failure(&cluster));
+}
