@@ -50,6 +50,7 @@ impl Controller {
         for node in self.remotes.listed().map(|(node, _)| node).collect::<Vec<_>>() {
             if self.members.is_responsive(node) {
                 self.end_closing(node);
+                self.close_abandoned_move(now, node, out);
                 self.follow_watchdog(now, node, out);
                 self.follow_shutdown(now, node, out);
             } else if may_judge && !self.view.members.contains_key(&node) {

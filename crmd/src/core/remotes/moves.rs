@@ -7,13 +7,15 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use cib::Element;
-use model::{AgentAction, NodeId, ResourceId};
+use model::{AgentAction, NodeId, OcfCode, OpRecord, ResourceId};
 
 use crate::core::controller::Controller;
 use crate::core::graph::{ActionId, TransitionGraph};
 use crate::core::history::find_mut;
 use crate::core::in_flight::{OperationKey, executing_node};
+use crate::core::interface::{Effect, Now};
 use crate::core::scheduler_input::{history, history_mut, newest};
+use crate::core::status::StatusChange;
 use crate::core::task::Task;
 
 impl Controller {
@@ -35,6 +37,34 @@ impl Controller {
                 }
             }
         }
+    }
+
+    /// Records a connection as started again once its migration is abandoned and no target has a
+    /// trace of it. Tools would otherwise show the connection as failed.
+    pub(super) fn close_abandoned_move(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
+        let remote = self.remotes.get(node).filter(|one| one.container.is_none() && self.is_idle());
+        let Some((remote, router)) = remote.zip(self.router(node)) else { return };
+        let resource = ResourceId::from(remote.name.as_str());
+        let entry = |node: NodeId, operation: &str| {
+            let all = self.resource_history(node, &resource)?;
+            all.children().find(|entry| is_operation(entry, operation))
+        };
+        let Some(half) = entry(router, "migrate_to") else { return };
+        if !ends_with(self.status(), router, resource.as_str(), "migrate_to")
+            || self.nodelist.keys().any(|other| entry(*other, "migrate_from").is_some())
+        {
+            return;
+        }
+        let Some(record) = self.reported_failure(now, router, &resource) else { return };
+        let record = OpRecord {
+            action: AgentAction::Start,
+            call_id: half.get("call-id").and_then(|id| id.parse().ok()).unwrap_or(record.call_id),
+            op_digest: half.get("op-digest").unwrap_or_default().to_owned(),
+            rc: OcfCode::Ok.code(),
+            exit_reason: String::new(),
+            ..record
+        };
+        self.emit(StatusChange::Operation { node: router, record, migration: None }, out);
     }
 
     /// Returns `true` if a responsive member runs the second half of a migration, or has done so.

@@ -67,6 +67,8 @@ fn a_connection_stays_if_its_target_is_lost() {
     cluster.world.handle(Event::Replan { reason: "a test".to_owned() });
     cluster.run(500);
     assert_undisturbed(&cluster, "ser2");
+    let last = cluster.world.controller.resource_history(NodeId(2), &"far".into()).unwrap();
+    assert_eq!(last.find_id("far_last_0").unwrap().get("operation"), Some("start"));
 }
 
 #[test]
