@@ -20,6 +20,7 @@ pub use text::lines;
 
 use crate::effective::effective_below;
 use crate::failures::failure_time;
+use crate::fencings::Outcome;
 use crate::live::{LiveInfo, LiveRemoteNode};
 use crate::summary::property;
 use crate::time::Time;
@@ -250,7 +251,7 @@ impl<'a> Index<'a> {
             RemoteState::Offline
         } else if failure.is_some_and(|failure| failure.is_rejected) {
             RemoteState::Unreachable
-        } else if container.is_none() && self.time(name, "node_fenced").is_some() {
+        } else if container.is_none() && self.was_fenced(name) {
             RemoteState::Fenced
         } else if container.is_none() && has_left {
             RemoteState::Stopped
@@ -261,6 +262,20 @@ impl<'a> Index<'a> {
         } else {
             RemoteState::Offline
         }
+    }
+
+    /// Returns `true` if a node was confirmed off. The DC sets the same mark when it skips the
+    /// fencing of a node that has never connected, or has left in order.
+    fn was_fenced(&self, name: &str) -> bool {
+        let departure = self.links.get(name).and_then(|link| link.away);
+        let has_record = |info: &LiveInfo| {
+            let mut own = info.fencings.iter().filter(|one| one.target == name);
+            own.any(|one| {
+                one.outcome == Outcome::Done && one.ended >= departure.map(|away| away.since)
+            })
+        };
+        self.time(name, "node_fenced").is_some()
+            && (departure.is_some_and(|away| !away.orderly) || self.live.is_none_or(has_record))
     }
 
     /// Returns the last failure of a connection since the node was last online.

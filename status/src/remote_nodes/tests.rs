@@ -87,6 +87,17 @@ fn a_failed_start_does_not_hide_a_stop_or_a_fencing() {
 }
 
 #[test]
+fn a_node_whose_fencing_was_skipped_is_not_fenced() {
+    let state = |orderly: Option<bool>| {
+        let away = orderly.map(|orderly| Departure { since: 800, orderly });
+        let link = LiveRemoteNode { name: "far".to_owned(), away, ..LiveRemoteNode::default() };
+        far(("start", 1, "its port is closed"), "node_fenced='900'", Some(link)).state
+    };
+    let expected = [RemoteState::Unreachable, RemoteState::Stopped, RemoteState::Fenced];
+    assert_eq!([None, Some(true), Some(false)].map(state), expected);
+}
+
+#[test]
 fn a_failed_link_counts_before_the_cib_shows_it() {
     let link = LiveRemoteNode {
         name: "far".to_owned(),
