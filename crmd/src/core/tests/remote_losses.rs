@@ -4,7 +4,7 @@ use super::remote_cluster::{Cluster, FAR, GUEST, WEB};
 use crate::core::entry::RecordState;
 use crate::core::interface::{Cleanup, Effect, Event};
 use crate::core::journal::JournalEvent;
-use crate::core::status::RemoteMark;
+use crate::core::status::{RemoteMark, StatusChange};
 use crate::core::waiting::Waiting;
 
 /// The default of `dc-deadtime`.
@@ -129,6 +129,26 @@ fn a_lost_node_that_is_removed_holds_starts_until_it_is_confirmed_off() {
         cluster.confirm_off(name);
         cluster.run(1_000);
         assert_eq!(cluster.sent_like("start web").len(), 1, "{name}");
+    }
+}
+
+#[test]
+fn an_unmanaged_node_without_a_connection_or_a_history_holds_starts() {
+    let meta = "<meta_attributes id='u'><nvpair id='v' name='is-managed' value='false'/>\
+        </meta_attributes></primitive>";
+    for (mut cluster, name, own) in [
+        (with_remote_node(), "far", FAR.replace("/>", &format!(">{meta}"))),
+        (with_guest(), "inner", GUEST.replace("</primitive>", meta)),
+    ] {
+        cluster.configure(&[&own, WEB], &[("web", name)]);
+        cluster.run(1_000);
+        cluster.forget_connection(name);
+        let forget = StatusChange::ForgetHistory { node: cluster.id(name) };
+        cluster.world.controller.emit(forget, &mut Vec::new());
+        cluster.world.handle(Event::Replan { reason: "a test".to_owned() });
+        cluster.run(2 * DEADTIME_MS);
+        assert!(cluster.sent_like("start web").is_empty(), "{name}: {:?}", cluster.sent);
+        assert!(waiting(&cluster).contains(&Waiting::UnknownRemoteNode { node: name.into() }));
     }
 }
 
