@@ -170,12 +170,12 @@ fn other_key(world: &mut World) -> TestResult {
     world.until_idle(0)?;
     let each_node =
         |world: &World, line: &str| (0..3).try_for_each(|n| world.run_ok(n, line).map(drop));
-    each_node(world, "mv /etc/pacemaker/authkey /run/key")?;
+    each_node(world, "cp /etc/pacemaker/authkey /run/key && : > /etc/pacemaker/authkey")?;
     world.run_ok(0, "pcs resource cleanup ser4")?;
     world.until_output(0, "pcs status", &["cannot use the key"])?;
     world.until_idle(0)?;
     world.expect_failure(0, "pcs cluster node add-remote ser4", &["'pacemaker_remote'"])?;
-    each_node(world, "mv /run/key /etc/pacemaker/authkey")?;
+    each_node(world, "cat /run/key > /etc/pacemaker/authkey")?;
     world.run_ok(0, "pcs resource update ser4 port=3999 op start timeout=3s --force")?;
     world.run_ok(0, "pcs resource cleanup ser4")?;
     world.until_output(0, "pcs status", &["port 3999 of ser4 is closed"])?;

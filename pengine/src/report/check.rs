@@ -21,6 +21,8 @@ struct Action<'a> {
     operation: &'a str,
     node: &'a str,
     resource: &'a str,
+    /// `true` if the resource is an instance of an anonymous clone. An orphan can have the same ID.
+    is_instance: bool,
     inputs: Vec<&'a str>,
 }
 
@@ -47,7 +49,9 @@ impl<'a> Planned<'a> {
     fn of(actions: &'a BTreeMap<&str, Action<'a>>) -> Self {
         let mut planned = Self::default();
         for action in actions.values() {
-            planned.operations.entry(action.resource).or_default().push(action);
+            if !action.is_instance {
+                planned.operations.entry(action.resource).or_default().push(action);
+            }
             if action.operation == "stonith" {
                 planned.fenced.insert(action.node);
             }
@@ -69,11 +73,13 @@ fn read(graph: &Element) -> BTreeMap<&str, Action<'_>> {
         for action in synapse.child("action_set").into_iter().flat_map(Element::children) {
             let text = |key: &str| action.get(key).unwrap_or_default();
             let resource = action.child("primitive").and_then(Element::id).unwrap_or_default();
+            let long_id = action.child("primitive").and_then(|one| one.get("long-id"));
             let read = Action {
                 kind: action.name(),
                 operation: text("operation"),
                 node: text("on_node"),
                 resource,
+                is_instance: long_id.is_some_and(|id| id != resource && id.contains(':')),
                 inputs: inputs.clone(),
             };
             actions.insert(text("id"), read);
@@ -251,6 +257,15 @@ mod tests {
         };
         assert!(check("true", &graph(&[start.clone(), fencing("a")])).is_empty());
         assert_eq!(check("true", &graph(&[start, fencing("b")])).len(), 1);
+    }
+
+    #[test]
+    fn the_starts_of_instances_do_not_count_for_a_resource_with_their_name() {
+        let start = |id: u32, node| {
+            let instance = format!("id=\"r\" long-id=\"r:{id}\"");
+            operation(id, "start", node, "").replace("id=\"r\"", &instance)
+        };
+        assert_eq!(check("true", &graph(&[start(1, "a"), start(2, "b")])), [""; 0]);
     }
 
     #[test]

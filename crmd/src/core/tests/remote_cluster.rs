@@ -179,7 +179,10 @@ impl Cluster {
         self.plans = self.world.plan_requests.len();
         let (plan, document) = self.world.plan_requests.last().unwrap().clone();
         let options = pengine::Options::for_controller();
-        let graph = Arc::new(pengine::schedule(&document, self.world.clock().wall, &options).graph);
+        let now = self.world.clock().wall;
+        let graph = Arc::new(pengine::schedule(&document, now, &options).graph);
+        let status = pengine::status::read(&document, now, &options);
+        assert_eq!(pengine::check::objections(&status, &graph), [""; 0]);
         self.world.handle(Event::Planned { plan, graph, severity: Severity::Good });
         true
     }

@@ -149,3 +149,15 @@ fn a_cleanup_of_a_resource_covers_the_connection_to_its_guest() {
     cluster.run(1_000);
     assert!(!has_failure(&cluster));
 }
+
+#[test]
+fn fewer_replicas_with_addresses_leave_the_others_running_in_the_end() {
+    let bundle =
+        |replicas| bundle(replicas).replace("control-port='3122'", "ip-range-start='10.0.0.1'");
+    let mut cluster = Cluster::new(&[&bundle(3)], &[]);
+    cluster.configure(&[&bundle(2)], &[]);
+    cluster.run(1_000);
+    assert_eq!(cluster.sent_like("stop web on db-2").len(), 1, "{:?}", cluster.sent);
+    assert_eq!(cluster.sent_like("start web").len() + 1, cluster.sent_like("stop web").len());
+    assert_eq!(names(&cluster), ["db-0", "db-1"]);
+}
