@@ -74,7 +74,7 @@ fn decide(
     let unpacked = read::configuration::unpack(input, now, options);
     let constrained = constraints::apply::apply(unpacked);
     let placed = place::assign::place(constrained, record);
-    let planned = actions::create::actions(placed);
+    let planned = actions::create::actions(placed, options);
     let mut ordered = order::flags::relate(planned);
     if options.waits_for_pending_starts {
         order::pending_starts::keep_orderings(&mut ordered.planned.placed);

@@ -70,6 +70,7 @@ impl Controller {
         let mut held = self.held_for_remotes(now, transition.runner.graph());
         held.extend(self.held_for_guests(&transition.runner));
         held.extend(self.held_for_moves(transition.runner.graph()));
+        held.extend(self.held_for_replicas(transition.runner.graph()));
         let is_held = |action: &GraphAction| {
             use AgentAction::{Promote, Start};
             (holds_starts && matches!(action.task, Task::Agent(Start | Promote)))

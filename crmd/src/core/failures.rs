@@ -219,7 +219,10 @@ impl Controller {
         out: &mut Vec<Effect>,
     ) -> StartOutcome {
         let Some((node, resource)) = resource_on_node(action) else { return StartOutcome::Failed };
-        if !self.is_last_trace(&resource) {
+        // The resource of a surplus replica is an orphan with the same ID as those in the others.
+        let runs_in_guest =
+            self.is_guest(node) && is_active(self.status(), node, resource.as_str());
+        if !runs_in_guest && !self.is_last_trace(&resource) {
             self.forget_history(now, node, &resource, "plan", out);
         }
         StartOutcome::Done

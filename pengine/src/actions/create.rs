@@ -17,7 +17,7 @@ use crate::state::propagation::Propagation;
 
 /// Creates the probes, resource actions, fencing and shutdowns needed to reach the placement in
 /// `placed`.
-pub(crate) fn actions(placed: Placed) -> Planned {
+pub(crate) fn actions(placed: Placed, options: &crate::Options) -> Planned {
     let mut planned = Planned {
         placed,
         notifications: BTreeMap::new(),
@@ -32,7 +32,7 @@ pub(crate) fn actions(placed: Placed) -> Planned {
     for rsc in planned.cluster().top.clone() {
         planned.create(rsc);
     }
-    crate::actions::remote_order::all(&mut planned);
+    crate::actions::remote_order::all(&mut planned, options);
     crate::actions::fence_and_shutdown::all(&mut planned);
     planned
 }

@@ -27,7 +27,7 @@ enum ConnectionState {
 
 /// Orders every action on a remote or guest node relative to that node's connection resource. The
 /// most recently created action is handled first.
-pub(crate) fn all(planned: &mut Planned) {
+pub(crate) fn all(planned: &mut Planned, options: &crate::Options) {
     if planned.cluster().nodes.iter().all(|node| !node.remote) {
         return;
     }
@@ -44,7 +44,13 @@ pub(crate) fn all(planned: &mut Planned) {
             continue;
         }
         let Some(connection) = cluster[node].connection else { continue };
-        if book[action].task == task::START {
+        let is_start = book[action].task == task::START;
+        let is_trusted = options.trusts_live_connections
+            && cluster[connection].container.is_none()
+            && !cluster[connection].failed
+            && state(planned, node, connection) == ConnectionState::Alive;
+        let Placed { cluster, book, .. } = &mut planned.placed;
+        if is_start && !is_trusted {
             order_stop_after_connect(book, rsc, node, connection);
         }
         if let Some(container) = cluster[connection].container {
@@ -257,4 +263,50 @@ pub(crate) fn shutdown_lock(
 ) -> Option<String> {
     let lock = cluster[rsc].lock_node?;
     (action.node == Some(lock)).then(|| cluster[rsc].lock_time.to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::Options;
+
+    fn started(id: &str, agent: &str) -> String {
+        format!(
+            "<lrm_resource id='{id}' {agent}><lrm_rsc_op id='{id}_last_0' operation='start' \
+             operation_key='{id}_start_0' call-id='1' rc-code='0' op-status='0' interval='0' \
+             transition-key='1:1:0:u' transition-magic='0:0;1:1:0:u'/></lrm_resource>"
+        )
+    }
+
+    #[test]
+    fn a_moving_connection_forms_no_cycle_with_a_resource_that_is_active_twice() {
+        let remote = "class='ocf' provider='pacemaker' type='remote'";
+        let dummy = "class='ocf' provider='test' type='Dummy'";
+        let (far, web) = (started("far", remote), started("web", dummy));
+        let member = "in_ccm='true' crmd='online' join='member' expected='member'";
+        let state = |name: &str, kind: &str, history: &str| {
+            format!(
+                "<node_state id='{name}' uname='{name}' {kind}><lrm id='{name}'>\
+                 <lrm_resources>{history}</lrm_resources></lrm></node_state>"
+            )
+        };
+        let text = format!(
+            "<cib validate-with='none' have-quorum='1' dc-uuid='a'><configuration><crm_config>\
+             <cluster_property_set id='o'><nvpair id='f' name='stonith-enabled' value='false'/>\
+             <nvpair id='p' name='enable-startup-probes' value='false'/>\
+             </cluster_property_set></crm_config><nodes><node id='a' uname='a'/><node id='b' uname='b'/>\
+             </nodes><resources><primitive id='far' {remote}/><primitive id='web' {dummy}/></resources>\
+             <constraints><rsc_location id='k' rsc='far' node='b' score='100'/>\
+             <rsc_location id='l' rsc='web' node='far' score='100'/></constraints></configuration>\
+             <status>{}{}{}</status></cib>",
+            state("a", member, &far),
+            state("b", member, &web),
+            state("far", "remote_node='true' in_ccm='true'", &web)
+        );
+        let has_cycle = |options: &Options| {
+            let plan = crate::schedule(&cib::parse(&text).unwrap(), model::WallTime(0), options);
+            crate::check::cycle(&plan.graph).is_some()
+        };
+        assert!(has_cycle(&Options::default()));
+        assert!(!has_cycle(&Options::for_controller()));
+    }
 }

@@ -1,16 +1,20 @@
 //! Handles nodes that have left the configuration, such as a surplus replica of a bundle.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use cib::Element;
-use model::{NodeId, ResourceId};
+use model::{AgentAction, NodeId, ResourceId};
 
 use crate::core::controller::Controller;
 use crate::core::entry::{NodeRecord, RecordState};
+use crate::core::graph::{ActionId, GraphAction, TransitionGraph};
+use crate::core::in_flight::OperationKey;
 use crate::core::interface::{Effect, Now};
 use crate::core::scheduler_input::{history_mut, is_active};
 use crate::core::state::Remote;
 use crate::core::status::{self, RemoteMark, StatusChange};
+use crate::core::task::Task;
 
 impl Controller {
     /// Returns the resource that contains a guest node, if the node is no longer configured.
@@ -29,6 +33,41 @@ impl Controller {
                 && self.hides_resources(node)
                 && !self.has_mark(node, RemoteMark::Closed)
         })
+    }
+
+    /// Returns the promotions in bundles that must wait for the end of a surplus replica.
+    ///
+    /// The scheduler takes the resource in that replica for an unrelated orphan, so it orders no
+    /// promotion after its stop.
+    pub(in crate::core) fn held_for_replicas(&self, graph: &TransitionGraph) -> BTreeSet<ActionId> {
+        let is_gone = |container: &ResourceId| {
+            self.config.document().is_some_and(|all| all.find_id(container.as_str()).is_none())
+        };
+        let surplus: Vec<NodeId> = self
+            .remotes
+            .listed()
+            .filter(|(node, one)| {
+                self.former_container(one).is_some_and(is_gone) && !self.is_empty(*node)
+            })
+            .map(|(node, _)| node)
+            .collect();
+        let is_held = |action: &&GraphAction| {
+            let Some(key) = OperationKey::of_action(action) else { return false };
+            let may_run_it = |node: &NodeId| {
+                !self.members.is_responsive(*node)
+                    || is_active(self.status(), *node, key.resource.as_str())
+                    || self.in_flight.of(*node, &key.resource).next().is_some()
+            };
+            self.is_guest(key.node) && surplus.iter().any(may_run_it)
+        };
+        let promotions =
+            graph.actions.values().filter(|one| one.task == Task::Agent(AgentAction::Promote));
+        promotions.filter(is_held).map(|action| action.id).collect()
+    }
+
+    /// Returns `true` for a guest node or a replica of a bundle.
+    pub(in crate::core) fn is_guest(&self, node: NodeId) -> bool {
+        self.remotes.get(node).is_some_and(|remote| remote.container.is_some())
     }
 
     /// Names the container in the history of each removed guest's connection.

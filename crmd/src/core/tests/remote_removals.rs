@@ -1,6 +1,7 @@
 //! Tests that remove a remote node, or its history, while it runs resources.
 
 use super::remote_cluster::{Cluster, FAR, GUEST, WEB};
+use crate::core::attributes::Changed;
 use crate::core::interface::{Cleanup, Effect, Event};
 
 fn bundle(replicas: u8) -> String {
@@ -160,4 +161,22 @@ fn fewer_replicas_with_addresses_leave_the_others_running_in_the_end() {
     assert_eq!(cluster.sent_like("stop web on db-2").len(), 1, "{:?}", cluster.sent);
     assert_eq!(cluster.sent_like("start web").len() + 1, cluster.sent_like("stop web").len());
     assert_eq!(names(&cluster), ["db-0", "db-1"]);
+}
+
+#[test]
+fn no_replica_is_promoted_until_the_resource_in_a_surplus_one_has_stopped() {
+    let bundle = |replicas| bundle(replicas).replace("image='i'", "image='i' promoted-max='1'");
+    let mut cluster = Cluster::new(&[&bundle(3)], &[]);
+    cluster.slow.push("stop web on db-2");
+    cluster.configure(&[&bundle(2)], &[]);
+    let (name, value) = ("master-web".to_owned(), Some("5".to_owned()));
+    let score = Changed { node: cluster.id("db-0"), set: None, name, value };
+    cluster.world.handle(Event::Attribute(score));
+    cluster.run(1_000);
+    assert_eq!(cluster.sent_like("stop web"), ["stop web on db-2"]);
+    assert_eq!(cluster.sent_like("promote"), [""; 0]);
+    cluster.slow.clear();
+    cluster.run(1_000);
+    assert_eq!(cluster.sent_like("promote"), ["promote web on db-0"]);
+    assert_eq!(cluster.sent_like("start web"), [""; 0]);
 }
