@@ -86,7 +86,7 @@ impl NodeCore {
                 self.name_of(self.settings.me)
             )))
         } else if !self.view.quorate && !self.policy.ignores_quorum {
-            Some(LinkError::Unreachable("this partition has no quorum".to_owned()))
+            Some(self.quorum_error())
         } else {
             None
         };
@@ -96,6 +96,23 @@ impl NodeCore {
         let former = self.take_link(&name, out);
         self.remote_links.links.insert(name.clone(), RemoteLink::claiming(id, endpoint, former));
         self.dial(name, Dial::Claim, out);
+    }
+
+    /// Returns the error that ends an agent's attempts. A later one could succeed after the majority
+    /// has placed the connection elsewhere, and would displace it.
+    fn quorum_error(&self) -> LinkError {
+        LinkError::Rejected(format!("{} has lost the quorum", self.name_of(self.settings.me)))
+    }
+
+    /// Ends the attempts to take over remote nodes.
+    fn cancel_claims(&mut self, out: &mut Vec<Output>) {
+        let new = self.remote_links.links.iter().filter(|(_, link)| link.is_new());
+        let claims = new.filter_map(|(name, link)| Some((name.clone(), link.request()?)));
+        for (name, id) in claims.collect::<Vec<_>>() {
+            self.remote_links.links.remove(&name);
+            out.push(Output::Remote(RemoteOutput::Close { name }));
+            respond(id, Response::Failed(self.quorum_error()), out);
+        }
     }
 
     fn dial(&mut self, name: NodeName, dial: Dial, out: &mut Vec<Output>) {
@@ -295,6 +312,9 @@ impl NodeCore {
         };
         if terms != self.remote_terms {
             self.remote_terms = terms;
+            if !terms.may_start {
+                self.cancel_claims(out);
+            }
             for (name, _) in self.remote_links.links.iter().filter(|(_, link)| link.is_up()) {
                 self.send_terms(name, out);
             }

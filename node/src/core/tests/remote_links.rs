@@ -1,7 +1,8 @@
 //! Tests of a router's connections to remote nodes.
 
 use model::remote::{
-    Endpoint, FromRemote, Greeting, LinkError, Request, Session, ToRemote, WatchdogCommand,
+    Endpoint, FromRemote, Greeting, LinkError, Request, Response, Session, ToRemote,
+    WatchdogCommand,
 };
 use model::{BootId, ExecutorId, ExecutorReport, NodeId};
 
@@ -83,4 +84,19 @@ fn a_connected_remote_node_whose_executor_stops_responding_is_fenced() {
     assert!(cluster.fenced.is_empty(), "a restart of the executor may still help");
     cluster.run(130_000);
     assert_eq!(cluster.fenced, ["reboot far"]);
+}
+
+#[test]
+fn a_node_that_loses_the_quorum_ends_the_attempts_to_connect_for_good() {
+    let mut cluster = connecting();
+    cluster.view(&[ROUTER], false);
+    cluster.run(100);
+    assert!(cluster.core(ROUTER).remote_links.links.is_empty());
+    let endpoint = Endpoint { host: "far".to_owned(), port: 3121 };
+    let request = Request::Connect { name: "far".into(), endpoint };
+    let sent = outputs(&mut cluster, Input::Remote(RemoteInput::Request { id: 2, request }));
+    let [RemoteOutput::Respond { response: Response::Failed(error), .. }] = sent.as_slice() else {
+        panic!("{sent:?}");
+    };
+    assert!(matches!(error, LinkError::Rejected(_)), "{error}");
 }
