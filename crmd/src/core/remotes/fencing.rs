@@ -25,7 +25,7 @@ impl Controller {
         node: NodeId,
         out: &mut Vec<Effect>,
     ) -> Option<StartOutcome> {
-        self.remotes.get(node)?;
+        let is_listed = self.remotes.get(node)?.is_listed;
         if self.config.options().ignores_quorum() {
             // Resources may have started without a record.
             return None;
@@ -38,7 +38,9 @@ impl Controller {
         if records.any(NodeRecord::may_run) || self.view.members.contains_key(&node) {
             return None;
         }
-        self.mark_remote_off(now, node, out);
+        if is_listed {
+            self.mark_remote_off(now, node, out);
+        }
         Some(StartOutcome::Done)
     }
 

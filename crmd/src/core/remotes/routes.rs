@@ -7,8 +7,9 @@ use crate::core::entry::{NodeRecord, RecordState};
 use crate::core::graph::TransitionGraph;
 use crate::core::interface::{Effect, Now};
 use crate::core::link::{LinkState, RemoteNode};
-use crate::core::state::{Remote, Route, SHUTDOWN, Urgency};
+use crate::core::state::{Remote, Remotes, Route, SHUTDOWN, Urgency};
 use crate::core::status::{self, Presence, RemoteMark, StatusChange};
+use crate::core::task::Task;
 
 /// The incarnation of every remote node, which has no node daemon.
 const INCARNATION: Incarnation = Incarnation(1);
@@ -214,8 +215,12 @@ impl Controller {
 
     /// Replaces the names by which a plan identifies remote nodes with their IDs.
     pub(in crate::core) fn identify_remotes(&self, graph: &mut TransitionGraph) {
-        for uuid in graph.actions.values_mut().filter_map(|action| action.node_uuid.as_mut()) {
-            if let Some(node) = self.remotes.id(uuid) {
+        for action in graph.actions.values_mut() {
+            // The history of a forgotten node's connection can still cause a fencing.
+            let find = if action.task == Task::Fence { Remotes::any_id } else { Remotes::id };
+            if let Some(uuid) = &mut action.node_uuid
+                && let Some(node) = find(&self.remotes, uuid)
+            {
                 *uuid = node.to_string();
             }
         }

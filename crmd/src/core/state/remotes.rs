@@ -112,6 +112,11 @@ impl Remotes {
         self.ids.get(name).copied().filter(|id| self.get(*id).is_some_and(|one| one.is_listed))
     }
 
+    /// Like [`Self::id`], but also finds a node that is no longer listed.
+    pub(in crate::core) fn any_id(&self, name: &str) -> Option<NodeId> {
+        self.ids.get(name).copied()
+    }
+
     pub(in crate::core) fn get(&self, node: NodeId) -> Option<&Remote> {
         self.nodes.get(&node)
     }

@@ -180,3 +180,19 @@ fn no_replica_is_promoted_until_the_resource_in_a_surplus_one_has_stopped() {
     assert_eq!(cluster.sent_like("promote"), ["promote web on db-0"]);
     assert_eq!(cluster.sent_like("start web"), [""; 0]);
 }
+
+#[test]
+fn a_removed_node_that_is_fenced_before_its_router_blocks_no_later_plan() {
+    let mut cluster = Cluster::new(&[FAR, WEB], &[("web", "far"), ("far", "ser2")]);
+    cluster.fail_link("far");
+    cluster.configure(&[WEB], &[]);
+    cluster.lose("ser2");
+    cluster.run(1_000);
+    for node in ["far", "ser2"] {
+        assert!(cluster.wants_fencing(node), "{node}");
+        cluster.confirm_off(node);
+        cluster.run(1_000);
+    }
+    assert_eq!(cluster.sent_like("start web").len(), 1, "{:?}", cluster.sent);
+    assert_eq!(names(&cluster), [""; 0]);
+}
