@@ -15,7 +15,8 @@ fn authority(db: &Path) -> Vec<u8> {
     Tool::certutil(db).args(["-N", "--empty-password"]).run().unwrap();
     let noise = private_file(db, b"noise").unwrap();
     let args = ["-S", "-x", "-n", "CA", "-s", "CN=QNet CA", "-t", "CT,,", "-v", "1200", "-z"];
-    Tool::certutil(db).args(args).path(noise.path()).run().unwrap();
+    // The default serial number comes from the clock, so a signed certificate could get the same.
+    Tool::certutil(db).args(["-m", "1"]).args(args).path(noise.path()).run().unwrap();
     Tool::certutil(db).args(["-L", "-a", "-n", "CA"]).run().unwrap().stdout
 }
 
