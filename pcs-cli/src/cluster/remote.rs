@@ -132,7 +132,8 @@ fn remove(context: &mut Context, words: &[String], command: &'static str, kind: 
         context.call(|session| session.check_remote_removal(&nodes))?;
     }
     let hosts = context.call(|session| session.hosts_of_remote_nodes(&nodes, offline))?;
-    if !force {
+    // A name that matches several nodes is refused below, and must not empty any of them.
+    if !force && nodes.len() == 1 {
         context.call(|session| session.empty_remote_nodes(&nodes))?;
     }
     context.change(|env| remove(env, name, force))?;
