@@ -6,7 +6,7 @@ mod histories;
 use std::collections::BTreeMap;
 
 use crate::core::graph::{ActionKind, GraphAction, TransitionGraph};
-use crate::core::runner::{Limits, Runner, StartOutcome};
+use crate::core::runner::{Runner, StartOutcome};
 use crate::core::task::Task;
 use cib::Element;
 use model::{AgentAction, WallTime};
@@ -167,7 +167,7 @@ pub fn execute(
     let mut steps = Vec::new();
     let mut failed = false;
     let mut histories = Histories::default();
-    runner.fire_all(&Limits::default(), |action| {
+    runner.fire_all(|action| {
         let (lines, done) = act(action, document, &mut histories, failures, known, now);
         steps.extend(lines);
         failed |= !done;
@@ -351,6 +351,11 @@ fn record(history: histories::History<'_>, action: &GraphAction, result: &Operat
             values.extend(action.meta(name).map(|node| (name, node.to_owned())));
         }
     }
+    // The controller gives a pending operation an entry of its own, which the result replaces.
+    let pending = format!("{name}_{task}_0");
+    element.retain_children(|entry| {
+        entry.id() != Some(&pending) || !crate::core::history::is_pending(entry)
+    });
     for id in ids {
         // Add the history entry only if it is missing. An existing entry is updated in place.
         if !element.children().any(|entry| entry.id() == Some(id.as_str())) {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use model::operation::RequestDetails;
 use model::{
     AgentSpec, Authority, BootId, ExecStatus, ExecutorCommand, ExecutorId, ExecutorPolicy,
     ExecutorReport, Generation, OpRecord, Operation, OperationName, Term, WallTime,
@@ -233,6 +234,7 @@ fn to_operation(operation: proto::Operation) -> Result<Operation, MissingField> 
 
 fn from_record(record: OpRecord) -> proto::OpRecord {
     let pair = |(names, digest): (String, String)| proto::DigestPair { names, digest };
+    let (migrate_source, migrate_target) = record.request.migration.unzip();
     proto::OpRecord {
         resource: record.resource.to_string(),
         agent: Some(from_agent(record.agent)),
@@ -250,6 +252,9 @@ fn from_record(record: OpRecord) -> proto::OpRecord {
         restart: record.restart.map(pair),
         secure: record.secure.map(pair),
         origin: record.origin,
+        timeout_ms: record.request.timeout_ms,
+        migrate_source,
+        migrate_target,
     }
 }
 
@@ -272,6 +277,10 @@ fn to_record(record: proto::OpRecord) -> Result<OpRecord, MissingField> {
         restart: record.restart.map(pair),
         secure: record.secure.map(pair),
         origin: record.origin,
+        request: RequestDetails {
+            timeout_ms: record.timeout_ms,
+            migration: record.migrate_source.zip(record.migrate_target),
+        },
     })
 }
 
@@ -352,6 +361,10 @@ mod tests {
             restart: Some((" a ".to_owned(), "e".to_owned())),
             secure: None,
             origin: "executor".to_owned(),
+            request: RequestDetails {
+                timeout_ms: Some(9),
+                migration: Some(("a".into(), "b".into())),
+            },
         };
         for report in [
             ExecutorReport::History {

@@ -64,6 +64,13 @@ impl Operation {
         format!("{}_{}", self.resource, self.name())
     }
 
+    /// Returns the details that the records of this operation carry.
+    pub fn details(&self) -> RequestDetails {
+        let get = |name: &str| self.parameters.get(name).cloned();
+        let migration = get("CRM_meta_migrate_source").zip(get("CRM_meta_migrate_target"));
+        RequestDetails { timeout_ms: Some(self.timeout_ms), migration }
+    }
+
     /// Names the operation for the log, such as `start of web`.
     pub fn label(&self) -> String {
         label(&self.action, self.interval_ms, &self.resource)
@@ -140,6 +147,19 @@ pub struct OpRecord {
     pub secure: Option<(String, String)>,
     /// The daemon that wrote the record (`crm-debug-origin`).
     pub origin: String,
+    /// Details of the request. They are empty in the records of an earlier version.
+    #[serde(default)]
+    pub request: RequestDetails,
+}
+
+/// The parts of a request that a new DC needs in order to take over an operation.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RequestDetails {
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub timeout_ms: Option<u64>,
+    /// The source and the target, if the operation is a half of a live migration.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub migration: Option<(String, String)>,
 }
 
 impl OpRecord {
@@ -304,6 +324,7 @@ mod tests {
             restart: None,
             secure: None,
             origin: String::new(),
+            request: Default::default(),
         }
     }
 

@@ -55,6 +55,8 @@ pub enum Safeguard {
     RouterAsksMajority,
     /// A new DC starts nothing before it knows what runs on the remote nodes.
     AwaitRemoteNodes,
+    /// While an operation runs, no action of a newer plan begins on a related resource.
+    RelatedResourcesWait,
 }
 
 impl Safeguard {

@@ -41,7 +41,7 @@ pub use read::remote_names::{all_history_ids, history_ids, remote_nodes};
 pub use report::attribute_names::AttributeNames;
 pub use report::fence_devices::{FenceDevice, read as fence_devices, unfencing_digests};
 pub use report::values::read as values;
-pub use report::{agent_parameters, check, explain, parameter_digests, status};
+pub use report::{agent_parameters, check, explain, parameter_digests, relations, status};
 pub use state::properties::{ClusterOptions, cluster_options};
 
 use cib::Element;
@@ -75,11 +75,7 @@ fn decide(
     let constrained = constraints::apply::apply(unpacked);
     let placed = place::assign::place(constrained, record);
     let planned = actions::create::actions(placed, options);
-    let mut ordered = order::flags::relate(planned);
-    if options.waits_for_pending_starts {
-        order::pending_starts::keep_orderings(&mut ordered.planned.placed);
-    }
-    ordered
+    order::flags::relate(planned)
 }
 
 /// Computes an operation's `op-digest`, as recorded in its history, from its `<attributes>` in the

@@ -174,12 +174,15 @@ pub struct Wait {
     pub problem: Problem,
     /// The time at which the wait ends at the latest, or at which a failed step is retried.
     pub end_time: Option<Time>,
+    /// The resources whose next actions wait for this operation.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub waiting_resources: Vec<String>,
 }
 
 impl Wait {
     /// Creates an entry from the plain-text description that an older version sends.
     pub fn untyped(text: &str) -> Self {
-        Self { problem: untyped(text), end_time: None }
+        Self { problem: untyped(text), end_time: None, waiting_resources: Vec::new() }
     }
 
     /// Serializes the conditions that the DC is waiting for, to send them to another node. Older
@@ -290,7 +293,11 @@ mod tests {
     #[test]
     fn waits_travel_between_all_versions() {
         let problem = Problem { kind: ProblemKind::TransitionDelay, ..untyped("a \"delay\"") };
-        let waits = vec![Wait { problem, end_time: Some(Time::from_unix_secs(7)) }];
+        let waits = vec![Wait {
+            problem,
+            end_time: Some(Time::from_unix_secs(7)),
+            waiting_resources: vec!["db".to_owned()],
+        }];
         assert_eq!(Wait::list_from_xml(&Wait::list_to_xml(&waits)), Some(waits));
         let earlier = Wait::list_from_xml(r#"<waiting><obstacle text="x"/></waiting>"#);
         assert_eq!(earlier, Some(vec![Wait::untyped("x")]));

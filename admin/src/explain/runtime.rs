@@ -78,7 +78,11 @@ impl ExplainReport {
             ProblemKind::Other => {
                 !self.fencing.is_empty() || self.involved().any(|id| mentions(message, id))
             }
-            _ => is_own_node || self.is_subject(subject),
+            _ => {
+                is_own_node
+                    || self.is_subject(subject)
+                    || self.involved().any(|id| wait.waiting_resources.iter().any(|one| one == id))
+            }
         }
     }
 

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use crmd::core::journal::{
-    CONFIGURATION_CHANGED, JournalEvent, PlannedAction, base_id, list_within,
+    CONFIGURATION_CHANGED, CONTINUED, JournalEvent, PlannedAction, base_id, list_within,
 };
 
 use super::entry::{Cause, Entry};
@@ -29,6 +29,10 @@ struct Plans<'a> {
     triggers: Vec<usize>,
     /// The last plan and its triggers.
     last: Option<(usize, Vec<usize>)>,
+    /// The plans whose unfinished actions the next plan may repeat.
+    unfinished: Vec<usize>,
+    /// The triggers of the plans that have left actions to a later one.
+    postponed: Vec<usize>,
     /// The planned actions that have no result yet, each with the last plan that contained it and
     /// with its cause.
     open: BTreeMap<ActionKey, (usize, Cause)>,
@@ -89,6 +93,18 @@ impl Plans<'_> {
     fn add(&mut self, entries: &[Entry], plan: usize, reasons: &[String], actions: &[String]) {
         let (previous, mut earlier) = self.last.take().unzip();
         let mut triggers = std::mem::take(&mut self.triggers);
+        if reasons.iter().any(|reason| reason == CONTINUED) {
+            let new: Vec<_> =
+                earlier.iter().flatten().filter(|at| !self.postponed.contains(at)).collect();
+            self.postponed.extend(new);
+            if reasons.len() == 1 {
+                triggers.splice(..0, self.postponed.iter().copied());
+            }
+        } else {
+            self.unfinished.clear();
+            self.postponed.clear();
+        }
+        self.unfinished.extend(previous);
         if triggers.is_empty() && reasons.iter().any(|reason| reason == CONFIGURATION_CHANGED) {
             // This plan is due to a configuration change, but none was recorded since the previous
             // plan. The change arrived while that plan was being computed, so take it from that
@@ -98,7 +114,7 @@ impl Plans<'_> {
         }
         for action in actions.iter().filter_map(|action| PlannedAction::parse(action)) {
             let key = (action.name.to_owned(), action.resource.to_owned(), action.node.to_owned());
-            let repeated = self.open.remove(&key).filter(|(by, _)| Some(*by) == previous);
+            let repeated = self.open.remove(&key).filter(|(by, _)| self.unfinished.contains(by));
             let cause = repeated.map(|(_, cause)| cause);
             let cause = cause.or_else(|| choose(entries, plan, &triggers, &key, self.scope));
             self.open.extend(cause.map(|cause| (key, (plan, cause))));

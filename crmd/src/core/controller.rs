@@ -9,7 +9,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cib::Element;
-use model::{Authority, ExecutorCommand, ExecutorReport, Monotonic, NodeId, NodeName, View};
+use model::{
+    Authority, ExecutorCommand, ExecutorReport, Monotonic, NodeId, NodeName, ResourceId, View,
+};
 
 use super::attributes::{Changed, SetAttribute};
 use super::entry::{NodeRecord, RecordState, Watchdog};
@@ -18,9 +20,10 @@ use super::interface::{Duty, Effect, Event, Identity, Now, RequiredEntry};
 use super::journal::{CONFIGURATION_CHANGED, JournalEntry, JournalEvent};
 use super::state::{
     Configuration, Fencings, LockHolders, Mandate, Members, NodeAttributes, Planning, Quarantines,
-    Records, Remotes, Reunion, SHUTDOWN, StatusSection, Transition, Urgency,
+    Records, Remotes, Reunion, SHUTDOWN, StatusSection, Urgency,
 };
 use super::status::{StatusChange, StatusUpdate};
+use super::transitions::Transitions;
 use super::unresponsive::Treatment;
 use super::waiting::{self, Waiting};
 
@@ -56,7 +59,10 @@ pub struct Controller {
     pub(super) section: StatusSection,
     pub(super) members: Members,
     pub(super) planning: Planning,
-    pub(super) transition: Option<Transition>,
+    pub(super) transitions: Transitions,
+    /// The histories to delete when the migration of their resource has ended, each with the name
+    /// of the request.
+    pub(super) postponed_cleanups: BTreeMap<(NodeId, ResourceId), &'static str>,
     pub(super) in_flight: Operations,
     pub(super) fencings: Fencings,
     /// The nodes that are currently being fenced by the fencer of any member.
@@ -94,7 +100,8 @@ impl Controller {
             section: StatusSection::default(),
             members: Members::default(),
             planning: Planning::default(),
-            transition: None,
+            transitions: Transitions::default(),
+            postponed_cleanups: BTreeMap::new(),
             in_flight: Operations::default(),
             fencings: Fencings::default(),
             being_fenced: BTreeSet::new(),
@@ -128,7 +135,7 @@ impl Controller {
             Event::Status(update) => self.apply_status_update(now, &update, out),
             Event::SnapshotWanted { node } => {
                 if self.duty() != Duty::Member {
-                    out.push(Effect::Snapshot { node, update: self.snapshot() });
+                    self.send_snapshot(node, out);
                 }
             }
             Event::Executor { node, report } => self.handle_executor_report(now, node, report, out),
@@ -190,8 +197,13 @@ impl Controller {
         self.mark_arbitrators(now, out);
         self.release_arbitrators(now, out);
         self.request_config_updates(now, out);
+        self.advance_transitions(now, out);
+        self.resume_cleanups(now, out);
         self.ask_for_plan(now, out);
-        self.advance_transition(now, out);
+        self.withdraw_aborted(out);
+        if self.is_idle() {
+            out.extend(self.section.take_correction().map(Effect::Status));
+        }
     }
 
     /// Returns the time at which the next `Tick` is needed.
@@ -222,6 +234,11 @@ impl Controller {
         self.section.snapshot()
     }
 
+    pub(super) fn send_snapshot(&mut self, node: NodeId, out: &mut Vec<Effect>) {
+        self.section.note_divergence();
+        out.push(Effect::Snapshot { node, update: self.snapshot() });
+    }
+
     /// Returns this node's current role.
     pub fn duty(&self) -> Duty {
         self.mandate.duty()
@@ -230,7 +247,7 @@ impl Controller {
     /// Returns `true` if no scheduler run, transition, operation or fencing is in progress or
     /// pending, and no watchdog is about to allow resources to start.
     pub fn is_idle(&self) -> bool {
-        self.transition.is_none()
+        self.transitions.is_idle()
             && (self.watchdog_due.is_none() || self.has_watchdog_property())
             && self.in_flight.is_empty()
             && self.fencings.is_idle()
@@ -460,7 +477,11 @@ impl Controller {
     }
 
     fn config_changed(&mut self, now: Now, config: Arc<Element>) {
+        let was_in_maintenance = self.config.options().maintenance;
         if self.config.replace(config, now.wall) {
+            if self.config.options().maintenance && !was_in_maintenance {
+                self.planning.discard_pending_plan();
+            }
             self.want_plan(now, Urgency::Soon, CONFIGURATION_CHANGED.to_owned());
         }
     }

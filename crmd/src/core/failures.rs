@@ -37,6 +37,21 @@ impl Controller {
         calls.fold(0, i64::max) + 1
     }
 
+    /// Makes a failure that the controller generates the newest entry of its history.
+    ///
+    /// The next call ID may be that of the stop, which could then pass for the older entry. With
+    /// equal call IDs, the scheduler compares the times.
+    pub(super) fn date_after_history(&self, node: NodeId, record: &mut OpRecord) {
+        let history = self.resource_history(node, &record.resource);
+        let highest = |name: &str| {
+            let entries = history.into_iter().flat_map(Element::children);
+            entries.filter_map(|entry| entry.get(name)?.parse::<i64>().ok()).max().unwrap_or(0)
+        };
+        let after = model::WallTime::from_secs(highest("last-rc-change").saturating_add(1));
+        record.call_id = highest("call-id");
+        record.last_rc_change = record.last_rc_change.max(after);
+    }
+
     pub(super) fn last_failure(&self, node: NodeId, resource: &ResourceId) -> Option<&Element> {
         last_failure_in(self.resource_history(node, resource)?)
     }
@@ -113,7 +128,7 @@ impl Controller {
     fn is_fatal(&self, record: &OpRecord) -> bool {
         let action = &record.action;
         let head = |name: &str| {
-            let head = self.transition.as_ref().map(|t| &t.runner.graph().head);
+            let head = self.transitions.runners().last().map(|runner| &runner.graph().head);
             head.and_then(|head| head.get(name)).map(|value| value == "INFINITY")
         };
         // A connection stays where it is if its target cannot connect, and would be moved again.
@@ -179,7 +194,7 @@ impl Controller {
 
     /// Returns `true` if a resource is active or migrating on `node` as the connection or the
     /// container of a connected remote node.
-    fn carries_remote_node(&self, node: NodeId, resource: &ResourceId) -> bool {
+    pub(super) fn carries_remote_node(&self, node: NodeId, resource: &ResourceId) -> bool {
         let is_carried = self.remotes.listed().any(|(id, remote)| {
             self.view.members.contains_key(&id)
                 && (remote.name.as_str() == resource.as_str()
@@ -229,18 +244,23 @@ impl Controller {
     }
 
     /// Deletes a resource's history on one node from the status section and the executor, so that
-    /// it is probed again.
-    fn forget_history(
+    /// it is probed again. Returns `false` if that is impossible or must wait.
+    pub(super) fn forget_history(
         &mut self,
         now: Now,
         node: NodeId,
         resource: &ResourceId,
-        by: &str,
+        by: &'static str,
         out: &mut Vec<Effect>,
-    ) {
+    ) -> bool {
         if self.shows_left_running(node) {
-            return; // no probe can follow while the node is away
+            return false; // no probe can follow while the node is away
         }
+        if self.has_running_migration(now, resource) {
+            self.postponed_cleanups.insert((node, resource.clone()), by);
+            return false;
+        }
+        let target = self.migration_target(node, resource);
         self.emit(StatusChange::ForgetResource { node, resource: resource.clone() }, out);
         self.end_recurring(node, resource);
         if self.members.get(node).is_some() {
@@ -252,6 +272,11 @@ impl Controller {
             });
         }
         self.journal_cleared(now, node, resource.clone(), by, out);
+        // Only the deleted history showed that the resource may have arrived on the target.
+        if let Some(target) = target.filter(|target| !self.carries_remote_node(*target, resource)) {
+            self.forget_history(now, target, resource, by, out);
+        }
+        true
     }
 
     fn journal_cleared(
@@ -297,6 +322,7 @@ impl Controller {
             cleared.insert(resource);
         }
         if !cleared.is_empty() {
+            self.planning.discard_pending_plan();
             let names: Vec<&str> = cleared.iter().map(ResourceId::as_str).take(5).collect();
             self.want_plan(now, Urgency::Soon, format!("{by} of {}", names.join(", ")));
         }
@@ -397,6 +423,7 @@ impl Controller {
             restart: None,
             secure: None,
             origin: "controld_fail_resource".to_owned(),
+            request: Default::default(),
         })
     }
 }

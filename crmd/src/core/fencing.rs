@@ -10,7 +10,7 @@ use model::{BootId, NodeId, Safeguard};
 
 use super::controller::Controller;
 use super::entry::{NodeRecord, RecordState};
-use super::graph::{ActionKind, GraphAction};
+use super::graph::{ActionKind, ActionRef, GraphAction, TransitionGraph};
 use super::in_flight::executing_node;
 use super::interface::{Duty, Effect, Now};
 use super::journal::JournalEvent;
@@ -33,6 +33,7 @@ impl Controller {
     pub(super) fn begin_fencing(
         &mut self,
         now: Now,
+        reference: ActionRef,
         action: &GraphAction,
         out: &mut Vec<Effect>,
     ) -> StartOutcome {
@@ -60,7 +61,7 @@ impl Controller {
         if let Some(under_way) = self.fencings.get_mut(node, boot, ends_boot) {
             // Wait for the fencing that is already in progress. It must target the same boot,
             // because fencing an earlier boot proves nothing about this one.
-            under_way.action = Some(action.id);
+            under_way.action = Some(reference);
             return StartOutcome::InFlight;
         }
         let mut attributes = Vec::new();
@@ -70,7 +71,7 @@ impl Controller {
                 attributes.extend(action.meta(name).map(|digest| (attribute, digest.to_owned())));
             }
         }
-        let (since, action_id) = (now.monotonic, Some(action.id));
+        let (since, action_id) = (now.monotonic, Some(reference));
         let under_way = PendingFencing { boot, ends_boot, since, action: action_id, attributes };
         self.fencings.begin(node, under_way);
         let delay = action.meta("priority-fencing-delay").and_then(|text| text.parse::<u64>().ok());
@@ -205,6 +206,9 @@ impl Controller {
             // A device that only cuts off storage leaves the guests running.
             self.end_guests_of(now, node, out);
         }
+        if !self.members.is_responsive(node) || self.remotes.contains(node) {
+            self.fail_migrations_from(now, node, out);
+        }
         if self.remotes.contains(node) && (!is_here || self.view.has_boot(node, record.boot)) {
             self.mark_remote_off(now, node, out);
         } else if !is_here {
@@ -242,10 +246,7 @@ impl Controller {
     /// `false`. Returns `false` if the transition is not waiting for one.
     fn confirm_fencing(&mut self, node: NodeId, ends_boot: bool) -> bool {
         let Some(under_way) = self.fencings.end(node, ends_boot) else { return false };
-        let Some((transition, action)) = self.transition.as_mut().zip(under_way.action) else {
-            return false;
-        };
-        transition.runner.confirm(action)
+        self.transitions.finish(under_way.action, true)
     }
 
     /// Handles a failed fencing. Dependent actions do not run, and the scheduler runs again after a
@@ -279,11 +280,12 @@ impl Controller {
 
     /// Cancels the fencings that the new transition does not contain. A fencing that a device has
     /// already started runs to completion, and its result still counts.
-    pub(super) fn forget_needless_fencings(&mut self, out: &mut Vec<Effect>) {
-        let Some(transition) = &self.transition else { return };
-        let mut wanted: BTreeSet<NodeId> = transition
-            .runner
-            .graph()
+    pub(super) fn forget_needless_fencings(
+        &mut self,
+        graph: &TransitionGraph,
+        out: &mut Vec<Effect>,
+    ) {
+        let mut wanted: BTreeSet<NodeId> = graph
             .actions
             .values()
             .filter(|action| action.task == Task::Fence && action.kind == ActionKind::Cluster)

@@ -2,15 +2,23 @@
 //!
 //! It is parsed from the scheduler's XML output.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Element;
+use model::AgentAction;
 
 use super::task::Task;
 
 /// The ID of an action, unique within its graph.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ActionId(pub u64);
+
+/// An action of one of the transitions in progress.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct ActionRef {
+    pub(super) transition: u64,
+    pub(super) id: ActionId,
+}
 
 /// The kind of an action, which determines the component that executes it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -69,6 +77,26 @@ impl GraphAction {
     /// Returns the attribute `CRM_meta_{name}`. Dashes in `name` are converted to underscores.
     pub fn meta(&self, name: &str) -> Option<&str> {
         self.attributes.get(&format!("CRM_meta_{}", name.replace('-', "_"))).map(String::as_str)
+    }
+
+    /// Returns the ID of the action's resource without an instance number.
+    pub fn base_id(&self) -> Option<&str> {
+        self.resource.as_ref()?.id.split(':').next()
+    }
+
+    /// Returns `true` if an executor runs `action` for this.
+    pub fn runs(&self, action: &AgentAction) -> bool {
+        self.kind == ActionKind::Resource && matches!(&self.task, Task::Agent(own) if own == action)
+    }
+
+    /// Returns `true` for the fencing of a node or a guest, but not for an unfencing.
+    pub fn is_fencing(&self) -> bool {
+        self.task == Task::Fence && self.meta("stonith_action") != Some("on")
+    }
+
+    /// Returns the source and the target if the action is a half of a live migration.
+    pub fn migration(&self) -> Option<(&str, &str)> {
+        Some((self.meta("migrate_source")?, self.meta("migrate_target")?))
     }
 
     /// Returns the timeout in milliseconds, or 0 if none is set.
@@ -146,6 +174,22 @@ impl TransitionGraph {
             graph.synapses.push(synapse);
         }
         Ok(graph)
+    }
+
+    /// Returns the actions in `open` and all actions that precede them.
+    pub fn with_inputs(&self, mut open: Vec<ActionId>) -> BTreeSet<ActionId> {
+        let inputs: BTreeMap<ActionId, &[ActionId]> = self
+            .synapses
+            .iter()
+            .flat_map(|synapse| synapse.actions.iter().map(|id| (*id, synapse.inputs.as_slice())))
+            .collect();
+        let mut found = BTreeSet::new();
+        while let Some(id) = open.pop() {
+            if found.insert(id) {
+                open.extend(inputs.get(&id).copied().unwrap_or_default());
+            }
+        }
+        found
     }
 
     /// Returns a numeric attribute of the root element, such as `batch-limit`.

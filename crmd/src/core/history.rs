@@ -18,12 +18,21 @@ pub fn counts_as_failure(record: &OpRecord) -> bool {
     record.is_unexpected() && !is_probe(record) && record.action != AgentAction::Notify
 }
 
-/// Returns `true` if an action must be recorded in the history while it is pending, because it may
-/// start or promote the resource. For other actions, the existing history entries remain valid
-/// until the result arrives.
+/// Returns `true` if an action is recorded in the history while it is pending, because it changes
+/// the resource's role or place.
 pub fn pending_matters(action: &AgentAction) -> bool {
-    use AgentAction::{MigrateFrom, MigrateTo, Promote, Start};
-    matches!(action, Start | Promote | MigrateTo | MigrateFrom)
+    use AgentAction::{Demote, MigrateFrom, MigrateTo, Promote, Start, Stop};
+    matches!(action, Start | Stop | Promote | Demote | MigrateTo | MigrateFrom)
+}
+
+/// Returns `true` for both halves of a live migration.
+pub(super) fn is_migration(action: &AgentAction) -> bool {
+    matches!(action, AgentAction::MigrateTo | AgentAction::MigrateFrom)
+}
+
+/// Returns `true` for the history entry of an operation that has not ended.
+pub fn is_pending(entry: &Element) -> bool {
+    entry.get("op-status") == Some("-1")
 }
 
 /// Returns the IDs of the history entries that store this result. The list is empty for actions
@@ -45,7 +54,10 @@ pub fn entry_ids(record: &OpRecord) -> Vec<String> {
         }
         return ids;
     }
-    vec![if record.interval_ms > 0 { record.key() } else { last() }]
+    // A pending operation has an entry of its own, because the last result still holds if the
+    // operation is withdrawn or its node is lost.
+    let has_own_entry = record.interval_ms > 0 || record.status == ExecStatus::Pending;
+    vec![if has_own_entry { record.key() } else { last() }]
 }
 
 /// Builds an `lrm_rsc_op` element.
@@ -80,7 +92,7 @@ pub fn entry(
         .with("last-rc-change", record.last_rc_change.secs().to_string())
         .with("exec-time", number(record.exec_time_ms))
         .with("queue-time", number(record.queue_time_ms));
-    if let Some((source, target)) = migration {
+    if let Some((source, target)) = migration.or(record.request.migration.as_ref()) {
         entry.set("migrate_source", source.as_str());
         entry.set("migrate_target", target.as_str());
     }
@@ -109,6 +121,9 @@ pub fn merge_record(
     migration: Option<&(String, String)>,
     replayed: bool,
 ) {
+    if record.status != ExecStatus::Pending {
+        resource.retain_children(|old| !is_ended_by(old, record));
+    }
     if record.status == ExecStatus::Cancelled {
         forget_operation(resource, &record.resource, &record.name());
         return;
@@ -118,7 +133,7 @@ pub fn merge_record(
     }
     for id in entry_ids(record) {
         let older = resource.children().find(|old| old.id() == Some(&id));
-        if !replayed && older.is_some_and(|old| must_keep_entry(old, record)) {
+        if !replayed && older.is_some_and(|old| (0..call_id(old)).contains(&record.call_id)) {
             continue;
         }
         let new = entry(&id, record, node, migration);
@@ -127,10 +142,24 @@ pub fn merge_record(
             None => resource.push(new),
         }
     }
-    // A successful stop ends all recurring operations.
-    if record.action == AgentAction::Stop && !record.is_unexpected() {
-        resource.retain_children(|old| entry_interval(old).is_none_or(|interval| interval == 0));
+}
+
+/// Returns `true` if `entry` is the pending entry of the operation that `result` ends, or belongs
+/// to a recurring operation that the executor has cancelled for it.
+fn is_ended_by(entry: &Element, result: &OpRecord) -> bool {
+    if is_pending(entry) {
+        return entry.get("transition-key") == Some(&result.transition_key)
+            && entry.get("operation") == Some(result.action.name());
     }
+    result.name().cancels_recurring()
+        && result.action != AgentAction::ReportedFailure
+        && entry_interval(entry).is_some_and(|interval| interval > 0)
+        && call_id(entry) < result.call_id
+}
+
+/// Returns the call ID of a history entry, or -1 if it has none.
+pub(super) fn call_id(entry: &Element) -> i64 {
+    entry.get("call-id").and_then(|number| number.parse().ok()).unwrap_or(-1)
 }
 
 /// Returns the content index of the first child element that matches the predicate.
@@ -152,19 +181,6 @@ pub(super) fn find_mut(
         Content::Element(child) => Some(Arc::make_mut(child)),
         Content::Text(_) | Content::Comment(_) => None,
     }
-}
-
-/// Returns `true` if the result `new` must not replace the history entry `old`. That is the case if
-/// `old` has a higher call ID, or if `old` is pending and `new` is the result of a different
-/// operation.
-fn must_keep_entry(old: &Element, new: &OpRecord) -> bool {
-    let call_id: i64 = old.get("call-id").and_then(|n| n.parse().ok()).unwrap_or(-1);
-    let pending = old.get("op-status") == Some("-1");
-    if pending {
-        return new.status != ExecStatus::Pending
-            && old.get("transition-key") != Some(&new.transition_key);
-    }
-    new.call_id >= 0 && call_id > new.call_id
 }
 
 /// Returns an entry's interval in milliseconds, or `None` for the last-failure entry.
@@ -252,7 +268,10 @@ mod tests {
         start.transition_key = "5:2:0:uuid".into();
         merge_record(&mut history, &start, "ser1", None, false);
         merge_record(&mut history, &record("web", "stop", 0, 0, 3), "ser1", None, false);
-        assert_eq!(ids(&history), [("web_last_0".to_owned(), "start:193".to_owned())]);
+        assert_eq!(
+            ids(&history),
+            [("web_start_0".into(), "start:193".into()), ("web_last_0".into(), "stop:0".into())]
+        );
         let mut done = record("web", "start", 0, 0, 4);
         done.transition_key = "5:2:0:uuid".into();
         merge_record(&mut history, &done, "ser1", None, false);
@@ -273,6 +292,9 @@ mod tests {
         merge_record(&mut history, &record("web", "start", 0, 0, 4), "ser1", None, false);
         let mut stop = record("web", "stop", 0, 193, -1);
         stop.status = ExecStatus::Pending;
+        merge_record(&mut history, &stop, "ser1", None, false);
+        assert_eq!(ids(&history)[1], ("web_stop_0".to_owned(), "stop:193".to_owned()));
+        stop.status = ExecStatus::Cancelled;
         merge_record(&mut history, &stop, "ser1", None, false);
         assert_eq!(ids(&history), [("web_last_0".to_owned(), "start:0".to_owned())]);
     }

@@ -1,15 +1,17 @@
 //! Tracks the operations in flight, whether this controller sent them or an executor reported them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::ops::Deref;
 
+use model::operation::RequestDetails;
 use model::{
     AgentAction, ExecStatus, Monotonic, NodeId, OcfCode, OpRecord, Operation, OperationName,
     ResourceId,
 };
 
-use super::graph::{ActionId, ActionKind, GraphAction, TransitionGraph};
+use super::graph::{ActionKind, ActionRef, GraphAction, TransitionGraph};
 use super::interface::Now;
+use super::relations::Relations;
 use super::task::Task;
 
 /// The key of an operation in flight. An operation and its cancellation have separate keys.
@@ -69,15 +71,15 @@ impl OperationKey {
         self.operation.interval_ms == 0 && !self.is_cancellation
     }
 
+    /// Returns `true` for an operation that is neither a check nor a notification.
+    pub(super) fn changes_state(&self) -> bool {
+        self.runs_once() && self.operation.cancels_recurring()
+    }
+
     /// Returns `true` if the key belongs to this node and resource.
     pub(super) fn is_for(&self, node: NodeId, resource: &ResourceId) -> bool {
         self.node == node && self.resource == *resource
     }
-}
-
-/// Returns the keys of all executor operations in a graph.
-pub(super) fn planned_operations(graph: &TransitionGraph) -> BTreeSet<OperationKey> {
-    graph.actions.values().filter_map(OperationKey::of_action).collect()
 }
 
 /// Returns the target node of a graph action.
@@ -89,8 +91,8 @@ pub(super) fn executing_node(action: &GraphAction) -> Option<NodeId> {
 #[derive(Clone, Debug)]
 pub(super) struct InFlight {
     pub(super) transition_key: String,
-    /// The action of the current transition that is waiting for this operation's result.
-    pub(super) action: Option<ActionId>,
+    /// The action of a transition that is waiting for this operation's result.
+    pub(super) action: Option<ActionRef>,
     /// The sequence number of the command that sent the operation to the executor. `None` if the
     /// operation has not been sent yet, or if this controller only knows of it from an executor's
     /// report.
@@ -101,21 +103,28 @@ pub(super) struct InFlight {
     /// The request for the executor. `None` for a cancellation, or if this controller only knows of
     /// the operation from an executor's report.
     pub(super) operation: Option<Box<Operation>>,
-    /// `true` if the operation was sent with parameters that may differ from those that the current
-    /// plan requires.
-    pub(super) outdated: bool,
-    /// `true` if a later operation is queued for the same resource. In that case, this operation's
-    /// result must not complete an action of a new plan.
-    pub(super) followed: bool,
-    /// The pending entry in the status section, if there is one.
-    pub(super) pending_entry: Option<Box<OpRecord>>,
-    /// `true` if the executor was told not to start the operation.
-    pub(super) withdrawn: bool,
+    pub(super) details: RequestDetails,
+    /// The end of the operation's `start-delay`.
+    pub(super) begins_at: Monotonic,
+    /// The relations in the configuration for which the operation was planned.
+    pub(super) relations: Relations,
+    pub(super) withdrawal: Withdrawal,
+}
+
+/// The effect of an abort on an operation that is still queued in its executor.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Withdrawal {
+    /// The next abort withdraws the operation.
+    Possible,
+    /// The executor was told not to begin the operation.
+    Requested,
+    /// The operation runs in any case.
+    Excluded,
 }
 
 impl InFlight {
     /// Creates an entry with only a transition key and the time it was first seen.
-    pub(super) fn new(transition_key: String, since: Monotonic) -> Self {
+    pub(super) fn new(transition_key: String, since: Monotonic, relations: Relations) -> Self {
         Self {
             transition_key,
             action: None,
@@ -123,10 +132,10 @@ impl InFlight {
             deadline: None,
             since,
             operation: None,
-            outdated: false,
-            followed: false,
-            pending_entry: None,
-            withdrawn: false,
+            details: RequestDetails::default(),
+            begins_at: since,
+            relations,
+            withdrawal: Withdrawal::Excluded,
         }
     }
 
@@ -135,16 +144,15 @@ impl InFlight {
         self.operation.is_some() && self.sequence.is_none()
     }
 
-    /// Returns `true` if the operation was reported by an executor and not sent by this controller.
-    pub(super) fn is_adopted(&self) -> bool {
-        self.operation.is_none() && self.sequence.is_none()
+    /// Returns the source and target nodes if the operation is part of a live migration.
+    pub(super) fn migration(&self) -> Option<(&str, &str)> {
+        self.details.migration.as_ref().map(|(source, target)| (source.as_str(), target.as_str()))
     }
 
-    /// Returns the source and target nodes if the operation is part of a live migration.
-    pub(super) fn migration(&self) -> Option<(String, String)> {
-        let parameters = &self.operation.as_ref()?.parameters;
-        let get = |name: &str| parameters.get(name).cloned();
-        Some((get("CRM_meta_migrate_source")?, get("CRM_meta_migrate_target")?))
+    /// Returns the time from the request to the timeout, if it is known.
+    pub(super) fn limit_ms(&self) -> Option<u64> {
+        let delay_ms = self.operation.as_ref().map_or(0, |sent| sent.start_delay_ms);
+        self.details.timeout_ms.map(|timeout_ms| timeout_ms.saturating_add(delay_ms))
     }
 
     /// Returns `true` if the operation has the same parameters as `action`.
@@ -166,6 +174,9 @@ pub(super) struct Operations {
     /// No operation has a deadline before this time, so the search for overdue operations is
     /// skipped until then.
     no_deadline_before: Option<Monotonic>,
+    /// The end of the `start-delay` of withdrawn operations. A repeated request does not begin the
+    /// delay again, or frequent changes would postpone the operation forever.
+    delays: BTreeMap<OperationKey, Monotonic>,
 }
 
 impl Deref for Operations {
@@ -195,6 +206,26 @@ impl Operations {
         taken
     }
 
+    /// Removes an operation that did not begin.
+    pub(super) fn remove_withdrawn(&mut self, key: &OperationKey) -> Option<InFlight> {
+        let one = self.all.remove(key)?;
+        if one.begins_at > one.since {
+            self.delays.insert(key.clone(), one.begins_at);
+        }
+        Some(one)
+    }
+
+    /// Returns the part of `delay_ms` that no withdrawn request for this operation has waited.
+    pub(super) fn take_delay(&mut self, now: Monotonic, key: &OperationKey, delay_ms: u64) -> u64 {
+        self.delays.remove(key).map_or(delay_ms, |end| end.since(now).min(delay_ms))
+    }
+
+    /// Forgets the delays of the withdrawn operations that a new plan does not contain.
+    pub(super) fn keep_delays_of(&mut self, graph: &TransitionGraph) {
+        let planned = || graph.actions.values().filter_map(OperationKey::of_action);
+        self.delays.retain(|key, _| planned().any(|one| one == *key));
+    }
+
     pub(super) fn clear(&mut self) {
         *self = Self::default();
     }
@@ -202,11 +233,6 @@ impl Operations {
     /// Returns a mutable reference to an operation. The caller must not change its deadline.
     pub(super) fn get_mut(&mut self, key: &OperationKey) -> Option<&mut InFlight> {
         self.all.get_mut(key)
-    }
-
-    /// Returns mutable references to all operations. The caller must not change their deadlines.
-    pub(super) fn values_mut(&mut self) -> impl Iterator<Item = &mut InFlight> {
-        self.all.values_mut()
     }
 
     pub(super) fn retain(&mut self, keep: impl FnMut(&OperationKey, &mut InFlight) -> bool) {
@@ -221,14 +247,6 @@ impl Operations {
     ) -> impl Iterator<Item = (&OperationKey, &InFlight)> {
         let from = OperationKey::first(node, resource.clone());
         self.all.range(from..).take_while(move |(key, _)| key.is_for(node, resource))
-    }
-
-    /// Records that a newer operation follows each operation that is in flight for `resource` on
-    /// `node`.
-    pub(super) fn note_followed(&mut self, node: NodeId, resource: &ResourceId) {
-        let from = OperationKey::first(node, resource.clone());
-        let all = self.all.range_mut(from..).take_while(|(key, _)| key.is_for(node, resource));
-        all.for_each(|(_, earlier)| earlier.followed = true);
     }
 
     /// Returns the overdue operations and moves their deadlines to `more_ms` from now.
@@ -281,6 +299,7 @@ pub(super) fn pending_record(now: Now, operation: &Operation) -> OpRecord {
         restart: None,
         secure: None,
         origin: "controld_record_pending_op".to_owned(),
+        request: operation.details(),
     }
 }
 
@@ -296,7 +315,7 @@ mod tests {
 
     fn under_way(deadline: Option<u64>) -> InFlight {
         let deadline = deadline.map(Monotonic);
-        InFlight { deadline, ..InFlight::new(String::new(), Monotonic(0)) }
+        InFlight { deadline, ..InFlight::new(String::new(), Monotonic(0), Relations::default()) }
     }
 
     #[test]
@@ -320,8 +339,6 @@ mod tests {
         }
         let found: Vec<_> = operations.of(NodeId(2), &"b".into()).map(|(key, _)| key).collect();
         assert_eq!(found, own.iter().collect::<Vec<_>>());
-        operations.note_followed(NodeId(2), &"b".into());
-        assert_eq!(operations.values().filter(|o| o.followed).count(), own.len());
     }
 
     #[test]

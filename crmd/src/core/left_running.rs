@@ -158,6 +158,7 @@ impl Controller {
             restart: None,
             secure: None,
             origin: "left_running".to_owned(),
+            request: Default::default(),
         }
     }
 

@@ -16,6 +16,7 @@ use super::interface::{Duty, Effect, Now};
 use super::journal::JournalEvent;
 use super::state::{Fencings, MemberState, Quarantines, Reunion, SHUTDOWN, Urgency};
 use super::status::{self, Presence, StatusChange};
+use super::transitions::Transitions;
 
 impl Controller {
     /// Makes this node the DC or a coordinator (the DC's stand-in without quorum), and requests the
@@ -71,7 +72,7 @@ impl Controller {
     pub(super) fn step_down(&mut self) {
         self.mandate.end();
         self.planning.stop();
-        self.transition = None;
+        self.transitions = Transitions::default();
         self.in_flight.clear();
         self.fencings = Fencings::default();
         self.quarantines = Quarantines::default();
@@ -121,6 +122,14 @@ impl Controller {
             .filter(|(node, _, presence)| !self.history_may_be_valid(*node, *presence))
             .map(|(node, _, _)| *node)
             .collect();
+        for (node, _, presence) in &presences {
+            if stale.contains(node)
+                || (*presence == Presence::Lost && !self.config.options().fencing)
+            {
+                // The snapshot below carries the changes.
+                self.fail_migrations_from(now, *node, &mut Vec::new());
+            }
+        }
         self.rewrite(out, |section| {
             for (node, name, presence) in presences {
                 status::apply(section, &StatusChange::Node { node, name, presence });
@@ -236,6 +245,9 @@ impl Controller {
         let has_rebooted = self.view.members.contains_key(&node);
         let what = JournalEvent::Lost { node: member.name.clone(), orderly, reason: None };
         Self::journal(now, what, out);
+        if orderly || has_rebooted || !self.config.options().fencing {
+            self.fail_migrations_from(now, node, out);
+        }
         if orderly || has_rebooted {
             self.emit(StatusChange::ForgetHistory { node }, out);
             self.clear_attributes(node, out);
@@ -298,11 +310,12 @@ impl Controller {
         let since = self.ask_to_join(now, member, out);
         let (name, presence) = (member.name.clone(), Presence::Pending(since));
         if !self.history_may_be_valid(node, presence) && self.history_of(node).is_some() {
+            self.fail_migrations_from(now, node, out);
             self.emit(StatusChange::ForgetHistory { node }, out);
         }
         self.emit(StatusChange::Node { node, name, presence }, out);
         if node != self.identity.me && !self.remotes.contains(node) {
-            out.push(Effect::Snapshot { node, update: self.snapshot() });
+            self.send_snapshot(node, out);
         }
     }
 
@@ -326,7 +339,7 @@ impl Controller {
         let Some(member) = self.members.get_mut(node).filter(|_| decides) else { return };
         member.note_join_sent(now.monotonic);
         if node != self.identity.me && !self.remotes.contains(node) {
-            out.push(Effect::Snapshot { node, update: self.snapshot() });
+            self.send_snapshot(node, out);
         }
         self.send_join(node, out);
     }
@@ -458,8 +471,8 @@ impl Controller {
         for record in failures {
             self.count_failure(now, node, &record, out);
         }
-        let has_changed =
-            !status::same_history(before.as_deref(), self.history_of(node).as_deref());
+        let has_changed = adopted > 0
+            || !status::same_history(before.as_deref(), self.history_of(node).as_deref());
         if first || has_changed {
             self.note_empty_history(node, was_active && is_blank);
             // Discard any plan that is being computed, because it could start or promote a resource
@@ -581,6 +594,12 @@ impl Controller {
     pub(super) fn history_of(&self, node: NodeId) -> Option<std::sync::Arc<Element>> {
         let state = self.section.state_of(node)?;
         state.shared_children().find(|child| child.name() == "lrm").cloned()
+    }
+
+    /// Returns the `<lrm_resource>` elements of a node.
+    pub(super) fn histories_on(&self, node: NodeId) -> impl Iterator<Item = &Element> {
+        let all = self.section.state_of(node).and_then(|state| state.at(&["lrm", "lrm_resources"]));
+        all.into_iter().flat_map(Element::children)
     }
 
     /// Reacts to newly committed node records, the entries of the replicated log that say whether

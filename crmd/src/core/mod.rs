@@ -7,6 +7,7 @@
 //! ([`leaving`]). It keeps resources away from [`arbitrators`], and reaches [`remotes`] through
 //! other members.
 //!
+//! [`transitions`] has the rule for plans that overlap, and [`operations`] talks to the executors.
 //! [`state`] and [`in_flight`] hold its data. The [`runner`] walks a plan's [`graph`]. [`status`]
 //! and [`history`] write the status section. [`waiting`] and [`journal`] produce reports for users.
 //! [`attributes`] is a separate state machine for transient node attributes.
@@ -27,11 +28,16 @@ pub mod interface;
 pub mod journal;
 mod leaving;
 mod left_running;
+mod limits;
 pub mod link;
 mod members;
+mod migrations;
+mod occupancy;
+mod operations;
 pub mod options;
 mod planning;
 mod quarantine;
+mod relations;
 mod remotes;
 mod results;
 mod reunion;
@@ -46,6 +52,7 @@ pub(crate) mod testing;
 mod tests;
 pub mod ticket_entry;
 mod tickets;
+mod transitions;
 mod unresponsive;
 pub mod waiting;
 

@@ -23,6 +23,8 @@ pub struct Options {
     pub maintenance: bool,
     pub start_failure_is_fatal: bool,
     pub dc_deadtime_ms: u64,
+    /// The time after an operation's timeout at which its result is overdue (`cluster-delay`).
+    pub cluster_delay_ms: u64,
     /// The `cluster-recheck-interval` in milliseconds. 0 disables the recheck.
     pub recheck_ms: u64,
     pub shutdown_escalation_ms: u64,
@@ -81,6 +83,8 @@ impl Options {
             maintenance: options.maintenance,
             start_failure_is_fatal: options.start_failure_is_fatal,
             dc_deadtime_ms: span("dc-deadtime", 20_000),
+            // An overdue result is requested again at this interval.
+            cluster_delay_ms: span("cluster-delay", 60_000).max(1_000),
             recheck_ms: span("cluster-recheck-interval", 15 * 60_000),
             shutdown_escalation_ms: span("shutdown-escalation", 20 * 60_000),
             batch_limit: positive("batch-limit"),

@@ -1,27 +1,6 @@
 //! Decides when to run the scheduler, batches changes, and discards stale plans.
 //!
-//! # Overlapping plans
-//!
-//! A new plan does not wait for most operations of the previous one, so a hanging agent delays
-//! nothing elsewhere. These rules make that safe:
-//!
-//! - An operation that may activate a resource is recorded as pending before it is sent. A stop is
-//!   not, because the scheduler would treat a pending stop as finished.
-//! - If the new plan repeats a pending operation, the controller does not send it again, and
-//!   applies its result to the new plan. Node, resource, action and interval identify the
-//!   operation.
-//! - While a start is pending, the failure that preceded it is hidden from the scheduler. Otherwise
-//!   the scheduler would restart the resource.
-//! - Actions that are ordered after a group or clone wait for the pending starts of its members
-//!   (`pengine::Options::for_controller`).
-//! - A result that the current plan does not expect causes a new plan.
-//! - A new plan does wait for outstanding clone notifications. It also waits for promotions,
-//!   because the scheduler treats a pending promotion as finished.
-//! - The scheduler treats a resource as active while its stop is running. If the new plan does not
-//!   contain that stop, the controller starts and promotes nothing, and plans again when the stop
-//!   has finished.
-//!
-//! # Other delays
+//! [`super::transitions`] has the rule for plans that overlap. Apart from it, these delays apply:
 //!
 //! - With fencing, a new DC starts and promotes nothing until every member that may run resources
 //!   has sent its history, because the previous DC may have started anything there. If a history
@@ -46,10 +25,11 @@ use super::controller::Controller;
 use super::entry::NodeRecord;
 use super::graph::{ActionKind, GraphAction, TransitionGraph};
 use super::interface::{Effect, Now, Severity};
-use super::journal::{CONTINUED, JournalEvent, PlannedAction};
-use super::runner::ABORT_ALL;
-use super::state::{Transition, Urgency};
+use super::journal::{JournalEvent, PlannedAction};
+use super::runner::{ActionState, Runner};
+use super::state::Urgency;
 use super::task::Task;
+use super::transitions::Terms;
 
 /// The time for which changes are batched before planning, so that a burst of changes causes few
 /// plans.
@@ -60,13 +40,13 @@ const BATCH_DELAY_MS: u64 = 5;
 const REPEATED_FAILURE_DELAY_MS: u64 = 1_000;
 
 impl Controller {
-    /// Schedules a new plan. Unless `urgency` is `Later`, the current transition is aborted.
+    /// Schedules a new plan. Unless `urgency` is `Later`, all transitions are aborted.
     pub(super) fn want_plan(&mut self, now: Now, urgency: Urgency, reason: String) {
         if !self.decides() {
             return;
         }
         if urgency != Urgency::Later {
-            self.abort_transition(&reason);
+            self.transitions.abort(&reason);
         }
         let due = match urgency {
             Urgency::Now => self.plan_due_time(now, 0),
@@ -82,14 +62,6 @@ impl Controller {
         now.monotonic + wait_ms.max(self.config.options().transition_delay_ms)
     }
 
-    /// Aborts the current transition. Only actions with the highest priority, such as
-    /// notifications, can still start.
-    fn abort_transition(&mut self, reason: &str) {
-        if let Some(transition) = &mut self.transition {
-            transition.runner.abort(ABORT_ALL, reason);
-        }
-    }
-
     pub(super) fn planning_deadline(&self) -> Option<Monotonic> {
         // Set no deadline for the next plan while planning is blocked, for example by a pending
         // join. Whatever blocks it has its own deadline.
@@ -100,7 +72,6 @@ impl Controller {
     fn may_plan(&self, at: Monotonic) -> bool {
         self.config.document().is_some()
             && self.members.unanswered().all(|node| self.is_arbitrator(node))
-            && !self.must_finish_first()
             && self.first_plan_at().is_none_or(|until| at >= until)
     }
 
@@ -117,13 +88,27 @@ impl Controller {
         if let Some(plan) = self.planning.timed_out(now.monotonic) {
             self.plan_failed(now, plan, "the scheduler did not answer".to_owned(), out);
         }
-        let Some(reason) = self.planning.due(now.monotonic) else { return };
-        self.abort_transition(&reason);
+        if self.planning.is_idle()
+            && self.transitions.needs_continuation(self.occupants(now).map(|one| one.resource))
+        {
+            self.planning.want_continuation(now.monotonic);
+        }
+        if !self.planning.is_due(now.monotonic) {
+            return;
+        }
+        if let Some(change) = self.planning.change() {
+            self.transitions.abort(change);
+        }
         if !self.may_plan(now.monotonic) {
             return;
         }
         let Some(document) = self.planning_document() else { return };
-        if let Some(plan) = self.planning.ask(now, Arc::clone(&document)) {
+        if self.transitions.awaits_continuation() {
+            self.planning.note_left_over();
+        }
+        self.hand_over(now);
+        let relations = self.config.relations().clone();
+        if let Some(plan) = self.planning.ask(now, Arc::clone(&document), relations) {
             out.push(Effect::Plan { plan, document, now: now.wall });
         }
     }
@@ -199,37 +184,33 @@ impl Controller {
                 return;
             }
         };
-        let Some(mut asked) = self.planning.take_asked(plan) else { return };
+        let Some(asked) = self.planning.take_asked(plan) else { return };
         self.identify_remotes(&mut graph);
         self.free_connections(&mut graph);
         self.order_guest_ends(&mut graph);
+        self.stop_targets_first(&mut graph);
         self.note_unclean_remotes(&graph);
         let (document, wall) = (Arc::clone(&asked.document), asked.wall);
         out.push(Effect::SaveInput { plan, severity, document, now: wall });
-        self.planning.succeeded();
-        asked.note_unforeseen(&graph);
+        self.planning.succeeded(now.monotonic, &asked);
         if asked.is_void(now.monotonic) {
             self.planning.want_again(self.plan_due_time(now, 0), asked);
             return;
         }
         self.set_recheck(now, &graph);
-        let actions = describe_actions(&graph);
-        if asked.reasons.len() > 1 {
-            asked.reasons.retain(|reason| reason != CONTINUED);
+        self.forget_needless_fencings(&graph, out);
+        self.note_quarantine_probes(&graph);
+        self.in_flight.keep_delays_of(&graph);
+        let terms = Terms::new(plan, self.planning.begin_transition(), asked.relations.clone());
+        let facts = self.plan_facts(&graph);
+        let actions = describe_actions(self.transitions.begin(terms, graph, &facts));
+        if !asked.is_continuation() || !actions.is_empty() {
+            Self::journal(now, JournalEvent::Plan { plan, reasons: asked.reasons, actions }, out);
         }
-        Self::journal(now, JournalEvent::Plan { plan, reasons: asked.reasons, actions }, out);
-        self.unbind_operations();
-        let number = self.planning.begin_transition();
-        let in_flight = self.in_flight.keys().filter(|key| self.members.is_responsive(key.node));
-        self.transition =
-            Some(Transition::new(plan, number, graph, asked.early_results, in_flight));
-        self.withdraw_unwanted(out);
-        self.forget_needless_fencings(out);
-        self.note_quarantine_probes();
         for reason in asked.later_changes {
             // Start executing this plan, then request a new plan for each event that arrived while
             // this one was being computed.
-            self.advance_transition(now, out);
+            self.advance_transitions(now, out);
             self.want_plan(now, Urgency::Soon, reason);
         }
     }
@@ -271,8 +252,10 @@ impl Controller {
 
 /// Describes a plan's actions for the journal. Actions that change state come first, and probes and
 /// monitors last.
-fn describe_actions(graph: &TransitionGraph) -> Vec<String> {
+fn describe_actions(runner: &Runner) -> Vec<String> {
+    let graph = runner.graph();
     let ids = graph.synapses.iter().flat_map(|synapse| &synapse.actions);
+    let ids = ids.filter(|id| runner.state(**id) == Some(ActionState::Waiting));
     let mut actions: Vec<&GraphAction> = ids.filter_map(|id| graph.actions.get(id)).collect();
     actions.sort_by_key(|action| match (&action.task, action.interval_ms()) {
         (Task::Agent(AgentAction::Monitor), 0) => 3,

@@ -20,6 +20,8 @@ use model::{ExecutorCommand, NodeId, Safeguard};
 
 use super::controller::Controller;
 use super::entry::{NodeRecord, RecordState};
+use super::graph::TransitionGraph;
+use super::in_flight::OperationKey;
 use super::interface::{Duty, Effect, Now};
 use super::scheduler_input;
 use super::state::{MemberState, QuarantineStage as Stage, Urgency};
@@ -125,11 +127,11 @@ impl Controller {
 
     /// Records which resources the new plan probes on fenced nodes that have returned without a
     /// reboot. Those probes must finish before such a node is unfenced.
-    pub(super) fn note_quarantine_probes(&mut self) {
-        let Some(transition) = &self.transition else { return };
+    pub(super) fn note_quarantine_probes(&mut self, graph: &TransitionGraph) {
         for node in self.quarantines.nodes().collect::<Vec<_>>() {
             if matches!(self.quarantines.stage(node), Some(Stage::Probing { .. })) {
-                let planned = transition.planned.iter().filter(|key| key.node == node);
+                let planned = graph.actions.values().filter_map(OperationKey::of_action);
+                let planned = planned.filter(|key| key.node == node);
                 let unknown: BTreeSet<String> =
                     planned.map(|key| key.resource.to_string()).collect();
                 self.quarantines.set(node, Stage::Probing { unknown: Some(unknown) });

@@ -9,9 +9,8 @@ use super::controller::Controller;
 use super::history;
 use super::in_flight::{InFlight, OperationKey};
 use super::interface::{Duty, Effect, Now};
-use super::journal::{CONTINUED, JournalEvent};
+use super::journal::{JournalEvent, base_id};
 use super::state::Urgency;
-use super::status::StatusChange;
 
 /// The maximum age of a stop that an executor ran on its own, outside any plan, for it to be added
 /// to the journal.
@@ -41,17 +40,19 @@ impl Controller {
             return; // not acknowledged, so that whoever decides next hears it
         }
         match report {
-            ExecutorReport::History { authority, boot, executor, records } => {
+            ExecutorReport::History { authority, boot, executor, mut records } => {
                 if (authority.generation, authority.term) == self.mandate.term() {
+                    records.iter_mut().for_each(|one| self.complete_migration_record(node, one));
                     let asked_at = authority.sequence;
                     self.handle_history(now, node, (boot, executor), records, asked_at, out);
                 }
             }
-            ExecutorReport::Result { report, record } => {
+            ExecutorReport::Result { report, mut record } => {
                 let Some(member) = self.members.get_mut(node).filter(|m| m.has_joined()) else {
                     return; // it will be told again after the join
                 };
                 if member.record_report(report) {
+                    self.complete_migration_record(node, &mut record);
                     self.operation_ended(now, node, &record, out);
                 }
                 let through = report;
@@ -76,8 +77,7 @@ impl Controller {
     ) {
         let key = OperationKey::of_record(node, record);
         if record.status == ExecStatus::Cancelled && record.interval_ms == 0 {
-            self.did_not_begin(now, &key, &record.transition_key, out);
-            return;
+            return self.withdrawn(now, &key, record, out);
         }
         let under_way = self.take_under_way(key.clone(), record);
         let is_cancelled = record.status == ExecStatus::Cancelled;
@@ -85,20 +85,20 @@ impl Controller {
             return; // told again
         }
         if record.name().cancels_recurring() {
-            self.forget_repeated(node, &record.resource);
+            self.end_recurring(node, &record.resource);
         }
         // Classify the result before recording it, while the status section still has the previous
         // state.
         let result = self.classify_result(now, node, record);
-        self.record(now, node, record, &result, under_way.as_ref(), out);
-        let is_expected = self.report_to_transition(&key, record, &result, under_way.as_ref());
+        self.record(now, node, record, &result, out);
+        let action = under_way.as_ref().and_then(|one| one.action);
         if record.action == AgentAction::Notify {
-            return; // no plan follows from what an instance makes of a notification
+            // A failed notification blocks nothing, and needs no plan.
+            self.transitions.finish(action, true);
+            return;
         }
-        if under_way.as_ref().is_some_and(|o| o.withdrawn) {
-            self.withdrawal_ended(now, node, out);
-        }
-        self.plan_after(now, &key, record, &result, under_way.as_ref(), is_expected);
+        let is_expected = self.transitions.finish(action, !result.is_failure);
+        self.plan_after(now, &key, record, &result, under_way.is_some(), is_expected);
     }
 
     /// Removes and returns the operation in flight that `record` is the result of. If `record`
@@ -140,45 +140,14 @@ impl Controller {
         node: NodeId,
         record: &OpRecord,
         result: &ResultClass,
-        under_way: Option<&InFlight>,
         out: &mut Vec<Effect>,
     ) {
-        let migration = under_way.and_then(InFlight::migration);
-        self.emit(StatusChange::Operation { node, record: record.clone(), migration }, out);
-        if record.interval_ms == 0 {
-            self.restore_pending_entries(node, &record.resource, out);
-        }
+        self.emit_operation(node, record.clone(), out);
         if record.status != ExecStatus::Cancelled {
             self.journal_operation(now, node, record, !result.is_failure, out);
         }
         if result.is_failure && !result.is_counted {
             self.count_failure(now, node, record, out);
-        }
-    }
-
-    /// Reports a result to the current transition. Returns `true` if an action was waiting for it.
-    fn report_to_transition(
-        &mut self,
-        key: &OperationKey,
-        record: &OpRecord,
-        result: &ResultClass,
-        under_way: Option<&InFlight>,
-    ) -> bool {
-        let Some(under_way) = under_way else { return false };
-        let is_notification = record.action == AgentAction::Notify;
-        // A failed notification does not block other actions.
-        let is_as_wanted = !result.is_failure || is_notification;
-        let is_cancelled = record.status == ExecStatus::Cancelled;
-        if record.interval_ms == 0 && !is_cancelled && !under_way.followed && !is_notification {
-            self.planning.note_result(key, is_as_wanted);
-        }
-        let Some((transition, action)) = self.transition.as_mut().zip(under_way.action) else {
-            return false;
-        };
-        if is_as_wanted {
-            transition.runner.confirm(action)
-        } else {
-            transition.runner.fail(action)
         }
     }
 
@@ -189,7 +158,7 @@ impl Controller {
         key: &OperationKey,
         record: &OpRecord,
         result: &ResultClass,
-        under_way: Option<&InFlight>,
+        was_tracked: bool,
         is_expected: bool,
     ) {
         let what = format!("{} of {} on {}", record.action, record.resource, self.name(key.node));
@@ -203,6 +172,9 @@ impl Controller {
                 } else {
                     format!("{what} failed")
                 };
+                if result.urgency == Urgency::Later {
+                    self.transitions.abort_related(base_id(record.resource.as_str()));
+                }
                 self.want_plan(now, result.urgency, reason);
             }
             return;
@@ -211,51 +183,13 @@ impl Controller {
             self.want_plan(now, Urgency::Soon, format!("{what} works again"));
             return;
         }
-        let Some(under_way) = under_way else {
-            if record.action == AgentAction::Stop {
-                // Replan, because no plan requested this stop. The executor stopped the resource on
-                // its own, for example because its operation log was invalid.
-                self.want_plan(now, Urgency::Soon, format!("{what} was not planned"));
-            }
-            return;
-        };
-        if let Some(transition) = self.transition.as_mut().filter(|_| under_way.outdated) {
-            transition.follow_up = Some(CONTINUED.to_owned());
-            return;
+        if was_tracked && !is_expected {
+            self.transitions.note_stray_result(base_id(record.resource.as_str()));
+        } else if !was_tracked && record.action == AgentAction::Stop {
+            // Replan, because no plan requested this stop. The executor stopped the resource on its
+            // own, for example because its operation log was invalid.
+            self.want_plan(now, Urgency::Soon, format!("{what} was not planned"));
         }
-        let is_cancelled = record.status == ExecStatus::Cancelled;
-        if is_cancelled && !is_expected {
-            // Replan after a monitor was cancelled for an earlier plan. The current plan may assume
-            // that the monitor still runs, because the status section still listed it.
-            return self.want_plan(now, Urgency::Soon, CONTINUED.to_owned());
-        }
-        if is_expected || is_cancelled || self.planning.is_computing() {
-            return;
-        }
-        if let Some(transition) = self.transition.as_mut().filter(|_| record.interval_ms == 0) {
-            if under_way.followed && transition.runner.aborted().is_none() {
-                return; // the plan knew of it, and has sent what comes after it
-            }
-            if !under_way.followed && transition.take_result(key, true) {
-                return; // it is in the plan again, and counts when its turn comes
-            }
-        }
-        self.want_plan(now, Urgency::Soon, CONTINUED.to_owned());
-    }
-
-    /// Handles an operation that was cancelled before it started.
-    fn did_not_begin(
-        &mut self,
-        now: Now,
-        key: &OperationKey,
-        transition_key: &str,
-        out: &mut Vec<Effect>,
-    ) {
-        if self.in_flight.get(key).is_none_or(|o| o.transition_key != transition_key) {
-            return; // told again
-        }
-        self.drop_operation(key);
-        self.withdrawal_ended(now, key.node, out);
     }
 
     /// Adds to the journal the stops that an executor has recently run on its own, for example
@@ -353,7 +287,7 @@ impl Controller {
         match key {
             Some(key) if used_up => self.send_again(now, &key, out),
             Some(key) => {
-                self.drop_operation(&key);
+                self.forget_refused(now, &key, out);
                 self.hold(now, node);
             }
             None => self.reconnected(now, node, out),

@@ -12,6 +12,7 @@ use cib::resources::is_resource;
 use model::{ExecutorCommand, NodeId, ResourceId};
 
 use super::controller::Controller;
+use super::history::is_pending;
 use super::interface::{Duty, Effect, Now};
 use super::journal::JournalEvent;
 use super::state::Reunion;
@@ -272,8 +273,10 @@ fn activity(history: &Element) -> Option<Activity> {
         history.children().find(|entry| entry.id().is_some_and(|id| id.ends_with(suffix)))
     };
     let number = |entry: &Element, name: &str| entry.get(name)?.parse::<i64>().ok();
-    let last = entry("_last_0")?;
-    let is_pending = last.get("op-status") == Some("-1");
+    let activates = |entry: &&Element| {
+        is_pending(entry) && !matches!(entry.get("operation"), Some("stop" | "demote"))
+    };
+    let last = history.children().find(activates).or_else(|| entry("_last_0"))?;
     let is_promoted = match (last.get("operation")?, last.get("rc-code")?) {
         ("stop", _) | ("monitor", "7") => return None,
         ("promote", _) | ("monitor", "8") => true,
@@ -286,7 +289,7 @@ fn activity(history: &Element) -> Option<Activity> {
         let is_probe = failure.get("operation_key").is_some_and(|key| key.ends_with("_monitor_0"));
         !is_probe && number(failure, "call-id") >= number(last, "call-id")
     });
-    let since = number(last, "last-rc-change").filter(|_| !is_pending && !has_failed);
+    let since = number(last, "last-rc-change").filter(|_| !is_pending(last) && !has_failed);
     Some(Activity { since: since.unwrap_or(i64::MAX), is_promoted })
 }
 

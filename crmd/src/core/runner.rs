@@ -6,26 +6,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::AgentAction;
-
 use super::graph::{ActionId, ActionKind, GraphAction, Synapse, TransitionGraph};
-use super::task::Task;
 
 /// The abort priority that blocks all actions except those with infinite priority.
 pub const ABORT_ALL: i64 = 1_000_000;
-
-/// The limits on concurrent actions.
-#[derive(Clone, Debug, PartialEq, Eq, Default)]
-pub struct Limits {
-    /// The cluster-wide limit (`batch-limit`), or `None` for no limit.
-    pub batch: Option<usize>,
-    /// The limit on live migrations to or from one node (`migration-limit`), or `None` for no
-    /// limit.
-    pub migration: Option<usize>,
-    /// The per-node limits, by node name. Nodes without an entry are limited only by their
-    /// executor.
-    pub node: BTreeMap<String, usize>,
-}
 
 /// The outcome of an attempt to start an action.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,6 +38,8 @@ pub enum ActionState {
     Done,
     /// The action finished with an unexpected result.
     Failed,
+    /// The action is left to a later plan.
+    Skipped,
 }
 
 /// The execution state of a transition.
@@ -84,14 +70,15 @@ pub struct Runner {
     states: BTreeMap<ActionId, ActionState>,
     /// The number of unsatisfied inputs of each synapse.
     missing: Vec<usize>,
+    synapse_of: BTreeMap<ActionId, usize>,
     /// For each action, the indices of the synapses that wait for it.
     waiters: BTreeMap<ActionId, Vec<usize>>,
     /// The synapses that have not started and whose inputs are all satisfied. This set avoids a
     /// scan of the graph after each result.
     ready: BTreeSet<usize>,
     in_flight: usize,
-    in_flight_by_node: BTreeMap<String, usize>,
-    migrations_by_node: BTreeMap<String, usize>,
+    /// The actions that start even after an abort, once their inputs have succeeded.
+    follow_ups: BTreeSet<ActionId>,
     abort: Option<Abort>,
     /// `true` after a simulated failure. Only pseudo-actions and actions with the highest priority,
     /// such as stop notifications, may then start.
@@ -103,7 +90,9 @@ impl Runner {
     pub fn new(graph: TransitionGraph) -> Self {
         let mut waiters: BTreeMap<ActionId, Vec<usize>> = BTreeMap::new();
         let mut missing = Vec::with_capacity(graph.synapses.len());
+        let mut synapse_of = BTreeMap::new();
         for (index, synapse) in graph.synapses.iter().enumerate() {
+            synapse_of.extend(synapse.actions.iter().map(|id| (*id, index)));
             for input in &synapse.inputs {
                 waiters.entry(*input).or_default().push(index);
             }
@@ -113,10 +102,10 @@ impl Runner {
             states: graph.actions.keys().map(|id| (*id, ActionState::Waiting)).collect(),
             ready: (0..missing.len()).filter(|index| missing[*index] == 0).collect(),
             missing,
+            synapse_of,
             waiters,
             in_flight: 0,
-            in_flight_by_node: BTreeMap::new(),
-            migrations_by_node: BTreeMap::new(),
+            follow_ups: BTreeSet::new(),
             abort: None,
             acts_no_more: false,
             graph,
@@ -135,14 +124,6 @@ impl Runner {
         self.states.get(&id).copied()
     }
 
-    /// Returns the actions in flight.
-    pub fn in_flight(&self) -> impl Iterator<Item = &GraphAction> {
-        self.states
-            .iter()
-            .filter(|(_, state)| **state == ActionState::InFlight)
-            .filter_map(|(id, _)| self.graph.actions.get(id))
-    }
-
     /// Returns the numbers of actions that are done, in flight, waiting and failed, in that order.
     pub fn counts(&self) -> (usize, usize, usize, usize) {
         self.states.values().fold((0, 0, 0, 0), |(d, i, w, f), state| match state {
@@ -150,6 +131,7 @@ impl Runner {
             ActionState::InFlight => (d, i + 1, w, f),
             ActionState::Waiting => (d, i, w + 1, f),
             ActionState::Failed => (d, i, w, f + 1),
+            ActionState::Skipped => (d, i, w, f),
         })
     }
 
@@ -157,16 +139,12 @@ impl Runner {
     /// number of actions started.
     ///
     /// An action that completes immediately can unblock later actions in the same pass.
-    pub fn fire(
-        &mut self,
-        limits: &Limits,
-        mut act: impl FnMut(&GraphAction) -> StartOutcome,
-    ) -> usize {
+    pub fn fire(&mut self, mut act: impl FnMut(&GraphAction) -> StartOutcome) -> usize {
         let mut fired = 0;
         let mut from = 0;
         while let Some(index) = self.ready.range(from..).next().copied() {
             from = index + 1;
-            if !self.may_begin(index, limits) {
+            if !self.may_begin(index) {
                 continue;
             }
             self.ready.remove(&index);
@@ -194,14 +172,10 @@ impl Runner {
     }
 
     /// Repeats `fire` until no more actions can start. Returns the number of actions started.
-    pub fn fire_all(
-        &mut self,
-        limits: &Limits,
-        mut act: impl FnMut(&GraphAction) -> StartOutcome,
-    ) -> usize {
+    pub fn fire_all(&mut self, mut act: impl FnMut(&GraphAction) -> StartOutcome) -> usize {
         let mut total = 0;
         loop {
-            let fired = self.fire(limits, &mut act);
+            let fired = self.fire(&mut act);
             total += fired;
             if fired == 0 {
                 return total;
@@ -257,8 +231,7 @@ impl Runner {
 
     /// Allows an action to start without waiting for its inputs.
     pub fn release(&mut self, id: ActionId) {
-        self.ready
-            .extend(self.graph.synapses.iter().position(|synapse| synapse.actions.contains(&id)));
+        self.ready.extend(self.synapse_of.get(&id));
     }
 
     /// Returns the state of the transition. `fire_all` must have been called since the last change.
@@ -276,52 +249,56 @@ impl Runner {
         }
     }
 
-    /// Returns `true` if an aborted transition still has resource actions with the highest priority
-    /// to run. These are clone notifications, which no later plan would send.
-    ///
-    /// `will_end` returns `true` for the actions in flight whose result can be expected.
-    pub fn has_pending_notifications(&self, will_end: impl Fn(&GraphAction) -> bool) -> bool {
-        let is_on_resource = |id: &ActionId| {
-            self.graph.actions.get(id).is_some_and(|action| action.kind == ActionKind::Resource)
-        };
-        let expected = |id: &ActionId| match self.states.get(id) {
-            Some(ActionState::Done | ActionState::Failed) => true,
-            Some(ActionState::InFlight) => self.graph.actions.get(id).is_some_and(&will_end),
-            Some(ActionState::Waiting) | None => false,
-        };
-        let last = |synapse: &&Synapse| synapse.priority >= ABORT_ALL;
-        let mut left: Vec<&Synapse> = self.graph.synapses.iter().filter(last).collect();
-        let begun = left.iter().flat_map(|synapse| &synapse.actions).any(|id| {
-            self.states.get(id) == Some(&ActionState::InFlight)
-                && is_on_resource(id)
-                && expected(id)
-        });
-        left.retain(|synapse| {
-            synapse.actions.iter().any(|id| self.states.get(id) == Some(&ActionState::Waiting))
-        });
-        let mut reached: BTreeSet<ActionId> = BTreeSet::new();
-        loop {
-            let before = left.len();
-            left.retain(|synapse| {
-                let comes = synapse.inputs.iter().all(|id| expected(id) || reached.contains(id));
-                if comes {
-                    reached.extend(&synapse.actions);
+    /// Lets actions start even after an abort.
+    pub fn add_follow_ups(&mut self, actions: impl IntoIterator<Item = ActionId>) {
+        self.follow_ups.extend(actions);
+    }
+
+    /// Returns `true` if an action starts even after an abort.
+    pub fn is_follow_up(&self, id: ActionId) -> bool {
+        self.follow_ups.contains(&id)
+    }
+
+    /// Returns the follow-ups that have not started although their inputs are complete.
+    pub fn due_follow_ups(&self) -> impl Iterator<Item = &GraphAction> {
+        let ready = self.ready.iter().take_while(|_| !self.follow_ups.is_empty());
+        let ids = ready.flat_map(|index| &self.graph.synapses[*index].actions);
+        ids.filter(|id| self.is_follow_up(**id)).filter_map(|id| self.action(*id))
+    }
+
+    /// Returns the actions in a state.
+    pub fn actions_in(&self, state: ActionState) -> impl Iterator<Item = &GraphAction> {
+        let all = self.graph.actions.values().zip(self.states.values());
+        all.filter(move |(_, own)| **own == state).map(|(action, _)| action)
+    }
+
+    /// Leaves unfinished actions, and all that depend on them, to a later plan.
+    pub fn skip(&mut self, mut open: Vec<ActionId>) {
+        while let Some(id) = open.pop() {
+            match self.state(id) {
+                Some(ActionState::Waiting) => {}
+                Some(ActionState::InFlight) => self.in_flight -= 1,
+                Some(ActionState::Done | ActionState::Failed | ActionState::Skipped) | None => {
+                    continue;
                 }
-                !comes
-            });
-            if left.len() == before {
-                return begun || reached.iter().any(is_on_resource);
             }
+            self.states.insert(id, ActionState::Skipped);
+            if let Some(index) = self.synapse_of.get(&id) {
+                self.ready.remove(index);
+            }
+            let waiters = self.waiters.get(&id).into_iter().flatten();
+            open.extend(waiters.flat_map(|index| &self.graph.synapses[*index].actions));
         }
     }
 
     /// Returns `true` unless an abort blocks this synapse.
     fn is_allowed(&self, index: usize) -> bool {
-        let priority = self.graph.synapses[index].priority;
-        self.abort.as_ref().is_none_or(|abort| priority >= abort.priority)
+        let Synapse { priority, actions, .. } = &self.graph.synapses[index];
+        self.abort.as_ref().is_none_or(|abort| *priority >= abort.priority)
+            || actions.iter().any(|id| self.is_follow_up(*id))
     }
 
-    fn may_begin(&self, index: usize, limits: &Limits) -> bool {
+    fn may_begin(&self, index: usize) -> bool {
         if !self.is_allowed(index) {
             return false;
         }
@@ -329,32 +306,12 @@ impl Runner {
         let mut actions = synapse.actions.iter().filter_map(|id| self.graph.actions.get(id));
         let all = !self.acts_no_more || synapse.priority >= ABORT_ALL;
         let wanted = |action: &GraphAction| all || action.kind == ActionKind::Pseudo;
-        actions.all(|action| wanted(action) && self.fits(action, limits))
-    }
-
-    fn fits(&self, action: &GraphAction, limits: &Limits) -> bool {
-        if action.kind == ActionKind::Pseudo {
-            return true;
-        }
-        if limits.batch.is_some_and(|most| self.in_flight >= most) {
-            return false;
-        }
-        if action.kind == ActionKind::Cluster {
-            return true;
-        }
-        let Some(node) = executing_node(action) else { return true };
-        let busy = self.in_flight_by_node.get(node).copied().unwrap_or(0);
-        if limits.node.get(node).is_some_and(|most| busy >= *most) {
-            return false;
-        }
-        let moving = self.migrations_by_node.get(node).copied().unwrap_or(0);
-        !(migrates(action) && limits.migration.is_some_and(|most| moving >= most))
+        actions.all(wanted)
     }
 
     fn note_in_flight(&mut self, id: ActionId) {
         self.states.insert(id, ActionState::InFlight);
         self.in_flight += 1;
-        self.count_node(id, 1);
     }
 
     fn finish(&mut self, id: ActionId, state: ActionState) -> bool {
@@ -362,7 +319,6 @@ impl Runner {
             return false;
         }
         self.in_flight = self.in_flight.saturating_sub(1);
-        self.count_node(id, -1);
         self.set_state(id, state);
         true
     }
@@ -373,40 +329,19 @@ impl Runner {
             let survives = self.graph.synapses[*index].priority >= ABORT_ALL;
             if state == ActionState::Done || survives {
                 self.missing[*index] = self.missing[*index].saturating_sub(1);
-                if self.missing[*index] == 0 {
+                let is_skipped = |id| self.states.get(id) == Some(&ActionState::Skipped);
+                let actions = &self.graph.synapses[*index].actions;
+                if self.missing[*index] == 0 && !actions.iter().any(is_skipped) {
                     self.ready.insert(*index);
                 }
             }
         }
     }
-
-    fn count_node(&mut self, id: ActionId, change: isize) {
-        let Some(action) = self.graph.actions.get(&id) else { return };
-        let (Some(node), ActionKind::Resource) = (executing_node(action), action.kind) else {
-            return;
-        };
-        let add = |map: &mut BTreeMap<String, usize>| {
-            let count = map.entry(node.to_owned()).or_default();
-            *count = count.saturating_add_signed(change);
-        };
-        add(&mut self.in_flight_by_node);
-        if migrates(action) {
-            add(&mut self.migrations_by_node);
-        }
-    }
-}
-
-fn executing_node(action: &GraphAction) -> Option<&str> {
-    action.node.as_deref()
-}
-
-fn migrates(action: &GraphAction) -> bool {
-    matches!(action.task, Task::Agent(AgentAction::MigrateTo | AgentAction::MigrateFrom))
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{Limits, Progress, Runner, StartOutcome};
+    use super::{Progress, Runner, StartOutcome};
     use crate::core::graph::{ActionId, TransitionGraph};
 
     /// Returns a runner with three actions. Action 2 depends on action 1, and action 3 is
@@ -428,9 +363,9 @@ mod tests {
         Runner::new(TransitionGraph::from_xml(&cib::parse(text).unwrap()).unwrap())
     }
 
-    fn begin(runner: &mut Runner, limits: &Limits) -> Vec<u64> {
+    fn begin(runner: &mut Runner) -> Vec<u64> {
         let mut begun = Vec::new();
-        runner.fire_all(limits, |action| {
+        runner.fire_all(|action| {
             begun.push(action.id.0);
             StartOutcome::InFlight
         });
@@ -440,10 +375,10 @@ mod tests {
     #[test]
     fn an_action_waits_for_its_inputs() {
         let mut runner = runner();
-        assert_eq!(begin(&mut runner, &Limits::default()), [1, 3]);
+        assert_eq!(begin(&mut runner), [1, 3]);
         assert!(runner.confirm(ActionId(1)));
         assert!(!runner.confirm(ActionId(1)), "a result counts once");
-        assert_eq!(begin(&mut runner, &Limits::default()), [2]);
+        assert_eq!(begin(&mut runner), [2]);
         runner.confirm(ActionId(2));
         assert_eq!(runner.progress(), Progress::Running);
         runner.confirm(ActionId(3));
@@ -455,7 +390,7 @@ mod tests {
         let mut runner = runner();
         let mut pass = || {
             let mut begun = Vec::new();
-            runner.fire(&Limits::default(), |action| {
+            runner.fire(|action| {
                 begun.push(action.id.0);
                 StartOutcome::Done
             });
@@ -468,10 +403,10 @@ mod tests {
     #[test]
     fn a_failed_action_blocks_its_dependents() {
         let mut runner = runner();
-        begin(&mut runner, &Limits::default());
+        begin(&mut runner);
         runner.fail(ActionId(1));
         runner.confirm(ActionId(3));
-        assert_eq!(begin(&mut runner, &Limits::default()), [0_u64; 0]);
+        assert_eq!(begin(&mut runner), [0_u64; 0]);
         assert_eq!(runner.progress(), Progress::Stopped);
     }
 
@@ -480,7 +415,7 @@ mod tests {
         let mut runner = runner();
         assert!(runner.abort(super::ABORT_ALL, "the configuration changed"));
         assert!(!runner.abort(0, "later and lower"));
-        assert_eq!(begin(&mut runner, &Limits::default()), [3]);
+        assert_eq!(begin(&mut runner), [3]);
         runner.confirm(ActionId(3));
         assert_eq!(runner.progress(), Progress::Stopped);
     }
@@ -513,42 +448,22 @@ mod tests {
     }
 
     #[test]
-    fn a_post_notification_stays_pending_until_its_operation_ends() {
-        let mut runner = notifying();
-        runner.abort(super::ABORT_ALL, "an attribute changed");
-        assert!(!runner.has_pending_notifications(|_| true), "nothing has begun");
-        let mut runner = notifying();
-        assert_eq!(begin(&mut runner, &Limits::default()), [1]);
-        runner.abort(super::ABORT_ALL, "an attribute changed");
-        assert!(runner.has_pending_notifications(|_| true));
-        assert!(
-            !runner.has_pending_notifications(|_| false),
-            "nobody will hear of the start's end"
-        );
-        runner.confirm(ActionId(1));
-        runner.fire_all(&Limits::default(), |action| match action.id.0 {
-            2 => StartOutcome::Done,
-            3 => StartOutcome::NotYet,
-            other => panic!("{other} begins"),
-        });
-        assert!(runner.has_pending_notifications(|_| true));
-        assert_eq!(runner.progress(), Progress::Running);
-        assert_eq!(begin(&mut runner, &Limits::default()), [3]);
-        assert!(runner.has_pending_notifications(|_| true), "it is under way");
-        runner.confirm(ActionId(3));
-        assert!(
-            !runner.has_pending_notifications(|_| true),
-            "the promotion does not begin any more"
-        );
-        assert_eq!(begin(&mut runner, &Limits::default()), [0_u64; 0]);
-        assert_eq!(runner.progress(), Progress::Stopped);
-    }
-
-    #[test]
-    fn limits_are_kept_per_cluster_and_per_node() {
-        let batch = Limits { batch: Some(1), ..Limits::default() };
-        assert_eq!(begin(&mut runner(), &batch), [1]);
-        let node = Limits { node: [("n1".to_owned(), 0)].into(), ..Limits::default() };
-        assert_eq!(begin(&mut runner(), &node), [3]);
+    fn a_post_notification_follows_a_result_but_not_a_skipped_action() {
+        for (is_skipped, expected) in [(false, &[2, 3][..]), (true, &[])] {
+            let mut runner = notifying();
+            assert_eq!(begin(&mut runner), [1]);
+            runner.abort(super::ABORT_ALL, "an attribute changed");
+            if is_skipped {
+                runner.skip(vec![ActionId(1)]);
+            }
+            runner.confirm(ActionId(1));
+            let mut begun = Vec::new();
+            runner.fire_all(|action| {
+                begun.push(action.id.0);
+                StartOutcome::Done
+            });
+            assert_eq!(begun, expected);
+            assert_eq!(runner.progress(), Progress::Stopped);
+        }
     }
 }

@@ -17,10 +17,10 @@ use model::{AgentAction, NodeId};
 
 use super::controller::Controller;
 use super::entry::RecordState;
-use super::history::find_mut;
+use super::history::{call_id, find_mut, is_pending};
 use super::interface::Duty;
 use super::state::{QuarantineStage, SHUTDOWN};
-use super::status::{self, Presence, StatusChange, is_last_failure};
+use super::status::{self, Presence, StatusChange};
 use super::unresponsive::Treatment;
 
 impl Controller {
@@ -33,11 +33,8 @@ impl Controller {
     /// resources running, so its shutdown request is hidden until it responds. After a deadline,
     /// the member gets another [`Treatment`].
     ///
-    /// A node that was partitioned or paused stops its resources, and may rejoin before it has
-    /// finished. If such a resource runs elsewhere by then, the scheduler would stop both copies as
-    /// multiply active. The stopping copy is therefore shown as stopped. This is safe because the
-    /// executor runs one operation at a time per resource, so any planned action follows the stop,
-    /// and a failed stop triggers a new plan.
+    /// A second copy that [`super::reunion`] is stopping is shown as stopped. The scheduler would
+    /// otherwise stop both copies as multiply active.
     ///
     /// A fence device that cuts off storage leaves its target in the membership. The target's
     /// resources run elsewhere, and each plan would restart them as multiply active. The target is
@@ -127,22 +124,7 @@ impl Controller {
                 status::apply(Arc::make_mut(&mut section), &StatusChange::ForgetHistory { node });
             }
         }
-        // Hide the old failure of each resource whose start is pending. Otherwise the scheduler
-        // would take that failure for the resource's last result, and each new plan would restart
-        // the resource.
-        for key in self.in_flight.keys().filter(|key| key.is(&AgentAction::Start)) {
-            let resource = key.resource.as_str();
-            let has_failure = history(&section, key.node, resource)
-                .is_some_and(|all| all.children().any(is_last_failure));
-            if has_failure
-                && let Some(history) = history_mut(Arc::make_mut(&mut section), key.node, resource)
-            {
-                history.retain_children(|entry| !is_last_failure(entry));
-            }
-        }
-        let stopping =
-            self.found_stopping().filter(|(_, resource)| self.clone_of(resource).is_none());
-        for (node, resource) in stopping.chain(self.second_copies()) {
+        for (node, resource) in self.second_copies() {
             if self.is_active_elsewhere(node, resource) {
                 let uuid = &self.identity.uuid;
                 show_stopped(Arc::make_mut(&mut section), node, resource, uuid);
@@ -161,15 +143,6 @@ impl Controller {
         })
     }
 
-    /// Returns the node and resource of each stop that was already in progress when its node
-    /// joined.
-    fn found_stopping(&self) -> impl Iterator<Item = (NodeId, &str)> {
-        self.in_flight
-            .iter()
-            .filter(|(key, under_way)| key.is(&AgentAction::Stop) && under_way.is_adopted())
-            .map(|(key, _)| (key.node, key.resource.as_str()))
-    }
-
     /// Returns the clone or bundle that contains a resource, if any. Such a resource may be active
     /// on several nodes.
     pub(super) fn clone_of(&self, resource: &str) -> Option<&Element> {
@@ -179,7 +152,7 @@ impl Controller {
         copiers.find(|copier| copier.descendants().any(|e| e.id() == Some(resource)))
     }
 
-    fn is_active_elsewhere(&self, node: NodeId, resource: &str) -> bool {
+    pub(super) fn is_active_elsewhere(&self, node: NodeId, resource: &str) -> bool {
         let mut others = self.view.members.keys().filter(|member| **member != node);
         others.any(|member| is_active(self.status(), *member, resource))
     }
@@ -207,8 +180,10 @@ pub(super) fn may_be_active(lrm: &Element) -> bool {
         matches!(result, ("stop", Some("0")) | ("monitor", Some("7")))
             || (is_probe && result == ("monitor", Some("5")))
     };
-    let histories = lrm.descendants().filter(|one| one.name() == "lrm_resource");
-    histories.filter_map(|history| newest(history, indicates_role)).any(|last| !is_stopped(last))
+    lrm.descendants().filter(|one| one.name() == "lrm_resource").any(|history| {
+        history.children().any(is_pending)
+            || newest(history, indicates_role).is_some_and(|last| !is_stopped(last))
+    })
 }
 
 /// Returns `true` if any operation of a resource has ended on a node.
@@ -239,13 +214,10 @@ pub(super) fn history_mut<'a>(
     find_mut(all, |one| one.id() == Some(resource))
 }
 
-fn call_id(entry: &Element) -> i64 {
-    entry.get("call-id").and_then(|number| number.parse().ok()).unwrap_or(-1)
-}
-
 /// Returns the most recently completed operation for which `counts` returns `true`.
 pub(super) fn newest(history: &Element, counts: impl Fn(&Element) -> bool) -> Option<&Element> {
-    let entries = history.children_named("lrm_rsc_op").filter(|entry| counts(entry));
+    let entries =
+        history.children_named("lrm_rsc_op").filter(|entry| !is_pending(entry) && counts(entry));
     entries.max_by_key(|entry| call_id(entry))
 }
 

@@ -333,7 +333,10 @@ fn carry_over_details(resource: &mut Element, old: &Element) {
         }
     }
     let failure = old.shared_children().find(|entry| is_last_failure(entry));
-    if let Some(failure) = failure.filter(|_| !resource.children().any(is_last_failure)) {
+    // The DC records some failures that the executor does not know.
+    let reported = resource.children().find(|entry| is_last_failure(entry)).map(history::call_id);
+    if let Some(failure) = failure.filter(|known| reported < Some(history::call_id(known))) {
+        resource.retain_children(|entry| !is_last_failure(entry));
         resource.push(failure.clone());
     }
 }

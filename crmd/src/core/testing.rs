@@ -49,6 +49,7 @@ pub(crate) fn record(
         restart: None,
         secure: None,
         origin: "controld_update_resource_history".into(),
+        request: Default::default(),
     }
 }
 
@@ -277,6 +278,7 @@ impl World {
             restart: None,
             secure: None,
             origin: "test".into(),
+            request: Default::default(),
         }
     }
 

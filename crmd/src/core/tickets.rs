@@ -9,6 +9,7 @@ use std::sync::Arc;
 use cib::Element;
 use model::Monotonic;
 use model::ticket::TicketAttributes;
+use pengine::relations::constrained_by;
 
 use super::controller::Controller;
 use super::interface::{Duty, Now};
@@ -21,17 +22,46 @@ fn state_of(tickets: Option<&Element>, ticket: &str) -> TicketAttributes {
     state.map(cib::tickets::attributes).unwrap_or_default()
 }
 
+/// The resources that a ticket which is not granted keeps from their role.
+#[derive(Debug, Default)]
+pub(super) struct TicketLosses {
+    pub(super) stopped: BTreeSet<String>,
+    pub(super) demoted: BTreeSet<String>,
+}
+
+fn has_policy(constraint: &Element, policy: &str) -> bool {
+    constraint.get("loss-policy").is_some_and(|own| own.eq_ignore_ascii_case(policy))
+}
+
+/// Returns the constraints whose ticket is not granted, unless they leave their resources alone.
+fn lost_constraints<'a>(
+    cib: &'a Element,
+    tickets: Option<&Element>,
+) -> impl Iterator<Item = &'a Element> {
+    let constraints = cib.at(&["configuration", "constraints"]).into_iter();
+    constraints.flat_map(|all| all.children_named("rsc_ticket")).filter(move |one| {
+        !has_policy(one, "freeze")
+            && one.get("ticket").is_some_and(|ticket| !state_of(tickets, ticket).is_granted())
+    })
+}
+
+/// Returns `true` if a ticket constraint applies only to the promoted role.
+fn is_about_promotion(constraint: &Element) -> bool {
+    let is_promoted = |role: Option<&str>| {
+        role.is_some_and(|role| {
+            ["promoted", "master"].iter().any(|one| role.eq_ignore_ascii_case(one))
+        })
+    };
+    match constraint.get("rsc") {
+        Some(_) => is_promoted(constraint.get("rsc-role")),
+        None => constraint.children().all(|set| is_promoted(set.get("role"))),
+    }
+}
+
 /// Returns `true` if a ticket that is not granted requires the stop of a resource that may be active
 /// according to one of the `<lrm>` elements.
 fn needs_stop(cib: &Element, tickets: Option<&Element>, histories: &[Arc<Element>]) -> bool {
-    let is_lost = |one: &&Element| {
-        one.name() == "rsc_ticket"
-            && !one.get("loss-policy").is_some_and(|policy| policy.eq_ignore_ascii_case("freeze"))
-            && one.get("ticket").is_some_and(|ticket| !state_of(tickets, ticket).is_granted())
-    };
-    let constraints = cib.at(&["configuration", "constraints"]).into_iter();
-    let lost = constraints.flat_map(Element::children).filter(is_lost);
-    let mut dependents = lost
+    let mut dependents = lost_constraints(cib, tickets)
         .flat_map(Element::descendants)
         .filter_map(|one| if one.name() == "resource_ref" { one.id() } else { one.get("rsc") });
     let resources = cib.at(&["configuration", "resources"]);
@@ -91,6 +121,16 @@ impl Controller {
             self.view.members.keys().filter_map(|node| self.history_of(*node)).collect();
         let document = self.config.document();
         document.is_some_and(|document| needs_stop(document, self.tickets.as_deref(), &histories))
+    }
+
+    pub(super) fn ticket_losses(&self) -> TicketLosses {
+        let Some(cib) = self.config.document() else { return TicketLosses::default() };
+        let lost = lost_constraints(cib, self.tickets.as_deref());
+        let (demoted, stopped): (Vec<_>, Vec<_>) = lost.partition(|one| is_about_promotion(one));
+        TicketLosses {
+            stopped: constrained_by(cib, &stopped),
+            demoted: constrained_by(cib, &demoted),
+        }
     }
 
     /// Adds the tickets to the scheduler's input.

@@ -52,7 +52,7 @@ pub enum Waiting {
         /// The actions in the cycle, such as `start web on ser2`.
         actions: Vec<String>,
     },
-    /// An operation has been pending for longer than usual.
+    /// An operation has been pending for longer than usual, or a new plan waits for it.
     Operation {
         resource: ResourceId,
         node: NodeName,
@@ -62,6 +62,8 @@ pub enum Waiting {
         since_ms: u64,
         /// The operation's timeout, if this node knows it.
         limit_ms: Option<u64>,
+        /// The related resources whose actions wait for the end of the operation.
+        waiting: Vec<ResourceId>,
     },
     /// A node's state is not committed to the replicated log yet. No resource starts on the node
     /// until it is.
@@ -104,6 +106,7 @@ pub(super) fn long_running_operations<'a>(
         action: operation.action.clone(),
         since_ms: since(operation),
         limit_ms: None,
+        waiting: Vec::new(),
     })
     .collect()
 }

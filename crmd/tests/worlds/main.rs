@@ -637,9 +637,11 @@ fn run_seed(scheduler: Scheduler, seed: u64, verbose: bool) {
     let mut world = World::new(scheduler, seed, verbose);
     world.run(60_000, true);
     world.log("the faults end");
-    world.run(65_000, false);
-    world.bring_back();
-    world.run(70_000, false);
+    // A node that was asked to leave may do so only after the first round.
+    for until in [65_000, 70_000, 75_000] {
+        world.run(until, false);
+        world.bring_back();
+    }
     // Failed starts ban nodes permanently, so simulate an administrator's cleanup.
     let refresh = Cleanup { only_failed: true, ..Cleanup::default() };
     world.tell(world.dc, Event::Cleanup(refresh));

@@ -63,6 +63,11 @@ impl History {
         self.finished.retain(|record| record.name() != *name);
     }
 
+    /// Removes the last results of all recurring operations.
+    pub(crate) fn forget_recurring(&mut self) {
+        self.recurring.clear();
+    }
+
     /// Removes all results of one operation.
     pub(crate) fn forget(&mut self, name: &OperationName) {
         let other = |(_, record): &(u64, OpRecord)| record.name() != *name;

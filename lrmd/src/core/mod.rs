@@ -346,6 +346,7 @@ impl Executor {
             restart: digests.restart,
             secure: digests.secure,
             origin: "executor".to_owned(),
+            request: operation.details(),
         }
     }
 

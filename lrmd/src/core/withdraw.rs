@@ -28,6 +28,10 @@ impl Executor {
             let place =
                 lane.queue.iter().position(|job| job.operation.transition_key == transition_key);
             waiting = place.and_then(|place| lane.queue.remove(place));
+            if waiting.is_some() && operation.cancels_recurring() {
+                // The recurring operations ended when this one was queued.
+                lane.history.forget_recurring();
+            }
         }
         let job = waiting.unwrap_or_else(|| unknown_job(now, resource, operation));
         self.report_cancelled(now, &job, transition_key, out);

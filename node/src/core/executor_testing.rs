@@ -146,6 +146,7 @@ impl Executor {
             restart: None,
             secure: None,
             origin: "story".to_owned(),
+            request: Default::default(),
         };
         self.records.insert((resource, operation.name()), record.clone());
         self.report(record)

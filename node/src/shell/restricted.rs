@@ -95,14 +95,20 @@ impl Visibility {
     /// Removes the entries that mention a name hidden by ACLs.
     pub(super) fn filter_waits(&self, xml: &mut String) {
         if let Some(mut waits) = status::live::Wait::list_from_xml(xml) {
-            waits.retain(|wait| self.allows_problem(&wait.problem));
+            waits.retain_mut(|wait| self.filter_wait(wait));
             *xml = status::live::Wait::list_to_xml(&waits);
         }
     }
 
+    /// Removes the hidden resources from a wait. Returns `false` if the whole wait is hidden.
+    fn filter_wait(&self, wait: &mut status::live::Wait) -> bool {
+        wait.waiting_resources.retain(|resource| self.allows(resource));
+        self.allows_problem(&wait.problem)
+    }
+
     /// Removes the warnings and fencing details that mention a hidden name.
     pub(super) fn filter_info(&self, info: &mut LiveInfo) {
-        info.waits.retain(|wait| self.allows_problem(&wait.problem));
+        info.waits.retain_mut(|wait| self.filter_wait(wait));
         info.problems.retain(|problem| self.allows_problem(problem));
         info.waiting.retain(|text| self.allows(text));
         info.warnings.retain(|text| self.allows(text));

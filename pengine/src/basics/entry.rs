@@ -185,6 +185,22 @@ pub(crate) fn compare(a: &Entry, b: &Entry, same_node: bool) -> Ordering {
     }
 }
 
+/// Compares two entries like [`compare`], but uses no clock for one-time operations that the same
+/// controller has requested in different transitions. The clocks of two nodes differ, and entries
+/// have only whole seconds.
+pub(crate) fn compare_requests(a: &Entry, b: &Entry, same_node: bool) -> Ordering {
+    if let Some(((a_key, a_controller), (b_key, b_controller))) = a.result_key().zip(b.result_key())
+        && a.node() != b.node()
+        && (a.interval_ms, b.interval_ms) == (0, 0)
+        && a_controller == b_controller
+        && a_key.transition != b_key.transition
+        && a_key.transition.min(b_key.transition) > 0
+    {
+        return a_key.transition.cmp(&b_key.transition);
+    }
+    compare(a, b, same_node)
+}
+
 /// Parses a transition key. Also returns the controller's UUID, which is the last field.
 fn parse_key(text: &str) -> Option<(TransitionKey, &str)> {
     let mut parts = text.splitn(4, ':');

@@ -125,9 +125,6 @@ pub struct Options {
     /// `true` if the process exits after this run. The scheduler then leaks its working data,
     /// because freeing it takes about a tenth of the run time.
     pub is_last: bool,
-    /// `true` if actions that are ordered after a group or clone also wait for the pending starts
-    /// of its members. Pacemaker's plans lack these orderings.
-    pub waits_for_pending_starts: bool,
     /// `true` if a resource that moves to a connected remote node may stop before that node's
     /// connection has moved. In Pacemaker's plans it waits, which can form a cycle.
     pub trusts_live_connections: bool,
@@ -136,7 +133,7 @@ pub struct Options {
 impl Options {
     /// Returns the options for a plan that the controller carries out.
     pub fn for_controller() -> Self {
-        Self { waits_for_pending_starts: true, trusts_live_connections: true, ..Self::default() }
+        Self { trusts_live_connections: true, ..Self::default() }
     }
 }
 

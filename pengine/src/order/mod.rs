@@ -7,6 +7,5 @@ pub(crate) mod in_graph;
 pub(crate) mod interleaved_order;
 pub(crate) mod invalid_order;
 pub(crate) mod migration_order;
-pub(crate) mod pending_starts;
 pub(crate) mod probe_order;
 pub(crate) mod propagate;

@@ -6,7 +6,7 @@
 
 use std::cmp::Ordering;
 
-use crate::basics::entry::{Entry, compare};
+use crate::basics::entry::{Entry, compare_requests};
 use crate::basics::index::{NodeIx, ResourceIx};
 use crate::basics::outcome::{exec, rc};
 use crate::basics::role::Role;
@@ -62,7 +62,7 @@ impl Migration {
             matches!(
                 other.task,
                 Some(task::START | task::STOP | task::MIGRATE_TO | task::MIGRATE_FROM)
-            ) && compare(other, entry, same_node) == Ordering::Greater
+            ) && compare_requests(other, entry, same_node) == Ordering::Greater
         })
     }
 
@@ -74,7 +74,7 @@ impl Migration {
             .is_some_and(|other| {
                 other.rc == rc::NOT_RUNNING
                     && other.status == exec::DONE
-                    && compare(other, entry, same_node) == Ordering::Greater
+                    && compare_requests(other, entry, same_node) == Ordering::Greater
             })
     }
 

@@ -52,7 +52,7 @@ pub fn all_history_ids(document: &Element) -> Vec<String> {
     resources.map(|resources| ids_within(resources, resources)).unwrap_or_default()
 }
 
-fn ids_within(resources: &Element, within: &Element) -> Vec<String> {
+pub(crate) fn ids_within(resources: &Element, within: &Element) -> Vec<String> {
     let named = |name| within.descendants().filter(move |element| element.name() == name);
     let mut ids: Vec<String> =
         named("primitive").filter_map(Element::id).map(str::to_owned).collect();

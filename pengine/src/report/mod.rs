@@ -10,6 +10,8 @@ mod explain_cause;
 mod explain_order;
 mod explain_rule;
 pub(crate) mod fence_devices;
+pub(crate) mod links;
 pub mod parameter_digests;
+pub mod relations;
 pub mod status;
 pub(crate) mod values;

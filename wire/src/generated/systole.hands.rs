@@ -123,6 +123,12 @@ pub struct OpRecord {
     pub secure: ::core::option::Option<DigestPair>,
     #[prost(string, tag = "16")]
     pub origin: ::prost::alloc::string::String,
+    #[prost(uint64, optional, tag = "17")]
+    pub timeout_ms: ::core::option::Option<u64>,
+    #[prost(string, optional, tag = "18")]
+    pub migrate_source: ::core::option::Option<::prost::alloc::string::String>,
+    #[prost(string, optional, tag = "19")]
+    pub migrate_target: ::core::option::Option<::prost::alloc::string::String>,
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct Command {

@@ -102,7 +102,8 @@ impl Controller {
         self.remotes.get(node).is_some_and(|remote| remote.watch.is_unprobed)
             && (!self.history_of(node).is_some_and(has_entry)
                 || self.in_flight.keys().any(is_probe)
-                || self.transition.as_ref().is_some_and(|one| is_planned(&one.runner)))
+                || self.transitions.deferred().any(is_probe)
+                || self.transitions.runners().any(is_planned))
     }
 
     /// Carries out what a pseudo-action means for remote nodes.

@@ -3,7 +3,7 @@
 //! A failed link becomes a failure of the connection resource. A node that may run resources and
 //! has had no router for `dc-deadtime` is fenced without waiting for the connection's timeouts.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use cib::Element;
@@ -129,12 +129,7 @@ impl Controller {
                 ..record
             };
         } else {
-            // The next call ID may be that of the stop, which could then pass for the older entry.
-            // With equal call IDs, the scheduler compares the times.
-            let latest = entries().filter_map(|entry| number(entry, "last-rc-change")).max();
-            let after = model::WallTime::from_secs(latest.unwrap_or_default().saturating_add(1));
-            record.call_id = newest.unwrap_or_default();
-            record.last_rc_change = record.last_rc_change.max(after);
+            self.date_after_history(router, &mut record);
         }
         self.operation_ended(now, router, &record, out);
     }
@@ -210,27 +205,25 @@ impl Controller {
         }
     }
 
-    /// Returns `true` if the current plan starts a remote node's connection, but that start waits
-    /// for another action or for its router's record.
+    /// Returns `true` if the start of a remote node's connection is planned, but waits for another
+    /// action or for its router's record.
     fn is_start_queued(&self, node: NodeId) -> bool {
-        let Some((remote, transition)) = self.remotes.get(node).zip(self.transition.as_ref())
-        else {
-            return false;
+        let Some(remote) = self.remotes.get(node) else { return false };
+        let connects = |key: &OperationKey| {
+            key.is(&AgentAction::Start) && key.resource.as_str() == remote.name.as_str()
         };
-        let runner = &transition.runner;
-        let (.., failed) = runner.counts();
-        runner.graph().actions.values().any(|action| {
-            let connects = |key: &OperationKey| {
-                key.is(&AgentAction::Start) && key.resource.as_str() == remote.name.as_str()
-            };
-            OperationKey::of_action(action).filter(connects).is_some_and(|key| {
-                match self.in_flight.get(&key) {
-                    Some(start) => start.is_held(),
-                    // The start may wait for the action that has failed.
-                    None => failed == 0 && runner.state(action.id) == Some(ActionState::Waiting),
-                }
+        if let Some((_, start)) = self.in_flight.iter().find(|(key, _)| connects(key)) {
+            return start.is_held();
+        }
+        self.transitions.deferred().any(connects)
+            || self.transitions.runners().any(|runner| {
+                // The start may wait for an action that has failed.
+                let (.., failed) = runner.counts();
+                let waiting = runner.actions_in(ActionState::Waiting);
+                failed == 0
+                    && runner.aborted().is_none()
+                    && waiting.filter_map(OperationKey::of_action).any(|key| connects(&key))
             })
-        })
     }
 
     /// Shows all members whether this DC waits for a router to connect to a remote node.
@@ -345,24 +338,11 @@ impl Controller {
 
     /// Returns the starts of connections, and all actions that precede them.
     fn needed_for_connections(&self, graph: &TransitionGraph) -> BTreeSet<ActionId> {
-        let inputs: BTreeMap<ActionId, &[ActionId]> = graph
-            .synapses
-            .iter()
-            .flat_map(|synapse| synapse.actions.iter().map(|id| (*id, synapse.inputs.as_slice())))
-            .collect();
         let connects = |action: &&GraphAction| {
             action.task == Task::Agent(AgentAction::Start)
                 && action.resource.as_ref().is_some_and(|one| self.remotes.id(&one.id).is_some())
         };
-        let mut open: Vec<ActionId> =
-            graph.actions.values().filter(connects).map(|one| one.id).collect();
-        let mut needed = BTreeSet::new();
-        while let Some(id) = open.pop() {
-            if needed.insert(id) {
-                open.extend(inputs.get(&id).copied().unwrap_or_default());
-            }
-        }
-        needed
+        graph.with_inputs(graph.actions.values().filter(connects).map(|one| one.id).collect())
     }
 
     /// Adjusts the scheduler's input for the remote nodes without a connection. With

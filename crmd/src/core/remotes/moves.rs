@@ -3,20 +3,16 @@
 //! The scheduler takes such a connection for failed, or for active on two nodes. But the first half
 //! of the migration changes nothing, and the routers' reports say where the connection is.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use cib::Element;
 use model::{AgentAction, NodeId, OcfCode, OpRecord, ResourceId};
 
 use crate::core::controller::Controller;
-use crate::core::graph::{ActionId, TransitionGraph};
 use crate::core::history::find_mut;
-use crate::core::in_flight::{OperationKey, executing_node};
 use crate::core::interface::{Effect, Now};
 use crate::core::scheduler_input::{history, history_mut, newest};
 use crate::core::status::StatusChange;
-use crate::core::task::Task;
 
 impl Controller {
     /// Corrects the scheduler's input for each connection whose migration is incomplete.
@@ -67,21 +63,10 @@ impl Controller {
         self.emit(StatusChange::Operation { node: router, record, migration: None }, out);
     }
 
-    /// Returns `true` if a responsive member runs the second half of a migration, or has done so.
+    /// Returns `true` if a responsive member has completed the second half of a migration.
     fn is_arriving(&self, section: &Element, resource: &str) -> bool {
-        self.is_half_in_flight(resource, &AgentAction::MigrateFrom)
-            || self.cluster_view.members.keys().any(|node| {
-                self.members.is_responsive(*node)
-                    && ends_with(section, *node, resource, "migrate_from")
-            })
-    }
-
-    /// Returns `true` if this half of a connection's migration was sent to a responsive member.
-    fn is_half_in_flight(&self, resource: &str, half: &AgentAction) -> bool {
-        let resource = ResourceId::from(resource);
-        let nodes = self.cluster_view.members.keys();
-        nodes.filter(|node| self.members.is_responsive(**node)).any(|node| {
-            self.in_flight.of(*node, &resource).any(|(key, sent)| key.is(half) && !sent.is_held())
+        self.cluster_view.members.keys().any(|node| {
+            self.members.is_responsive(*node) && ends_with(section, *node, resource, "migrate_from")
         })
     }
 
@@ -100,35 +85,6 @@ impl Controller {
                 all.retain_children(|entry| !is_operation(entry, "migrate_from"));
             }
         }
-    }
-
-    /// Returns the actions that would end a connected remote node while its connection migrates.
-    ///
-    /// The scheduler plans them if it now prefers another target. The end of the migration causes a
-    /// new plan.
-    pub(in crate::core) fn held_for_moves(&self, graph: &TransitionGraph) -> BTreeSet<ActionId> {
-        let mut held = BTreeSet::new();
-        if self.remotes.is_empty() {
-            return held;
-        }
-        for fencing in graph.actions.values().filter(|action| action.task == Task::Fence) {
-            let node = executing_node(fencing).filter(|node| self.view.members.contains_key(node));
-            let remote = node.and_then(|node| self.remotes.get(node));
-            let Some(remote) = remote.filter(|one| one.container.is_none()) else { continue };
-            let name = remote.name.as_str();
-            let halves = [AgentAction::MigrateTo, AgentAction::MigrateFrom];
-            if fencing.meta("stonith_action") == Some("on")
-                || !halves.iter().any(|half| self.is_half_in_flight(name, half))
-            {
-                continue;
-            }
-            let stops = graph.actions.values().filter(|action| {
-                OperationKey::of_action(action)
-                    .is_some_and(|key| key.is(&AgentAction::Stop) && key.resource.as_str() == name)
-            });
-            held.extend(stops.map(|stop| stop.id).chain([fencing.id]));
-        }
-        held
     }
 }
 

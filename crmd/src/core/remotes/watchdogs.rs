@@ -116,6 +116,7 @@ impl Controller {
                 excluded.extend(connects_to(action));
             } else if action.task == Task::Agent(AgentAction::Stop)
                 && let Some(node) = connects_to(action)
+                && executing_node(action) == self.router(node)
             {
                 stops.entry(node).or_insert(action.id);
             }
@@ -153,9 +154,11 @@ impl Controller {
         let Some(remote) = self.remotes.get(node).filter(|one| one.watch.is_closing) else {
             return;
         };
-        let is_planned = self.transition.as_ref().is_some_and(|transition| {
-            self.final_stops(transition.runner.graph()).iter().any(|(_, one)| *one == node)
-        });
+        let is_planned = self
+            .transitions
+            .runners()
+            .filter(|one| one.aborted().is_none())
+            .any(|runner| self.final_stops(runner.graph()).iter().any(|(_, one)| *one == node));
         let is_closing = is_planned || self.is_moving(remote);
         if let Some(remote) = self.remotes.get_mut(node) {
             remote.watch.is_closing = is_closing;

@@ -8,12 +8,14 @@ use model::{Monotonic, WallTime};
 
 use crate::core::interface::{RETRY_MS, RequiredEntry};
 use crate::core::options::Options;
+use crate::core::relations::Relations;
 
 /// The configuration with the options read from it.
 #[derive(Clone, Debug, Default)]
 pub(in crate::core) struct Configuration {
     document: Option<Arc<Element>>,
     options: Options,
+    relations: Relations,
     /// The time at which the controller last requested a configuration change that is not committed
     /// yet.
     change_requested_at: Option<Monotonic>,
@@ -27,6 +29,9 @@ impl Configuration {
                 || old.child("configuration") == document.child("configuration")
         });
         self.options = Options::read(&document, now);
+        if !same {
+            self.relations = Relations::of(Arc::clone(&document));
+        }
         self.document = Some(document);
         self.change_requested_at = None;
         !same
@@ -42,6 +47,10 @@ impl Configuration {
     /// Returns `<cib>` without `<status>`, or `None` if no CIB has been received yet.
     pub(in crate::core) fn document(&self) -> Option<&Arc<Element>> {
         self.document.as_ref()
+    }
+
+    pub(in crate::core) fn relations(&self) -> &Relations {
+        &self.relations
     }
 
     pub(in crate::core) fn options(&self) -> &Options {

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::{BootId, Monotonic, NodeId};
 
-use crate::core::graph::ActionId;
+use crate::core::graph::ActionRef;
 use crate::core::interface::FencingProgress;
 
 /// The retry delay after the first failure. It doubles with each further failure.
@@ -32,7 +32,7 @@ pub(in crate::core) struct PendingFencing {
     pub(in crate::core) ends_boot: bool,
     pub(in crate::core) since: Monotonic,
     /// The action of the current plan that waits for this request.
-    pub(in crate::core) action: Option<ActionId>,
+    pub(in crate::core) action: Option<ActionRef>,
     /// The attributes to set on the node after it has been unfenced.
     pub(in crate::core) attributes: Vec<(&'static str, String)>,
 }

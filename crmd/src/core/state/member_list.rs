@@ -65,6 +65,11 @@ impl MemberState {
         self.joined
     }
 
+    /// Returns `true` if the last join request has no response yet.
+    pub(in crate::core) fn awaits_history(&self) -> bool {
+        self.asked.is_some()
+    }
+
     /// Returns `true` if the join request has timed out.
     pub(in crate::core) fn is_silent(&self) -> bool {
         self.silent

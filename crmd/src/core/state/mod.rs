@@ -14,7 +14,6 @@ mod records;
 mod rejoin;
 mod remotes;
 mod status_section;
-mod transition;
 
 pub(super) use configuration::Configuration;
 pub(super) use fencings::{Fencings, PendingFencing};
@@ -30,4 +29,3 @@ pub(super) use records::Records;
 pub(super) use rejoin::Reunion;
 pub(super) use remotes::{Arming, Remote, Remotes, Route, Search};
 pub(super) use status_section::StatusSection;
-pub(super) use transition::Transition;

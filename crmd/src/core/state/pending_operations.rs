@@ -38,6 +38,10 @@ impl PendingOperations {
         self.0.values().flatten()
     }
 
+    pub(super) fn by_node(&self) -> impl Iterator<Item = (NodeId, &PendingOperation)> {
+        self.0.iter().flat_map(|((node, _), all)| all.iter().map(|one| (*node, one)))
+    }
+
     /// Updates the index after `change` has been applied to `section`.
     pub(super) fn follow(&mut self, section: &Element, change: &StatusChange) {
         match change {

@@ -1,15 +1,13 @@
 //! Tracks requests to the scheduler and the outcome of the last plan.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use cib::Element;
 use model::{Monotonic, WallTime};
 
-use crate::core::graph::TransitionGraph;
-use crate::core::in_flight::{OperationKey, planned_operations};
 use crate::core::interface::Now;
 use crate::core::journal::CONTINUED;
+use crate::core::relations::Relations;
 
 /// The maximum time for which plans are discarded because the cluster changed while they were
 /// computed. After that, such a plan is executed as if it had arrived before the change, so that
@@ -23,6 +21,9 @@ const RESPONSE_TIMEOUT_MS: u64 = 120_000;
 /// The initial retry delay after a scheduler failure. A retry can succeed, because the scheduler
 /// may just have run out of memory or time. The delay doubles up to the recheck interval.
 const RETRY_DELAY_MS: u64 = 15_000;
+
+/// The pause between two continuations, as a multiple of the time that the first one took.
+const REST_FACTOR: u64 = 2;
 
 /// The maximum number of reasons that are logged for one plan.
 const REASONS_MAX: usize = 8;
@@ -53,6 +54,9 @@ pub(in crate::core) struct Planning {
     failures: u32,
     /// The actions that could not run in the last plan because of a dependency cycle.
     cycle: Vec<String>,
+    /// The earliest time of the next continuation. While many operations end one after another, the
+    /// scheduler must leave the processor to the agents.
+    rests_until: Monotonic,
     /// The time of the next periodic recheck.
     recheck_at: Option<Monotonic>,
     /// `true` if this node has executed a plan since it became the DC, or if members could already
@@ -79,6 +83,8 @@ struct Wanted {
     /// The time of the first change that requires this plan.
     first: Monotonic,
     reasons: Vec<String>,
+    /// `true` if nothing has changed, so that the plan aborts no transition.
+    is_continuation: bool,
 }
 
 /// A pending request to the scheduler.
@@ -96,22 +102,13 @@ pub(in crate::core) struct Asked {
     /// `true` if the cluster has changed since the request in a way that forbids executing the
     /// resulting plan.
     void: bool,
-    /// The operation results that arrived after the request was sent. The value is `true` if the
-    /// result was the expected one.
-    pub(in crate::core) early_results: BTreeMap<OperationKey, bool>,
+    pub(in crate::core) relations: Relations,
+    is_continuation: bool,
 }
 
 impl Asked {
-    /// Marks the plan as stale if an operation ended while the plan was being computed, and the
-    /// plan does not contain that operation.
-    pub(in crate::core) fn note_unforeseen(&mut self, graph: &TransitionGraph) {
-        if self.early_results.is_empty() {
-            return;
-        }
-        let planned = planned_operations(graph);
-        if self.early_results.keys().any(|key| !planned.contains(key)) {
-            self.later_changes.push(CONTINUED.to_owned());
-        }
+    pub(in crate::core) fn is_continuation(&self) -> bool {
+        self.is_continuation
     }
 
     /// Returns `true` if the plan that answers this request must be discarded, because the cluster
@@ -147,10 +144,15 @@ impl Planning {
         match &mut self.request {
             Request::Idle => {
                 let (first, reasons) = (now.monotonic, vec![reason]);
-                self.request = Request::Wanted(Wanted { due, first, reasons });
+                self.request =
+                    Request::Wanted(Wanted { due, first, reasons, is_continuation: false });
             }
             Request::Wanted(wanted) => {
                 wanted.due = wanted.due.min(due);
+                if std::mem::take(&mut wanted.is_continuation) {
+                    (wanted.due, wanted.first) = (due, now.monotonic);
+                    wanted.reasons.clear();
+                }
                 add(&mut wanted.reasons, reason);
             }
             Request::Asked(asked) => {
@@ -165,7 +167,7 @@ impl Planning {
     pub(in crate::core) fn want_again(&mut self, due: Monotonic, asked: Asked) {
         let (first, mut reasons) = (asked.first, asked.reasons);
         asked.later_changes.into_iter().for_each(|reason| add(&mut reasons, reason));
-        self.request = Request::Wanted(Wanted { due, first, reasons });
+        self.request = Request::Wanted(Wanted { due, first, reasons, is_continuation: false });
     }
 
     /// Returns `true` if no plan is needed or being computed.
@@ -182,25 +184,44 @@ impl Planning {
     /// necessary, and when the plan is due.
     pub(in crate::core) fn postponed(&self, now: Monotonic) -> Option<(Monotonic, Monotonic)> {
         let Request::Wanted(wanted) = &self.request else { return None };
-        (wanted.due > now).then_some((wanted.first, wanted.due))
+        (wanted.due > now && !wanted.is_continuation).then_some((wanted.first, wanted.due))
     }
 
-    /// Returns `true` if the scheduler is computing a plan.
-    pub(in crate::core) fn is_computing(&self) -> bool {
-        matches!(self.request, Request::Asked(_))
+    /// Returns `true` if it is time to request a plan.
+    pub(in crate::core) fn is_due(&self, now: Monotonic) -> bool {
+        matches!(&self.request, Request::Wanted(wanted) if wanted.due <= now)
     }
 
-    /// If a plan is due, returns the first reason for it.
-    pub(in crate::core) fn due(&self, now: Monotonic) -> Option<String> {
+    /// Returns the first change that the wanted plan is for. A continuation has none.
+    pub(in crate::core) fn change(&self) -> Option<&str> {
         let Request::Wanted(wanted) = &self.request else { return None };
-        (wanted.due <= now).then(|| wanted.reasons.first().cloned().unwrap_or_default())
+        wanted.reasons.first().filter(|_| !wanted.is_continuation).map(String::as_str)
+    }
+
+    /// Adds to the reasons of the wanted plan that the previous one has left work to it.
+    pub(in crate::core) fn note_left_over(&mut self) {
+        if let Request::Wanted(wanted) = &mut self.request {
+            add(&mut wanted.reasons, CONTINUED.to_owned());
+        }
+    }
+
+    /// Requests a plan for resources whose operations have ended. No other plan may be pending.
+    pub(in crate::core) fn want_continuation(&mut self, now: Monotonic) {
+        let (due, reasons) = (now.max(self.rests_until), vec![CONTINUED.to_owned()]);
+        self.request = Request::Wanted(Wanted { due, first: due, reasons, is_continuation: true });
     }
 
     /// Records that a plan is being requested from the scheduler, and returns the plan's number.
     /// Returns `None` if no plan is waiting to be requested.
-    pub(in crate::core) fn ask(&mut self, now: Now, document: Arc<Element>) -> Option<u64> {
+    pub(in crate::core) fn ask(
+        &mut self,
+        now: Now,
+        document: Arc<Element>,
+        relations: Relations,
+    ) -> Option<u64> {
         let Request::Wanted(wanted) = &mut self.request else { return None };
         let (first, reasons) = (wanted.first, std::mem::take(&mut wanted.reasons));
+        let is_continuation = wanted.is_continuation;
         self.plans += 1;
         self.request = Request::Asked(Asked {
             plan: self.plans,
@@ -211,7 +232,8 @@ impl Planning {
             reasons,
             later_changes: Vec::new(),
             void: false,
-            early_results: BTreeMap::new(),
+            relations,
+            is_continuation,
         });
         Some(self.plans)
     }
@@ -233,20 +255,10 @@ impl Planning {
         }
     }
 
-    /// Records an operation result that arrived while the scheduler is computing a plan.
-    ///
-    /// If the cluster has also changed since the plan was requested, the plan is discarded. That
-    /// change would have aborted the plan, so the result must not unblock its actions. This cannot
-    /// repeat forever, because no new operation starts in the meantime.
-    pub(in crate::core) fn note_result(&mut self, key: &OperationKey, as_wanted: bool) {
-        if let Request::Asked(asked) = &mut self.request {
-            asked.void |= !asked.later_changes.is_empty();
-            asked.early_results.insert(key.clone(), as_wanted);
-        }
-    }
-
     /// Clears the failure state after a successful scheduler run.
-    pub(in crate::core) fn succeeded(&mut self) {
+    pub(in crate::core) fn succeeded(&mut self, now: Monotonic, asked: &Asked) {
+        self.rests_until =
+            now + if asked.is_continuation { REST_FACTOR * now.since(asked.at) } else { 0 };
         (self.failure, self.failures) = (None, 0);
     }
 

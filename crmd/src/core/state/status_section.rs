@@ -20,6 +20,9 @@ pub(in crate::core) struct StatusSection {
     /// The time at which a full snapshot was requested, or `None` if no request is pending.
     snapshot_requested_at: Option<Monotonic>,
     pending: PendingOperations,
+    /// `true` if a member with an earlier version may show an ended operation as pending. It removes
+    /// neither the entry of a withdrawn operation nor one that it has received in a snapshot.
+    may_diverge: bool,
 }
 
 impl Default for StatusSection {
@@ -30,6 +33,7 @@ impl Default for StatusSection {
             sequence: 0,
             snapshot_requested_at: None,
             pending: PendingOperations::default(),
+            may_diverge: false,
         }
     }
 }
@@ -43,6 +47,23 @@ impl StatusSection {
     /// Returns the pending operations, each with the time at which it was requested.
     pub(in crate::core) fn pending(&self) -> impl Iterator<Item = &PendingOperation> {
         self.pending.iter()
+    }
+
+    pub(in crate::core) fn pending_by_node(
+        &self,
+    ) -> impl Iterator<Item = (NodeId, &PendingOperation)> {
+        self.pending.by_node()
+    }
+
+    /// Records that members with an earlier version may keep the present pending entries.
+    pub(in crate::core) fn note_divergence(&mut self) {
+        self.may_diverge |= self.pending.iter().next().is_some();
+    }
+
+    /// Returns a snapshot for all members if their copies may differ and nothing is pending.
+    pub(in crate::core) fn take_correction(&mut self) -> Option<StatusUpdate> {
+        let is_due = self.pending().next().is_none() && std::mem::take(&mut self.may_diverge);
+        is_due.then(|| self.snapshot())
     }
 
     fn apply(&mut self, change: &StatusChange) {
@@ -85,6 +106,7 @@ impl StatusSection {
         change(Arc::make_mut(&mut self.element));
         self.pending = PendingOperations::of(&self.element);
         self.find_positions();
+        self.note_divergence();
         self.sequence += 1;
         self.snapshot()
     }

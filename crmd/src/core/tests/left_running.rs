@@ -239,22 +239,3 @@ fn a_node_that_left_a_resource_running_and_returns_unresponsive_is_fenced() {
     });
     assert!(plans(&mut world, "fence") && !world.controller.has_started_nothing(NodeId(3)));
 }
-
-#[test]
-fn a_new_plan_does_not_restart_a_resource_that_is_starting_after_a_failure() {
-    let mut world = World::new();
-    configure(&mut world, WEB, false, false);
-    let failed_and_stopped =
-        vec![record("web", "monitor", 10_000, 7, 2), record("web", "stop", 0, 0, 3)];
-    world.histories.insert(NodeId(3), failed_and_stopped);
-    world.graphs.push_back(graph(&operation(1, "start", 3, 0, &[])));
-    world.set_view(&[1, 2, 3], true);
-    world.lead(1);
-    world.advance(10);
-    assert_eq!(world.sent(), ["start web on ser3"]);
-    assert!(world.entry("web_last_failure_0").is_some());
-    world.handle(Event::Replan { reason: "test".to_owned() });
-    world.advance(10);
-    let input = &world.plan_requests.last().unwrap().1;
-    assert!(input.descendants().all(|entry| entry.id() != Some("web_last_failure_0")));
-}

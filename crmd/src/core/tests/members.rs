@@ -107,8 +107,9 @@ fn a_new_dc_adopts_pending_operations() {
     world.lead(2);
     world.advance(10);
     assert_eq!(world.sent(), [""; 0], "not repeated");
-    assert_eq!(world.entry("web_last_0").unwrap().get("op-status"), Some("-1"));
+    assert_eq!(world.entry("web_start_0").unwrap().get("op-status"), Some("-1"));
     let done = OpRecord { rc: 0, status: ExecStatus::Done, ..under_way };
+    world.graphs.push_back(graph(&operation(1, "monitor", 2, 10_000, &[])));
     world.report(2, done);
     assert_eq!(world.sent(), ["monitor web on ser2"], "not forgotten");
 }
@@ -117,7 +118,8 @@ fn a_new_dc_adopts_pending_operations() {
 fn a_monitor_cancelled_by_a_stop_is_not_awaited() {
     let mut world = World::formed();
     let mut hangs = record("web", "monitor", 10_000, 193, 3);
-    hangs.status = ExecStatus::Pending;
+    // The monitor has not begun.
+    (hangs.status, hangs.last_rc_change) = (ExecStatus::Pending, model::WallTime(0));
     world.histories.insert(NodeId(2), vec![hangs]);
     world.lead(2);
     world.advance(10_000);
@@ -456,7 +458,7 @@ fn a_command_sent_after_the_join_is_not_taken_for_lost() {
         ExecutorReport::History { authority: join.unwrap(), boot, executor, records: joins };
     world.handle(Event::Executor { node: NodeId(2), report });
     assert_eq!(world.sent(), [""; 0]);
-    assert_eq!(world.entry("web_last_0").unwrap().get("op-status"), Some("-1"));
+    assert_eq!(world.entry("web_start_0").unwrap().get("op-status"), Some("-1"));
 }
 
 #[test]
@@ -597,9 +599,10 @@ fn after_a_standstill(stopping: bool) -> World {
 #[test]
 fn a_stopping_duplicate_on_a_returning_node_does_not_stop_the_active_copy() {
     let mut world = after_a_standstill(true);
-    assert_eq!(planned(&world), ["probe web on ser1"]);
-    let entry = |world: &World| world.entry("web_last_0").and_then(|e| e.get("call-id")).is_some();
-    assert!(entry(&world), "only the scheduler sees it so");
+    world.graphs.push_back(graph(&operation(1, "stop", 2, 0, &[])));
+    world.handle(Event::Replan { reason: "test".into() });
+    world.advance(10);
+    assert_eq!(world.sent, [], "neither a stop nor a withdrawal");
     // The stop on node 3 fails, so the resource may still be active there and the scheduler must
     // see that.
     world.report(3, record("web", "stop", 0, 1, 5));

@@ -3,6 +3,8 @@
 mod fencing;
 mod left_running;
 mod members;
+mod migrations;
+mod overlap;
 mod plans;
 mod remote_cluster;
 mod remote_fencing;

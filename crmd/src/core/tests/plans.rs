@@ -30,7 +30,7 @@ fn a_plan_becomes_commands_in_its_order_and_results_become_history() {
     assert_eq!(probe.transition_key, "1:2:7:our-uuid");
     world.ends(&probe, 7);
     let start = world.one();
-    let entry = world.entry("web_last_0").unwrap();
+    let entry = world.entry("web_start_0").unwrap();
     assert_eq!(entry.get("op-status"), Some("-1"));
     // This is the digest of a resource without parameters.
     assert_eq!(entry.get("op-digest"), Some("f2317cad3d54cec5d7d7aa7d0bf35cf8"));
@@ -148,53 +148,7 @@ fn a_probe_that_finds_an_active_resource_replans_without_a_fail_count() {
 }
 
 #[test]
-fn a_start_under_way_is_taken_over_by_the_next_plan_and_not_repeated() {
-    let mut world = World::formed();
-    let starts = graph(
-        &[operation(1, "start", 2, 0, &[]), operation(2, "monitor", 2, 10_000, &[1])].concat(),
-    );
-    world.graphs.push_back(starts.clone());
-    world.handle(Event::Replan { reason: "first".into() });
-    world.advance(10);
-    let start = world.one();
-    // The scheduler sees the pending start and plans it again with different action ids.
-    world.graphs.push_back(graph(
-        &[operation(7, "start", 2, 0, &[]), operation(8, "monitor", 2, 10_000, &[7])].concat(),
-    ));
-    world.handle(Event::Replan { reason: "something changed".into() });
-    world.advance(10);
-    assert_eq!(world.sent(), [""; 0]);
-    world.ends(&start, 0);
-    assert_eq!(world.sent(), ["monitor web on ser2"]);
-}
-
-#[test]
-fn a_pending_start_does_not_satisfy_the_start_of_a_later_restart() {
-    let mut world = World::formed();
-    world.graphs.push_back(graph(&operation(1, "start", 2, 0, &[])));
-    world.handle(Event::Replan { reason: "first".into() });
-    world.advance(10);
-    let start = world.one();
-    // Plan a restart, as the scheduler would if the resource had been added to a group behind a
-    // stopped resource.
-    let restart = [
-        operation(7, "stop", 2, 0, &[]),
-        operation(8, "start", 2, 0, &[7]),
-        operation(9, "monitor", 2, 10_000, &[8]),
-    ];
-    world.graphs.push_back(graph(&restart.concat()));
-    world.handle(Event::Replan { reason: "something changed".into() });
-    world.advance(10);
-    assert_eq!(world.sent(), [""; 0], "one operation at a time");
-    world.ends(&start, 0);
-    let stop = world.one();
-    assert_eq!(stop.action.name(), "stop");
-    world.ends(&stop, 0);
-    assert_eq!(world.sent(), ["start web on ser2"]);
-}
-
-#[test]
-fn a_result_that_comes_while_the_scheduler_is_at_work_counts_for_its_plan() {
+fn a_result_that_comes_while_the_scheduler_is_at_work_leads_to_another_plan() {
     let mut world = World::formed();
     world.graphs.push_back(graph(&operation(1, "start", 2, 0, &[])));
     world.handle(Event::Replan { reason: "first".into() });
@@ -207,6 +161,10 @@ fn a_result_that_comes_while_the_scheduler_is_at_work_counts_for_its_plan() {
     world.graphs.push_back(graph(
         &[operation(7, "start", 2, 0, &[]), operation(8, "monitor", 2, 10_000, &[7])].concat(),
     ));
+    let answer = world.answer();
+    world.handle(answer);
+    assert_eq!(world.sent(), [""; 0]);
+    world.graphs.push_back(graph(&operation(1, "monitor", 2, 10_000, &[])));
     let answer = world.answer();
     world.handle(answer);
     assert_eq!(world.sent(), ["monitor web on ser2"]);
@@ -451,9 +409,12 @@ fn an_overdue_operation_is_queried_and_kept_if_still_pending() {
 }
 
 #[test]
-fn a_monitor_whose_resource_is_stopped_is_not_waited_for() {
+fn a_monitor_is_not_waited_for_during_its_start_delay() {
     let mut world = World::formed();
-    world.graphs.push_back(graph(&operation(1, "monitor", 2, 10_000, &[])));
+    let delay = "<attributes CRM_meta_start_delay='60000' ";
+    world
+        .graphs
+        .push_back(graph(&operation(1, "monitor", 2, 10_000, &[]).replace("<attributes ", delay)));
     world.handle(Event::Replan { reason: "test".into() });
     world.advance(10);
     assert_eq!(world.sent(), ["monitor web on ser2"]);
@@ -638,26 +599,6 @@ fn a_monitor_that_is_cancelled_after_its_plan_leads_to_another_plan() {
     );
     world.advance(10);
     assert_eq!(world.plan_requests.len(), asked + 1);
-}
-
-#[test]
-fn nothing_starts_during_a_stop_that_the_plan_does_not_contain() {
-    let mut world = World::formed();
-    // Simulate a resource that is re-enabled while it is stopping. The second plan considers it
-    // active and starts a dependent resource.
-    let dependent = operation(1, "start", 2, 0, &[]).replace("web", "dependent");
-    let mut plan = |synapses: &str| {
-        world.graphs.push_back(graph(synapses));
-        world.handle(Event::Replan { reason: "test".into() });
-        world.advance(10);
-        world.operations()
-    };
-    let stop = plan(&operation(1, "stop", 2, 0, &[])).remove(0);
-    assert_eq!(plan(&dependent), []);
-    world.graphs.push_back(graph(&operation(1, "start", 2, 0, &[])));
-    world.ends(&stop, 0);
-    world.advance(10);
-    assert_eq!(world.sent(), ["start web on ser2"]);
 }
 
 #[test]

@@ -4,12 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::remote::{Greeting, Session, is_connection};
-use model::{AgentAction, ExecStatus, Incarnation, NodeId, NodeName, OpRecord, Operation};
+use model::{
+    AgentAction, ExecStatus, ExecutorCommand, Incarnation, NodeId, NodeName, OpRecord, Operation,
+};
 
 use crate::core::in_flight::pending_record;
 use crate::core::interface::{Effect, Event, Severity};
 use crate::core::link::{Link, LinkState, Links};
-use crate::core::testing::World;
+use crate::core::testing::{World, record};
 
 /// The remote node `far`.
 pub(super) const FAR: &str = "<primitive id='far' class='ocf' provider='pacemaker' type='remote'/>";
@@ -20,6 +22,25 @@ pub(super) const GUEST: &str = "<primitive id='vm' class='ocf' provider='test' t
     <operations><op id='o' name='monitor' interval='10s'/></operations></primitive>";
 pub(super) const WEB: &str = "<primitive id='web' class='ocf' provider='test' type='Dummy'/>";
 
+/// Returns a monitored resource with meta attributes.
+pub(super) fn primitive(id: &str, meta: &[(&str, &str)]) -> String {
+    format!(
+        "<primitive id='{id}' class='ocf' provider='test' type='Dummy'>{}<operations>\
+         <op id='{id}-monitor' name='monitor' interval='10s'/></operations></primitive>",
+        meta_attributes(id, meta)
+    )
+}
+
+pub(super) fn meta_attributes(id: &str, meta: &[(&str, &str)]) -> String {
+    let pair = |(name, value): &(&str, &str)| {
+        format!("<nvpair id='{id}-{name}' name='{name}' value='{value}'/>")
+    };
+    format!(
+        "<meta_attributes id='{id}-meta'>{}</meta_attributes>",
+        meta.iter().map(pair).collect::<String>()
+    )
+}
+
 const STEP_MS: u64 = 100;
 
 /// Three nodes with fencing, of which ser1 is the DC.
@@ -27,6 +48,11 @@ pub(super) struct Cluster {
     pub(super) world: World,
     /// The beginnings of the operations that do not end, such as `start far`.
     pub(super) slow: Vec<&'static str>,
+    /// The same for operations that wait in a queue, and can be withdrawn.
+    pub(super) queued: Vec<&'static str>,
+    /// The cluster properties and further constraints of the next configuration.
+    pub(super) properties: Vec<(&'static str, &'static str)>,
+    pub(super) constraints: String,
     /// `false` while the scheduler does not respond.
     pub(super) schedules: bool,
     /// The operations that were sent, such as `start far on ser2`.
@@ -58,6 +84,9 @@ impl Cluster {
         Self {
             world: World { scheduler: false, ..World::formed() },
             slow: Vec::new(),
+            queued: Vec::new(),
+            properties: Vec::new(),
+            constraints: String::new(),
             schedules: true,
             sent: Vec::new(),
             clock_error_ms: 0,
@@ -75,12 +104,17 @@ impl Cluster {
         let location = |(id, node): &(&str, &str)| {
             format!("<rsc_location id='{id}-{node}' rsc='{id}' node='{node}' score='INFINITY'/>")
         };
+        let pair = |(name, value): &(&str, &str)| {
+            format!("<nvpair id='{name}' name='{name}' value='{value}'/>")
+        };
+        let properties: String = self.properties.iter().map(pair).collect();
         let text = format!(
-            "<cib><configuration><crm_config/><nodes/><resources>{}\
+            "<cib><configuration><crm_config><cluster_property_set id='set'>{properties}\
+             </cluster_property_set></crm_config><nodes/><resources>{}\
              <primitive id='device' class='stonith' type='fence_test'/></resources>\
              <constraints>{}</constraints></configuration></cib>",
             resources.concat(),
-            homes.iter().map(location).collect::<String>()
+            homes.iter().map(location).collect::<String>() + &self.constraints
         );
         let text = crate::core::testing::with_nodes(&text);
         self.world.handle(Event::Config(Arc::new(cib::parse(&text).unwrap())));
@@ -114,6 +148,22 @@ impl Cluster {
         self.sent.iter().map(String::as_str).filter(|one| one.starts_with(prefix)).collect()
     }
 
+    /// Runs for a second, and returns the operations sent since the last call, except monitors and
+    /// those of the fence device.
+    pub(super) fn next_calls(&mut self) -> String {
+        self.run(1_000);
+        let mut sent = std::mem::take(&mut self.sent);
+        sent.retain(|one| !one.starts_with("monitor") && !one.contains(" device "));
+        sent.join(", ")
+    }
+
+    /// Lets all slow operations end, and returns the [`Self::next_calls`].
+    pub(super) fn release(&mut self) -> String {
+        self.slow.clear();
+        self.queued.clear();
+        self.next_calls()
+    }
+
     /// Returns `true` if the DC has asked for the fencing of a node.
     pub(super) fn wants_fencing(&self, name: &str) -> bool {
         let id = self.id(name);
@@ -140,7 +190,10 @@ impl Cluster {
     pub(super) fn fail(&mut self, name: &str) {
         let is_meant = |one: &Operation| format!("{} {}", one.action, one.resource) == name;
         let operation = self.running.remove(self.running.iter().position(is_meant).unwrap());
-        self.world.ends(&operation, 1);
+        let node = self.id(&operation.node);
+        let call_id = *self.calls.entry(node).and_modify(|id| *id += 1).or_insert(1);
+        let record = pending_record(self.world.clock(), &operation);
+        self.world.report(node.0, OpRecord { call_id, rc: 1, status: ExecStatus::Done, ..record });
     }
 
     /// Reports that the link to a remote node has failed.
@@ -190,11 +243,40 @@ impl Cluster {
     /// Ends the oldest operation that is not slow. Returns `false` if there is none.
     fn execute(&mut self) -> bool {
         let describe = |one: &Operation| format!("{} {} on {}", one.action, one.resource, one.node);
-        let new = self.world.operations();
-        self.sent.extend(new.iter().map(describe));
-        self.running.extend(new);
-        let is_fast =
-            |one: &Operation| !self.slow.iter().any(|slow| describe(one).starts_with(slow));
+        while !self.world.sent.is_empty() {
+            let (node, command) = self.world.sent.remove(0);
+            if let ExecutorCommand::Execute { operation, .. } = command {
+                self.sent.push(describe(&operation));
+                self.running.push(operation);
+            } else if let ExecutorCommand::Cancel { resource, operation, transition_key, .. } =
+                command
+            {
+                let is_queued = |one: &Operation| {
+                    one.transition_key == transition_key
+                        && self.queued.iter().any(|name| describe(one).starts_with(name))
+                };
+                let queued =
+                    self.running.iter().position(is_queued).map(|at| self.running.remove(at));
+                if queued.is_some() || operation.interval_ms > 0 {
+                    let call_id = *self.calls.entry(node).and_modify(|id| *id += 1).or_insert(1);
+                    let record = record(
+                        resource.as_str(),
+                        operation.action.name(),
+                        operation.interval_ms,
+                        0,
+                        call_id,
+                    );
+                    self.world.report(
+                        node.0,
+                        OpRecord { status: ExecStatus::Cancelled, transition_key, ..record },
+                    );
+                    return true;
+                }
+            }
+        }
+        let is_fast = |one: &Operation| {
+            !self.slow.iter().chain(&self.queued).any(|slow| describe(one).starts_with(slow))
+        };
         let Some(at) = self.running.iter().position(is_fast) else { return false };
         let operation = self.running.remove(at);
         let (node, key) =
@@ -202,6 +284,8 @@ impl Cluster {
         let begins = matches!(operation.action, AgentAction::Start | AgentAction::MigrateFrom);
         let ends = operation.action == AgentAction::Stop;
         let is_absent = operation.action == AgentAction::Monitor && !self.active.contains(&key);
+        let is_promoted =
+            operation.parameters.get("CRM_meta_op_target_rc").is_some_and(|rc| rc == "8");
         if begins {
             self.active.insert(key);
         } else if ends {
@@ -213,7 +297,13 @@ impl Cluster {
         let call_id = *self.calls.entry(node).and_modify(|id| *id += 1).or_insert(1);
         let record = OpRecord {
             call_id,
-            rc: if is_absent { 7 } else { 0 },
+            rc: if is_absent {
+                7
+            } else if is_promoted {
+                8
+            } else {
+                0
+            },
             status: ExecStatus::Done,
             last_rc_change: model::WallTime(self.world.clock().wall.0 + self.clock_error_ms),
             ..pending_record(self.world.clock(), &operation)

@@ -194,6 +194,7 @@ fn a_guest_migrates_with_its_connection_and_its_resources_even_across_plans() {
         cluster.run(1_000);
         cluster.slow.clear();
         cluster.run(1_000);
+        cluster.sent.sort();
         assert_eq!(cluster.sent_like("st"), ["stop inner on ser2", "stop vm on ser2"], "{step}");
         assert_eq!(cluster.world.controller.router(cluster.id("inner")), Some(cluster.id("ser3")));
     }

@@ -1,5 +1,4 @@
-//! Tests of ordering. Notifications and promotions must end before the next plan, and a resource
-//! runs one operation at a time.
+//! Tests of aborted plans with scripted graphs: notifications, withdrawals and delays.
 
 #![allow(clippy::wildcard_enum_match_arm, reason = "a story looks for the few effects it is about")]
 
@@ -13,7 +12,9 @@ use crate::core::waiting::Waiting;
 /// Gives an action the priority of a post-notification, so that it runs even if its transition is
 /// aborted.
 fn as_post_notification(action: &str) -> String {
-    action.replacen("<synapse>", "<synapse priority=\"1000000\">", 1)
+    action
+        .replacen("<synapse>", "<synapse priority=\"1000000\">", 1)
+        .replace("<attributes ", "<attributes CRM_meta_notify_type='post' ")
 }
 
 fn begin(world: &mut World, actions: &[String]) {
@@ -35,9 +36,8 @@ fn post_start_notifications_of_an_aborted_plan_are_sent_before_replanning() {
     let promote = operation(4, "promote", 2, 0, &[2, 3]);
     begin(&mut world, &[operation(1, "start", 2, 0, &[]), notify(2, 2), notify(3, 3), promote]);
     let start = world.one();
-    let asked = world.plan_requests.len();
     an_attribute_changes(&mut world, "HS:alone");
-    assert_eq!(world.plan_requests.len(), asked, "the instances have not heard of the start");
+    let asked = world.plan_requests.len();
     world.ends(&start, 0);
     let notified = world.operations();
     assert_eq!(notified.iter().map(|o| o.action.name()).collect::<Vec<_>>(), ["notify"; 2]);
@@ -80,13 +80,13 @@ fn an_agent_without_notifications_makes_no_plan_fail() {
 }
 
 #[test]
-fn planning_waits_for_a_pending_promotion_unless_its_node_is_lost() {
+fn the_end_of_an_awaited_operation_or_the_loss_of_its_node_leads_to_a_plan() {
     for lost in [false, true] {
         let mut world = World::formed();
         begin(&mut world, &[operation(1, "promote", 2, 0, &[])]);
-        let (promote, asked) = (world.one(), world.plan_requests.len());
+        let promote = world.one();
         an_attribute_changes(&mut world, "PRI");
-        assert_eq!(world.plan_requests.len(), asked);
+        let asked = world.plan_requests.len();
         if lost {
             world.set_view(&[1, 3], true);
         } else {
@@ -123,24 +123,40 @@ fn an_obsolete_queued_start_is_cancelled() {
     };
     assert!(world.sent.iter().any(|(node, command)| *node == NodeId(2) && withdrawn(command)));
     assert_eq!(world.sent(), [""; 0], "it may have begun");
+    world.graphs.push_back(graph(&operation(1, "stop", 2, 0, &[])));
     let record = world.record_of(&start, 0);
     world.report(2, OpRecord { status: ExecStatus::Cancelled, ..record });
     assert_eq!(world.sent(), ["stop web on ser2"]);
-    assert!(world.entry("web_last_0").is_none(), "it never began");
+    assert!(world.entry("web_start_0").is_none(), "it never began");
 }
 
 #[test]
-fn a_pending_start_is_not_resent_when_a_new_plan_adds_an_action() {
+fn an_operation_that_an_old_executor_cannot_withdraw_is_still_awaited() {
     let mut world = World::formed();
-    let start = |id| operation(id, "start", 2, 0, &[]);
-    begin(&mut world, &[start(1)]);
-    let first = world.one();
-    for _ in 0..5 {
-        begin(&mut world, &[operation(1, "notify", 2, 0, &[]), start(2)]);
-    }
+    begin(&mut world, &[operation(1, "start", 2, 0, &[])]);
+    let start = world.one();
+    let record = world.record_of(&start, 0);
+    let pending = OpRecord { status: ExecStatus::Pending, ..record.clone() };
+    world.histories.insert(NodeId(2), vec![pending]);
+    an_attribute_changes(&mut world, "1");
+    world.report(2, OpRecord { status: ExecStatus::Cancelled, call_id: -1, ..record });
+    begin(&mut world, &[operation(1, "start", 3, 0, &[])]);
     assert_eq!(world.sent(), [""; 0]);
-    world.ends(&first, 0);
-    assert_eq!(world.sent(), ["notify web on ser2"]);
+}
+
+#[test]
+fn a_withdrawal_does_not_begin_a_start_delay_again() {
+    let mut world = World::formed();
+    let delay = "<attributes CRM_meta_start_delay='5000' ";
+    let delayed = [operation(1, "start", 2, 0, &[]).replace("<attributes ", delay)];
+    begin(&mut world, &delayed);
+    let start = world.one();
+    world.advance(2_990);
+    world.handle(Event::Replan { reason: "test".into() });
+    let record = world.record_of(&start, 0);
+    world.report(2, OpRecord { status: ExecStatus::Cancelled, ..record });
+    begin(&mut world, &delayed);
+    assert_eq!(world.one().start_delay_ms, 2_000);
 }
 
 #[test]

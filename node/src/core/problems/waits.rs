@@ -43,7 +43,7 @@ impl NodeCore {
         let after = |ms: u64| Time::from_unix_ms(now.wall.0.saturating_add_unsigned(ms));
         let before = |ms: u64| Time::from_unix_ms(now.wall.0.saturating_sub_unsigned(ms));
         let of_node = |kind, node: &NodeName, message| node_warning(kind, node.as_str(), message);
-        let mut end_time = None;
+        let (mut end_time, mut waiting_resources) = (None, Vec::new());
         let problem = match waiting {
             Waiting::FirstPlan { nodes, remaining_ms } => {
                 end_time = Some(after(remaining_ms));
@@ -123,7 +123,7 @@ impl NodeCore {
                 "To see the constraints",
                 ["pcs", "constraint", "order", "config", "--full"],
             )),
-            Waiting::Operation { resource, node, action, since_ms, limit_ms } => {
+            Waiting::Operation { resource, node, action, since_ms, limit_ms, waiting } => {
                 let seconds = since_ms / 1000;
                 let running =
                     format!("{action} of {resource} on {node} is under way for {seconds} s");
@@ -144,6 +144,8 @@ impl NodeCore {
                     }
                     None => (Severity::Notice, running),
                 };
+                waiting_resources = waiting.iter().map(ToString::to_string).collect();
+                let message = with_waiting(message, &waiting_resources);
                 let subject = Subject::Resource(resource.to_string());
                 Problem::new(ProblemKind::SlowOperation, severity, subject, message)
                     .with_time(before(since_ms))
@@ -201,7 +203,7 @@ impl NodeCore {
                 ["pcs", "property", "set", "maintenance-mode=false"],
             )),
         };
-        Wait { problem, end_time }
+        Wait { problem, end_time, waiting_resources }
     }
 
     fn fencing_wait(&self, node: &str, progress: FencingProgress) -> Problem {
@@ -238,6 +240,18 @@ impl NodeCore {
         };
         critical(node_warning(ProblemKind::FencingBlocked, node, message))
     }
+}
+
+/// Adds the first of the resources that wait for an operation to its description.
+fn with_waiting(message: String, resources: &[String]) -> String {
+    const LISTED_MAX: usize = 5;
+    let (listed, more) = resources.split_at(resources.len().min(LISTED_MAX));
+    let names = match more.len() {
+        _ if listed.is_empty() => return message,
+        0 => listed.join(", "),
+        more => format!("{} and {more} more", listed.join(", ")),
+    };
+    format!("{message}; the next actions on {names} wait for it")
 }
 
 fn of_cluster(kind: ProblemKind, severity: Severity, message: impl Into<String>) -> Problem {

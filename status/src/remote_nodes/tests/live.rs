@@ -94,7 +94,11 @@ fn unconnected() -> LiveInfo {
 
 fn wait(kind: ProblemKind, node: &str, end_time: Option<Time>) -> Wait {
     let subject = Subject::Node(node.to_owned());
-    Wait { problem: Problem::new(kind, Severity::Warning, subject, "a wait"), end_time }
+    Wait {
+        problem: Problem::new(kind, Severity::Warning, subject, "a wait"),
+        end_time,
+        waiting_resources: Vec::new(),
+    }
 }
 
 fn fencing(action: &str, target: &str, outcome: Outcome) -> Fencing {

@@ -1,0 +1,159 @@
+//! Keeps track of a resource whose live migration is unfinished.
+//!
+//! Until `migrate_from` has run, only the `migrate_to` in the source's history shows that the
+//! resource may be active on the target. That entry must not disappear before the target has been
+//! stopped or probed.
+
+use std::collections::BTreeMap;
+
+use cib::Element;
+use model::{AgentAction, NodeId, OpRecord, ResourceId};
+
+use super::controller::Controller;
+use super::graph::{ActionId, TransitionGraph};
+use super::history::{self, is_pending};
+use super::in_flight::OperationKey;
+use super::interface::{Effect, Now};
+use super::journal::base_id;
+use super::scheduler_input::is_active;
+use super::state::Urgency;
+use super::status::is_last_failure;
+use super::transitions::Occupant;
+
+impl Controller {
+    /// Returns the entry of `migrate_to` if that is the last operation of a resource on `source`.
+    fn departure_entry(&self, source: NodeId, resource: &ResourceId) -> Option<&Element> {
+        let mut entries = self.resource_history(source, resource)?.children();
+        entries.find(|one| one.get("operation") == Some("migrate_to") && !is_last_failure(one))
+    }
+
+    /// Returns the source and the target of an unfinished migration. That of a connection moves
+    /// nothing, so it does not count.
+    fn departure(&self, source: NodeId, resource: &ResourceId) -> Option<(&str, &str)> {
+        ends(self.departure_entry(source, resource)?)
+            .filter(|_| self.remotes.any_id(resource.as_str()).is_none())
+    }
+
+    /// Returns the stops in a plan that are all that is left of a successful migration.
+    pub(super) fn source_stops(&self, graph: &TransitionGraph) -> Vec<ActionId> {
+        let has_arrived = |OperationKey { node, resource, .. }: OperationKey| {
+            let entry =
+                self.departure_entry(node, &resource).filter(|one| one.get("rc-code") == Some("0"));
+            let target = entry.and_then(ends).and_then(|(_, target)| self.member_named(target));
+            self.members.is_responsive(node)
+                && target.is_some_and(|target| is_active(self.status(), target, resource.as_str()))
+        };
+        let stops = graph.actions.values().filter(|action| action.runs(&AgentAction::Stop));
+        stops
+            .filter(|one| OperationKey::of_action(one).is_some_and(has_arrived))
+            .map(|one| one.id)
+            .collect()
+    }
+
+    /// Returns the member to which a resource may have migrated from `source`.
+    pub(super) fn migration_target(&self, source: NodeId, resource: &ResourceId) -> Option<NodeId> {
+        self.member_named(self.departure(source, resource)?.1)
+    }
+
+    /// Returns the migrations whose source is lost or silent. They go on until it is fenced.
+    pub(super) fn lost_migrations(&self) -> impl Iterator<Item = Occupant<'_>> {
+        let can_fence = self.config.options().fencing && self.view.quorate;
+        let pending = self.section.pending_by_node().take_while(move |_| can_fence);
+        pending
+            .filter(|(_, one)| one.action == AgentAction::MigrateTo.name())
+            .filter(|(node, _)| !self.members.is_responsive(*node) && !self.is_cut_off(*node))
+            .filter_map(|(node, one)| {
+                let migration = Some(self.departure(node, &one.resource)?);
+                let resource = base_id(one.resource.as_str());
+                Some(Occupant { resource, node, migration, relations: self.config.relations() })
+            })
+    }
+
+    /// Records a failure on the target of each unfinished migration from `source`, so that the next
+    /// plan stops the resource there. Call this before the source's history ceases to count.
+    pub(super) fn fail_migrations_from(&mut self, now: Now, source: NodeId, out: &mut Vec<Effect>) {
+        let departs = |history: &&Element| history.children().any(|entry| ends(entry).is_some());
+        let resources = self.histories_on(source).filter(departs).filter_map(Element::id);
+        for resource in resources.map(ResourceId::from).collect::<Vec<_>>() {
+            let Some(target) = self.migration_target(source, &resource) else { continue };
+            let entries = self.resource_history(target, &resource).into_iter();
+            if entries.flat_map(Element::children).any(is_pending)
+                || self.is_active_elsewhere(source, resource.as_str())
+            {
+                continue;
+            }
+            // A target without a history is probed.
+            let Some(mut record) = self.reported_failure(now, target, &resource) else { continue };
+            let reason =
+                format!("{} was lost during the migration of {resource}", self.name(source));
+            record.exit_reason.clone_from(&reason);
+            self.date_after_history(target, &mut record);
+            self.emit_operation(target, record, out);
+            self.want_plan(now, Urgency::Now, reason);
+        }
+    }
+
+    /// Makes the stop on the source of an unfinished migration wait for the stop on its target.
+    pub(super) fn stop_targets_first(&self, graph: &mut TransitionGraph) {
+        let stops = graph.actions.values().filter(|action| action.runs(&AgentAction::Stop));
+        let stops: BTreeMap<_, _> =
+            stops.filter_map(|one| Some((OperationKey::of_action(one)?, one.id))).collect();
+        for (key, on_source) in &stops {
+            let target = self.migration_target(key.node, &key.resource);
+            let on_target =
+                target.and_then(|node| stops.get(&OperationKey { node, ..key.clone() }));
+            if let Some(on_target) = on_target
+                && !graph.with_inputs(vec![*on_target]).contains(on_source)
+                && let Some(synapse) =
+                    graph.synapses.iter_mut().find(|one| one.actions.contains(on_source))
+            {
+                synapse.inputs.push(*on_target);
+            }
+        }
+    }
+
+    /// Adds the source and the target to the record of a migration from an executor of an earlier
+    /// version, which does not report them.
+    pub(super) fn complete_migration_record(&self, node: NodeId, record: &mut OpRecord) {
+        if record.request.migration.is_none() && history::is_migration(&record.action) {
+            let entries = self.resource_history(node, &record.resource).into_iter();
+            let is_same =
+                |entry: &&Element| entry.get("transition-key") == Some(&record.transition_key);
+            let known = entries.flat_map(Element::children).filter(is_same).find_map(ends);
+            record.request.migration = known.map(|(source, target)| (source.into(), target.into()));
+        }
+    }
+
+    /// Returns `true` while a resource's migration is unfinished and the controller is at work on it.
+    pub(super) fn has_running_migration(&self, now: Now, resource: &ResourceId) -> bool {
+        let id = base_id(resource.as_str());
+        self.view
+            .members
+            .keys()
+            .chain(self.nodelist.keys())
+            .any(|node| self.is_migrating(*node, resource))
+            && (!self.planning.is_idle()
+                || self.transitions.is_awaited(id)
+                || self.occupants(now).any(|one| one.resource == id))
+    }
+
+    /// Deletes the histories whose cleanup has waited for a migration.
+    pub(super) fn resume_cleanups(&mut self, now: Now, out: &mut Vec<Effect>) {
+        if self.members.unanswered().next().is_some() {
+            return;
+        }
+        for ((node, resource), by) in std::mem::take(&mut self.postponed_cleanups) {
+            if !self.carries_remote_node(node, &resource)
+                && !self.hides_resources(node)
+                && self.forget_history(now, node, &resource, by, out)
+            {
+                self.planning.discard_pending_plan();
+                self.want_plan(now, Urgency::Soon, format!("{by} of {resource}"));
+            }
+        }
+    }
+}
+
+fn ends(entry: &Element) -> Option<(&str, &str)> {
+    entry.get("migrate_source").zip(entry.get("migrate_target"))
+}

@@ -1,0 +1,152 @@
+//! Tests of commands and faults during a live migration, with the real scheduler.
+
+use model::NodeId;
+
+use super::remote_cluster::{Cluster, GUEST, WEB, primitive};
+use crate::core::interface::{Cleanup, Effect, Event};
+
+const STEPS: [&str; 3] = ["migrate_to vm on ser2", "migrate_from vm on ser3", "stop vm on ser2"];
+
+fn machine(id: &str) -> String {
+    primitive(id, &[("allow-migrate", "true")])
+}
+
+fn prefer(cluster: &mut Cluster, node: &str) {
+    cluster.configure(&[&machine("vm")], &[("vm", node)]);
+}
+
+/// Returns a cluster in which `vm` migrates from ser2 to ser3, until one of the [`STEPS`] hangs.
+fn migrating(step: usize) -> Cluster {
+    let mut cluster = Cluster::new(&[&machine("vm")], &[("vm", "ser2")]);
+    cluster.slow.push(STEPS[step]);
+    prefer(&mut cluster, "ser3");
+    assert_eq!(cluster.next_calls(), STEPS[..=step].join(", "));
+    cluster
+}
+
+#[test]
+fn a_migration_ends_before_the_next_one_begins() {
+    for (step, home) in (0..3).flat_map(|step| [(step, "ser1"), (step, "ser2")]) {
+        let mut cluster = migrating(step);
+        prefer(&mut cluster, home);
+        assert_eq!(cluster.next_calls(), "");
+        let next = format!("migrate_to vm on ser3, migrate_from vm on {home}, stop vm on ser3");
+        assert_eq!(cluster.release(), [&STEPS[step + 1..], &[&next]].concat().join(", "));
+    }
+}
+
+#[test]
+fn a_new_dc_completes_a_migration() {
+    for step in 0..3 {
+        let mut cluster = migrating(step);
+        cluster.replace_dc();
+        assert_eq!(cluster.next_calls(), "");
+        assert_eq!(cluster.release(), STEPS[step + 1..].join(", "));
+    }
+}
+
+#[test]
+fn a_guest_survives_a_new_plan_or_a_new_dc_in_each_step() {
+    let steps = STEPS.into_iter().chain(["migrate_to inner", "migrate_from inner", "stop inner"]);
+    for (step, has_new_dc) in steps.flat_map(|step| [(step, false), (step, true)]) {
+        let mut cluster = Cluster::new(&[GUEST, WEB], &[("vm", "ser2"), ("web", "inner")]);
+        cluster.slow.push(step);
+        cluster.configure(&[GUEST, WEB], &[("vm", "ser3"), ("web", "inner")]);
+        assert!(cluster.next_calls().contains(step));
+        match has_new_dc {
+            true => cluster.replace_dc(),
+            false => cluster.world.handle(Event::Replan { reason: "a test".to_owned() }),
+        }
+        let calls = cluster.next_calls() + &cluster.release();
+        assert!(!calls.contains("start") && !calls.contains("web"), "{step} {has_new_dc}: {calls}");
+        assert_eq!(cluster.world.controller.router(cluster.id("inner")), Some(NodeId(3)));
+    }
+}
+
+#[test]
+fn only_the_second_half_follows_in_maintenance_mode() {
+    let mut cluster = migrating(0);
+    for (maintenance, expected) in [("true", STEPS[1]), ("false", STEPS[2])] {
+        cluster.properties = vec![("maintenance-mode", maintenance)];
+        prefer(&mut cluster, "ser3");
+        assert_eq!(cluster.release(), expected);
+    }
+}
+
+#[test]
+fn the_target_leaves_only_after_the_machine_has_left_it() {
+    for has_new_dc in [false, true] {
+        let mut cluster = migrating(0);
+        if has_new_dc {
+            cluster.replace_dc();
+        }
+        let has_left = |cluster: &Cluster| {
+            cluster.world.effects.iter().any(|one| matches!(one, Effect::MayLeave { .. }))
+        };
+        cluster.world.handle(Event::LeaveAsked { node: NodeId(3) });
+        assert_eq!(cluster.next_calls(), "");
+        cluster.slow = vec!["stop vm on ser3"];
+        assert!(cluster.next_calls().ends_with("stop vm on ser3") && !has_left(&cluster));
+        cluster.release();
+        assert!(has_left(&cluster));
+    }
+}
+
+#[test]
+fn a_refresh_probes_after_the_migration() {
+    for node in [None, Some(NodeId(2)), Some(NodeId(3))] {
+        let mut cluster = migrating(0);
+        let cleanup = Cleanup { resource: Some("vm".into()), node, ..Cleanup::default() };
+        cluster.world.handle(Event::Cleanup(cleanup));
+        cluster.run(1_000);
+        assert_eq!(cluster.sent, [""; 0]);
+        cluster.slow.clear();
+        cluster.run(1_000);
+        assert_eq!(cluster.sent[..2], STEPS[1..]);
+        assert!(cluster.sent_like("monitor vm").len() > 1);
+        assert_eq!(cluster.next_calls(), STEPS[1..].join(", "));
+    }
+}
+
+#[test]
+fn the_target_is_stopped_after_the_fencing_of_a_lost_source() {
+    for has_new_dc in [false, true] {
+        let mut cluster = migrating(0);
+        cluster.lose("ser2");
+        prefer(&mut cluster, "ser1");
+        assert_eq!(cluster.next_calls(), "", "the machine may still arrive");
+        assert!(cluster.wants_fencing("ser2"));
+        cluster.confirm_off("ser2");
+        if has_new_dc {
+            cluster.replace_dc();
+        }
+        assert_eq!(cluster.next_calls(), "stop vm on ser3, start vm on ser1");
+    }
+}
+
+#[test]
+fn a_failed_migration_is_recovered_once_whatever_the_clocks_say() {
+    for (step, half) in [(0, "migrate_to vm"), (1, "migrate_from vm")] {
+        let mut cluster = migrating(step);
+        cluster.fail(half);
+        cluster.clock_error_ms = -60_000;
+        assert_eq!(cluster.release(), "stop vm on ser3, stop vm on ser2, start vm on ser3");
+        cluster.world.handle(Event::Replan { reason: "a test".to_owned() });
+        assert_eq!(cluster.next_calls(), "");
+    }
+}
+
+#[test]
+fn migration_limit_counts_both_halves_of_an_earlier_plan() {
+    let both = machine("vm") + &machine("other");
+    let mut cluster = Cluster::new(&[&both], &[("vm", "ser2"), ("other", "ser2")]);
+    cluster.properties = vec![("migration-limit", "1")];
+    cluster.slow = vec![STEPS[1], STEPS[0]];
+    for (home, expected) in [("ser2", STEPS[0]), ("ser1", "")] {
+        cluster.configure(&[&both], &[("vm", "ser3"), ("other", home)]);
+        assert_eq!(cluster.next_calls(), expected);
+    }
+    cluster.slow.pop();
+    assert_eq!(cluster.next_calls(), STEPS[1]);
+    assert!(cluster.release().contains("migrate_from other on ser1"));
+}

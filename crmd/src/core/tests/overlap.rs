@@ -1,0 +1,237 @@
+//! Tests of changes that occur while an operation runs, with the real scheduler.
+
+use std::sync::Arc;
+
+use model::{Generation, NodeId, Term};
+
+use super::remote_cluster::{Cluster, FAR, meta_attributes, primitive};
+use crate::core::attributes::Changed;
+use crate::core::interface::{Duty, Event};
+use crate::core::waiting::Waiting;
+
+const HOMES: &[(&str, &str)] = &[("a", "ser1"), ("b", "ser1"), ("c", "ser1")];
+const ORDER: &str = "<rsc_order id='ab' first='a' then='b'/>";
+const SERIAL: &str = "<rsc_order id='ab' first='a' then='b' kind='Serialize' symmetrical='false'/>";
+
+/// Configures the resources `a`, `b` and `c` on ser1, of which those in `enabled` may run.
+fn enable(cluster: &mut Cluster, enabled: &str) -> String {
+    let role = |id| if enabled.contains(id) { "Started" } else { "Stopped" };
+    let all = ["a", "b", "c"].map(|id| primitive(id, &[("target-role", role(id))]));
+    cluster.configure(&[&all.concat()], HOMES);
+    cluster.next_calls()
+}
+
+fn cluster(constraints: &str, enabled: &str, slow: &'static str) -> Cluster {
+    let mut cluster = Cluster::empty();
+    constraints.clone_into(&mut cluster.constraints);
+    enable(&mut cluster, enabled);
+    cluster.slow.push(slow);
+    cluster
+}
+
+fn replan(cluster: &mut Cluster) -> String {
+    cluster.world.handle(Event::Replan { reason: "a test".to_owned() });
+    cluster.next_calls()
+}
+
+fn set_score(cluster: &mut Cluster, node: u32, score: &str) -> String {
+    let (name, value) = ("master-a".to_owned(), Some(score.to_owned()));
+    cluster.world.handle(Event::Attribute(Changed { node: NodeId(node), set: None, name, value }));
+    cluster.next_calls()
+}
+
+fn clone_of_a(meta: &[(&str, &str)]) -> String {
+    format!("<clone id='k'>{}{}</clone>", meta_attributes("k", meta), primitive("a", &[]))
+}
+
+#[test]
+fn only_related_resources_wait_and_the_status_names_the_operation() {
+    for has_new_dc in [false, true] {
+        let mut cluster = cluster(SERIAL, "", "start b");
+        assert_eq!(enable(&mut cluster, "b"), "start b on ser1");
+        if has_new_dc {
+            cluster.replace_dc();
+        }
+        assert_eq!(enable(&mut cluster, "abc"), "start c on ser1");
+        let waits = cluster.world.controller.waiting(cluster.world.clock());
+        assert!(
+            matches!(&waits[..], [Waiting::Operation { resource, limit_ms: Some(20_000), waiting, .. }]
+                if resource.as_str() == "b" && *waiting == ["a".into()]),
+            "{waits:?}"
+        );
+        assert_eq!(cluster.release(), "start a on ser1");
+        assert!(cluster.world.controller.is_idle());
+    }
+}
+
+#[test]
+fn a_dependent_does_not_start_while_its_base_stops() {
+    let mut cluster = cluster(ORDER, "ab", "stop a");
+    assert_eq!(enable(&mut cluster, ""), "stop b on ser1, stop a on ser1");
+    assert_eq!(enable(&mut cluster, "ab"), "");
+    assert_eq!(cluster.release(), "start a on ser1, start b on ser1");
+}
+
+#[test]
+fn a_relation_of_the_former_configuration_counts() {
+    let mut cluster = cluster(ORDER, "ab", "stop b");
+    assert_eq!(enable(&mut cluster, ""), "stop b on ser1");
+    cluster.constraints.clear();
+    cluster.configure(&[], &[]);
+    assert_eq!([cluster.next_calls(), replan(&mut cluster)], ["", ""]);
+    assert_eq!(cluster.release(), "stop a on ser1");
+}
+
+#[test]
+fn a_recovery_is_not_repeated_by_a_new_plan() {
+    let mut cluster = cluster("", "a", "start a");
+    cluster.world.handle(Event::Fail { node: NodeId(1), resource: "a".into() });
+    cluster.clock_error_ms = 2_000;
+    assert_eq!(cluster.next_calls(), "stop a on ser1, start a on ser1");
+    assert_eq!([replan(&mut cluster), cluster.release()], ["", ""]);
+}
+
+#[test]
+fn a_promotion_waits_for_the_start_of_a_better_instance() {
+    let mut cluster = Cluster::empty();
+    cluster.slow.push("start a on ser1");
+    cluster.configure(&[&clone_of_a(&[("promotable", "true")])], &[]);
+    cluster.next_calls();
+    assert_eq!([set_score(&mut cluster, 2, "5"), set_score(&mut cluster, 1, "1000")], ["", ""]);
+    assert_eq!(cluster.release(), "promote a on ser1");
+}
+
+#[test]
+fn a_pending_start_does_not_count_for_clone_min() {
+    let mut cluster = Cluster::empty();
+    cluster.slow.push("start a");
+    cluster.constraints = ORDER.replace("'a'", "'k'");
+    cluster
+        .configure(&[&clone_of_a(&[("clone-min", "2")]), &primitive("b", &[])], &[("b", "ser1")]);
+    cluster.next_calls();
+    assert_eq!([replan(&mut cluster), cluster.release()], ["", "start b on ser1"]);
+}
+
+#[test]
+fn a_stopped_instance_gets_no_notification() {
+    let mut cluster = Cluster::new(&[&clone_of_a(&[("notify", "true")])], &[]);
+    cluster.slow.push("stop a");
+    cluster.configure(&[&clone_of_a(&[("notify", "true"), ("target-role", "Stopped")])], &[]);
+    assert!(cluster.next_calls().contains("stop a"));
+    assert_eq!([replan(&mut cluster), cluster.release()], ["", ""]);
+}
+
+#[test]
+fn a_queued_stop_is_withdrawn_and_the_monitor_runs_again() {
+    for maintenance in ["true", "false"] {
+        let mut cluster = cluster("", "a", "nothing");
+        cluster.queued.push("stop a");
+        assert_eq!(enable(&mut cluster, ""), "stop a on ser1");
+        cluster.properties = vec![("maintenance-mode", maintenance)];
+        cluster.configure(&[&primitive("a", &[])], HOMES);
+        cluster.run(1_000);
+        assert_eq!(cluster.sent_like("monitor a").is_empty(), maintenance == "true");
+        assert_eq!(cluster.release(), "");
+        assert_eq!(cluster.world.entry("a_last_0").unwrap().get("operation"), Some("start"));
+        assert!(cluster.world.entry("a_stop_0").is_none());
+    }
+}
+
+#[test]
+fn a_resource_with_infinite_priority_obeys_an_abort() {
+    let resource = primitive("a", &[("priority", "INFINITY")]);
+    let mut cluster = Cluster::new(&[&resource], &[("a", "ser1")]);
+    cluster.slow.push("stop a");
+    for (home, expected) in [("ser2", "stop a on ser1"), ("ser3", "")] {
+        cluster.configure(&[&resource], &[("a", home)]);
+        assert_eq!(cluster.next_calls(), expected);
+    }
+    assert_eq!(cluster.release(), "start a on ser3");
+}
+
+#[test]
+fn a_continuation_withdraws_nothing() {
+    let mut cluster = cluster(ORDER, "", "start a");
+    cluster.queued.push("start c");
+    assert_eq!(enable(&mut cluster, "a"), "start a on ser1");
+    assert_eq!(enable(&mut cluster, "abc"), "start c on ser1");
+    cluster.slow.clear();
+    assert_eq!(cluster.next_calls(), "start b on ser1");
+    let plans = cluster.world.plan_requests.len();
+    assert_eq!(cluster.release(), "");
+    assert_eq!(cluster.world.plan_requests.len(), plans, "the second plan has completed `c`");
+}
+
+#[test]
+fn batch_limit_counts_the_operations_of_all_plans_but_delays_no_fencing() {
+    let mut cluster = cluster("", "", "start b");
+    cluster.properties = vec![("batch-limit", "1")];
+    assert_eq!(enable(&mut cluster, "b"), "start b on ser1");
+    assert_eq!(enable(&mut cluster, "ab"), "");
+    cluster.lose("ser3");
+    cluster.run(100);
+    assert!(cluster.wants_fencing("ser3"));
+    cluster.confirm_off("ser3");
+    assert_eq!(cluster.release(), "start a on ser1");
+}
+
+#[test]
+fn cluster_delay_decides_when_a_result_is_overdue() {
+    for (delay, is_overdue) in [("2s", true), ("60s", false)] {
+        let mut cluster = cluster("", "", "start a");
+        cluster.properties = vec![("cluster-delay", delay)];
+        enable(&mut cluster, "a");
+        // The executor's history lacks the start, so the DC sends it again.
+        cluster.run(25_000);
+        assert_eq!(cluster.sent_like("start a").len(), usize::from(is_overdue));
+    }
+}
+
+#[test]
+fn a_stop_for_lost_quorum_or_a_lost_ticket_waits_for_no_related_operation() {
+    let ticket = |granted: bool| {
+        let text = format!("<tickets><ticket_state id='t' granted='{granted}'/></tickets>");
+        Event::Tickets(Some(Arc::new(cib::parse(&text).unwrap())))
+    };
+    let constraints = "<rsc_colocation id='ba' rsc='b' with-rsc='a' score='INFINITY'/>\
+                       <rsc_ticket id='at' rsc='a' ticket='t' loss-policy='stop'/>";
+    for has_quorum in [false, true] {
+        for (before, slow, after, rest) in
+            [("a", "start b", "ab", "stop b on ser1"), ("ab", "stop b", "a", "")]
+        {
+            let mut cluster = cluster(constraints, "", slow);
+            cluster.world.handle(ticket(true));
+            enable(&mut cluster, before);
+            assert_eq!(enable(&mut cluster, after), format!("{slow} on ser1"));
+            if has_quorum {
+                cluster.world.handle(ticket(false));
+            } else {
+                cluster.replace_dc();
+                cluster.world.set_view(&[1], false);
+                let (generation, term) = (Generation(1), Term(2));
+                cluster.world.handle(Event::TakeOver { duty: Duty::Coordinator, generation, term });
+            }
+            assert_eq!(
+                [cluster.next_calls(), cluster.release()],
+                ["stop a on ser1", rest],
+                "{has_quorum} {slow}"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_hanging_agent_on_a_remote_node_delays_neither_its_neighbours_nor_a_new_connection() {
+    let [a, b] = ["a", "b"].map(|id| primitive(id, &[]));
+    let homes = [("far", "ser2"), ("a", "far"), ("b", "far")];
+    let mut cluster = Cluster::new(&[FAR], &homes);
+    cluster.slow.push("start a");
+    cluster.configure(&[FAR, &a], &homes);
+    assert_eq!(cluster.next_calls(), "start a on far");
+    cluster.configure(&[FAR, &a, &b], &homes);
+    assert_eq!(cluster.next_calls(), "start b on far");
+    cluster.lose("ser2");
+    cluster.confirm_off("ser2");
+    assert!(cluster.next_calls().starts_with("start far"));
+    assert!(!cluster.wants_fencing("far"));
+}
