@@ -21,7 +21,9 @@ pub(super) fn run(context: &mut Context, names: &[String]) -> Cli {
         let time = context.arguments.value(option).map(parse_time).transpose()?;
         Ok(time.map(|time| Time::from_unix_ms(time.as_millisecond())))
     };
-    let (from, to, is_full) = (time("--from")?, time("--to")?, context.has("--full"));
+    let (from, to) = (time("--from")?, time("--to")?);
+    // Only the text is shortened. A program that reads JSON selects the events itself.
+    let is_full = context.has("--full") || format == "json";
     if from.zip(to).is_some_and(|(from, to)| from > to) {
         return fail("Option '--from' names a time after that of '--to'");
     }
