@@ -1,6 +1,8 @@
 # Makes the fresh namespaces of this process a host of its own, and runs a program there. What is written to the
 # directories below is gone with the host; the machine's sockets in /run are out of reach.
+# shellcheck shell=sh
 set -e
+exec 3<"$1"
 mount -t sysfs sysfs /sys
 mount -t tmpfs -o mode=755 tmpfs /run
 for directory in etc var srv home root opt tmp; do
@@ -10,6 +12,13 @@ for directory in etc var srv home root opt tmp; do
     chmod --reference="/$directory" "$new"
     mount -t overlay -o "lowerdir=/$directory,upperdir=$new,workdir=$work" overlay "/$directory"
 done
+# An overlay hides the file systems that are mounted below it, and the program may be on one of them.
+if [ ! -e "$1" ]; then
+    mkdir -p "${1%/*}"
+    touch "$1"
+    mount --no-canonicalize --bind /proc/self/fd/3 "$1"
+fi
+exec 3<&-
 mkdir -p /run/lock /run/resource-agents
 chmod 1755 /run/resource-agents
 hostname own-host
