@@ -30,6 +30,7 @@ ser[123]" "*)
 "off "ser[123] | "on "ser[123] | "isolate "ser[123] | heal | end)
     echo "$*" >"$lab/request-$$"
     until ln "$lab/request-$$" "$lab/request" 2>/dev/null; do nap; done
+    # shellcheck disable=SC3013 # dash has -ef
     while [ "$lab/request" -ef "$lab/request-$$" ]; do nap; done
     rm -f "$lab/request-$$"
     ;;
