@@ -28,6 +28,9 @@ const COROSYNC_LOGS: &str = "/var/log/corosync";
 /// no profile of the outer machine, and a crash leaves no files or locks there.
 const HOMES: [&str; 2] = ["/root", "/home"];
 
+/// The directories that are empty after each boot.
+const VOLATILE: [&str; 3] = ["/tmp", "/dev/shm", "/run"];
+
 /// An error while booting a host.
 #[derive(Debug, thiserror::Error)]
 #[error("failed to {what}")]
@@ -80,12 +83,12 @@ pub fn run(name: &str, disk: &Path, ready: &Path) -> Result<std::convert::Infall
     for directory in HOMES {
         bind_private(directory, &disk)?;
     }
-    fresh("tmpfs", "/tmp")?;
+    for directory in VOLATILE {
+        fresh("tmpfs", directory)?;
+    }
     for needed in &needed {
         needed.remount()?;
     }
-    fresh("tmpfs", "/dev/shm")?;
-    fresh("tmpfs", "/run")?;
     for directory in ["/run/resource-agents", "/run/lock"] {
         step(&format!("make {directory}"), fs::create_dir_all(directory))?;
     }
@@ -125,8 +128,8 @@ struct PreservedDirectory {
 }
 
 /// Opens the directories that the host needs but would hide with its own mounts. These are the
-/// program's directory, the lab directory and the disks' directory, if they are under a home
-/// directory or `/tmp`.
+/// program's directory, the lab directory and the disks' directory, if they are under one of those
+/// mounts. An overlay hides the file systems that are mounted below it.
 fn needed_directories(disk: &Path) -> Result<Vec<PreservedDirectory>, InitError> {
     let program = step("find the program", std::env::current_exe())?;
     let program = program.parent().unwrap_or(Path::new("/")).to_owned();
@@ -134,7 +137,8 @@ fn needed_directories(disk: &Path) -> Result<Vec<PreservedDirectory>, InitError>
     let covered = |path: &Path| {
         HOMES
             .iter()
-            .chain(&["/tmp"])
+            .chain(&VOLATILE)
+            .chain(&OVERLAID)
             .any(|cover| path.starts_with(cover) && path != Path::new(cover))
     };
     let disks = step("find the host's disk", fs::canonicalize(disk))?;

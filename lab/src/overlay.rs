@@ -2,7 +2,7 @@
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use crate::error::{LabError, io_error};
@@ -16,7 +16,12 @@ pub(crate) fn add_agent(
     script: &str,
 ) -> Result<(), LabError> {
     let (upper, work) = (directory.join("upper"), directory.join("work"));
-    let agent = upper.join(name);
+    // A machine without installed agents lacks the directory, so the overlay covers a parent.
+    let agents = Path::new(agents);
+    let covered = agents.ancestors().find(|parent| parent.is_dir()).unwrap_or(agents);
+    let below: PathBuf = agents.components().skip(covered.components().count()).collect();
+    let agent = upper.join(below).join(name);
+    let agents = &*covered.to_string_lossy();
     for place in [agent.parent().unwrap_or(&upper), &work] {
         fs::create_dir_all(place).map_err(io_error(format!("make {}", place.display())))?;
     }

@@ -161,10 +161,14 @@ fn ids(input: &Element) -> std::collections::BTreeSet<&str> {
 /// `crm_simulate -s` prints, and that each contribution names a CIB id or a documented cause.
 #[test]
 fn sums_are_the_scores_of_the_listing_in_every_case_of_the_corpus() {
-    let cases =
-        std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/scheduler/cases");
+    let shared = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared");
+    let cases = shared.join("scheduler/cases");
     let Ok(files) = std::fs::read_dir(&cases) else {
-        assert!(std::env::var_os("SYSTOLE_NO_SKIPS").is_none(), "{} is missing", cases.display());
+        assert!(
+            std::env::var_os("SYSTOLE_NO_SKIPS").is_none() || !shared.exists(),
+            "{} is missing",
+            cases.display()
+        );
         // The test harness does not capture direct writes to stderr, so the message is visible.
         return writeln!(std::io::stderr(), "skipped: {} is missing", cases.display()).unwrap();
     };

@@ -25,7 +25,7 @@ fn has_hosts() -> bool {
         Ok(()) => "this is tested as root".to_owned(),
         Err(error) => error.to_string(),
     };
-    assert!(std::env::var_os("SYSTOLE_NO_SKIPS").is_none(), "{missing}");
+    crate::skipping::skip(&missing);
     false
 }
 

@@ -5,9 +5,18 @@ use crate::home::TestDir;
 const WEB: &str = "director create web 10.0.0.100:80 scheduler=wlc forward=nat server=10.0.0.11 \
                    server=10.0.0.12,weight=2 check=http:/health nic=lo cidr_netmask=32";
 
+/// Returns a test directory, or skips the test: without `nft`, a new director is refused.
+fn home_with_nftables() -> Option<TestDir> {
+    if !admin::director::has_nftables() {
+        crate::skipping::skip("`nft` is not installed; on Debian: apt-get install nftables");
+        return None;
+    }
+    Some(TestDir::new())
+}
+
 #[test]
 fn a_director_and_its_address_are_resources_of_one_group() {
-    let home = TestDir::new();
+    let Some(home) = home_with_nftables() else { return };
     home.assert_silent(&[WEB]);
     assert_eq!(home.pcs("resource group list"), "web-group: web web-ip\n");
     assert_eq!(
@@ -25,7 +34,7 @@ fn a_director_and_its_address_are_resources_of_one_group() {
 
 #[test]
 fn a_drained_server_is_remembered_by_its_name() {
-    let home = TestDir::new();
+    let Some(home) = home_with_nftables() else { return };
     home.assert_silent(&[WEB, "director drain web 10.0.0.12", "director drain web 10.0.0.11"]);
     assert!(home.pcs("director config").contains("drained='10.0.0.12 10.0.0.11'"));
     home.assert_silent(&["director enable web 10.0.0.12", "director enable web 10.0.0.11"]);
@@ -69,7 +78,7 @@ fn an_invalid_director_command_is_refused_and_changes_nothing() {
 
 #[test]
 fn an_address_that_a_node_or_another_director_has_is_refused() {
-    let home = TestDir::new();
+    let Some(home) = home_with_nftables() else { return };
     home.write(
         "etc/corosync/corosync.conf",
         "totem {\n version: 2\n cluster_name: c\n transport: knet\n}\nnodelist {\n node {\n  ring0_addr: 10.0.0.1\n  \
@@ -97,7 +106,7 @@ fn an_address_that_a_node_or_another_director_has_is_refused() {
 
 #[test]
 fn an_update_that_would_stop_the_service_is_refused() {
-    let home = TestDir::new();
+    let Some(home) = home_with_nftables() else { return };
     home.assert_silent(&[WEB, "director create tls 10.0.0.100:443 server=10.0.0.11"]);
     let before = home.document();
     let output = home.pcs("resource update web check=tpc");
@@ -113,7 +122,7 @@ fn an_update_that_would_stop_the_service_is_refused() {
 
 #[test]
 fn servers_are_added_and_removed_by_their_names() {
-    let home = TestDir::new();
+    let Some(home) = home_with_nftables() else { return };
     home.assert_silent(&[
         WEB,
         "director server add web 10.0.0.13,weight=3 10.0.0.11:81",
@@ -135,7 +144,7 @@ fn servers_are_added_and_removed_by_their_names() {
 
 #[test]
 fn a_server_is_matched_by_name_before_address() {
-    let home = TestDir::new();
+    let Some(home) = home_with_nftables() else { return };
     home.assert_silent(&[
         WEB,
         "director server add web 10.0.0.11:81",
@@ -148,7 +157,7 @@ fn a_server_is_matched_by_name_before_address() {
 
 #[test]
 fn an_unusable_setting_does_not_block_other_changes() {
-    let home = TestDir::new();
+    let Some(home) = home_with_nftables() else { return };
     home.assert_silent(&[WEB]);
     let output = home.pcs("resource update web interval=0");
     assert!(output.contains("longer than 0") && output.contains("exit 1"), "{output}");
@@ -160,7 +169,7 @@ fn an_unusable_setting_does_not_block_other_changes() {
 
 #[test]
 fn a_fwmark_can_be_used_once_per_address_family() {
-    let home = TestDir::new();
+    let Some(home) = home_with_nftables() else { return };
     home.assert_silent(&[
         "director create four fwmark:7 server=10.0.0.11",
         "director create six fwmark:7 server=fd00::11",
@@ -178,7 +187,7 @@ fn deleting_a_director_keeps_only_the_addresses_that_others_use() {
         ("[fd00::1]:80", "[fd00::10]:80", false),
         ("[fd00::1]:80", "[FD00:0::1]:443", true),
     ] {
-        let home = TestDir::new();
+        let Some(home) = home_with_nftables() else { return };
         let server = if own.starts_with('[') { "fd00::99" } else { "10.0.0.99" };
         for (id, address) in [("web", own), ("other", other)] {
             let output = home.pcs(&format!("director create {id} {address} server={server}"));

@@ -100,7 +100,7 @@ fn in_shell(home: &TestDir, shell: &[&str], script: &str) -> Option<String> {
         .env("TERM", "dumb")
         .output();
     let Ok(done) = done else {
-        assert!(std::env::var_os("SYSTOLE_NO_SKIPS").is_none(), "{} is missing", shell[0]);
+        crate::skipping::skip(&format!("{} is not installed", shell[0]));
         return None;
     };
     let complaint = String::from_utf8_lossy(&done.stderr);

@@ -58,5 +58,6 @@ mod secrets;
 mod shared_parts;
 mod simulate;
 mod single_answers;
+mod skipping;
 mod tickets;
 mod tools;

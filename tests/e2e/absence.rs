@@ -1,15 +1,16 @@
 //! Tests that a paused or disconnected node causes no harm when it returns.
 
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("a_paused_node_of_a_pair_does_not_fence_its_peer_when_it_wakes", || {
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("a_paused_node_of_a_pair_does_not_fence_its_peer_when_it_wakes", || {
         World::with_fencing(2, paused_node)
     }),
-    ("only_a_node_that_may_have_run_something_raises_an_alarm_after_unblock", || {
+    scenario("only_a_node_that_may_have_run_something_raises_an_alarm_after_unblock", || {
         World::with_cluster(2, 1, unblocked)
     }),
-    ("a_token_that_cannot_work_is_refused_and_a_risky_one_is_reported", || {
+    scenario("a_token_that_cannot_work_is_refused_and_a_risky_one_is_reported", || {
         World::with_cluster(2, 1, short_tokens)
     }),
 ];

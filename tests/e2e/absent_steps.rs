@@ -3,11 +3,12 @@
 //! A command that cannot reach all hosts must change nothing and name the missing host, unless the
 //! user asks to skip that host.
 
+use crate::scenario::{Scenario, scenario};
 use crate::steps::{Step, exits_with, fails, succeeds};
-use crate::world::{TestResult, World};
+use crate::world::World;
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("every_command_about_hosts_says_who_is_down_and_leaves_nothing_half_done", || {
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("every_command_about_hosts_says_who_is_down_and_leaves_nothing_half_done", || {
         World::with_hosts(4, 2, |world| {
             crate::steps::execute(world, FORMING)?;
             world.crash(2)?;
@@ -20,7 +21,7 @@ pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
             crate::steps::execute(world, DESTROYED)
         })
     }),
-    ("one_of_a_pair_goes_on_when_an_operator_says_that_the_other_is_off", || {
+    scenario("one_of_a_pair_goes_on_when_an_operator_says_that_the_other_is_off", || {
         World::with_cluster(2, 1, |world| crate::steps::execute(world, UNBLOCKED))
     }),
 ];

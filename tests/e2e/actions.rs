@@ -3,11 +3,19 @@
 use serde_json::{Value, json};
 
 use crate::https::{ApiClient, Response};
+use crate::needs::CURL;
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("the_api_sets_up_grows_and_destroys_a_cluster", || World::with_hosts(3, 1, life_cycle)),
-    ("the_api_fences_and_confirms_nodes_without_quorum", || World::with_fencing(3, fencing)),
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("the_api_sets_up_grows_and_destroys_a_cluster", || {
+        World::with_hosts(3, 1, life_cycle)
+    })
+    .needs(&[CURL]),
+    scenario("the_api_fences_and_confirms_nodes_without_quorum", || {
+        World::with_fencing(3, fencing)
+    })
+    .needs(&[CURL]),
 ];
 
 fn plan(client: &ApiClient, change: &Value) -> TestResult<Response> {

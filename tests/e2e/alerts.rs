@@ -1,41 +1,36 @@
 //! Tests that alert agents receive cluster events, including Pacemaker's sample agents set up as
 //! its manual describes.
 
+use crate::needs::{Need, PYTHON};
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("the_sample_alert_writes_down_operations_lost_nodes_and_fencings", || {
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("the_sample_alert_writes_down_operations_lost_nodes_and_fencings", || {
         World::with_fencing(3, sample)
-    }),
-    ("an_alert_of_our_own_needs_no_script", || World::with_fencing(3, own)),
-    (
+    })
+    .needs(&[SAMPLE_AGENTS]),
+    scenario("an_alert_of_our_own_needs_no_script", || World::with_fencing(3, own)),
+    scenario(
         "every_kind_of_alert_tells_of_a_failure_a_fencing_and_a_failover_without_its_reporter",
         || World::with_fencing(3, every_kind),
-    ),
-    (OVER_TLS, || World::with_cluster(2, 1, over_tls)),
+    )
+    .needs(&[SAMPLE_AGENTS, PYTHON]),
+    scenario("alerts_reach_nginx_and_a_mail_server_over_tls_and_report_a_recovery", || {
+        World::with_cluster(2, 1, over_tls)
+    })
+    .needs(&[
+        Need::File("/usr/sbin/nginx", "nginx-light"),
+        Need::Program("openssl", "openssl"),
+        Need::File("/usr/lib/python3/dist-packages/aiosmtpd", "python3-aiosmtpd"),
+    ]),
 ];
-
-const OVER_TLS: &str = "alerts_reach_nginx_and_a_mail_server_over_tls_and_report_a_recovery";
 
 const SAMPLE: &str = "/usr/share/pacemaker/alerts/alert_file.sh.sample";
 const AGENT: &str = "/var/lib/pacemaker/alert_file.sh";
 const LOG: &str = "/var/log/pcmk_alert_file.log";
 
-/// Returns the missing prerequisite of a test and how to install it, or `None` if the test can run.
-pub(crate) fn missing(story: &str) -> Option<String> {
-    if story == OVER_TLS {
-        let files =
-            ["/usr/sbin/nginx", "/usr/bin/openssl", "/usr/lib/python3/dist-packages/aiosmtpd"];
-        let absent = files.into_iter().find(|file| !std::path::Path::new(file).exists())?;
-        return Some(format!(
-            "{absent} is not there; on Debian: apt-get install nginx-light openssl python3-aiosmtpd"
-        ));
-    }
-    let needs_samples =
-        ["the_sample_alert", "every_kind_of_alert"].iter().any(|name| story.starts_with(name));
-    (needs_samples && !std::path::Path::new(SAMPLE).exists())
-        .then(|| format!("{SAMPLE} is not there; on Debian: apt-get install pacemaker-cli-utils"))
-}
+const SAMPLE_AGENTS: Need = Need::File(SAMPLE, "pacemaker-cli-utils");
 
 fn sample(world: &mut World) -> TestResult {
     for number in 0..world.count() {

@@ -1,41 +1,45 @@
 //! Tests of the troubleshooting commands. A single command on any node must report a problem or
 //! explain a resource's placement.
 
+use crate::needs::NFTABLES;
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("who_is_away_since_when_and_why_is_said_on_every_node_and_no_longer_than_it_is_so", || {
-        World::with_cluster(3, 1, missing)
-    }),
-    ("a_node_that_speaks_another_way_is_named_with_what_differs", || {
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario(
+        "who_is_away_since_when_and_why_is_said_on_every_node_and_no_longer_than_it_is_so",
+        || World::with_cluster(3, 1, missing),
+    ),
+    scenario("a_node_that_speaks_another_way_is_named_with_what_differs", || {
         World::with_cluster(3, 1, mismatched_settings)
-    }),
-    ("why_a_resource_moved_is_known_on_any_node_after_a_cleanup", || {
+    })
+    .needs(&[NFTABLES]),
+    scenario("why_a_resource_moved_is_known_on_any_node_after_a_cleanup", || {
         World::with_cluster(3, 1, moved)
     }),
-    ("what_keeps_a_resource_from_running_is_followed_to_its_root", || {
+    scenario("what_keeps_a_resource_from_running_is_followed_to_its_root", || {
         World::with_cluster(3, 1, waits)
     }),
-    ("the_instances_of_a_clone_and_its_promotion_are_explained", || {
+    scenario("the_instances_of_a_clone_and_its_promotion_are_explained", || {
         World::with_cluster(3, 1, clones)
     }),
-    ("what_waits_failed_or_is_forbidden_is_said_first_with_what_helps", || {
+    scenario("what_waits_failed_or_is_forbidden_is_said_first_with_what_helps", || {
         World::with_cluster(3, 1, first_sentences)
     }),
-    ("a_terminal_shows_what_fits_and_times_in_the_zone_of_the_reader", || {
+    scenario("a_terminal_shows_what_fits_and_times_in_the_zone_of_the_reader", || {
         World::with_cluster(3, 1, on_a_terminal)
     }),
-    ("a_fencing_that_fails_is_the_reason_why_nothing_moves", || World::with_fencing(2, not_fenced)),
-    ("a_plan_knows_of_quorum_and_a_former_decision_is_found_on_any_node", || {
+    scenario("a_fencing_that_fails_is_the_reason_why_nothing_moves", || {
+        World::with_fencing(2, not_fenced)
+    }),
+    scenario("a_plan_knows_of_quorum_and_a_former_decision_is_found_on_any_node", || {
         World::with_cluster(3, 1, plans)
     }),
 ];
 
 /// Returns the warnings that a host shows, as JSON.
 fn warnings(world: &World, on: usize) -> TestResult<String> {
-    let line = "pcs status --output-format=json | python3 -c 'import json, sys; \
-                print(json.load(sys.stdin)[\"warnings\"])'";
-    Ok(world.run_ok(on, line)?.stdout)
+    Ok(world.json(on, "pcs status")?["warnings"].to_string())
 }
 
 /// Waits until two hosts show identical warnings that contain all `needles`.

@@ -6,10 +6,13 @@
 
 use regex::Regex;
 
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] =
-    &[("the_page_with_the_questions_of_a_night_is_true", || World::with_cluster(3, 1, page))];
+pub(crate) const TESTS: &[Scenario] =
+    &[scenario("the_page_with_the_questions_of_a_night_is_true", || {
+        World::with_cluster(3, 1, page)
+    })];
 
 const PAGE: &str = include_str!("../../docs/answers.md");
 

@@ -5,24 +5,23 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 
-use crate::https::{self, ApiClient, Response};
+use crate::https::{ApiClient, Response};
+use crate::needs::{CURL, Need};
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
-const FUZZED: &str = "the_api_keeps_to_its_openapi_document";
-
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("the_api_plans_applies_and_reports_changes", || World::with_fencing(2, changes)),
-    (FUZZED, || World::with_fencing(2, schemathesis)),
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("the_api_plans_applies_and_reports_changes", || World::with_fencing(2, changes))
+        .needs(&[CURL]),
+    scenario("the_api_keeps_to_its_openapi_document", || World::with_fencing(2, schemathesis))
+        .needs(&[CURL, SCHEMATHESIS]),
 ];
 
-/// Returns the missing prerequisite of a test and how to install it, or `None` if the test can run.
-pub(crate) fn missing(story: &str) -> Option<String> {
-    match story {
-        FUZZED => https::missing(&[("schemathesis", "pip install schemathesis")]),
-        _ if story.starts_with("the_api_") => https::missing(&[]),
-        _ => None,
-    }
-}
+const SCHEMATHESIS: Need = Need::Check(|| {
+    lab::enter::find_program("schemathesis")
+        .is_none()
+        .then(|| "`schemathesis` is not on the path: pip install schemathesis".to_owned())
+});
 
 const SECRET: &str = "hush-hush";
 

@@ -2,16 +2,21 @@
 
 use lab::Partition;
 
+use crate::needs::NFTABLES;
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("an_arbitrator_is_added_to_a_running_pair_runs_nothing_and_is_removed", || {
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("an_arbitrator_is_added_to_a_running_pair_runs_nothing_and_is_removed", || {
         World::with_hosts(3, 1, added_and_removed)
     }),
-    ("a_pair_with_an_arbitrator_survives_each_loss_and_a_split", || {
+    scenario("a_pair_with_an_arbitrator_survives_each_loss_and_a_split", || {
         World::with_hosts(3, 1, losses)
+    })
+    .needs(&[NFTABLES]),
+    scenario("a_pair_with_an_arbitrator_needs_only_watchdogs", || {
+        World::with_hosts(3, 1, watchdogs)
     }),
-    ("a_pair_with_an_arbitrator_needs_only_watchdogs", || World::with_hosts(3, 1, watchdogs)),
 ];
 
 const ARBITRATOR: usize = 2;

@@ -9,15 +9,16 @@ use std::time::Duration;
 
 use nix::sched::{CloneFlags, setns};
 
+use crate::needs::QNETD;
+use crate::scenario::{Scenario, scenario};
 use crate::status_problems::{apply_remedy, problem};
 use crate::world::{TestResult, World, ensure, pause};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] =
-    &[("a_bad_quorum_device_is_named_and_stops_no_daemon", || World::with_cluster(2, 1, faults))];
-
-pub(crate) fn missing(story: &str) -> Option<String> {
-    TESTS.iter().any(|(name, _)| *name == story).then(lab::qnetd::missing).flatten()
-}
+pub(crate) const TESTS: &[Scenario] =
+    &[scenario("a_bad_quorum_device_is_named_and_stops_no_daemon", || {
+        World::with_cluster(2, 1, faults)
+    })
+    .needs(&[QNETD])];
 
 const PORT: u16 = 5499;
 const CONF: &str = "/etc/corosync/corosync.conf";

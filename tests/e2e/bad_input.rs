@@ -1,20 +1,25 @@
 //! Tests that an error message names the problem, its location and the fix, and that a failed
 //! command leaves no partial changes.
 
+use crate::needs::PYTHON;
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("a_command_that_is_wrong_is_refused_with_one_clear_sentence", || {
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("a_command_that_is_wrong_is_refused_with_one_clear_sentence", || {
         World::with_cluster(3, 1, invalid_commands)
     }),
-    ("a_configuration_that_is_wrong_is_named_with_its_line", || {
+    scenario("a_configuration_that_is_wrong_is_named_with_its_line", || {
         World::with_hosts(3, 1, wrong_configuration)
-    }),
-    ("a_host_that_cannot_be_reached_is_named_and_nothing_is_set_up", || {
+    })
+    .needs(&[PYTHON]),
+    scenario("a_host_that_cannot_be_reached_is_named_and_nothing_is_set_up", || {
         World::with_hosts(3, 1, unreachable)
     }),
-    ("a_full_disk_stops_no_service_and_is_named", || World::with_cluster(3, 1, full_disk)),
-    ("a_torn_tail_of_the_log_is_repaired_and_logged", || World::with_cluster(3, 1, torn_tail)),
+    scenario("a_full_disk_stops_no_service_and_is_named", || World::with_cluster(3, 1, full_disk)),
+    scenario("a_torn_tail_of_the_log_is_repaired_and_logged", || {
+        World::with_cluster(3, 1, torn_tail)
+    }),
 ];
 
 fn invalid_commands(world: &mut World) -> TestResult {

@@ -7,18 +7,23 @@ use std::time::Instant;
 
 use lab::web_client::{WebClient, fetch_page};
 
+use crate::needs::{NFTABLES, PROCPS, PYTHON};
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("requests_are_balanced_and_go_on_without_a_server_and_without_a_director", || {
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("requests_are_balanced_and_go_on_without_a_server_and_without_a_director", || {
         World::with_hosts(4, 1, balance)
-    }),
-    ("the_next_director_knows_the_servers_and_waits_for_no_check", || {
+    })
+    .needs(&[NFTABLES, PYTHON]),
+    scenario("the_next_director_knows_the_servers_and_waits_for_no_check", || {
         World::with_hosts(4, 1, hand_over)
-    }),
-    ("a_director_keeps_advertised_routes_and_notices_a_udp_server_without_power", || {
+    })
+    .needs(&[NFTABLES, PROCPS, PYTHON]),
+    scenario("a_director_keeps_advertised_routes_and_notices_a_udp_server_without_power", || {
         World::with_hosts(3, 1, datagrams)
-    }),
+    })
+    .needs(&[NFTABLES, PYTHON]),
 ];
 
 const ADDRESS: &str = "172.25.0.100:80";

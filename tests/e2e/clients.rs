@@ -2,28 +2,23 @@
 //!
 //! Both clients call pcsd or the Pacemaker and corosync tools, and parse their output.
 
+use crate::needs::Need;
+use crate::scenario::{Scenario, scenario};
 use crate::steps::{Step, execute, fails, succeeds};
 use crate::world::{TestResult, World};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    (CRMSH, || World::with_cluster(3, 1, |world| with_tools(world, &[CRM_CONFIGURE, CRM_RUN]))),
-    (PCS, || {
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("crmsh_configures_and_runs_a_cluster", || {
+        World::with_cluster(3, 1, |world| with_tools(world, &[CRM_CONFIGURE, CRM_RUN]))
+    })
+    .needs(&[Need::File("/usr/sbin/crm", "crmsh")]),
+    scenario("the_pcs_of_python_works_on_our_tools_and_daemons", || {
         World::with_cluster(3, 1, |world| {
             with_tools(world, &[PCS_RESOURCES, PCS_CONSTRAINTS, PCS_WHOLE, PCS_FENCING, PCS_HOSTS])
         })
-    }),
+    })
+    .needs(&[Need::File("/usr/sbin/pcs", "pcs")]),
 ];
-
-const CRMSH: &str = "crmsh_configures_and_runs_a_cluster";
-const PCS: &str = "the_pcs_of_python_works_on_our_tools_and_daemons";
-
-/// Returns the missing prerequisite of a test and how to install it, or `None` if the test can run.
-pub(crate) fn missing(story: &str) -> Option<String> {
-    let needed = [(CRMSH, "/usr/sbin/crm", "crmsh"), (PCS, "/usr/sbin/pcs", "pcs")];
-    let (_, program, package) = needed.into_iter().find(|(name, ..)| *name == story)?;
-    (!std::path::Path::new(program).exists())
-        .then(|| format!("{program} is not there; on Debian: apt-get install {package}"))
-}
 
 /// Mounts Systole's tools over the installed ones on every host, then runs the test steps in
 /// `tables`.

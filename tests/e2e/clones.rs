@@ -1,13 +1,14 @@
 //! Tests of clones and promotable clones.
 
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure, fail_test};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    (
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario(
         "clones_run_on_every_node_and_another_instance_is_promoted_when_the_promoted_ones_node_crashes",
         || World::with_cluster(3, 1, copies),
     ),
-    ("a_new_plan_keeps_the_order_after_a_group_or_clone_that_is_starting", || {
+    scenario("a_new_plan_keeps_the_order_after_a_group_or_clone_that_is_starting", || {
         World::with_cluster(2, 1, order_across_plans)
     }),
 ];

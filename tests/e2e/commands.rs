@@ -1,18 +1,19 @@
 //! Tests commands on a running three-node cluster: `--plan` predictions, commands while a node is
 //! down, and concurrent changes.
 
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure, fail_test};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("what_a_plan_foretells_is_what_happens", || World::with_cluster(3, 1, plans)),
-    ("resources_are_disabled_only_if_nothing_else_suffers_and_relocated", || {
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("what_a_plan_foretells_is_what_happens", || World::with_cluster(3, 1, plans)),
+    scenario("resources_are_disabled_only_if_nothing_else_suffers_and_relocated", || {
         World::with_cluster(3, 1, safe_and_relocate)
     }),
-    ("an_exported_configuration_is_applied_once_and_then_is_there", || {
+    scenario("an_exported_configuration_is_applied_once_and_then_is_there", || {
         World::with_cluster(3, 1, desired)
     }),
-    ("two_shells_at_once_lose_nothing", || World::with_cluster(3, 1, concurrent_changes)),
-    ("every_command_about_resources_works_while_a_node_is_down", || {
+    scenario("two_shells_at_once_lose_nothing", || World::with_cluster(3, 1, concurrent_changes)),
+    scenario("every_command_about_resources_works_while_a_node_is_down", || {
         World::with_cluster(3, 1, with_a_node_down)
     }),
 ];

@@ -1,16 +1,17 @@
 //! Tests of power loss during a transition and of repeated power losses.
 
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure, fail_test};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    (
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario(
         "a_dc_crashes_in_mid_plan_and_a_long_start_elsewhere_is_neither_repeated_nor_forgotten",
         || World::with_cluster(3, 1, mid_plan),
     ),
-    ("half_a_pair_goes_on_alone_after_a_crash_and_says_that_it_is_unsafe", || {
+    scenario("half_a_pair_goes_on_alone_after_a_crash_and_says_that_it_is_unsafe", || {
         World::with_cluster(2, 1, two_node_survivor)
     }),
-    ("crash_and_return_again_and_again_never_runs_anything_twice", || {
+    scenario("crash_and_return_again_and_again_never_runs_anything_twice", || {
         World::with_cluster(3, 1, rounds)
     }),
 ];

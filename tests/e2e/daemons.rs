@@ -4,19 +4,21 @@ use std::time::{Duration, Instant};
 
 use nix::sys::signal::{Signal, kill};
 
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure, pause};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("a_killed_node_daemon_is_back_before_any_peer_declares_a_loss", || {
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("a_killed_node_daemon_is_back_before_any_peer_declares_a_loss", || {
         World::with_cluster(3, 1, killed_daemon)
     }),
-    ("a_node_daemon_kept_from_restarting_for_five_seconds_is_a_lost_node", || {
+    scenario("a_node_daemon_kept_from_restarting_for_five_seconds_is_a_lost_node", || {
         World::with_cluster(3, 1, missing_daemon)
     }),
-    ("a_killed_executor_neither_repeats_nor_loses_a_start_in_flight", || {
+    scenario("a_killed_executor_neither_repeats_nor_loses_a_start_in_flight", || {
         World::with_cluster(3, 1, killed_executor)
-    }),
-    ("a_scheduler_that_hangs_or_dies_stops_nothing_and_the_next_good_change_heals", || {
+    })
+    .smoke(),
+    scenario("a_scheduler_that_hangs_or_dies_stops_nothing_and_the_next_good_change_heals", || {
         World::with_cluster(3, 1, broken_scheduler)
     }),
 ];
@@ -45,7 +47,7 @@ fn create_resource_per_node(world: &World) -> TestResult {
 fn killed_daemon(world: &mut World) -> TestResult {
     create_resource_per_node(world)?;
     // Monitoring tools find the daemons by these process names.
-    world.run_ok(0, "pgrep -x corosync && pgrep -x pacemakerd")?;
+    world.run_ok(0, "grep -qsx corosync /proc/*/comm && grep -qsx pacemakerd /proc/*/comm")?;
     let before = world.journal.entries()?;
     for number in 0..world.count() {
         let old = daemon(world, number)?;

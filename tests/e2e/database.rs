@@ -5,12 +5,15 @@
 
 use std::process::Stdio;
 
+use crate::needs::{Need, RESOURCE_AGENTS};
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] =
-    &[("a_replicated_database_is_promoted_elsewhere_and_loses_no_row", || {
+pub(crate) const TESTS: &[Scenario] =
+    &[scenario("a_replicated_database_is_promoted_elsewhere_and_loses_no_row", || {
         World::with_cluster(3, 1, replicated)
-    })];
+    })
+    .needs(&[RESOURCE_AGENTS, POSTGRESQL])];
 
 /// The virtual address of the current primary.
 const ADDRESS: &str = "172.25.0.100";
@@ -50,13 +53,11 @@ fn server_bin_directory() -> Option<String> {
     versions.max().map(|version| format!("/usr/lib/postgresql/{version}/bin"))
 }
 
-/// Returns the missing prerequisite of a test and how to install it, or `None` if the test can run.
-pub(crate) fn missing(story: &str) -> Option<String> {
-    let mine = TESTS.iter().any(|(name, _)| *name == story);
-    (mine && server_bin_directory().is_none()).then(|| {
+const POSTGRESQL: Need = Need::Check(|| {
+    server_bin_directory().is_none().then(|| {
         "PostgreSQL's server is not installed; on Debian: apt-get install postgresql".to_owned()
     })
-}
+});
 
 /// Runs a shell command on a host as the user `postgres`.
 fn as_postgres(world: &World, number: usize, line: &str) -> TestResult<String> {

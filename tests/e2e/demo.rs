@@ -3,20 +3,16 @@
 use std::io::{BufRead as _, BufReader};
 use std::process::{Command, Stdio};
 
+use crate::needs::{NFTABLES, PYTHON};
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, WAIT_TIMEOUT, ensure, fail_test, wait_until};
 
-const BALANCER: &str = "the_kept_balancer_demo_serves_its_page_on_loopback";
-
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("the_kept_demo_serves_its_page_on_loopback", || visit(&["--nodes", "2"])),
-    (BALANCER, || visit(&["--balancer"])),
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("the_kept_demo_serves_its_page_on_loopback", || visit(&["--nodes", "2"]))
+        .needs(&[PYTHON]),
+    scenario("the_kept_balancer_demo_serves_its_page_on_loopback", || visit(&["--balancer"]))
+        .needs(&[NFTABLES, PYTHON]),
 ];
-
-/// Returns the missing prerequisite of a test and how to install it, or `None` if the test can run.
-pub(crate) fn missing(test: &str) -> Option<String> {
-    (test == BALANCER && lab::enter::find_program("nft").is_none())
-        .then(|| "`nft` is not installed; on Debian: apt-get install nftables".to_owned())
-}
 
 /// A client that prints the certificate's fingerprint and the log-in page, logs in, and prints the
 /// page at a path. Its arguments are the address, the password and the path.

@@ -3,13 +3,16 @@
 
 use serde_json::Value;
 
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure, fail_test};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("doctor_is_quiet_on_a_good_cluster_and_each_remedy_ends_its_finding", || {
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("doctor_is_quiet_on_a_good_cluster_and_each_remedy_ends_its_finding", || {
         World::with_cluster(3, 2, remedies)
     }),
-    ("doctor_and_plans_promise_no_recovery_without_a_fencing", || World::with_fencing(3, fencing)),
+    scenario("doctor_and_plans_promise_no_recovery_without_a_fencing", || {
+        World::with_fencing(3, fencing)
+    }),
 ];
 
 const DOCTOR: &str = "pcs cluster doctor";

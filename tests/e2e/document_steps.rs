@@ -1,15 +1,23 @@
 //! Tests every CIB and resource command on a two-node cluster. Each command runs on one host and
 //! its effect is checked on the other.
 
+use crate::needs::NFTABLES;
+use crate::scenario::{Scenario, scenario};
 use crate::steps::{Step, exits_with, fails, succeeds};
-use crate::world::{TestResult, World};
+use crate::world::World;
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] =
-    &[("every_command_about_the_document_is_seen_on_the_other_node", || {
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("every_command_about_the_document_is_seen_on_the_other_node", || {
         World::with_cluster(2, 1, |world| {
             TABLES.iter().try_for_each(|table| crate::steps::execute(world, table))
         })
-    })];
+    })
+    .smoke(),
+    scenario("every_command_about_load_balancers_is_seen_on_the_other_node", || {
+        World::with_cluster(2, 1, |world| crate::steps::execute(world, DIRECTORS))
+    })
+    .needs(&[NFTABLES]),
+];
 
 pub(crate) const TABLES: &[&[Step]] = &[
     AGENTS,
@@ -18,7 +26,6 @@ pub(crate) const TABLES: &[&[Step]] = &[
     RUNNING,
     FENCING,
     CONSTRAINTS,
-    DIRECTORS,
     SETTINGS,
     ACCESS,
     WHOLE_CONFIGURATION,
@@ -27,7 +34,7 @@ pub(crate) const TABLES: &[&[Step]] = &[
 /// The command that prints a host's local copy of the configuration.
 const QUERY_LOCAL_CONFIG: &str = "cibadmin -Q --local --xpath /cib/configuration";
 
-const DIRECTORS: &[Step] = &[
+pub(crate) const DIRECTORS: &[Step] = &[
     succeeds(
         0,
         "pcs director create W 172.25.0.90:80 server=172.25.0.1 server=172.25.0.2 check=none --wait",

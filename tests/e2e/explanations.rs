@@ -1,13 +1,16 @@
 //! Tests that `pcs resource explain` names the root cause of a problem, and that the commands it
 //! suggests fix it.
 
-use crate::world::{TestResult, World, ensure, fail_test};
+use serde_json::Value;
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("explain_names_changes_rules_capacity_and_promotions_with_remedies_that_work", || {
+use crate::scenario::{Scenario, scenario};
+use crate::world::{TestResult, World, elements, ensure, fail_test};
+
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("explain_names_changes_rules_capacity_and_promotions_with_remedies_that_work", || {
         World::with_cluster(3, 1, placement)
     }),
-    ("explain_names_timeouts_waits_and_restart_loops_and_respects_access_lists", || {
+    scenario("explain_names_timeouts_waits_and_restart_loops_and_respects_access_lists", || {
         World::with_cluster(2, 1, operations)
     }),
 ];
@@ -30,14 +33,14 @@ fn explains(world: &World, id: &str, needles: &[&str]) -> TestResult {
     world.until_output(0, &format!("pcs resource explain {id}"), needles)
 }
 
-/// Evaluates a Python expression in which `report` is the JSON output of `pcs resource explain`,
-/// and returns its value.
-fn json(world: &World, arguments: &str, expression: &str) -> TestResult<String> {
-    let line = format!(
-        "pcs resource explain {arguments} --output-format=json | python3 -c 'import json, sys; \
-         report = json.load(sys.stdin); first = report[\"resources\"][0]; print({expression})'"
-    );
-    Ok(world.run_ok(0, &line)?.stdout.trim().to_owned())
+/// Returns the JSON output of `pcs resource explain`.
+fn json(world: &World, arguments: &str) -> TestResult<Value> {
+    world.json(0, &format!("pcs resource explain {arguments}"))
+}
+
+/// Returns the contents of a JSON string, or an error for any other value.
+fn string(value: &Value) -> TestResult<String> {
+    Ok(value.as_str().ok_or_else(|| format!("expected a string, but found {value}"))?.to_owned())
 }
 
 /// Runs the first command that `pcs resource explain` suggests for `id`.
@@ -82,14 +85,15 @@ fn moves(world: &World) -> TestResult {
     world.run_ok(0, "pcs node standby ser3")?;
     world.wait_moved(0, "web", 2)?;
     explains(world, "web", &["  It was started on ser", ", because root put ser3 in standby"])?;
-    let cause = r#"first["last_change"]["cause"]["user"], len(report["history"]) > 1"#;
-    let cause = json(world, "web", cause)?;
-    ensure(cause == "root True", || cause.clone())?;
+    let report = json(world, "web")?;
+    let user = &report["resources"][0]["last_change"]["cause"]["user"];
+    ensure(user == "root" && elements(&report["history"]).count() > 1, || report.to_string())?;
     world.until_idle(0)?;
     world.run_ok(0, "pcs property set transition-delay=5min && pcs node unstandby ser3")?;
-    let reason =
-        json(world, "web", r#"first["actions"][0]["verb"], first["actions"][0]["reason"]"#)?;
-    ensure(reason.starts_with("Move ") && reason.contains("ser3"), || reason.clone())?;
+    let action = &json(world, "web")?["resources"][0]["actions"][0];
+    ensure(action["verb"] == "Move" && action["reason"].to_string().contains("ser3"), || {
+        action.to_string()
+    })?;
     world.run_ok(0, "pcs property set transition-delay=0")?;
     world.wait_started_on(0, "web", 2)
 }
@@ -116,7 +120,7 @@ fn promotion(world: &World) -> TestResult {
     world.run_ok(0, "pcs resource create db ocf:heartbeat:Stateful promotable")?;
     explains(world, "db-clone", &["Promoted: ser", "instead"])?;
     world.until_idle(0)?;
-    let runner_up = json(world, "db-clone", r#"report["clone"]["promotion"]["runner_up"]"#)?;
+    let runner_up = string(&json(world, "db-clone")?["clone"]["promotion"]["runner_up"])?;
     apply_remedy(world, "db-clone")?;
     explains(
         world,
@@ -185,8 +189,10 @@ fn past_decisions(world: &World) -> TestResult {
     let heading = ["A simulation, not a real decision", "but with ser3 up"];
     let text = world.expect_output(0, simulated, &heading)?.stdout;
     ensure(!text.contains(" decided at "), || text.clone())?;
-    let decision = json(world, "web --at now", r#"sorted(report["decision"])"#)?;
-    ensure(decision == "['file', 'node', 'time']", || decision.clone())
+    let decision = &json(world, "web --at now")?["decision"];
+    let mut fields: Vec<_> = decision.as_object().into_iter().flat_map(|all| all.keys()).collect();
+    fields.sort();
+    ensure(fields == ["file", "node", "time"], || decision.to_string())
 }
 
 fn operations(world: &mut World) -> TestResult {
@@ -247,14 +253,17 @@ fn timeout(world: &World) -> TestResult {
     let Some((time, _)) = time else { return fail_test(text) };
     let failed = "pcs status | grep 'disk.* ser1 '";
     world.expect_output(0, failed, &[time])?;
-    let failure =
-        json(world, "disk", r#"first["failures"][0]["fail_count"], first["cause"]["kind"]"#)?;
-    ensure(failure == "1000000 failure", || failure.clone())?;
-    let expiry = r#"[f["expiry_time"] for f in first["failures"] if f["node"] == "ser1"][0]"#;
-    let never = json(world, "disk", expiry)?;
-    ensure(never == "None", || never.clone())?;
+    let disk = &json(world, "disk")?["resources"][0];
+    ensure(
+        disk["failures"][0]["fail_count"] == 1_000_000 && disk["cause"]["kind"] == "failure",
+        || disk.to_string(),
+    )?;
+    let expiry = |disk: &Value| {
+        elements(&disk["failures"]).find(|one| one["node"] == "ser1")?.get("expiry_time").cloned()
+    };
+    ensure(expiry(disk) == Some(Value::Null), || disk.to_string())?;
     world.run_ok(0, "pcs resource meta disk failure-timeout=1h")?;
-    let expiry = json(world, "disk", expiry)?;
+    let expiry = string(&expiry(&json(world, "disk")?["resources"][0]).unwrap_or_default())?;
     let seconds = format!("echo $(($(date -d '{expiry}' +%s) - $(date -d '{time}' +%s)))");
     let seconds = world.run_ok(0, &seconds)?.stdout;
     // Allow for some delay, because the fail count is written just after the operation result,
@@ -273,8 +282,11 @@ fn restart_loop(world: &World) -> TestResult {
         let mut messages = found.iter().filter_map(|one| one["message"].as_str());
         Ok(messages.any(|text| text.contains("cache") && text.contains("ser2")))
     })?;
-    let healthy = r#"[r["verdict"] for r in report["resources"] if r["target"] == "ser1"]"#;
-    let healthy = json(world, "cache-clone", healthy)?;
+    let report = json(world, "cache-clone")?;
+    let healthy: String = elements(&report["resources"])
+        .filter(|one| one["target"] == "ser1")
+        .map(|one| one["verdict"].to_string())
+        .collect();
     ensure(healthy.contains("runs on ser1") && !healthy.contains("failed"), || healthy.clone())?;
     apply_remedy(world, "cache-clone")?;
     explains(world, "cache-clone", &["ser2 has no instance: its monitor failed on ser2"])

@@ -1,9 +1,10 @@
 //! Tests of resource failures on healthy nodes.
 
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] =
-    &[("a_failure_in_the_second_of_the_first_monitor_is_recovered", || {
+pub(crate) const TESTS: &[Scenario] =
+    &[scenario("a_failure_in_the_second_of_the_first_monitor_is_recovered", || {
         World::with_cluster(2, 1, fails_at_once)
     })];
 

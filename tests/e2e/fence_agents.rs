@@ -3,16 +3,17 @@
 
 use std::time::Duration;
 
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("an_agent_that_outlives_its_node_daemon_fences_once", || {
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("an_agent_that_outlives_its_node_daemon_fences_once", || {
         World::with_fencing(3, outlives_daemon)
     }),
-    ("doctor_and_fencer_agree_on_which_nodes_a_device_can_fence", || {
+    scenario("doctor_and_fencer_agree_on_which_nodes_a_device_can_fence", || {
         World::with_fencing(3, coverage)
     }),
-    ("a_failing_device_is_tried_again_and_its_messages_show_no_secret", || {
+    scenario("a_failing_device_is_tried_again_and_its_messages_show_no_secret", || {
         World::with_fencing(2, failing_device)
     }),
 ];

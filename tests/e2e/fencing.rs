@@ -3,62 +3,70 @@
 
 use std::time::Duration;
 
+use crate::needs::NFTABLES;
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure, pause};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("a_lost_node_of_a_pair_is_fenced_before_its_resource_moves_and_comes_back", || {
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("a_lost_node_of_a_pair_is_fenced_before_its_resource_moves_and_comes_back", || {
         World::with_fencing(2, lost_node)
     }),
-    ("the_survivor_of_a_pair_keeps_its_resources_when_its_daemon_dies_during_the_fencing", || {
-        World::with_fencing(2, survivor_restarts)
-    }),
-    ("a_lost_node_of_three_is_fenced_before_its_resource_moves_and_comes_back", || {
+    scenario(
+        "the_survivor_of_a_pair_keeps_its_resources_when_its_daemon_dies_during_the_fencing",
+        || World::with_fencing(2, survivor_restarts),
+    ),
+    scenario("a_lost_node_of_three_is_fenced_before_its_resource_moves_and_comes_back", || {
         World::with_fencing(3, lost_node)
-    }),
-    ("of_sixteen_nodes_only_the_one_without_power_is_fenced", || {
+    })
+    .smoke(),
+    scenario("of_sixteen_nodes_only_the_one_without_power_is_fenced", || {
         World::with_fencing(16, one_of_sixteen)
     }),
-    ("while_the_fence_device_is_broken_nothing_moves_until_an_operator_confirms", || {
+    scenario("while_the_fence_device_is_broken_nothing_moves_until_an_operator_confirms", || {
         World::with_fencing(2, broken_device)
     }),
-    ("a_resource_that_cannot_be_stopped_has_one_node_fenced_and_not_all", || {
+    scenario("a_resource_that_cannot_be_stopped_has_one_node_fenced_and_not_all", || {
         World::with_fencing(3, failed_stop)
     }),
-    ("a_cut_cable_has_one_half_of_a_pair_fenced_and_the_other_serves", || {
+    scenario("a_cut_cable_has_one_half_of_a_pair_fenced_and_the_other_serves", || {
         World::with_fencing(2, cut_cable)
     }),
-    ("an_interface_that_is_switched_off_is_a_lost_node_like_any_other", || {
+    scenario("an_interface_that_is_switched_off_is_a_lost_node_like_any_other", || {
         World::with_fencing(3, interface_down)
     }),
-    ("both_halves_of_a_pair_shoot_with_slow_devices_and_the_cluster_is_whole_again", || {
-        World::with_fencing(2, fence_race)
-    }),
-    (
+    scenario(
+        "both_halves_of_a_pair_shoot_with_slow_devices_and_the_cluster_is_whole_again",
+        || World::with_fencing(2, fence_race),
+    ),
+    scenario(
         "a_node_that_dies_while_it_joins_and_one_that_is_fenced_while_it_boots_hold_nobody_up",
         || World::with_fencing(3, dies_while_it_joins),
     ),
-    ("with_no_quorum_policy_fence_a_node_that_is_cut_off_fences_itself", || {
+    scenario("with_no_quorum_policy_fence_a_node_that_is_cut_off_fences_itself", || {
         World::with_fencing(3, fences_itself)
     }),
-    ("people_fence_nodes_and_read_the_history", || World::with_fencing(3, manual_fencing)),
-    ("a_node_that_was_confirmed_off_by_mistake_serves_again_and_is_fenced_when_it_is_lost", || {
-        World::with_fencing(3, confirmed_by_mistake)
-    }),
-    ("a_fence_device_without_power_is_named_and_the_next_one_is_tried", || {
+    scenario("people_fence_nodes_and_read_the_history", || World::with_fencing(3, manual_fencing)),
+    scenario(
+        "a_node_that_was_confirmed_off_by_mistake_serves_again_and_is_fenced_when_it_is_lost",
+        || World::with_fencing(3, confirmed_by_mistake),
+    ),
+    scenario("a_fence_device_without_power_is_named_and_the_next_one_is_tried", || {
         World::with_fencing(3, device_without_power)
     }),
-    ("a_device_on_the_wrong_outlet_is_not_believed_while_the_node_answers", || {
+    scenario("a_device_on_the_wrong_outlet_is_not_believed_while_the_node_answers", || {
         World::with_fencing(3, wrong_outlet)
     }),
-    ("a_device_gets_other_disks_while_resources_run_on_them", || {
+    scenario("a_device_gets_other_disks_while_resources_run_on_them", || {
         World::with_fencing(2, other_disks)
-    }),
-    ("a_host_that_is_taken_out_of_a_cluster_or_into_one_keeps_its_power", || {
+    })
+    .needs(&[NFTABLES]),
+    scenario("a_host_that_is_taken_out_of_a_cluster_or_into_one_keeps_its_power", || {
         World::with_fencing(3, taken_out_and_in)
     }),
-    ("a_lost_node_that_is_removed_must_be_off_before_its_resource_starts_elsewhere", || {
-        World::with_fencing(3, removed_while_lost)
-    }),
+    scenario(
+        "a_lost_node_that_is_removed_must_be_off_before_its_resource_starts_elsewhere",
+        || World::with_fencing(3, removed_while_lost),
+    ),
 ];
 
 fn removed_while_lost(world: &mut World) -> TestResult {

@@ -1,13 +1,14 @@
 //! Tests that the fields printed by the status commands follow changes in the cluster.
 
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("a_cut_link_shows_where_links_are_shown_and_loses_nobody", || {
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("a_cut_link_shows_where_links_are_shown_and_loses_nobody", || {
         World::with_cluster(3, 2, cut_link)
     }),
-    ("a_stopped_node_shows_in_every_status", || World::with_cluster(3, 1, stopped_node)),
-    ("a_changed_vote_shows_in_every_count", || World::with_cluster(3, 1, changed_vote)),
+    scenario("a_stopped_node_shows_in_every_status", || World::with_cluster(3, 1, stopped_node)),
+    scenario("a_changed_vote_shows_in_every_count", || World::with_cluster(3, 1, changed_vote)),
 ];
 
 /// Returns the value from the line `key: value`.

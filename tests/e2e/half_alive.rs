@@ -3,16 +3,18 @@
 
 use nix::sys::signal::{Signal, kill};
 
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("a_resource_left_running_in_maintenance_waits_for_its_node_across_a_full_restart", || {
-        World::with_fencing(3, left_running)
-    }),
-    ("a_hung_executor_is_restarted_and_its_dead_resource_is_recovered", || {
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario(
+        "a_resource_left_running_in_maintenance_waits_for_its_node_across_a_full_restart",
+        || World::with_fencing(3, left_running),
+    ),
+    scenario("a_hung_executor_is_restarted_and_its_dead_resource_is_recovered", || {
         World::with_fencing(2, hung_executor)
     }),
-    ("a_command_does_not_wait_for_ever_for_a_hung_node_daemon", || {
+    scenario("a_command_does_not_wait_for_ever_for_a_hung_node_daemon", || {
         World::with_cluster(1, 1, hung_daemon)
     }),
 ];

@@ -1,12 +1,16 @@
 //! Tests of `pcs status history`, `systole events` and the log lines of the same events.
 
-use crate::world::{TestResult, World, ensure};
+use serde_json::{Value, json};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("what_happened_is_told_later_also_by_a_node_that_was_away", || {
+use crate::scenario::{Scenario, scenario};
+use crate::world::{TestResult, World, elements, ensure};
+
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("what_happened_is_told_later_also_by_a_node_that_was_away", || {
         World::with_cluster(3, 1, away)
-    }),
-    ("the_history_is_short_and_names_causes_users_and_sides", || {
+    })
+    .smoke(),
+    scenario("the_history_is_short_and_names_causes_users_and_sides", || {
         World::with_cluster(3, 2, account)
     }),
 ];
@@ -134,22 +138,24 @@ fn split(world: &World) -> TestResult {
 }
 
 fn json(world: &World) -> TestResult {
-    let query = |command: &str, expression: &str| {
-        format!(
-            "{command} --output-format=json | python3 -c 'import json, sys; j = json.load(sys.stdin); print({expression})'"
-        )
-    };
-    let causes =
-        r#"j[0]["kind"], [(e["cause"]["user"], e["event_time"][-1]) for e in j if e.get("cause")]"#;
-    world.expect_output(
-        0,
-        &query(&format!("{HISTORY} web"), causes),
-        &["omitted", "('root', 'Z')"],
-    )?;
-    let authors =
-        r#"[(c["user"], c["changes"], c["time"][-1]) for c in j["checkpoints"] + [j["live"]]]"#;
-    let removed = "('root', ['alert pager removed'], 'Z')";
-    world.until_output(0, &query("pcs config checkpoint --full", authors), &[removed])?;
+    let is_utc = |time: &Value| time.as_str().is_some_and(|time| time.ends_with('Z'));
+    let events = world.json(0, &format!("{HISTORY} web"))?;
+    let has = |test: &dyn Fn(&Value) -> bool| elements(&events).any(test);
+    let has_cause = has(&|event| event["cause"]["user"] == "root" && is_utc(&event["event_time"]));
+    ensure(has_cause, || format!("no event was caused by root: {events}"))?;
+    // Unlike the text, JSON has plans and probes without `--full`.
+    let is_complete = has(&|event| event["kind"] == "plan")
+        && has(&|event| event["kind"] == "operation" && event["target_rc"] == 7)
+        && !has(&|event| event["kind"] == "omitted");
+    ensure(is_complete, || format!("events are left out: {events}"))?;
+    world.wait("the checkpoint of the removed alert", || {
+        let all = world.json(0, "pcs config checkpoint --full")?;
+        Ok(elements(&all["checkpoints"]).chain([&all["live"]]).any(|one| {
+            one["user"] == "root"
+                && one["changes"] == json!(["alert pager removed"])
+                && is_utc(&one["time"])
+        }))
+    })?;
     let past = "timeout 1 systole events --json | grep -c event_time";
     world.until(0, past, "ten past events", |output| {
         output.stdout.trim().parse().is_ok_and(|n: u32| n >= 10)
@@ -183,7 +189,7 @@ fn away(world: &mut World) -> TestResult {
     world.expect_failure(gone, "pcs status history --from=soon", &["soon"])?;
     // The history must remain available while the cluster is stopped.
     world.run_ok(0, "pcs cluster stop --all")?;
-    let line = "pcs status history --output-format=json --full | python3 -c 'import json, sys; \
-                print(len([e for e in json.load(sys.stdin) if e[\"kind\"] == \"changed\"]) > 2)'";
-    world.expect_output(gone, line, &["True"]).map(drop)
+    let events = world.json(gone, "pcs status history --full")?;
+    let changes = elements(&events).filter(|event| event["kind"] == "changed").count();
+    ensure(changes > 2, || events.to_string())
 }

@@ -1,11 +1,12 @@
 //! Tests every command that manages hosts and their files, on three nodes and a fourth host that
 //! joins and leaves.
 
+use crate::scenario::{Scenario, scenario};
 use crate::steps::{Step, exits_with, fails, succeeds};
-use crate::world::{TestResult, World};
+use crate::world::World;
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] =
-    &[("every_command_about_hosts_is_done_on_all_of_them", || {
+pub(crate) const TESTS: &[Scenario] =
+    &[scenario("every_command_about_hosts_is_done_on_all_of_them", || {
         World::with_hosts(4, 2, |world| {
             TABLES.iter().try_for_each(|table| crate::steps::execute(world, table))
         })

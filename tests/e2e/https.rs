@@ -35,13 +35,6 @@ impl Response {
     }
 }
 
-/// Returns the reason to skip a test if one of the programs is not installed.
-pub(crate) fn missing(programs: &[(&str, &str)]) -> Option<String> {
-    let mut all = [("curl", "apt-get install curl")].iter().chain(programs);
-    let (name, remedy) = all.find(|(name, _)| lab::enter::find_program(name).is_none())?;
-    Some(format!("`{name}` is not on the path; install it with: {remedy}"))
-}
-
 fn curl() -> Command {
     let mut command = Command::new("curl");
     command.args(["--silent", "--insecure", "--globoff", "--noproxy", "*", "--max-time", "300"]);

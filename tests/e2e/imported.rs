@@ -2,25 +2,26 @@
 //! then survives the loss of the active node.
 
 use crate::balancer::{REAL_SERVER, serve, stop_server, wait_for_servers};
+use crate::needs::{NFTABLES, Need, PROCPS, PYTHON};
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("a_heartbeat_pair_with_ldirectord_moves_in", || World::with_hosts(4, 1, heartbeat)),
-    ("a_heartbeat_pair_with_its_own_script_moves_in", || World::with_hosts(2, 2, own_script)),
-    ("a_keepalived_pair_with_virtual_servers_moves_in", || {
-        World::with_hosts(4, 2, virtual_servers)
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("a_heartbeat_pair_with_ldirectord_moves_in", || World::with_hosts(4, 1, heartbeat))
+        .needs(&[NFTABLES, PYTHON]),
+    scenario("a_heartbeat_pair_with_its_own_script_moves_in", || {
+        World::with_hosts(2, 2, own_script)
     }),
-    ("after_a_split_notify_backup_waits_until_the_address_is_gone", || {
+    scenario("a_keepalived_pair_with_virtual_servers_moves_in", || {
+        World::with_hosts(4, 2, virtual_servers)
+    })
+    .needs(&[NFTABLES, PYTHON]),
+    scenario("after_a_split_notify_backup_waits_until_the_address_is_gone", || {
         World::with_hosts(2, 1, split_with_scripts)
     }),
-    ("a_keepalived_pair_with_haproxy_moves_in", || World::with_hosts(2, 1, proxy)),
+    scenario("a_keepalived_pair_with_haproxy_moves_in", || World::with_hosts(2, 1, proxy))
+        .needs(&[PROCPS, PYTHON, Need::Program("haproxy", "haproxy")]),
 ];
-
-/// Returns the missing prerequisite of a test and how to install it, or `None` if the test can run.
-pub(crate) fn missing(story: &str) -> Option<String> {
-    let lacks = story.contains("haproxy") && lab::enter::find_program("haproxy").is_none();
-    lacks.then(|| "haproxy is not installed; on Debian: apt-get install haproxy".to_owned())
-}
 
 /// Writes a file on the first host.
 fn write(world: &World, path: &str, text: &str) -> TestResult {

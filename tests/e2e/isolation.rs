@@ -2,10 +2,11 @@
 
 use std::path::Path;
 
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] =
-    &[("a_host_runs_no_login_profile_of_the_machine_and_leaves_no_file_there", || {
+pub(crate) const TESTS: &[Scenario] =
+    &[scenario("a_host_runs_no_login_profile_of_the_machine_and_leaves_no_file_there", || {
         World::with_cluster(1, 1, own_files)
     })];
 

@@ -1,9 +1,10 @@
 //! Tests of very large configuration changes, such as a script might make.
 
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] =
-    &[("changes_of_ten_megabytes_are_made_and_the_dc_stays", || {
+pub(crate) const TESTS: &[Scenario] =
+    &[scenario("changes_of_ten_megabytes_are_made_and_the_dc_stays", || {
         World::with_cluster(3, 1, ten_megabytes)
     })];
 

@@ -4,10 +4,15 @@
 use lab::cluster::PASSWORD;
 use lab::pcsd_client::PcsdClient;
 
+use crate::needs::PYTHON;
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] =
-    &[("a_paused_lockspace_names_the_fencing_that_it_awaits", || World::with_fencing(3, pause))];
+pub(crate) const TESTS: &[Scenario] =
+    &[scenario("a_paused_lockspace_names_the_fencing_that_it_awaits", || {
+        World::with_fencing(3, pause)
+    })
+    .needs(&[PYTHON])];
 
 /// Returns a command that writes a GFS2 superblock with the lock table `table` to `/run/disk`.
 fn make_file_system(table: &str) -> String {

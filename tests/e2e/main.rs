@@ -6,8 +6,7 @@
 //!
 //! `cargo test --test e2e NAME` runs one test. `SYSTOLE_E2E_SHOW=1` prints all commands and their
 //! output. A failed test keeps the hosts' disks and prints the end of each log.
-
-#![allow(clippy::type_complexity, reason = "a list of stories is a name and a function each")]
+//! `SYSTOLE_SCENARIOS` selects `all` scenarios, the few of `smoke`, or `none`.
 
 mod absence;
 mod absent_steps;
@@ -48,7 +47,9 @@ mod lockspaces;
 mod maintenance;
 mod metrics;
 mod migration;
+mod needs;
 mod on_disk;
+mod optimised;
 mod own_agents;
 mod partition;
 mod plans;
@@ -61,6 +62,7 @@ mod remote_status;
 mod remote_transitions;
 mod remote_watchdog;
 mod reported_problems;
+mod scenario;
 mod shared_disk;
 mod sites;
 mod splits;
@@ -77,11 +79,12 @@ mod world;
 use std::ffi::OsString;
 use std::path::Path;
 use std::process::ExitCode;
-use std::time::Duration;
+use std::sync::{Mutex, OnceLock, PoisonError};
+use std::time::{Duration, Instant};
 
 use libtest_mimic::{Arguments, Completion, Failed, Trial};
 
-use world::TestResult;
+use scenario::Scenario;
 
 /// The time after which a test is considered hung. `ROUND_TIME_MAX` is added for each
 /// crash-and-reboot round.
@@ -99,13 +102,20 @@ const RUN_TEST_OPTION: &str = "--tell";
 /// The number of other tests that finish during one browser test, roughly.
 const TESTS_PER_BROWSER_TEST: usize = 8;
 
-/// An end-to-end test.
-struct TestCase {
-    name: &'static str,
-    function: fn() -> TestResult,
-}
+/// The largest number of scenarios that run with the unoptimised program, one at a time. For more,
+/// it is faster to build an optimised one first.
+const UNOPTIMISED_SCENARIOS_MAX: usize = 20;
 
-fn stories() -> Vec<TestCase> {
+/// The number of scenarios in the list of the slowest.
+const SLOWEST_COUNT: usize = 10;
+
+/// The path of the optimised program, if this run has built one.
+static OPTIMISED: OnceLock<String> = OnceLock::new();
+
+/// The duration and name of each scenario that has ended.
+static TIMES: Mutex<Vec<(Duration, &str)>> = Mutex::new(Vec::new());
+
+fn scenarios() -> Vec<Scenario> {
     let modules = [
         migration::TESTS,
         tutorial::TESTS,
@@ -174,7 +184,7 @@ fn stories() -> Vec<TestCase> {
         all.insert(end.saturating_sub((index + 1) * TESTS_PER_BROWSER_TEST), test);
     }
     all.extend(web::screenshot_tests());
-    all.into_iter().map(|&(name, function)| TestCase { name, function }).collect()
+    all.into_iter().copied().collect()
 }
 
 fn main() -> ExitCode {
@@ -184,20 +194,81 @@ fn main() -> ExitCode {
     {
         return inside(&name.to_string_lossy());
     }
+    run().unwrap_or_else(|error| {
+        world::show(&format!("error: {error}"));
+        ExitCode::FAILURE
+    })
+}
+
+fn run() -> Result<ExitCode, String> {
     let mut arguments = Arguments::from_args();
-    // Run several tests at once only if `SYSTOLE_PROGRAM` selects another build. The tests mostly
-    // wait, but the default unoptimized build needs all cores for a single test.
+    let no_hosts = needs::first_missing(needs::HOSTS);
+    let (mut trials, mut runnable) = (Vec::new(), 0);
+    for scenario in selected_scenarios()? {
+        let missing = no_hosts.clone().or_else(|| scenario.missing());
+        let can_run = missing.is_none();
+        let trial = trial(scenario.name, missing);
+        runnable += usize::from(can_run && !arguments.is_filtered_out(&trial));
+        trials.push(trial);
+    }
+    trials.extend(checks_without_hosts());
+    let mut is_optimised = std::env::var_os("SYSTOLE_PROGRAM").is_some();
+    if !is_optimised && !arguments.list && runnable > UNOPTIMISED_SCENARIOS_MAX {
+        world::show(&format!("building an optimised program for {runnable} scenarios"));
+        is_optimised = OPTIMISED.set(optimised::build()?).is_ok();
+    }
+    // The scenarios mostly wait, but the unoptimised program needs all cores for a single one.
     let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
-    let at_once =
-        if std::env::var_os("SYSTOLE_PROGRAM").is_some() { (2 * cores).min(8) } else { 1 };
-    arguments.test_threads.get_or_insert(at_once);
-    let missing = world::missing();
+    arguments.test_threads.get_or_insert(if is_optimised { (2 * cores).min(8) } else { 1 });
+    let conclusion = libtest_mimic::run(&arguments, trials);
+    show_slowest();
+    Ok(conclusion.exit_code())
+}
+
+fn selected_scenarios() -> Result<Vec<Scenario>, String> {
+    match std::env::var("SYSTOLE_SCENARIOS").as_deref() {
+        Err(_) | Ok("all") => Ok(scenarios()),
+        Ok("smoke") => Ok(scenarios().into_iter().filter(|scenario| scenario.is_smoke).collect()),
+        Ok("none") => Ok(Vec::new()),
+        Ok(other) => Err(format!("SYSTOLE_SCENARIOS must be all, smoke or none, not '{other}'")),
+    }
+}
+
+/// Returns the test that runs a scenario, or reports its missing prerequisite.
+fn trial(name: &'static str, missing: Option<String>) -> Trial {
+    Trial::ignorable_test(name, move || match missing {
+        Some(reason) if std::env::var_os("SYSTOLE_NO_SKIPS").is_some() => {
+            Err(Failed::from(format!("skipped, and nothing may be skipped here: {reason}")))
+        }
+        Some(reason) => Ok(Completion::ignored_with(reason)),
+        None => {
+            let _turn = web::take_turn(name);
+            let began = Instant::now();
+            let result = enter(name);
+            TIMES.lock().unwrap_or_else(PoisonError::into_inner).push((began.elapsed(), name));
+            result.map(|()| Completion::Completed)
+        }
+    })
+}
+
+/// Prints the slowest scenarios, in the format that `.ci/run` reads for its summary.
+fn show_slowest() {
+    let mut times = TIMES.lock().unwrap_or_else(PoisonError::into_inner);
+    times.sort_unstable();
+    for (time, name) in times.iter().rev().take(SLOWEST_COUNT) {
+        world::show(&format!("slowest: {:4} s  {name}", time.as_secs()));
+    }
+}
+
+fn checks_without_hosts() -> [Trial; 3] {
     let check = Trial::test("the_journal_notices_what_is_active_twice", || {
         lab::journal::self_test().map_err(|error| Failed::from(error.to_string()))
     });
     let complete = Trial::test("every_command_of_pcs_has_a_step", || {
         let absent = absent_steps::TABLES;
-        let tables = [document_steps::TABLES, hosts_steps::TABLES, absent].concat();
+        let tables =
+            [document_steps::TABLES, &[document_steps::DIRECTORS], hosts_steps::TABLES, absent]
+                .concat();
         let checked = steps::check_the_check();
         checked
             .and_then(|()| steps::check_complete(&tables, absent))
@@ -206,44 +277,7 @@ fn main() -> ExitCode {
     let documented = Trial::test("differences_from_keepalived_are_documented", || {
         keepalived::check_documentation().map_err(|error| Failed::from(error.0))
     });
-    let trials = stories()
-        .into_iter()
-        .map(|story| {
-            let name = story.name;
-            let needed = || {
-                database::missing(name)
-                    .or_else(|| bundles::missing(name))
-                    .or_else(|| clients::missing(name))
-                    .or_else(|| demo::missing(name))
-                    .or_else(|| alerts::missing(name))
-                    .or_else(|| api::missing(name))
-                    .or_else(|| metrics::missing(name))
-                    .or_else(|| remote_status::missing(name))
-                    .or_else(|| imported::missing(name))
-                    .or_else(|| keepalived::missing(name))
-                    .or_else(|| own_agents::missing(name))
-                    .or_else(|| migration::missing(name))
-                    .or_else(|| quorum_device::missing(name))
-                    .or_else(|| sites::missing(name))
-                    .or_else(|| splits::missing(name))
-                    .or_else(|| bad_devices::missing(name))
-                    .or_else(|| web::missing(name))
-            };
-            let missing = missing.clone().or_else(needed);
-            Trial::ignorable_test(name, move || match missing {
-                Some(reason) if std::env::var_os("SYSTOLE_NO_SKIPS").is_some() => {
-                    Err(Failed::from(format!("skipped, and nothing may be skipped here: {reason}")))
-                }
-                Some(reason) => Ok(Completion::ignored_with(reason)),
-                None => {
-                    let _turn = web::take_turn(name);
-                    enter(name).map(|()| Completion::Completed)
-                }
-            })
-        })
-        .chain([check, complete, documented])
-        .collect();
-    libtest_mimic::run(&arguments, trials).exit_code()
+    [check, complete, documented]
 }
 
 /// Runs one test in a child process inside new Linux namespaces. The failure message is passed back
@@ -251,12 +285,14 @@ fn main() -> ExitCode {
 fn enter(name: &str) -> Result<(), Failed> {
     let report =
         std::env::temp_dir().join(format!("systole-e2e-{}-{name}.report", std::process::id()));
+    let tested = OPTIMISED.get().cloned().unwrap_or_else(program::path);
     let ended = std::env::current_exe().and_then(|program| {
         std::fs::write(&report, "")?;
         lab::enter::run_inside(
             Path::new("env"),
             &[
                 format!("{REPORT}={}", report.display()).into(),
+                format!("SYSTOLE_PROGRAM={tested}").into(),
                 // Let sbd accept a regular file as a shared disk.
                 "SYSTOLE_SBD_FILES=512".into(),
                 program.into(),
@@ -282,16 +318,15 @@ fn enter(name: &str) -> Result<(), Failed> {
 const REPORT: &str = "SYSTOLE_E2E_REPORT";
 
 fn inside(name: &str) -> ExitCode {
-    let stories = stories();
-    let Some(story) = stories.iter().find(|story| story.name == name) else {
+    let Some(scenario) = scenarios().into_iter().find(|scenario| scenario.name == name) else {
         return ExitCode::FAILURE;
     };
     let rounds = u32::try_from(crashes::round_count()).unwrap_or(u32::MAX);
-    let makes_screenshots = web::screenshot_tests().iter().any(|(other, _)| *other == name);
+    let makes_screenshots = web::screenshot_tests().iter().any(|other| other.name == name);
     let is_long = makes_screenshots || splits::is_complete();
     let time = if is_long { LONG_TIME_MAX } else { TEST_TIME_MAX };
     world::start_test_timeout(time.saturating_add(ROUND_TIME_MAX.saturating_mul(rounds)), report);
-    match (story.function)() {
+    match (scenario.function)() {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             report(&error.0);

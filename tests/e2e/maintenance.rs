@@ -3,18 +3,23 @@
 
 use lab::cluster::PASSWORD;
 
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("a_cluster_comes_back_from_its_backup_and_its_checkpoints", || {
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("a_cluster_comes_back_from_its_backup_and_its_checkpoints", || {
         World::with_cluster(2, 1, backup)
     }),
-    ("certificates_booth_and_reports_reach_every_node", || World::with_cluster(2, 1, files)),
-    ("two_sites_know_each_other", || World::with_hosts(3, 1, two_sites)),
-    ("what_was_deleted_and_does_not_stop_is_cleaned_up_by_name", || {
+    scenario("certificates_booth_and_reports_reach_every_node", || {
+        World::with_cluster(2, 1, files)
+    }),
+    scenario("two_sites_know_each_other", || World::with_hosts(3, 1, two_sites)),
+    scenario("what_was_deleted_and_does_not_stop_is_cleaned_up_by_name", || {
         World::with_cluster(2, 1, orphan)
     }),
-    ("agents_are_tried_by_hand_and_resources_restarted", || World::with_cluster(2, 1, by_hand)),
+    scenario("agents_are_tried_by_hand_and_resources_restarted", || {
+        World::with_cluster(2, 1, by_hand)
+    }),
 ];
 
 fn backup(world: &mut World) -> TestResult {

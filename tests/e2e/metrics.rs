@@ -7,19 +7,20 @@ use std::process::{Child, Command};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use crate::https::{self, ApiClient};
+use crate::https::ApiClient;
+use crate::needs::{CURL, Need};
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestError, TestResult, World, ensure};
 
-const NAME: &str = "prometheus_scrapes_a_cluster_through_its_failures";
-
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] =
-    &[(NAME, || World::with_fencing(3, failures))];
-
-/// Returns the missing prerequisite of a test and how to install it, or `None` if the test can run.
-pub(crate) fn missing(story: &str) -> Option<String> {
-    let remedy = "apt-get install prometheus";
-    (story == NAME).then(|| https::missing(&[("prometheus", remedy), ("promtool", remedy)]))?
-}
+pub(crate) const TESTS: &[Scenario] =
+    &[scenario("prometheus_scrapes_a_cluster_through_its_failures", || {
+        World::with_fencing(3, failures)
+    })
+    .needs(&[
+        CURL,
+        Need::Program("prometheus", "prometheus"),
+        Need::Program("promtool", "prometheus"),
+    ])];
 
 /// The address of Prometheus. The port is free, because each lab has its own loopback device.
 const ADDRESS: &str = "127.0.0.1:9090";

@@ -5,18 +5,28 @@ use std::path::Path;
 
 use lab::qnetd::Qnetd;
 
+use crate::needs::{NFTABLES, Need, PROCPS, QNETD};
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    (MOVE, || World::with_hosts(2, 1, there_and_back)),
-    (DEVICE, || World::with_hosts(2, 1, with_quorum_device)),
-    ("a_move_without_preparation_stays_in_maintenance_mode", || {
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("a_pacemaker_cluster_moves_over_and_back_without_a_stop", || {
+        World::with_hosts(2, 1, there_and_back)
+    })
+    .needs(&[PACEMAKER, NFTABLES, PROCPS]),
+    scenario("a_quorum_device_and_its_certificates_move_over_and_back", || {
+        World::with_hosts(2, 1, with_quorum_device)
+    })
+    .needs(&[
+        PACEMAKER,
+        PROCPS,
+        QNETD,
+        Need::File("/usr/sbin/corosync-qdevice", "corosync-qdevice"),
+    ]),
+    scenario("a_move_without_preparation_stays_in_maintenance_mode", || {
         World::with_hosts(2, 1, unprepared)
     }),
 ];
-
-const MOVE: &str = "a_pacemaker_cluster_moves_over_and_back_without_a_stop";
-const DEVICE: &str = "a_quorum_device_and_its_certificates_move_over_and_back";
 
 /// A shell prefix that makes a command use the distribution's tools.
 const USE_DISTRIBUTION_TOOLS: &str = "export PATH=/usr/sbin:/usr/bin:/sbin:/bin;";
@@ -30,22 +40,15 @@ const RESOURCES: &str = r#"<configuration><crm_config><cluster_property_set id="
     <rsc_location id="linked" rsc="ruled"><rule id="rule" score="-INFINITY">
     <expression id="expression" attribute="link" operation="not_defined"/></rule></rsc_location></constraints></configuration>"#;
 
-/// Returns the missing prerequisite of a test and how to install it, or `None` if the test can run.
-pub(crate) fn missing(story: &str) -> Option<String> {
+const PACEMAKER: Need = Need::Check(|| {
     let is_installed = ["/usr/sbin/pacemakerd", "/usr/sbin/corosync"]
         .iter()
         .all(|path| Path::new(path).is_file() && !Path::new(path).is_symlink());
-    if story == DEVICE && is_installed {
-        let advice =
-            "corosync-qdevice is not installed; on Debian: apt-get install corosync-qdevice";
-        let is_missing = !Path::new("/usr/sbin/corosync-qdevice").exists();
-        return is_missing.then(|| advice.to_owned()).or_else(lab::qnetd::missing);
-    }
-    ([MOVE, DEVICE].contains(&story) && !is_installed).then(|| {
+    (!is_installed).then(|| {
         "Pacemaker is not installed; on Debian: apt-get install pacemaker pacemaker-cli-utils"
             .to_owned()
     })
-}
+});
 
 /// Returns a command line that runs the Systole binary with the distribution's tools in `PATH`.
 fn unpacked(arguments: &str) -> String {

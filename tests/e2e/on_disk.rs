@@ -1,13 +1,18 @@
 //! Tests of files other than the replicated log: unwritable log files, and a `cib.xml` left by
 //! Pacemaker or an administrator.
 
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("a_full_log_ends_no_daemon_and_nothing_runs_twice", || World::with_cluster(2, 1, full_log)),
-    ("the_newest_configuration_of_pacemaker_is_taken_over", || World::with_hosts(2, 1, taken_over)),
-    ("deleted_files_are_written_again", || World::with_cluster(2, 1, deleted_files)),
-    ("the_settings_of_a_host_take_effect_when_its_daemons_start", || {
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("a_full_log_ends_no_daemon_and_nothing_runs_twice", || {
+        World::with_cluster(2, 1, full_log)
+    }),
+    scenario("the_newest_configuration_of_pacemaker_is_taken_over", || {
+        World::with_hosts(2, 1, taken_over)
+    }),
+    scenario("deleted_files_are_written_again", || World::with_cluster(2, 1, deleted_files)),
+    scenario("the_settings_of_a_host_take_effect_when_its_daemons_start", || {
         World::with_cluster(2, 1, settings)
     }),
 ];

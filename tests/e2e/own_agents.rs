@@ -1,32 +1,30 @@
 //! Tests of the built-in resource agents on hosts with no other agents installed.
 
+use crate::needs::Need;
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("without_installed_agents_our_own_serve_and_tell_of_the_node", || {
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("without_installed_agents_our_own_serve_and_tell_of_the_node", || {
         World::without_installed_agents(own)
-    }),
-    (TESTER, || World::with_cluster(2, 1, tested)),
-    (CONTROLD, || World::with_cluster(1, 1, controld)),
+    })
+    .smoke(),
+    scenario("ocf_tester_passes_each_of_our_agents", || World::with_cluster(2, 1, tested)).needs(
+        &[
+            Need::Program("ocf-tester", "resource-agents"),
+            Need::Program("xmllint", "libxml2-utils"),
+        ],
+    ),
+    scenario("controld_says_that_it_lacks_fencing_or_the_kernels_module", || {
+        World::with_cluster(1, 1, controld)
+    })
+    .needs(&[NO_DLM_MODULE]),
 ];
 
-const CONTROLD: &str = "controld_says_that_it_lacks_fencing_or_the_kernels_module";
-
-const TESTER: &str = "ocf_tester_passes_each_of_our_agents";
-
-/// Returns the missing prerequisite of a test and how to install it, or `None` if the test can run.
-pub(crate) fn missing(story: &str) -> Option<String> {
-    if story == CONTROLD && dlm::control::kernel_has_module(&model::Paths::default()) {
-        return Some("the test needs a kernel without the module dlm".to_owned());
-    }
-    let lacks = story == TESTER
-        && ["ocf-tester", "xmllint"]
-            .into_iter()
-            .any(|name| lab::enter::find_program(name).is_none());
-    lacks.then(|| {
-        "ocf-tester cannot run; on Debian: apt-get install resource-agents libxml2-utils".to_owned()
-    })
-}
+const NO_DLM_MODULE: Need = Need::Check(|| {
+    dlm::control::kernel_has_module(&model::Paths::default())
+        .then(|| "the test needs a kernel without the module dlm".to_owned())
+});
 
 /// The `ocf-tester` options for agents that have required parameters.
 const PARAMETERS: [(&str, &str); 10] = [
@@ -137,12 +135,12 @@ fn own(world: &mut World) -> TestResult {
     world.until_output(0, "pcs node attribute; crm_mon -1A", &expected)?;
     world.until_output(0, "crm_mon -1A", &["ifspeed", "10000"])?;
     let home = world.wait_started(0, "page")?;
-    world.run_ok(home, "pgrep -fa '[c]rm_mon .*cluster.html'")?;
+    world.run_ok(home, "grep -qsa '[c]rm_mon.*cluster.html' /proc/*/cmdline")?;
     world.until_output(home, "cat /run/cluster.html", &["<html", "2 nodes configured"])?;
     world.run_ok(0, "pcs resource create told ocf:pacemaker:Dummy")?;
     world.until_output(home, "cat /run/notes", &["start of told for me"])?;
     world.run_ok(0, "pcs resource disable page --wait=20")?;
-    world.expect_failure(home, "pgrep -fa '[c]rm_mon .*cluster.html'", &[])?;
+    world.expect_failure(home, "grep -qsa '[c]rm_mon.*cluster.html' /proc/*/cmdline", &[])?;
     world.run_ok(0, "pcs resource disable ip --wait=20")?;
     for host in 0..world.count() {
         world.expect_failure(host, "ip -o address show dev eth0 | grep 172.25.0.100", &[])?;

@@ -2,23 +2,24 @@
 
 use std::time::Duration;
 
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure, pause};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("a_node_cut_off_stops_its_group_in_reverse_order_and_says_why", || {
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("a_node_cut_off_stops_its_group_in_reverse_order_and_says_why", || {
         World::with_cluster(3, 1, cut_off)
     }),
-    ("with_freeze_a_node_cut_off_stops_nothing", || World::with_cluster(3, 1, frozen)),
-    ("what_one_half_of_a_pair_changed_alone_is_kept_and_can_be_applied_again", || {
+    scenario("with_freeze_a_node_cut_off_stops_nothing", || World::with_cluster(3, 1, frozen)),
+    scenario("what_one_half_of_a_pair_changed_alone_is_kept_and_can_be_applied_again", || {
         World::with_cluster(2, 1, changed_apart)
     }),
-    ("a_cable_that_is_away_for_a_moment_costs_no_member", || {
+    scenario("a_cable_that_is_away_for_a_moment_costs_no_member", || {
         World::with_cluster(3, 1, loose_cable)
     }),
-    ("names_that_are_not_found_when_corosync_conf_is_read_again_cost_no_member", || {
+    scenario("names_that_are_not_found_when_corosync_conf_is_read_again_cost_no_member", || {
         World::with_cluster(3, 1, names_not_found)
     }),
-    ("an_agent_that_hangs_on_one_node_delays_nothing_elsewhere", || {
+    scenario("an_agent_that_hangs_on_one_node_delays_nothing_elsewhere", || {
         World::with_cluster(3, 1, hanging_agent)
     }),
 ];

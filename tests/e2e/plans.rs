@@ -1,12 +1,13 @@
 //! Tests that `--plan` agrees with what the real command then does.
 
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("plans_name_missing_agents_unknown_plugs_and_stops_that_hang", || {
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("plans_name_missing_agents_unknown_plugs_and_stops_that_hang", || {
         World::with_fencing(3, obstacles)
     }),
-    ("a_plan_shows_a_requested_fencing_that_the_scheduler_would_not_make", || {
+    scenario("a_plan_shows_a_requested_fencing_that_the_scheduler_would_not_make", || {
         World::with_fencing(3, requested_fencing)
     }),
 ];

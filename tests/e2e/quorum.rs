@@ -2,25 +2,26 @@
 
 use std::time::Duration;
 
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure, pause};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("after_both_of_a_pair_were_off_unblock_fences_the_one_that_is_missing", || {
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("after_both_of_a_pair_were_off_unblock_fences_the_one_that_is_missing", || {
         World::with_fencing(2, both_off)
     }),
-    ("where_nobody_can_be_fenced_unblock_wants_the_word_of_the_operator", || {
+    scenario("where_nobody_can_be_fenced_unblock_wants_the_word_of_the_operator", || {
         World::with_fencing(2, nobody_to_ask)
     }),
-    ("what_is_left_of_a_pair_fences_the_other_half_when_an_operator_says_so", || {
+    scenario("what_is_left_of_a_pair_fences_the_other_half_when_an_operator_says_so", || {
         World::with_fencing(2, other_half)
     }),
-    ("a_node_that_is_cut_off_from_two_others_may_not_fence_them", || {
+    scenario("a_node_that_is_cut_off_from_two_others_may_not_fence_them", || {
         World::with_fencing(3, cut_off)
     }),
-    ("a_majority_that_is_lost_for_ever_is_given_up_by_an_operator", || {
+    scenario("a_majority_that_is_lost_for_ever_is_given_up_by_an_operator", || {
         World::with_fencing(3, lost_for_ever)
     }),
-    ("what_is_left_of_three_can_be_put_into_maintenance_until_the_others_are_back", || {
+    scenario("what_is_left_of_three_can_be_put_into_maintenance_until_the_others_are_back", || {
         World::with_fencing(3, two_burnt)
     }),
 ];

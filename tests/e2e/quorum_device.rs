@@ -1,28 +1,25 @@
 //! Tests the commands that set up, show, change and remove a quorum device, against the installed
 //! corosync-qnetd. `splits` tests the failures of nodes, networks and the device.
 
-use std::path::Path;
-
+use crate::needs::{Need, QNETD};
+use crate::scenario::{Scenario, scenario};
 use crate::steps::{Step, execute, exits_with, fails, succeeds};
 use crate::world::{TestResult, World, ensure};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    (COMMANDS, || World::with_hosts(4, 1, commands)),
-    (WATCHDOGS, || World::with_hosts(3, 1, watchdogs)),
-    (ORIGINAL_PCSD, || World::with_hosts(3, 1, original_pcsd)),
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("a_quorum_device_is_added_changed_and_removed_while_the_cluster_runs", || {
+        World::with_hosts(4, 1, commands)
+    })
+    .needs(&[QNETD]),
+    scenario("a_quorum_device_replaces_the_tie_breaker_of_a_running_pair_with_watchdogs", || {
+        World::with_hosts(3, 1, watchdogs)
+    })
+    .needs(&[QNETD]),
+    scenario("the_original_pcsd_issues_the_certificate_of_a_quorum_device", || {
+        World::with_hosts(3, 1, original_pcsd)
+    })
+    .needs(&[QNETD, Need::File("/usr/share/pcsd/pcsd", "pcs")]),
 ];
-
-const COMMANDS: &str = "a_quorum_device_is_added_changed_and_removed_while_the_cluster_runs";
-const WATCHDOGS: &str = "a_quorum_device_replaces_the_tie_breaker_of_a_running_pair_with_watchdogs";
-const ORIGINAL_PCSD: &str = "the_original_pcsd_issues_the_certificate_of_a_quorum_device";
-
-/// Returns the missing prerequisite of a test and how to install it, or `None` if the test can run.
-pub(crate) fn missing(story: &str) -> Option<String> {
-    if story == ORIGINAL_PCSD && !Path::new("/usr/share/pcsd/pcsd").exists() {
-        return Some("the original pcsd is not there; on Debian: apt-get install pcs".to_owned());
-    }
-    [COMMANDS, WATCHDOGS, ORIGINAL_PCSD].contains(&story).then(lab::qnetd::missing)?
-}
 
 /// The nodes are ser1 and ser2, ser3 has the device, and ser4 joins later.
 fn commands(world: &mut World) -> TestResult {

@@ -1,30 +1,36 @@
 //! Tests of remote nodes and guest nodes. Three hosts form the cluster, and `ser4` is the remote node.
 
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("a_remote_node_keeps_its_resources_and_attributes_when_its_router_changes", || {
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("a_remote_node_keeps_its_resources_and_attributes_when_its_router_changes", || {
         with_remote_node(router_changes)
     }),
-    ("a_lost_remote_node_is_fenced_once_before_its_resources_move", || with_remote_node(lost)),
-    ("a_remote_node_stops_in_order_and_is_removed", || with_remote_node(orderly)),
-    ("a_remote_node_with_another_key_is_named_and_not_fenced", || with_cluster(other_key)),
-    ("a_guest_node_is_fenced_through_its_resource_or_its_host", || with_cluster(guest)),
+    scenario("a_lost_remote_node_is_fenced_once_before_its_resources_move", || {
+        with_remote_node(lost)
+    }),
+    scenario("a_remote_node_stops_in_order_and_is_removed", || with_remote_node(orderly)).smoke(),
+    scenario("a_remote_node_with_another_key_is_named_and_not_fenced", || with_cluster(other_key)),
+    scenario("a_guest_node_is_fenced_through_its_resource_or_its_host", || with_cluster(guest)),
 ];
 
 pub(crate) const REMOTE: usize = 3;
-pub(crate) const KILL_EXECUTOR: &str = "pkill -KILL -f '^[^ ]*pacemaker-remoted'";
+pub(crate) const KILL_EXECUTOR: &str =
+    r"kill -KILL $(grep -lsaP 'pacemaker-remoted\x00' /proc/[0-9]*/cmdline | cut -d/ -f3)";
+pub(crate) const HAS_ENDED: &str =
+    r"grep -qsaP 'pacemaker-remoted\x00' /proc/[0-9]*/cmdline || echo ended";
 
 /// An agent that runs an executor as process 1 of a container without an image.
 pub(crate) const BOX_AGENT: &str = r#"#!/bin/sh
-pattern='^[^ ]*pacemaker-remoted -p 3122'
+processes() { grep -lsaP "$1" /proc/[0-9]*/cmdline | cut -d/ -f3 | grep .; }
 case "$1" in
 meta-data) echo '<resource-agent name="box" version="1.0"><version>1.1</version><parameters/>
     <actions><action name="monitor" timeout="20s" interval="60s"/></actions></resource-agent>';;
 start) setsid unshare -mupf --mount-proc sh -c \
     'mount -t tmpfs none /run && hostname inner && exec pacemaker-remoted -p 3122' >/dev/null 2>&1 &;;
-stop) while pkill -KILL -f "$pattern"; do sleep 0.1; done;;
-monitor) pgrep -f "pacemaker-remoted -p 3122" >/dev/null || exit 7;;
+stop) while ids=$(processes 'pacemaker-remoted\x00-p\x003122'); do kill -KILL $ids; sleep 0.1; done;;
+monitor) processes 'pacemaker-remoted[ \x00]-p.3122' >/dev/null || exit 7;;
 esac
 exit 0
 "#;
@@ -134,9 +140,8 @@ fn orderly(world: &mut World) -> TestResult {
     world.wait_started_on(0, "one", REMOTE)?;
 
     world.run_ok(0, "pcs resource meta one resource-stickiness=1")?;
-    let executor = "pgrep -f '^[^ ]*pacemaker-remoted' || echo ended";
     world.run_ok(REMOTE, &KILL_EXECUTOR.replace("KILL", "TERM"))?;
-    world.until_output(REMOTE, executor, &["ended"])?;
+    world.until_output(REMOTE, HAS_ENDED, &["ended"])?;
     world.wait_moved(0, "one", REMOTE)?;
     // A new plan must not stop the resource for a node that is still away.
     world.run_ok(0, "pcs resource create two ocf:test:journal")?;
@@ -220,7 +225,7 @@ fn guest(world: &mut World) -> TestResult {
     ensure(fencings(world, observer, "inner")? == 0, || "a device fenced the guest".to_owned())?;
 
     let host = world.wait_started(observer, "box")?;
-    let executor = "pgrep -f '^[^ ]*pacemaker-remoted'";
+    let executor = r"grep -lsaP 'pacemaker-remoted\x00' /proc/[0-9]*/cmdline | grep .";
     let before = world.run_ok(host, executor)?.stdout;
     world.run_ok(observer, "pcs cluster node remove-guest inner --skip-offline")?;
     started(world, 4)?;

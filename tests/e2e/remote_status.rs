@@ -1,25 +1,23 @@
 //! Tests what status, explain, history, doctor, metrics and the page say about a remote node and a
 //! guest node.
 
-use crate::https::{self, ApiClient};
+use crate::https::ApiClient;
+use crate::needs::CURL;
 use crate::remote_nodes::BOX_AGENT;
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
-const NAME: &str = "remote_and_guest_nodes_are_shown_explained_and_checked";
-
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[(NAME, || {
-    World::with_hosts(4, 1, |world| {
-        set_up(world)?;
-        healthy(world)?;
-        risks(world)?;
-        disabled(world)?;
-        loss(world)
+pub(crate) const TESTS: &[Scenario] =
+    &[scenario("remote_and_guest_nodes_are_shown_explained_and_checked", || {
+        World::with_hosts(4, 1, |world| {
+            set_up(world)?;
+            healthy(world)?;
+            risks(world)?;
+            disabled(world)?;
+            loss(world)
+        })
     })
-})];
-
-pub(crate) fn missing(story: &str) -> Option<String> {
-    (story == NAME).then(|| https::missing(&[]))?
-}
+    .needs(&[CURL])];
 
 const REMOTE: usize = 3;
 

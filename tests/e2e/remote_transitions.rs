@@ -1,18 +1,24 @@
 //! Tests of remote nodes while their connection moves, their DC changes, or they are unmanaged.
 
-use crate::remote_nodes::{KILL_EXECUTOR, REMOTE, fencings, with_cluster, with_remote_node};
+use crate::remote_nodes::{
+    HAS_ENDED, KILL_EXECUTOR, REMOTE, fencings, with_cluster, with_remote_node,
+};
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("operations_reach_a_remote_node_while_its_connection_moves", || with_remote_node(moving)),
-    ("an_unmanaged_remote_node_shuts_down_and_leaves_its_resources", || {
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("operations_reach_a_remote_node_while_its_connection_moves", || {
+        with_remote_node(moving)
+    }),
+    scenario("an_unmanaged_remote_node_shuts_down_and_leaves_its_resources", || {
         with_remote_node(unmanaged)
     }),
-    ("a_later_dc_does_not_unfence_a_remote_node_again", || with_remote_node(unfencing)),
-    ("a_silent_remote_node_blocks_nothing_and_a_frozen_one_is_fenced", || with_cluster(silent)),
+    scenario("a_later_dc_does_not_unfence_a_remote_node_again", || with_remote_node(unfencing)),
+    scenario("a_silent_remote_node_blocks_nothing_and_a_frozen_one_is_fenced", || {
+        with_cluster(silent)
+    }),
 ];
 
-const HAS_ENDED: &str = "pgrep -f '^[^ ]*pacemaker-remoted' || echo ended";
 const START_EXECUTOR: &str = "setsid -f pacemaker-remoted >/dev/null 2>&1";
 
 /// A fence agent that cuts off storage, and records each unfencing on the node that runs it.

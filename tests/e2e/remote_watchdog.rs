@@ -5,10 +5,13 @@
 use std::time::Duration;
 
 use crate::remote_nodes::{REMOTE, check_untouched, route_through, with_cluster};
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure, pause};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] =
-    &[("the_watchdog_of_a_remote_node_resets_it_only_when_it_is_lost", || with_cluster(story))];
+pub(crate) const TESTS: &[Scenario] =
+    &[scenario("the_watchdog_of_a_remote_node_resets_it_only_when_it_is_lost", || {
+        with_cluster(story)
+    })];
 
 /// The length of a lease and the watchdog's timeout, with a margin.
 const UNTIL_RESET: Duration = Duration::from_secs(13);

@@ -1,11 +1,12 @@
 //! Tests of the problems and delays that the node daemons report in `pcs status`. Every node must
 //! show each one with its cause, and stop showing it once it is over.
 
+use crate::scenario::{Scenario, scenario};
 use crate::status_problems::{apply_remedy, problem};
 use crate::world::{TestResult, World, ensure};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("daemons_report_links_alerts_delays_different_files_and_splits", || {
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("daemons_report_links_alerts_delays_different_files_and_splits", || {
         World::with_cluster(3, 2, |world| {
             dead_link(world)?;
             failing_alert(world)?;
@@ -14,7 +15,9 @@ pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
             split_without_fencing(world)
         })
     }),
-    ("daemons_report_a_running_fencing_and_repeated_fencings", || World::with_fencing(3, fencings)),
+    scenario("daemons_report_a_running_fencing_and_repeated_fencings", || {
+        World::with_fencing(3, fencings)
+    }),
 ];
 
 /// Waits until, on each host, exactly one line of `pcs status` contains `topic`, and that line also

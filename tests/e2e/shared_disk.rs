@@ -4,21 +4,23 @@
 //! The shared disk is a file visible to all simulated hosts. The watchdog is a dummy, so the sbd
 //! daemon itself shuts the host down.
 
-use std::path::Path;
-
+use crate::needs::Need;
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("a_host_ends_when_its_mailbox_says_so_and_starts_with_an_empty_one", || {
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("a_host_ends_when_its_mailbox_says_so_and_starts_with_an_empty_one", || {
         World::with_hosts(2, 1, mailbox)
     }),
-    ("a_lost_node_is_fenced_through_a_shared_disk_with_the_agent_of_debian", || {
+    scenario("a_lost_node_is_fenced_through_a_shared_disk_with_the_agent_of_debian", || {
         World::with_hosts(3, 1, fenced_through_the_disk)
-    }),
-    ("a_lost_node_without_a_device_is_ended_by_its_watchdog_before_others_take_over", || {
-        World::with_hosts(3, 1, fenced_by_the_watchdog)
-    }),
-    ("a_node_that_stays_away_after_an_outage_of_all_is_off_by_its_watchdog", || {
+    })
+    .needs(&[Need::File("/usr/sbin/fence_sbd", "fence-agents")]),
+    scenario(
+        "a_lost_node_without_a_device_is_ended_by_its_watchdog_before_others_take_over",
+        || World::with_hosts(3, 1, fenced_by_the_watchdog),
+    ),
+    scenario("a_node_that_stays_away_after_an_outage_of_all_is_off_by_its_watchdog", || {
         World::with_hosts(3, 1, missing_after_an_outage)
     }),
 ];
@@ -70,23 +72,18 @@ fn mailbox(world: &mut World) -> TestResult {
         world.expect_output(0, "sbd list", &["ser2\tclear"])?;
     }
     world.run_ok(0, "sbd message ser2 exit")?;
-    world.until_output(1, "pgrep -x sbd || echo ended", &["ended"])?;
+    world.until_output(1, "grep -qsx sbd /proc/*/comm || echo ended", &["ended"])?;
     ensure(world.host(1).is_up() && world.host(0).is_up(), || "a host has ended".to_owned())
 }
 
 fn fenced_through_the_disk(world: &mut World) -> TestResult {
-    if !Path::new("/usr/sbin/fence_sbd").exists() {
-        return Err("fence_sbd is not installed; on Debian: apt-get install fence-agents"
-            .to_owned()
-            .into());
-    }
     let disk = make_disk(world)?;
     for number in 0..2 {
         watch(world, number, &disk)?;
     }
     // Cluster setup must not stop an sbd daemon that the cluster did not start.
     world.cluster.set_up("mycluster")?;
-    world.run_ok(0, "pgrep -x sbd")?;
+    world.run_ok(0, "grep -qsx sbd /proc/*/comm")?;
     world.cluster.start_all()?;
     world.wait_online(0, 3)?;
     // Check that a reset message to a node without an sbd daemon is refused. Otherwise the node

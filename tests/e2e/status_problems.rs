@@ -4,21 +4,26 @@
 use serde_json::Value;
 
 use crate::balancer::{serve, stop_server};
+use crate::needs::NFTABLES;
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("status_names_failing_resources_stopped_nodes_and_a_failed_start", || {
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("status_names_failing_resources_stopped_nodes_and_a_failed_start", || {
         World::with_cluster(3, 2, |world| {
             failing_resources(world)?;
             real_server(world)?;
             stopped_nodes(world)?;
             failed_start(world)
         })
-    }),
-    ("status_tells_a_confirmation_from_a_fencing_and_marks_a_failure_as_over", || {
+    })
+    .needs(&[NFTABLES]),
+    scenario("status_tells_a_confirmation_from_a_fencing_and_marks_a_failure_as_over", || {
         World::with_fencing(3, fenced_nodes)
     }),
-    ("a_fencing_that_ends_the_quorum_is_shown_as_done", || World::with_fencing(3, last_fencing)),
+    scenario("a_fencing_that_ends_the_quorum_is_shown_as_done", || {
+        World::with_fencing(3, last_fencing)
+    }),
 ];
 
 fn status(world: &World, on: usize) -> TestResult<Value> {

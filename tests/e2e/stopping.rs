@@ -2,19 +2,22 @@
 
 use std::process::Stdio;
 
+use crate::needs::{PROCPS, PYTHON};
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("a_forced_stop_is_about_the_quorum_only_and_stops_what_runs_first", || {
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("a_forced_stop_is_about_the_quorum_only_and_stops_what_runs_first", || {
         World::with_cluster(3, 1, forced_stop)
     }),
-    ("a_host_that_loses_its_power_while_all_are_stopped_is_not_waited_for", || {
+    scenario("a_host_that_loses_its_power_while_all_are_stopped_is_not_waited_for", || {
         World::with_cluster(3, 1, power_loss)
     }),
-    ("daemons_hear_the_signals_that_whoever_started_them_had_blocked", || {
+    scenario("daemons_hear_the_signals_that_whoever_started_them_had_blocked", || {
         World::with_cluster(2, 1, inherited_signals)
-    }),
-    ("one_of_a_pair_that_cannot_write_its_log_goes_and_the_other_serves", || {
+    })
+    .needs(&[PROCPS, PYTHON]),
+    scenario("one_of_a_pair_that_cannot_write_its_log_goes_and_the_other_serves", || {
         World::with_cluster(2, 1, full_disk_of_a_pair)
     }),
 ];

@@ -1,14 +1,15 @@
 //! Tests of tickets in one running cluster, without booth.
 
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("each_loss_policy_of_a_ticket_takes_effect", || World::with_fencing(3, loss_policies)),
-    ("a_revoked_ticket_stays_revoked_when_the_dc_loses_power", || {
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("each_loss_policy_of_a_ticket_takes_effect", || World::with_fencing(3, loss_policies)),
+    scenario("a_revoked_ticket_stays_revoked_when_the_dc_loses_power", || {
         World::with_cluster(3, 1, revoked_before_power_loss)
     }),
-    ("a_ticket_expires_with_and_without_quorum", || World::with_cluster(3, 1, expiry)),
-    ("a_ticket_survives_restarts_but_not_a_stop_of_all_nodes", || {
+    scenario("a_ticket_expires_with_and_without_quorum", || World::with_cluster(3, 1, expiry)),
+    scenario("a_ticket_survives_restarts_but_not_a_stop_of_all_nodes", || {
         World::with_cluster(2, 1, restarts)
     }),
 ];

@@ -6,19 +6,24 @@ use std::process::Stdio;
 
 use lab::cluster::PASSWORD;
 
+use crate::needs::RESOURCE_AGENTS;
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("the_tutorial_on_three_nodes_in_todays_spelling", || {
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("the_tutorial_on_three_nodes_in_todays_spelling", || {
         World::with_hosts(3, 1, |world| tutorial(world, Spelling::Today))
-    }),
-    ("the_tutorial_on_two_nodes_in_the_old_spelling", || {
+    })
+    .needs(&[RESOURCE_AGENTS]),
+    scenario("the_tutorial_on_two_nodes_in_the_old_spelling", || {
         World::with_hosts(2, 1, |world| tutorial(world, Spelling::Old))
-    }),
-    ("a_pair_serves_alone_after_an_orderly_leave_and_the_other_gets_the_change", || {
+    })
+    .needs(&[RESOURCE_AGENTS]),
+    scenario("a_pair_serves_alone_after_an_orderly_leave_and_the_other_gets_the_change", || {
         World::with_cluster(2, 1, orderly_leave)
-    }),
-    ("one_of_a_pair_stopped_together_waits_and_says_for_whom", || {
+    })
+    .smoke(),
+    scenario("one_of_a_pair_stopped_together_waits_and_says_for_whom", || {
         World::with_cluster(2, 1, stopped_together)
     }),
 ];

@@ -3,17 +3,18 @@
 //! The watchdog is a regular file, so the sbd daemon itself shuts a host down. A real watchdog and
 //! systemd are covered by the separate test `kernels watchdog`.
 
+use crate::scenario::{Scenario, scenario};
 use crate::shared_disk::{all_are_guarded, make_disk};
 use crate::world::{TestResult, World, ensure};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("a_pair_with_watchdogs_survives_the_orderly_stop_of_either_node", || {
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("a_pair_with_watchdogs_survives_the_orderly_stop_of_either_node", || {
         World::with_hosts(2, 1, orderly_stops)
     }),
-    ("fence_devices_of_pacemakers_own_package_keep_working", || {
+    scenario("fence_devices_of_pacemakers_own_package_keep_working", || {
         World::with_hosts(2, 1, built_in_agents)
     }),
-    ("an_enabled_sbd_is_tied_loosely_to_the_node_daemon_and_must_have_started", || {
+    scenario("an_enabled_sbd_is_tied_loosely_to_the_node_daemon_and_must_have_started", || {
         World::with_hosts(1, 1, under_systemd)
     }),
 ];
@@ -43,11 +44,11 @@ fn orderly_stops(world: &mut World) -> TestResult {
     // alone.
     world.run_ok(0, "pcs cluster stop")?;
     world.wait_started_on(1, "one", 1)?;
-    world.until_output(0, "pgrep -l -x sbd-feeder", &["sbd-feeder"])?;
+    world.until_output(0, "cat /proc/*/comm | grep -x sbd-feeder", &["sbd-feeder"])?;
     world.host(0).cut(0)?;
     world.run_ok(0, "pcs cluster start")?;
     world.until_output(0, "pcs status", &["WITHOUT quorum"])?;
-    world.expect_failure(0, "pgrep -x sbd-feeder", &[])?;
+    world.expect_failure(0, "grep -qsx sbd-feeder /proc/*/comm", &[])?;
     // An error in the sbd settings must have no effect until the cluster is next started.
     world.run_ok(
         1,

@@ -6,11 +6,15 @@ use std::time::Instant;
 use lab::cluster::PASSWORD;
 use lab::pcsd_client::{Connection, PcsdClient, Response};
 
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, WAIT_TIMEOUT, World, ensure, fail_test};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("web_access_is_checked_on_every_route", || World::with_cluster(2, 1, every_route)),
-    ("web_access_follows_permissions_and_settings", || World::with_cluster(2, 1, permissions)),
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("web_access_is_checked_on_every_route", || World::with_cluster(2, 1, every_route))
+        .smoke(),
+    scenario("web_access_follows_permissions_and_settings", || {
+        World::with_cluster(2, 1, permissions)
+    }),
 ];
 
 const METHODS: [&str; 7] = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"];

@@ -44,30 +44,13 @@ pub(crate) fn ensure(so: bool, text: impl FnOnce() -> String) -> TestResult {
     if so { Ok(()) } else { Err(TestError(text())) }
 }
 
+/// Returns the elements of a JSON array. Any other value has none.
+pub(crate) fn elements(array: &serde_json::Value) -> impl Iterator<Item = &serde_json::Value> {
+    array.as_array().into_iter().flatten()
+}
+
 /// The timeout for all waits. It is generous so that tests pass on a busy machine.
 pub(crate) const WAIT_TIMEOUT: Duration = Duration::from_secs(90);
-
-/// Returns a missing prerequisite for simulating hosts and how to install it, or `None` if the
-/// tests can run.
-pub(crate) fn missing() -> Option<String> {
-    if let Err(error) = lab::enter::check() {
-        return Some(error.to_string());
-    }
-    if !lab::enter::is_root() {
-        return Some("the tutorial's agents use `su` and `chown`: run as root".to_owned());
-    }
-    if !std::path::Path::new("/usr/lib/ocf/resource.d/heartbeat/IPaddr2").exists() {
-        return Some(
-            "IPaddr2 is not installed; on Debian: apt-get install resource-agents".to_owned(),
-        );
-    }
-    [("script", "bsdutils"), ("ss", "iproute2"), ("python3", "python3")]
-        .into_iter()
-        .find(|(program, _)| lab::enter::find_program(program).is_none())
-        .map(|(program, package)| {
-            format!("`{program}` is not installed; on Debian: apt-get install {package}")
-        })
-}
 
 /// The directory with the hosts' disks, used to report the logs of a test that times out.
 static DIRECTORY: Mutex<Option<PathBuf>> = Mutex::new(None);
@@ -235,6 +218,12 @@ impl World {
             )
         })?;
         Ok(output)
+    }
+
+    /// Runs a `pcs` command that must succeed, and returns its output in the format JSON.
+    pub(crate) fn json(&self, number: usize, line: &str) -> TestResult<serde_json::Value> {
+        let text = self.run_ok(number, &format!("{line} --output-format=json"))?.stdout;
+        serde_json::from_str(&text).or_else(|error| fail_test(format!("{line}: {error}\n{text}")))
     }
 
     /// Runs a command that must succeed and print all `needles`.
@@ -461,8 +450,8 @@ fn logs(directory: &std::path::Path) -> String {
     text
 }
 
-#[allow(clippy::print_stderr, reason = "asked for with SYSTOLE_E2E_SHOW")]
-fn show(text: &str) {
+#[allow(clippy::print_stderr, reason = "the output of the test harness")]
+pub(crate) fn show(text: &str) {
     eprintln!("{text}");
 }
 

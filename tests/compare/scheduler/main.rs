@@ -260,6 +260,10 @@ fn altered(
         };
         let mut cases = match altered::Cases::find() {
             Ok(cases) => cases,
+            // No package provides the recorded cases, so even CI can lack them.
+            Err(reason) if !Path::new(env!("CARGO_MANIFEST_DIR")).join("../shared").exists() => {
+                return Ok(Completion::ignored_with(reason));
+            }
             Err(reason) => return skip(reason),
         };
         let compared = Compared::All;

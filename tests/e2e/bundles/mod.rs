@@ -5,16 +5,23 @@ mod roles;
 use std::time::Duration;
 
 use self::roles::RoleWatch;
+use crate::needs::{Need, PROCPS, RESOURCE_AGENTS};
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("a_promotable_bundle_survives_a_killed_container_and_a_power_loss", || {
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("a_promotable_bundle_survives_a_killed_container_and_a_power_loss", || {
         with_podman(3, 3, promotable)
-    }),
-    ("bundles_get_addresses_ports_and_storage_and_obey_commands", || with_podman(2, 2, commands)),
-    ("a_bundle_runs_on_a_remote_node_and_moves_when_that_is_lost", || {
+    })
+    .needs(PODMAN_AND_REDIS),
+    scenario("bundles_get_addresses_ports_and_storage_and_obey_commands", || {
+        with_podman(2, 2, commands)
+    })
+    .needs(PODMAN_AND_REDIS),
+    scenario("a_bundle_runs_on_a_remote_node_and_moves_when_that_is_lost", || {
         with_podman(3, 2, on_remote_node)
-    }),
+    })
+    .needs(PODMAN_AND_REDIS),
 ];
 
 /// The token timeout. The executor in a container has no real-time priority for its heartbeats.
@@ -22,17 +29,15 @@ const TOKEN: Duration = Duration::from_secs(3);
 const PREPARE_PODMAN: &str = include_str!("podman.sh");
 const CONTAINERS: &str = "podman ps --all --format '{{.Names}}'";
 
-/// Returns the missing prerequisite of a test and how to install it, or `None` if the test can run.
-pub(crate) fn missing(story: &str) -> Option<String> {
-    let is_installed = ["podman", "crun", "iptables", "redis-server", "pidof"]
-        .into_iter()
-        .all(|program| lab::enter::find_program(program).is_some());
-    (TESTS.iter().any(|(name, _)| *name == story) && !is_installed).then(|| {
-        "podman or redis is not installed; on Debian: \
-         apt-get install podman crun netavark iptables redis-server"
-            .to_owned()
-    })
-}
+const PODMAN_AND_REDIS: &[Need] = &[
+    Need::Program("podman", "podman netavark"),
+    Need::Program("crun", "crun"),
+    Need::Program("iptables", "iptables"),
+    Need::Program("redis-server", "redis-server"),
+    Need::Program("pidof", "sysvinit-utils"),
+    PROCPS,
+    RESOURCE_AGENTS,
+];
 
 /// Runs a test on `hosts` hosts with podman, of which the first `nodes` form a cluster.
 fn with_podman(hosts: u8, nodes: usize, test: fn(&mut World) -> TestResult) -> TestResult {

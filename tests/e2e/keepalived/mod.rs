@@ -18,6 +18,8 @@ use event::Event;
 use observation::{Observation, Observations};
 use table::Row;
 
+use crate::needs::Need;
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure, pause};
 
 const SELECTION: &str = "SYSTOLE_KEEPALIVED";
@@ -42,30 +44,31 @@ const SHORT_TIMEOUT: Duration = Duration::from_secs(15);
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-const SELECTED: &[(&str, fn() -> TestResult)] =
-    &[("an_import_behaves_like_keepalived", || compare(&selected()?))];
+const SELECTED: &[Scenario] =
+    &[scenario("an_import_behaves_like_keepalived", || compare(&selected()?)).needs(&[KEEPALIVED])];
 
 /// The tests that together cover all test cases in `rows.txt`. A single test would exceed the file
 /// size and time limits.
-const PARTS: &[(&str, fn() -> TestResult)] = &[
-    ("an_import_behaves_like_keepalived_part_1", || compare(&part(0)?)),
-    ("an_import_behaves_like_keepalived_part_2", || compare(&part(1)?)),
-    ("an_import_behaves_like_keepalived_part_3", || compare(&part(2)?)),
-    ("an_import_behaves_like_keepalived_part_4", || compare(&part(3)?)),
-    ("an_import_behaves_like_keepalived_part_5", || compare(&part(4)?)),
-    ("an_import_behaves_like_keepalived_part_6", || compare(&part(5)?)),
+const PARTS: &[Scenario] = &[
+    scenario("an_import_behaves_like_keepalived_part_1", || compare(&part(0)?))
+        .needs(&[KEEPALIVED]),
+    scenario("an_import_behaves_like_keepalived_part_2", || compare(&part(1)?))
+        .needs(&[KEEPALIVED]),
+    scenario("an_import_behaves_like_keepalived_part_3", || compare(&part(2)?))
+        .needs(&[KEEPALIVED]),
+    scenario("an_import_behaves_like_keepalived_part_4", || compare(&part(3)?))
+        .needs(&[KEEPALIVED]),
+    scenario("an_import_behaves_like_keepalived_part_5", || compare(&part(4)?))
+        .needs(&[KEEPALIVED]),
+    scenario("an_import_behaves_like_keepalived_part_6", || compare(&part(5)?))
+        .needs(&[KEEPALIVED]),
 ];
 
-pub(crate) fn stories() -> &'static [(&'static str, fn() -> TestResult)] {
+pub(crate) fn stories() -> &'static [Scenario] {
     if selection() == "all" { PARTS } else { SELECTED }
 }
 
-/// Returns the missing package of a test and how to install it, or `None` if the test can run.
-pub(crate) fn missing(story: &str) -> Option<String> {
-    let is_ours = stories().iter().any(|(name, _)| *name == story);
-    (is_ours && lab::enter::find_program("keepalived").is_none())
-        .then(|| "keepalived is not installed; on Debian: apt-get install keepalived".to_owned())
-}
+const KEEPALIVED: Need = Need::Program("keepalived", "keepalived");
 
 /// Checks that `docs/old-keys.md` describes every intentional difference listed in `rows.txt`.
 pub(crate) fn check_documentation() -> TestResult {

@@ -5,6 +5,7 @@ use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use crate::needs::Need;
 use crate::world::{TestResult, World};
 
 /// The number of hosts. The first two form the site `NORTH`.
@@ -40,19 +41,14 @@ fn is_installed() -> bool {
     numbers.ge([1, 2]) && Path::new("/").join(AGENT).exists()
 }
 
-/// Returns what this machine lacks for a test with booth, and how to get it.
-pub(crate) fn missing() -> Option<String> {
+pub(super) const BOOTH: Need = Need::Check(|| {
     let has_booth = unpacked().map_or_else(is_installed, |root| root.join(AGENT).exists());
-    if !has_booth {
-        return Some(
-            "booth 1.2 or later is not installed; on Debian 13: apt-get install booth-pacemaker; on \
-             Debian 12: .ci/booth DIRECTORY && export SYSTOLE_BOOTH=DIRECTORY"
-                .to_owned(),
-        );
-    }
-    let programs = [("nft", "apt-get install nftables"), ("curl", "apt-get install curl")];
-    crate::https::missing(&programs)
-}
+    (!has_booth).then(|| {
+        "booth 1.2 or later is not installed; on Debian 13: apt-get install booth-pacemaker; on \
+         Debian 12: .ci/booth DIRECTORY && export SYSTOLE_BOOTH=DIRECTORY"
+            .to_owned()
+    })
+});
 
 /// Puts the unpacked booth on all hosts. Returns the root directory of booth's files there.
 fn install() -> TestResult<PathBuf> {

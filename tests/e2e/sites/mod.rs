@@ -10,21 +10,20 @@ use self::fixture::{
     wait_serving,
 };
 use crate::https::ApiClient;
+use crate::needs::{CURL, NFTABLES, PYTHON, RESOURCE_AGENTS};
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("a_service_moves_between_sites_and_never_runs_on_both", || {
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("a_service_moves_between_sites_and_never_runs_on_both", || {
         with_sites(&[kill_booth, cut_off_a_site, lose_a_site])
-    }),
-    ("two_sites_show_their_tickets_and_the_faults_of_booth", || {
+    })
+    .needs(&[fixture::BOOTH, CURL, NFTABLES, PYTHON, RESOURCE_AGENTS]),
+    scenario("two_sites_show_their_tickets_and_the_faults_of_booth", || {
         with_sites(&[show_tickets, move_by_commands, break_the_arbitrator, take_down])
-    }),
+    })
+    .needs(&[fixture::BOOTH, CURL, NFTABLES, PYTHON, RESOURCE_AGENTS]),
 ];
-
-/// Returns the missing prerequisite of a test and how to install it, or `None` if the test can run.
-pub(crate) fn missing(story: &str) -> Option<String> {
-    TESTS.iter().any(|(name, _)| *name == story).then(fixture::missing)?
-}
 
 fn with_sites(parts: &[fn(&mut World) -> TestResult]) -> TestResult {
     World::with_hosts(HOSTS, 1, |world| {

@@ -6,29 +6,38 @@
 mod halves;
 
 use self::halves::{Half, Halves};
+use crate::needs::{NFTABLES, QNETD};
+use crate::scenario::{Scenario, scenario};
 use crate::world::TestResult;
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("two_halves_of_one_node_with_qnetd_and_ffsplit_have_one_winner", || {
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("two_halves_of_one_node_with_qnetd_and_ffsplit_have_one_winner", || {
         Halves::with_device(2, "ffsplit", |halves| {
             faults(halves, &[Fault::Loss(Half::Low), Fault::Heuristics, Fault::DeviceThenHalf])
         })
-    }),
-    ("two_halves_of_one_node_with_qnetd_and_lms_have_one_winner", || {
+    })
+    .needs(&[QNETD]),
+    scenario("two_halves_of_one_node_with_qnetd_and_lms_have_one_winner", || {
         Halves::with_device(2, "lms", |halves| faults(halves, &[Fault::Restart, Fault::Split]))
-    }),
-    ("two_halves_of_two_nodes_with_qnetd_and_ffsplit_have_one_winner", || {
+    })
+    .needs(&[QNETD]),
+    scenario("two_halves_of_two_nodes_with_qnetd_and_ffsplit_have_one_winner", || {
         Halves::with_device(4, "ffsplit", |halves| {
             faults(halves, &[Fault::Loss(Half::Low), Fault::SplitToHighest])
         })
-    }),
-    ("two_halves_of_two_nodes_with_qnetd_and_lms_have_one_winner_down_to_the_last_node", || {
-        Halves::with_device(4, "lms", |halves| {
-            faults(halves, &[Fault::SplitToNodeId])?;
-            halves.lose_one_after_another(&[0, 1, 2])
-        })
-    }),
-    ("two_halves_with_auto_tie_breaker_have_one_winner", || {
+    })
+    .needs(&[QNETD]),
+    scenario(
+        "two_halves_of_two_nodes_with_qnetd_and_lms_have_one_winner_down_to_the_last_node",
+        || {
+            Halves::with_device(4, "lms", |halves| {
+                faults(halves, &[Fault::SplitToNodeId])?;
+                halves.lose_one_after_another(&[0, 1, 2])
+            })
+        },
+    )
+    .needs(&[QNETD]),
+    scenario("two_halves_with_auto_tie_breaker_have_one_winner", || {
         Halves::with_quorum_options(4, "auto_tie_breaker=1", |halves| {
             halves.split(Half::Low)?;
             if is_complete() {
@@ -37,8 +46,9 @@ pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
             }
             Ok(())
         })
-    }),
-    ("two_halves_with_last_man_standing_lose_one_node_after_another", || {
+    })
+    .needs(&[NFTABLES]),
+    scenario("two_halves_with_last_man_standing_lose_one_node_after_another", || {
         let options = "last_man_standing=1 last_man_standing_window=3000 auto_tie_breaker=1";
         Halves::with_quorum_options(4, options, |halves| halves.lose_one_after_another(&[3, 2, 1]))
     }),
@@ -81,11 +91,6 @@ const FAULTS: [Fault; 9] = [
 /// Returns `true` if every cluster gets all of its faults.
 pub(crate) fn is_complete() -> bool {
     std::env::var("SYSTOLE_SPLITS").is_ok_and(|selection| selection == "all")
-}
-
-/// Returns the missing package of a test and how to install it, or `None` if the test can run.
-pub(crate) fn missing(story: &str) -> Option<String> {
-    TESTS.iter().any(|(name, _)| *name == story).then(lab::qnetd::missing).flatten()
 }
 
 /// Injects the `selected` faults, or all of them, one after another into the same cluster.

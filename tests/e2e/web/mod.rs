@@ -18,6 +18,8 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use browser::Browser;
 
+use crate::needs::{NFTABLES, Need, PYTHON};
+use crate::scenario::{Scenario, scenario};
 use crate::world::{TestError, TestResult, World, ensure};
 
 /// Something that a user does in the browser, with its name.
@@ -27,18 +29,20 @@ macro_rules! tasks {
     ($($task:path),+ $(,)?) => { &[$((stringify!($task), $task)),+] };
 }
 
-pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("in_a_browser_a_balanced_pair_is_set_up_and_operated", || {
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("in_a_browser_a_balanced_pair_is_set_up_and_operated", || {
         let tasks: &[Task] =
             tasks![balancing::set_up_a_balanced_pair, balancing::drain_and_lose_a_server];
         World::with_hosts(4, 1, |world| perform(world, tasks))
-    }),
-    ("in_a_browser_a_setup_is_repeated_a_node_is_added_and_a_file_is_imported", || {
+    })
+    .needs(BROWSING),
+    scenario("in_a_browser_a_setup_is_repeated_a_node_is_added_and_a_file_is_imported", || {
         let tasks: &[Task] =
             tasks![setup::repeat_a_failed_setup, setup::add_a_node, setup::import_an_old_file];
         World::with_hosts(3, 1, |world| perform(world, tasks))
-    }),
-    ("in_a_browser_a_cluster_is_understood_and_changed", || {
+    })
+    .needs(BROWSING),
+    scenario("in_a_browser_a_cluster_is_understood_and_changed", || {
         in_a_shop(
             3,
             tasks![
@@ -49,8 +53,9 @@ pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
                 diagnosis::find_out_why_a_resource_moved,
             ],
         )
-    }),
-    ("in_a_browser_keyboards_and_phones_work_and_lost_nodes_are_shown", || {
+    })
+    .needs(BROWSING),
+    scenario("in_a_browser_keyboards_and_phones_work_and_lost_nodes_are_shown", || {
         in_a_shop(
             3,
             tasks![
@@ -59,8 +64,9 @@ pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
                 failures::confirm_a_node_off,
             ],
         )
-    }),
-    ("in_a_browser_a_pair_keeps_secrets_and_its_survivor_is_usable", || {
+    })
+    .needs(BROWSING),
+    scenario("in_a_browser_a_pair_keeps_secrets_and_its_survivor_is_usable", || {
         in_a_shop(
             2,
             tasks![
@@ -70,16 +76,17 @@ pub(crate) const TESTS: &[(&str, fn() -> TestResult)] = &[
                 usability::load_a_thousand_resources,
             ],
         )
-    }),
+    })
+    .needs(BROWSING),
 ];
 
 /// Returns the scenarios that make screenshots, or none if no screenshots were requested.
-pub(crate) fn screenshot_tests() -> &'static [(&'static str, fn() -> TestResult)] {
+pub(crate) fn screenshot_tests() -> &'static [Scenario] {
     if screenshots::directory().is_some() { screenshots::TESTS } else { &[] }
 }
 
 fn uses_browser(test: &str) -> bool {
-    TESTS.iter().chain(screenshots::TESTS).any(|(name, _)| *name == test)
+    TESTS.iter().chain(screenshots::TESTS).any(|scenario| scenario.name == test)
 }
 
 /// If a test uses a browser, waits until no other such test runs. Several browsers at once would
@@ -89,21 +96,19 @@ pub(crate) fn take_turn(test: &str) -> Option<MutexGuard<'static, ()>> {
     uses_browser(test).then(|| BROWSER.lock().unwrap_or_else(PoisonError::into_inner))
 }
 
-/// Returns a missing prerequisite of a test, and how to install it.
-pub(crate) fn missing(test: &str) -> Option<String> {
-    if !uses_browser(test) {
-        return None;
-    }
-    let programs =
-        [("chromium", "chromium"), ("chromedriver", "chromium-driver"), ("nft", "nftables")];
-    let absent = programs.iter().find(|(program, _)| lab::enter::find_program(program).is_none());
-    if let Some((program, package)) = absent {
-        return Some(format!("`{program}` is not installed; on Debian: apt-get install {package}"));
-    }
+const BROWSING: &[Need] = &[
+    Need::Program("chromium", "chromium"),
+    Need::Program("chromedriver", "chromium-driver"),
+    NFTABLES,
+    PYTHON,
+    AXE,
+];
+
+const AXE: Need = Need::Check(|| {
     audit::axe_path().is_none().then(|| {
         "SYSTOLE_AXE does not name the file axe.min.js; to get it: npm install axe-core".to_owned()
     })
-}
+});
 
 fn in_a_shop(nodes: u8, tasks: &[Task]) -> TestResult {
     World::with_fencing(nodes, |world| {

@@ -7,40 +7,54 @@ use std::path::PathBuf;
 use super::browser::{Browser, Display, origin};
 use super::{perform, shop};
 use crate::balancer::{serve, stop_server};
+use crate::scenario::{Scenario, scenario};
 use crate::sites::fixture;
 use crate::world::{TestResult, World};
 
-pub(super) const TESTS: &[(&str, fn() -> TestResult)] = &[
-    ("screenshots_healthy", || {
+pub(super) const TESTS: &[Scenario] = &[
+    scenario("screenshots_healthy", || {
         World::with_fencing(3, |world| perform(world, &[("healthy", healthy)]))
-    }),
-    ("screenshots_failure", || {
+    })
+    .needs(super::BROWSING),
+    scenario("screenshots_failure", || {
         World::with_fencing(3, |world| perform(world, &[("failure", failure)]))
-    }),
-    ("screenshots_empty", || World::with_hosts(2, 1, |world| perform(world, &[("empty", empty)]))),
-    ("screenshots_sites", || {
+    })
+    .needs(super::BROWSING),
+    scenario("screenshots_empty", || {
+        World::with_hosts(2, 1, |world| perform(world, &[("empty", empty)]))
+    })
+    .needs(super::BROWSING),
+    scenario("screenshots_sites", || {
         World::with_hosts(fixture::HOSTS, 1, |world| perform(world, &[("sites", sites)]))
-    }),
-    ("screenshots_device", || {
+    })
+    .needs(super::BROWSING),
+    scenario("screenshots_device", || {
         World::with_fencing(2, |world| perform(world, &[("device", quorum_device)]))
-    }),
-    ("screenshots_storage", || {
+    })
+    .needs(super::BROWSING),
+    scenario("screenshots_storage", || {
         World::with_fencing(3, |world| perform(world, &[("storage", shared_storage)]))
-    }),
-    ("screenshots_arbitrator", || {
+    })
+    .needs(super::BROWSING),
+    scenario("screenshots_arbitrator", || {
         World::with_hosts(3, 1, |world| {
             world.cluster.set_up_with("mycluster", 2, "")?;
             world.run_ok(0, "pcs cluster start --all --wait=60")?;
             perform(world, &[("arbitrator", arbitrator)])
         })
-    }),
-    ("screenshots_remote", || {
+    })
+    .needs(super::BROWSING),
+    scenario("screenshots_remote", || {
         World::with_hosts(4, 1, |world| {
             crate::remote_status::set_up(world)?;
             perform(world, &[("remote", remote_nodes)])
         })
-    }),
-    ("screenshots_large", || World::with_fencing(16, |world| perform(world, &[("large", large)]))),
+    })
+    .needs(super::BROWSING),
+    scenario("screenshots_large", || {
+        World::with_fencing(16, |world| perform(world, &[("large", large)]))
+    })
+    .needs(super::BROWSING),
 ];
 
 /// The screens that every cluster has, each with its path.
