@@ -79,6 +79,9 @@ fn a_backup_holds_the_keys_and_is_for_its_owner_only() {
     assert_eq!(home.host("config backup all"), "");
     let file = home.path("all.tar.bz2");
     assert_eq!(std::fs::metadata(&file).unwrap().permissions().mode() & 0o777, 0o600);
+    if lab::enter::find_program("bzip2").is_none() {
+        return crate::skipping::skip("`bzip2` is not installed; on Debian: apt-get install bzip2");
+    }
     let listed = std::process::Command::new("tar").arg("tjf").arg(&file).output().unwrap();
     assert_eq!(
         String::from_utf8(listed.stdout).unwrap(),

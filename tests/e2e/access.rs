@@ -1,6 +1,6 @@
 //! Tests that secrets are masked and that ACLs apply to events, files and pcsd.
 
-use crate::needs::PYTHON;
+use crate::needs::{BZIP2, PYTHON};
 use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
@@ -8,7 +8,7 @@ pub(crate) const TESTS: &[Scenario] =
     &[scenario("secrets_are_masked_and_access_lists_hold", || {
         World::with_fencing(2, secrets_and_access_lists)
     })
-    .needs(&[PYTHON])];
+    .needs(&[BZIP2, PYTHON])];
 
 /// An agent that prints its private parameter `pin` when it fails.
 const AGENT: &str = r#"#!/bin/sh

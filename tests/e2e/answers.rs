@@ -276,7 +276,7 @@ fn clones(world: &mut World) -> TestResult {
     world.until_idle(0)?;
     let why = ["has no instance: clone-max is 2", "pcs resource meta web-clone clone-max=3"];
     world.until_output(1, "pcs resource explain web-clone", &why)?;
-    world.run_ok(0, "pcs resource create db ocf:heartbeat:Stateful promotable")?;
+    world.run_ok(0, "pcs resource create db ocf:pacemaker:Stateful promotable")?;
     let (liked, wins) = (world.name(0).to_owned(), world.name(1).to_owned());
     for (node, score) in [(&liked, 300), (&wins, 900)] {
         let rule = format!("rule role=Promoted score={score} '#uname' eq {node}");

@@ -98,7 +98,7 @@ const RESOURCES: &[Step] = &[
     succeeds(0, "pcs status wait 60", &[]),
     succeeds(0, "pcs resource create B ocf:heartbeat:Dummy --disabled", &[]),
     succeeds(0, "pcs resource create C ocf:heartbeat:Dummy --disabled", &[]),
-    succeeds(0, "pcs resource create S ocf:heartbeat:Stateful --disabled", &[]),
+    succeeds(0, "pcs resource create S ocf:pacemaker:Stateful --disabled", &[]),
     fails(1, "pcs resource create A ocf:heartbeat:Dummy", &["'A' already exists"]),
     succeeds(1, "pcs resource status", &["A", "Started"]),
     succeeds(

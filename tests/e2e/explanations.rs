@@ -117,7 +117,7 @@ fn rules(world: &World) -> TestResult {
 }
 
 fn promotion(world: &World) -> TestResult {
-    world.run_ok(0, "pcs resource create db ocf:heartbeat:Stateful promotable")?;
+    world.run_ok(0, "pcs resource create db ocf:pacemaker:Stateful promotable")?;
     explains(world, "db-clone", &["Promoted: ser", "instead"])?;
     world.until_idle(0)?;
     let runner_up = string(&json(world, "db-clone")?["clone"]["promotion"]["runner_up"])?;

@@ -3,6 +3,7 @@
 
 use lab::cluster::PASSWORD;
 
+use crate::needs::BZIP2;
 use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
@@ -12,7 +13,8 @@ pub(crate) const TESTS: &[Scenario] = &[
     }),
     scenario("certificates_booth_and_reports_reach_every_node", || {
         World::with_cluster(2, 1, files)
-    }),
+    })
+    .needs(&[BZIP2]),
     scenario("two_sites_know_each_other", || World::with_hosts(3, 1, two_sites)),
     scenario("what_was_deleted_and_does_not_stop_is_cleaned_up_by_name", || {
         World::with_cluster(2, 1, orphan)

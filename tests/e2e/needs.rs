@@ -13,6 +13,7 @@ pub(crate) enum Need {
     Check(fn() -> Option<String>),
 }
 
+pub(crate) const BZIP2: Need = Need::Program("bzip2", "bzip2");
 pub(crate) const CURL: Need = Need::Program("curl", "curl");
 pub(crate) const NFTABLES: Need = Need::Program("nft", "nftables");
 pub(crate) const PROCPS: Need = Need::Program("pgrep", "procps");

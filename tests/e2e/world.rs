@@ -52,6 +52,10 @@ pub(crate) fn elements(array: &serde_json::Value) -> impl Iterator<Item = &serde
 /// The timeout for all waits. It is generous so that tests pass on a busy machine.
 pub(crate) const WAIT_TIMEOUT: Duration = Duration::from_secs(90);
 
+/// The command that gives a host the group and the user that the package would create.
+const ADD_ACCOUNTS: &str = "getent group haclient || groupadd --system haclient; \
+    getent passwd hacluster || useradd --system --gid haclient --no-create-home hacluster";
+
 /// The directory with the hosts' disks, used to report the logs of a test that times out.
 static DIRECTORY: Mutex<Option<PathBuf>> = Mutex::new(None);
 
@@ -110,6 +114,9 @@ impl World {
                 return fail_test(format!("{text}\n{}", logs(&directory)));
             }
         };
+        for number in 0..cluster.lab.hosts().len() {
+            cluster.must(number, ADD_ACCOUNTS)?;
+        }
         Ok(Self { cluster, journal, power, directory })
     }
 

@@ -170,7 +170,8 @@ fn a_runner_survives_its_forker_and_a_new_forker_takes_over() {
         let node = Node::new();
         let mut daemon = node.daemon();
         let forker = begin_a_long_start(&node, &mut daemon);
-        let signalled = Command::new("kill").args([signal, &forker]).status().unwrap();
+        let signalled =
+            Command::new("sh").args(["-c", &format!("kill {signal} {forker}")]).status().unwrap();
         assert!(signalled.success());
         assert_eq!(daemon.run(op("ocf:test:Waits", "b", "start")).rc, 0);
         wait_for(|| !is_running(&forker));
