@@ -1,0 +1,2 @@
+def unexplained(name, found):
+    return found

@@ -1,0 +1,3 @@
+"""Importing this package registers the fixed scenarios."""
+
+from . import nodes, overlap, queues, recovery, reports  # noqa: F401
