@@ -17,7 +17,6 @@ from pathlib import Path
 
 import scenarios  # noqa: F401 (registers them)
 from cluster import SCENARIOS
-from deliberate import unexplained
 from hosts import UNSHARE
 from records import differences, story, violations
 
@@ -64,7 +63,7 @@ def record(options: argparse.Namespace, names: list[str]) -> None:
 
 def compare(options: argparse.Namespace, names: list[str]) -> tuple[list[str], list[str]]:
     """Prints the differences. Returns the scenarios that differ, and those in which Systole was unsafe."""
-    differing, unsafe, deliberate = [], [], 0
+    differing, unsafe = [], []
     for name in names:
         files = [options.results / side / f"{name}.json" for side in SIDES]
         if not all(file.exists() for file in files):
@@ -73,13 +72,12 @@ def compare(options: argparse.Namespace, names: list[str]) -> tuple[list[str], l
             continue
         theirs, ours = (json.loads(file.read_text()) for file in files)
         found = [f"{kind}: {text}" for kind, text in differences(theirs, ours) if kind in options.kinds.split(",")]
-        faults = violations(ours) + unexplained(name, found)
-        deliberate += bool(found and not faults)
+        faults = violations(ours) + found
         differing += [name] * bool(faults)
         unsafe += [name] * any(event["kind"] == "twice" for event in ours["events"])
         if faults or options.story:
             print(f"{name}:", *faults, f"P: {', '.join(story(theirs))}", f"S: {', '.join(story(ours))}", sep="\n  ")
-    print(f"{len(names) - deliberate - len(differing)} equal, {deliberate} deliberately different, {len(differing)} different")
+    print(f"{len(names) - len(differing)} equal, {len(differing)} different")
     return differing, unsafe
 
 

@@ -1,2 +1,0 @@
-def unexplained(name, found):
-    return found
