@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use cib::Element;
 use cib::edit::Request;
+use cib::ignored::IgnoredOption;
 use client::cib_source::{self, SourceError};
 use model::ExitCode;
 use pcs::Environment;
@@ -11,6 +12,7 @@ use pcs::without_quorum::Decision;
 use wire::tools::action::{Decide, Kind, decide};
 
 use crate::plan::DryRun;
+use crate::progress::ConfigWarning;
 use crate::{ConfigVersion, Error, Progress, Result, Session, Source};
 
 /// The number of times that a change is merged with a concurrent one and sent again.
@@ -79,6 +81,9 @@ impl Session {
                 return Err(Error::Invalid { violations });
             }
             self.warn_of_arbitrators(before, after);
+            for option in IgnoredOption::set_between(before, after) {
+                self.warn(Progress::Configuration(ConfigWarning::Ignored(option)));
+            }
         }
         if let Some(dry_run) = self.dry_run() {
             dry_run.record_change(before, after);

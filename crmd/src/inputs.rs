@@ -242,6 +242,8 @@ mod tests {
     fn a_series_may_be_turned_off_and_a_directory_that_cannot_be_made_is_named() {
         let directory = tempfile::tempdir().unwrap();
         let mut inputs = Inputs::new(directory.path());
+        let off = document(1, "pe-warn-series-max", "0");
+        assert_eq!(inputs.save(Severity::Warning, &off, WallTime(0), drop).unwrap(), None);
         let off = document(1, "pe-error-series-max", "0");
         assert_eq!(inputs.save(Severity::Error, &off, WallTime(0), drop).unwrap(), None);
         let mut inputs = Inputs::new("/proc/nowhere");

@@ -58,9 +58,9 @@ pub fn main(options: &Options) -> ExitCode {
     }
 }
 
-/// Replaces the inherited umask, because agents create files that other users must read.
+/// Replaces the inherited umask, so that the files of agents have the same modes as under Pacemaker.
 fn use_agents_umask() {
-    nix::sys::stat::umask(nix::sys::stat::Mode::from_bits_truncate(0o022));
+    nix::sys::stat::umask(nix::sys::stat::Mode::from_bits_truncate(0o026));
 }
 
 /// Pacemaker's names for the executor, as used in `PCMK_debug`.

@@ -253,6 +253,8 @@ fn from_record(record: OpRecord) -> proto::OpRecord {
         secure: record.secure.map(pair),
         origin: record.origin,
         timeout_ms: record.request.timeout_ms,
+        shutdown_lock: record.request.shutdown_lock,
+        ignores_failure: record.request.ignores_failure,
         migrate_source,
         migrate_target,
     }
@@ -279,6 +281,8 @@ fn to_record(record: proto::OpRecord) -> Result<OpRecord, MissingField> {
         origin: record.origin,
         request: RequestDetails {
             timeout_ms: record.timeout_ms,
+            shutdown_lock: record.shutdown_lock,
+            ignores_failure: record.ignores_failure,
             migration: record.migrate_source.zip(record.migrate_target),
         },
     })
@@ -363,6 +367,8 @@ mod tests {
             origin: "executor".to_owned(),
             request: RequestDetails {
                 timeout_ms: Some(9),
+                shutdown_lock: Some(5),
+                ignores_failure: true,
                 migration: Some(("a".into(), "b".into())),
             },
         };

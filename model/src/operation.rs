@@ -68,7 +68,13 @@ impl Operation {
     pub fn details(&self) -> RequestDetails {
         let get = |name: &str| self.parameters.get(name).cloned();
         let migration = get("CRM_meta_migrate_source").zip(get("CRM_meta_migrate_target"));
-        RequestDetails { timeout_ms: Some(self.timeout_ms), migration }
+        RequestDetails {
+            timeout_ms: Some(self.timeout_ms),
+            migration,
+            shutdown_lock: get(SHUTDOWN_LOCK_PARAMETER).and_then(|secs| secs.parse().ok()),
+            ignores_failure: get("CRM_meta_on_fail")
+                .is_some_and(|one| one.eq_ignore_ascii_case("ignore")),
+        }
     }
 
     /// Names the operation for the log, such as `start of web`.
@@ -87,6 +93,9 @@ fn label(action: &AgentAction, interval_ms: u64, resource: &ResourceId) -> Strin
 /// The transition key of a stop that an executor runs on its own, outside any transition. It
 /// expects the return code 0.
 pub const UNPLANNED_TRANSITION_KEY: &str = "0:0:0:00000000-0000-0000-0000-000000000000";
+
+/// The parameter of a stop that carries [`RequestDetails::shutdown_lock`].
+pub const SHUTDOWN_LOCK_PARAMETER: &str = "CRM_meta_shutdown_lock";
 
 /// A parsed transition key: `ACTION:TRANSITION:TARGET_RC:UUID`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -160,6 +169,13 @@ pub struct RequestDetails {
     /// The source and the target, if the operation is a half of a live migration.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub migration: Option<(String, String)>,
+    /// The time of the node's shutdown request, in seconds since the epoch, if this stop locks the
+    /// resource to the node (`shutdown-lock`).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub shutdown_lock: Option<i64>,
+    /// `true` if the operation has `on-fail=ignore`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub ignores_failure: bool,
 }
 
 impl OpRecord {
@@ -209,6 +225,14 @@ impl OpRecord {
     /// Returns Pacemaker's operation key: `RESOURCE_ACTION_INTERVALMS`.
     pub fn key(&self) -> String {
         format!("{}_{}", self.resource, self.name())
+    }
+
+    /// Returns the name that the status section gives the operation. A reload counts as a start.
+    pub fn recorded_name(&self) -> OperationName {
+        match self.action {
+            AgentAction::Reload | AgentAction::ReloadAgent => OperationName::new("start", 0),
+            _ => self.name(),
+        }
     }
 
     /// Describes the result for the log, such as `start of web: ok after 9 ms`.

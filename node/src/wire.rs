@@ -165,7 +165,8 @@ pub fn attribute_request(node: NodeId, request: tools::AttributeRequest) -> (Cal
         set: (!request.set.is_empty()).then_some(request.set),
         name: request.name,
         value: update.then_some(request.value),
-        dampening_ms: (request.dampen_ms > 0).then_some(request.dampen_ms),
+        dampening_ms: (request.sets_dampening || request.dampen_ms > 0)
+            .then_some(request.dampen_ms),
         private: request.private,
     };
     (caller_from_wire(request.caller), set)

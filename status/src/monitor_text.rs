@@ -221,8 +221,12 @@ fn bulleted(lines: Vec<String>) -> Vec<String> {
 
 /// Returns the failed operations that match `scope`.
 pub fn failures(status: &Status, scope: Scope<'_>) -> Vec<FailedAction> {
-    let mut failed: Vec<FailedAction> =
-        status.failed_operations.iter().map(FailedAction::of).collect();
+    let mut failed: Vec<FailedAction> = status
+        .failed_operations
+        .iter()
+        .filter(|one| !one.is_masked_probe())
+        .map(FailedAction::of)
+        .collect();
     failed.retain(|failure| scope.has_node(&failure.node) && scope.has_resource(&failure.resource));
     failed
 }

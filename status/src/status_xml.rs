@@ -406,7 +406,12 @@ pub fn everything(cib: &Element, seen: &ClusterSnapshot) -> Vec<Element> {
     ];
     all.extend(attributes(cib, status.nodes.iter()));
     all.extend(history(cib, status, &monitor::HistoryFilter::default()));
-    let failed: Vec<FailedAction> = status.failed_operations.iter().map(FailedAction::of).collect();
+    let failed: Vec<FailedAction> = status
+        .failed_operations
+        .iter()
+        .filter(|one| !one.is_masked_probe())
+        .map(FailedAction::of)
+        .collect();
     all.extend(failures(&failed));
     all.extend(tickets(status));
     all.extend(bans(status, Scope::default(), ""));

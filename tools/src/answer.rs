@@ -28,6 +28,15 @@ impl ToolOutput {
         Self { err: format!("{line}\n"), code: Some(code), ..Self::default() }
     }
 
+    /// Adds a warning for each option without an effect.
+    pub(crate) fn warn_of(
+        mut self,
+        options: impl IntoIterator<Item = cib::ignored::IgnoredOption>,
+    ) -> Self {
+        self.err.extend(options.into_iter().map(|option| format!("warning: {option}\n")));
+        self
+    }
+
     /// Writes the output and returns the exit status.
     pub(crate) fn print(self) -> ExitCode {
         let code = self.code.unwrap_or(ExitCode::Ok);

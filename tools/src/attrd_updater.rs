@@ -92,7 +92,7 @@ fn execute(options: &Options, arguments: &[String], xml: bool) -> Result<ToolOut
     }
     let mut live = Live::connect(TOOL).map_err(|error| unreachable(&error))?;
     let request = request(options, operation, name)?;
-    if request.verb == Verb::Query as i32 {
+    if request.verb == Verb::Query as i32 && !request.sets_dampening {
         let reply = live.attributes(request).map_err(|error| unreachable(&error))?;
         return values(name, &reply, xml, arguments);
     }
@@ -170,6 +170,8 @@ fn request(
         node: node_of(options),
         private: options.has("private"),
         dampen_ms: delay.transpose()?.unwrap_or(0),
+        sets_dampening: options.has("delay")
+            && matches!(operation, Some("update-delay" | "update-both")),
         set: options.value("set").unwrap_or_default().to_owned(),
         ..AttributeRequest::default()
     };
@@ -181,15 +183,13 @@ fn request(
             }
         }
         Some("delete") => request.verb = Verb::Delete as i32,
-        Some("update-delay") => {
+        Some("update-delay") if !options.has("delay") => {
             return Err(ToolOutput::fail(
-                ExitCode::UnimplementFeature,
-                format!(
-                    "{TOOL}: a delay holds for the update that brings it; give both with \
-                     --update-both VALUE --delay SECONDS"
-                ),
+                ExitCode::Usage,
+                format!("{TOOL}: --update-delay needs --delay SECONDS"),
             ));
         }
+        Some("update-delay") => request.verb = Verb::Query as i32,
         Some(option) => {
             request.verb = Verb::Update as i32;
             request.value = options.value(option).unwrap_or_default().to_owned();
@@ -261,6 +261,7 @@ Usage: attrd_updater -n NAME <command> [options]
 Commands (without one: query):
  -U, --update=VALUE       Set the attribute (also value++ and value+=N)
  -B, --update-both=VALUE  Set the attribute, and the delay of --delay
+ -Y, --update-delay       Set the delay of --delay, and keep the value
  -Q, --query              Query the attribute's value
  -D, --delete             Take the attribute away
  -R, --refresh            Accepted; every node always holds all values

@@ -192,8 +192,17 @@ fn change(options: &Options, request: &Request) -> ToolOutput {
     };
     let changed =
         check_file_acls(options, &mut source, request).and_then(|()| source.send(request));
+    let ignored = match request {
+        Request::Create { xml, .. }
+        | Request::Modify { xml, .. }
+        | Request::Replace { xml, .. }
+        | Request::Patch(xml) => {
+            cib::ignored::IgnoredOption::set_between(&Element::new("cib"), xml)
+        }
+        _ => Vec::new(),
+    };
     match changed {
-        Ok(()) => ToolOutput::default(),
+        Ok(()) => ToolOutput::default().warn_of(ignored),
         Err(error) => failed(&error, Some(request)),
     }
 }

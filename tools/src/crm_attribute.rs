@@ -237,8 +237,12 @@ fn execute(options: &Options, arguments: &[String], xml: bool) -> Result<ToolOut
         (Command::Query, None) => query(options, &selector, &document, arguments, xml),
         (verb, Some(node)) => change_transient(&selector, &document, &node, &verb)
             .map(|output| done(output, arguments, xml)),
-        (Command::Update(value), None) => update(&mut source, &document, &selector, &value)
-            .map(|output| done(output, arguments, xml)),
+        (Command::Update(value), None) => {
+            let name = selector.name.as_deref().filter(|_| !section.is_per_node());
+            let ignored = name.and_then(|name| cib::ignored::IgnoredOption::of(name, &value));
+            update(&mut source, &document, &selector, &value)
+                .map(|output| done(output, arguments, xml).warn_of(ignored))
+        }
         (Command::Delete, None) => {
             delete(&mut source, &document, &selector).map(|output| done(output, arguments, xml))
         }
@@ -357,6 +361,7 @@ fn query_transient(
     }
     let request = AttributeRequest {
         verb: Verb::Query as i32,
+        after_dampening: true,
         node: node.to_owned(),
         name: if selector.pattern.is_some() {
             String::new()

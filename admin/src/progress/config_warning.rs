@@ -23,6 +23,7 @@ pub enum ConfigWarning {
         node: String,
     },
     AddressConflict(AddressConflict),
+    Ignored(cib::ignored::IgnoredOption),
     /// A constraint, a standby or a maintenance mode names an arbitrator.
     Arbitrator {
         node: String,
@@ -67,6 +68,7 @@ impl fmt::Display for ConfigWarning {
                  moves: choose an address that no host has"
             ),
             Self::AddressConflict(conflict) => conflict.fmt(f),
+            Self::Ignored(option) => option.fmt(f),
             Self::Arbitrator { node, setting } => write!(
                 f,
                 "{setting} has no effect on '{node}', which is an arbitrator and never runs resources"

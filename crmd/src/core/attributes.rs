@@ -151,6 +151,12 @@ impl Attributes {
         self.slots.get(&(node, name.to_owned()))?.latest.value.as_deref()
     }
 
+    /// Returns the value of an attribute without a change whose dampening has not expired.
+    pub fn get_dampened(&self, node: NodeId, name: &str) -> Option<&str> {
+        let slot = self.slots.get(&(node, name.to_owned()))?;
+        if slot.due.is_some() { slot.reported.as_deref() } else { slot.latest.value.as_deref() }
+    }
+
     /// Returns all existing attributes, ordered by node and name.
     pub fn all(&self) -> impl Iterator<Item = &AttributeChange> {
         self.slots.values().map(|slot| &slot.latest).filter(|latest| latest.value.is_some())

@@ -16,6 +16,7 @@ use super::interface::{Cleanup, Effect, Now};
 use super::journal::JournalEvent;
 use super::runner::StartOutcome;
 use super::scheduler_input::is_active;
+use super::shutdown_locks::is_locked;
 use super::state::{Remote, Urgency};
 use super::status::{self, StatusChange};
 
@@ -69,7 +70,7 @@ impl Controller {
     /// Returns `true` if the `last-failure` attribute shows that the same operation also failed
     /// within the last two seconds.
     pub(super) fn failed_just_before(&self, now: Now, node: NodeId, record: &OpRecord) -> bool {
-        let name = format!("last-failure-{}#{}", record.resource, record.name());
+        let name = format!("last-failure-{}#{}", record.resource, record.recorded_name());
         let last = self.attributes.get(node, &name).and_then(|secs| secs.parse::<i64>().ok());
         last.is_some_and(|last| (0..=REPEATED_FAILURE_SECS).contains(&(now.wall.secs() - last)))
     }
@@ -113,7 +114,7 @@ impl Controller {
         if !history::counts_as_failure(record) {
             return;
         }
-        let operation = record.name().to_string();
+        let operation = record.recorded_name().to_string();
         let (resource, fatal) = (&record.resource, self.is_fatal(record));
         let name = format!("fail-count-{resource}#{operation}");
         let request = if fatal { "INFINITY" } else { "value++" };
@@ -126,7 +127,7 @@ impl Controller {
     }
 
     fn is_fatal(&self, record: &OpRecord) -> bool {
-        let action = &record.action;
+        let action = &record.recorded_name().action;
         let head = |name: &str| {
             let head = self.transitions.runners().last().map(|runner| &runner.graph().head);
             head.and_then(|head| head.get(name)).map(|value| value == "INFINITY")
@@ -253,7 +254,8 @@ impl Controller {
         by: &'static str,
         out: &mut Vec<Effect>,
     ) -> bool {
-        if self.shows_left_running(node) {
+        let has_lock = self.resource_history(node, resource).is_some_and(is_locked);
+        if self.shows_left_running(node) && !has_lock {
             return false; // no probe can follow while the node is away
         }
         if self.has_running_migration(now, resource) {
@@ -277,6 +279,15 @@ impl Controller {
             self.forget_history(now, target, resource, by, out);
         }
         true
+    }
+
+    /// Releases the shutdown locks of a node whose shutdown has ended with a fencing.
+    pub(super) fn release_shutdown_locks(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
+        let locked = self.histories_on(node).filter(|one| is_locked(one)).filter_map(Element::id);
+        for resource in locked.map(ResourceId::from).collect::<Vec<_>>() {
+            self.emit(StatusChange::ForgetResource { node, resource }, out);
+            self.want_plan(now, Urgency::Now, format!("{} is confirmed off", self.name(node)));
+        }
     }
 
     fn journal_cleared(
@@ -358,7 +369,8 @@ impl Controller {
                 let base = id.split(':').next().unwrap_or(id);
                 let is_selected =
                     wanted.as_ref().is_none_or(|w| w.contains(id) || w.contains(base));
-                if is_selected {
+                // Only a request that names the node releases a shutdown lock.
+                if is_selected && (cleanup.node.is_some() || !is_locked(history)) {
                     let failed =
                         last_failure_in(history).is_some_and(|entry| !is_good_probe(entry));
                     targets.push((node, ResourceId::from(id), failed));

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Element;
 use model::AgentAction;
+use model::operation::SHUTDOWN_LOCK_PARAMETER;
 
 use super::task::Task;
 
@@ -260,6 +261,7 @@ fn read_action(element: &Element) -> Result<GraphAction, GraphError> {
                 let params = params.filter_map(|p| Some((p.get("name")?, p.get("value")?)));
                 all.attributes().chain(params)
             })
+            .chain(element.get("shutdown-lock").map(|time| (SHUTDOWN_LOCK_PARAMETER, time)))
             .map(|(k, v)| (k.to_owned(), v.to_owned()))
             .collect(),
         downed: nodes("downed").into_iter().map(|(id, _)| id).collect(),

@@ -14,8 +14,15 @@ pub fn is_probe(record: &OpRecord) -> bool {
 }
 
 /// Returns `true` if the result increments the resource's fail count.
+///
+/// A failed live migration does not, because the resource may well run on either node. That of a
+/// connection does, because the connection stays where it is and would be moved again.
 pub fn counts_as_failure(record: &OpRecord) -> bool {
-    record.is_unexpected() && !is_probe(record) && record.action != AgentAction::Notify
+    let is_exempt = is_probe(record)
+        || record.action == AgentAction::Notify
+        || (is_migration(&record.action) && !model::remote::is_connection(&record.agent))
+        || (record.interval_ms == 0 && record.request.ignores_failure);
+    record.is_unexpected() && !is_exempt
 }
 
 /// Returns `true` if an action is recorded in the history while it is pending, because it changes
@@ -26,7 +33,7 @@ pub fn pending_matters(action: &AgentAction) -> bool {
 }
 
 /// Returns `true` for both halves of a live migration.
-pub(super) fn is_migration(action: &AgentAction) -> bool {
+fn is_migration(action: &AgentAction) -> bool {
     matches!(action, AgentAction::MigrateTo | AgentAction::MigrateFrom)
 }
 
@@ -67,13 +74,8 @@ pub fn entry(
     node: &str,
     migration: Option<&(String, String)>,
 ) -> Element {
-    // A successful reload is recorded as a start, and a failed reload as a failed monitor.
-    let is_reload = matches!(record.action, AgentAction::Reload | AgentAction::ReloadAgent);
-    let action = match (is_reload, record.is_unexpected()) {
-        (true, true) => AgentAction::Monitor.name(),
-        (true, false) => AgentAction::Start.name(),
-        (false, _) => record.action.name(),
-    };
+    let recorded = record.recorded_name().action;
+    let action = recorded.name();
     let number = |n: u64| n.to_string();
     let mut entry = Element::new("lrm_rsc_op")
         .with("id", id)
@@ -121,6 +123,7 @@ pub fn merge_record(
     migration: Option<&(String, String)>,
     replayed: bool,
 ) {
+    super::shutdown_locks::follow(resource, record);
     if record.status != ExecStatus::Pending {
         resource.retain_children(|old| !is_ended_by(old, record));
     }

@@ -37,7 +37,9 @@ impl Controller {
         let histories = self.section.state_of(node).and_then(|s| s.at(&["lrm", "lrm_resources"]));
         let candidates = histories.into_iter().flat_map(Element::children).filter(|history| {
             // Skip stopped resources, and fence devices, which have no running service.
-            history.get("class") != Some("stonith") && !is_plainly_stopped(history)
+            history.get("class") != Some("stonith")
+                && (!is_plainly_stopped(history)
+                    || history.id().is_some_and(|id| self.is_migration_target(node, &id.into())))
         });
         let mut found = self.unprobed(node, boot);
         let node_id = node.to_string();

@@ -448,6 +448,9 @@ impl Controller {
         let was_active =
             self.records.get(node).is_some_and(|one| one.may_run() && one.boot == boot);
         let is_blank = records.is_empty();
+        if was_active && is_blank {
+            self.fail_migrations_from(now, node, out);
+        }
         let name = self.name(node);
         let before = self.history_of(node);
         let failures = self.uncounted_failures(node, boot, &records);

@@ -7,12 +7,12 @@
 use std::collections::BTreeMap;
 
 use cib::Element;
-use model::{AgentAction, NodeId, OpRecord, ResourceId};
+use model::{AgentAction, NodeId, ResourceId};
 
 use super::controller::Controller;
 use super::graph::{ActionId, TransitionGraph};
-use super::history::{self, is_pending};
-use super::in_flight::OperationKey;
+use super::history::is_pending;
+use super::in_flight::{OperationKey, executing_node};
 use super::interface::{Effect, Now};
 use super::journal::base_id;
 use super::scheduler_input::is_active;
@@ -55,6 +55,12 @@ impl Controller {
         self.member_named(self.departure(source, resource)?.1)
     }
 
+    /// Returns `true` if a resource may have arrived on `node` without an entry in its history.
+    pub(super) fn is_migration_target(&self, node: NodeId, resource: &ResourceId) -> bool {
+        let mut sources = self.view.members.keys().chain(self.nodelist.keys());
+        sources.any(|source| self.migration_target(*source, resource) == Some(node))
+    }
+
     /// Returns the migrations whose source is lost or silent. They go on until it is fenced.
     pub(super) fn lost_migrations(&self) -> impl Iterator<Item = Occupant<'_>> {
         let can_fence = self.config.options().fencing && self.view.quorate;
@@ -77,7 +83,9 @@ impl Controller {
         for resource in resources.map(ResourceId::from).collect::<Vec<_>>() {
             let Some(target) = self.migration_target(source, &resource) else { continue };
             let entries = self.resource_history(target, &resource).into_iter();
-            if entries.flat_map(Element::children).any(is_pending)
+            // A pending stop settles nothing, because it may still be withdrawn.
+            let settles = |one: &Element| is_pending(one) && one.get("operation") != Some("stop");
+            if entries.flat_map(Element::children).any(settles)
                 || self.is_active_elsewhere(source, resource.as_str())
             {
                 continue;
@@ -87,21 +95,30 @@ impl Controller {
             let reason =
                 format!("{} was lost during the migration of {resource}", self.name(source));
             record.exit_reason.clone_from(&reason);
+            // A probe would take a partly received machine for a running one.
+            self.postponed_cleanups.remove(&(target, resource.clone()));
             self.date_after_history(target, &mut record);
             self.emit_operation(target, record, out);
             self.want_plan(now, Urgency::Now, reason);
         }
     }
 
-    /// Makes the stop on the source of an unfinished migration wait for the stop on its target.
+    /// Makes the stop on the source of an unfinished migration wait for the stop on its target, or
+    /// for the target's fencing. A lost target may return before it is fenced.
     pub(super) fn stop_targets_first(&self, graph: &mut TransitionGraph) {
         let stops = graph.actions.values().filter(|action| action.runs(&AgentAction::Stop));
         let stops: BTreeMap<_, _> =
             stops.filter_map(|one| Some((OperationKey::of_action(one)?, one.id))).collect();
+        let fencings = graph.actions.values().filter(|action| action.is_fencing());
+        let fencings: BTreeMap<_, _> = fencings
+            .filter_map(|one| Some((self.name(executing_node(one)?).to_string(), one.id)))
+            .collect();
         for (key, on_source) in &stops {
             let target = self.migration_target(key.node, &key.resource);
+            let fencing =
+                self.departure(key.node, &key.resource).and_then(|(_, name)| fencings.get(name));
             let on_target =
-                target.and_then(|node| stops.get(&OperationKey { node, ..key.clone() }));
+                fencing.or_else(|| stops.get(&OperationKey { node: target?, ..key.clone() }));
             if let Some(on_target) = on_target
                 && !graph.with_inputs(vec![*on_target]).contains(on_source)
                 && let Some(synapse) =
@@ -109,18 +126,6 @@ impl Controller {
             {
                 synapse.inputs.push(*on_target);
             }
-        }
-    }
-
-    /// Adds the source and the target to the record of a migration from an executor of an earlier
-    /// version, which does not report them.
-    pub(super) fn complete_migration_record(&self, node: NodeId, record: &mut OpRecord) {
-        if record.request.migration.is_none() && history::is_migration(&record.action) {
-            let entries = self.resource_history(node, &record.resource).into_iter();
-            let is_same =
-                |entry: &&Element| entry.get("transition-key") == Some(&record.transition_key);
-            let known = entries.flat_map(Element::children).filter(is_same).find_map(ends);
-            record.request.migration = known.map(|(source, target)| (source.into(), target.into()));
         }
     }
 
@@ -154,6 +159,7 @@ impl Controller {
     }
 }
 
-fn ends(entry: &Element) -> Option<(&str, &str)> {
+/// Returns the source and the target in the history entry of a migration.
+pub(super) fn ends(entry: &Element) -> Option<(&str, &str)> {
     entry.get("migrate_source").zip(entry.get("migrate_target"))
 }

@@ -43,6 +43,7 @@ mod results;
 mod reunion;
 pub mod runner;
 mod scheduler_input;
+mod shutdown_locks;
 mod state;
 pub mod status;
 pub mod task;

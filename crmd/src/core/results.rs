@@ -10,6 +10,7 @@ use super::history;
 use super::in_flight::{InFlight, OperationKey};
 use super::interface::{Duty, Effect, Now};
 use super::journal::{JournalEvent, base_id};
+use super::migrations::ends;
 use super::state::Urgency;
 
 /// The maximum age of a stop that an executor ran on its own, outside any plan, for it to be added
@@ -42,7 +43,7 @@ impl Controller {
         match report {
             ExecutorReport::History { authority, boot, executor, mut records } => {
                 if (authority.generation, authority.term) == self.mandate.term() {
-                    records.iter_mut().for_each(|one| self.complete_migration_record(node, one));
+                    records.iter_mut().for_each(|one| self.complete_record(node, one));
                     let asked_at = authority.sequence;
                     self.handle_history(now, node, (boot, executor), records, asked_at, out);
                 }
@@ -52,7 +53,7 @@ impl Controller {
                     return; // it will be told again after the join
                 };
                 if member.record_report(report) {
-                    self.complete_migration_record(node, &mut record);
+                    self.complete_record(node, &mut record);
                     self.operation_ended(now, node, &record, out);
                 }
                 let through = report;
@@ -64,6 +65,23 @@ impl Controller {
             ExecutorReport::Refused { authority, highest, transition_key } => {
                 self.refused(now, node, authority, highest, &transition_key, out);
             }
+        }
+    }
+
+    /// Adds the details of the request to a record from an executor of an earlier version.
+    fn complete_record(&self, node: NodeId, record: &mut OpRecord) {
+        if record.request.timeout_ms.is_some() {
+            return;
+        }
+        let sent = self.in_flight.get(&OperationKey::of_record(node, record));
+        if let Some(sent) = sent.filter(|one| one.transition_key == record.transition_key) {
+            record.request = sent.details.clone();
+        } else if let Some(history) = self.resource_history(node, &record.resource) {
+            let own = history
+                .children()
+                .filter(|one| one.get("transition-key") == Some(&record.transition_key));
+            record.request.migration =
+                own.filter_map(ends).map(|(source, target)| (source.into(), target.into())).next();
         }
     }
 

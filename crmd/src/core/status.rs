@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use cib::Element;
 use model::{BootId, ExecutorId, NodeId, NodeName, OpRecord, OperationName, ResourceId, WallTime};
 
-use super::history;
+use super::{history, shutdown_locks};
 
 /// A change to the status section, with its sequence number.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -167,7 +167,11 @@ pub fn apply(status: &mut Element, change: &StatusChange) {
         }
         StatusChange::ForgetHistory { node } => {
             if let Some(state) = find_node(status, *node) {
-                state.retain_children(|old| old.name() != "lrm");
+                let old = state.remove_child(|child| child.name() == "lrm");
+                let locks: Vec<_> = shutdown_locks::remains_of(old.as_deref()).collect();
+                if !locks.is_empty() {
+                    insert_histories(state, locks);
+                }
                 state.unset("boot-id");
                 state.unset("hands-id");
             }
@@ -288,28 +292,32 @@ fn set_history(state: &mut Element, boot: BootId, executor: ExecutorId, records:
     oldest_first.sort_by_key(|r| {
         (if r.status == model::ExecStatus::Pending { i64::MAX } else { r.call_id }, r.interval_ms)
     });
-    let id = state.id().unwrap_or_default().to_owned();
-    let mut resources = Element::new("lrm_resources");
-    let mut by_id = BTreeMap::<&ResourceId, Element>::new();
+    let with_id = |history: Element| (history.id().unwrap_or_default().into(), history);
+    let mut by_id: BTreeMap<ResourceId, Element> =
+        shutdown_locks::remains_of(old.as_deref()).map(with_id).collect();
     for record in oldest_first {
         if is_cancellation(record) && !by_id.contains_key(&record.resource) {
             continue;
         }
-        let resource = by_id.entry(&record.resource).or_insert_with(|| new_resource(record));
+        let resource = by_id.entry(record.resource.clone()).or_insert_with(|| new_resource(record));
         history::merge_record(resource, record, &name, None, true);
     }
     let kept = old.as_deref().filter(|_| same_incarnation).map(by_resource).unwrap_or_default();
-    for (id, mut resource) in by_id {
+    for (id, resource) in &mut by_id {
         if let Some(old) = kept.get(id.as_str()) {
-            carry_over_details(&mut resource, old);
-        }
-        if !resource.content().is_empty() {
-            resources.push(resource);
+            carry_over_details(resource, old);
         }
     }
-    state
-        .content_mut()
-        .insert(0, cib::Content::from(Element::new("lrm").with("id", id).with_child(resources)));
+    by_id.retain(|_, one| !one.content().is_empty() || shutdown_locks::is_locked(one));
+    insert_histories(state, by_id.into_values());
+}
+
+/// Adds an `<lrm>` element with these histories, which are sorted by ID.
+fn insert_histories(state: &mut Element, histories: impl IntoIterator<Item = Element>) {
+    let mut resources = Element::new("lrm_resources");
+    histories.into_iter().for_each(|history| resources.push(history));
+    let lrm = Element::new("lrm").with("id", state.id().unwrap_or_default()).with_child(resources);
+    state.content_mut().insert(0, cib::Content::from(lrm));
 }
 
 /// Copies details from a resource's `old` history in the status section to the history that was

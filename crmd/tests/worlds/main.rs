@@ -50,6 +50,7 @@ impl Random {
     }
 }
 
+#[allow(clippy::large_enum_variant, reason = "few messages are in transit at once")]
 enum Payload {
     Controller(Event),
     Executor(ExecutorCommand),

@@ -70,7 +70,7 @@ impl History {
 
     /// Removes all results of one operation.
     pub(crate) fn forget(&mut self, name: &OperationName) {
-        let other = |(_, record): &(u64, OpRecord)| record.name() != *name;
+        let other = |(_, record): &(u64, OpRecord)| record.recorded_name() != *name;
         self.last = self.last.take().filter(other);
         self.last_failure = self.last_failure.take().filter(other);
         self.migrations.retain(|_, entry| other(entry));

@@ -264,6 +264,8 @@ pub enum ToolRequest {
         caller: Caller,
         changes: Vec<SetAttribute>,
     },
+    /// Change the dampening of a transient attribute, and keep its value.
+    Dampening(SetAttribute),
 }
 
 /// The ID of a tool's pending request.

@@ -65,6 +65,11 @@ impl NodeCore {
             ToolRequest::Act { caller: _, action } => {
                 self.route_request(now, id, Ask::Act(action), out)
             }
+            ToolRequest::Dampening(mut change) => {
+                change.value = self.attributes().get(change.node, &change.name).map(str::to_owned);
+                self.notify_attributes(now, attributes::Event::Set(change));
+                out.push(Output::Reply { id, outcome: Outcome::done() });
+            }
             ToolRequest::Attributes { caller: _, changes } => {
                 for change in changes {
                     self.notify_attributes(now, attributes::Event::Set(change));

@@ -150,6 +150,7 @@ pub(super) fn attributes(
     core: &NodeCore,
     node: Option<&str>,
     name: Option<&str>,
+    after_dampening: bool,
 ) -> Result<Vec<(String, String, String)>, message::Outcome> {
     let wanted = match node {
         None => None,
@@ -164,7 +165,7 @@ pub(super) fn attributes(
     let nodelist = &core.settings().nodelist;
     Ok(core
         .attributes()
-        .all()
+        .everything()
         .filter(|change| wanted.is_none_or(|id| id == change.node))
         .filter(|change| name.is_none_or(|name| name == change.name))
         .filter_map(|change| {
@@ -172,7 +173,11 @@ pub(super) fn attributes(
                 .get(&change.node)
                 .or_else(|| core.controller().remote_name(change.node))?
                 .to_string();
-            Some((node, change.name.clone(), change.value.clone()?))
+            let value = match after_dampening {
+                true => core.attributes().get_dampened(change.node, &change.name),
+                false => change.value.as_deref(),
+            };
+            Some((node, change.name.clone(), value?.to_owned()))
         })
         .collect())
 }

@@ -373,8 +373,9 @@ impl Daemon {
                 // The tool may have disconnected.
                 let _sent = reply.send(text);
             }
-            ToolInput::Attributes { node, name, reply } => {
-                let found = info::attributes(&self.core, node.as_deref(), name.as_deref());
+            ToolInput::Attributes { node, name, after_dampening, reply } => {
+                let found =
+                    info::attributes(&self.core, node.as_deref(), name.as_deref(), after_dampening);
                 let _sent = reply.send(found);
             }
             ToolInput::Resolve { node, reply } => {

@@ -52,6 +52,7 @@ pub(crate) enum ToolInput {
     Attributes {
         node: Option<String>,
         name: Option<String>,
+        after_dampening: bool,
         reply: oneshot::Sender<FoundAttributes>,
     },
     /// A request to resolve a node name. An empty name means the local node.
@@ -392,17 +393,24 @@ impl Cluster for Tools {
         }
         let (caller, document) = self.resolve_caller(peer, request.caller.take()).await?;
         let query = i32::from(wire::tools::attribute_request::Verb::Query as u8);
-        if request.verb == query {
+        let keeps_value = request.verb == query;
+        let only_reads = keeps_value && !request.sets_dampening;
+        if only_reads {
             permit::may_see_status(&caller, &document)?;
         } else {
             permit::may_change_attributes(&caller, &document, &request.node)?;
         }
         request.caller = Some(caller.clone());
-        if request.verb == query {
+        if only_reads {
             let name = (!request.name.is_empty()).then_some(request.name);
             let node = (request.node != "*").then_some(request.node);
             let (reply, answer) = oneshot::channel();
-            let input = ToolInput::Attributes { node, name, reply };
+            let input = ToolInput::Attributes {
+                node,
+                name,
+                after_dampening: request.after_dampening,
+                reply,
+            };
             self.inputs.send(input).await.map_err(ending)?;
             let mut found = answer.await.map_err(ending)?;
             if let (Ok(found), Some(readable)) = (&mut found, permit::readable(&caller, &document)?)
@@ -420,8 +428,11 @@ impl Cluster for Tools {
             return Ok(Response::new(crate::wire::attribute_reply(Err(outcome))));
         };
         let (caller, change) = attribute_request(node, request);
-        let done =
-            self.ask(ToolRequest::Attributes { caller, changes: vec![change] }).await?.into_inner();
+        let request = match keeps_value {
+            true => ToolRequest::Dampening(change),
+            false => ToolRequest::Attributes { caller, changes: vec![change] },
+        };
+        let done = self.ask(request).await?.into_inner();
         Ok(Response::new(AttributeReply {
             code: done.code,
             message: done.message,

@@ -2,6 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::basics::outcome::{exec, rc};
+
 /// A failed operation from the operation history.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FailedOperation {
@@ -27,4 +29,14 @@ pub struct FailedOperation {
     pub exec_ms: u64,
     /// The time spent in the queue, in milliseconds.
     pub queue_ms: u64,
+}
+
+impl FailedOperation {
+    /// Returns `true` for a probe that says only that the resource cannot run on its node. Lists of
+    /// failed actions leave it out.
+    pub fn is_masked_probe(&self) -> bool {
+        (self.task.as_str(), self.interval_ms) == ("monitor", 0)
+            && (self.status == exec::NOT_INSTALLED
+                || matches!(self.rc, rc::NOT_INSTALLED | rc::INVALID_PARAM))
+    }
 }

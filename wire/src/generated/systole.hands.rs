@@ -129,6 +129,10 @@ pub struct OpRecord {
     pub migrate_source: ::core::option::Option<::prost::alloc::string::String>,
     #[prost(string, optional, tag = "19")]
     pub migrate_target: ::core::option::Option<::prost::alloc::string::String>,
+    #[prost(int64, optional, tag = "20")]
+    pub shutdown_lock: ::core::option::Option<i64>,
+    #[prost(bool, tag = "21")]
+    pub ignores_failure: bool,
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct Command {

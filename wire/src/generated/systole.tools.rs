@@ -246,6 +246,12 @@ pub struct AttributeRequest {
     pub dampen_ms: u64,
     #[prost(string, tag = "8")]
     pub set: ::prost::alloc::string::String,
+    /// `dampen_ms` applies even if it is 0. With `QUERY`, the request changes only the dampening.
+    #[prost(bool, tag = "9")]
+    pub sets_dampening: bool,
+    /// With `QUERY`, leaves out the changes whose dampening has not expired.
+    #[prost(bool, tag = "10")]
+    pub after_dampening: bool,
 }
 /// Nested message and enum types in `AttributeRequest`.
 pub mod attribute_request {

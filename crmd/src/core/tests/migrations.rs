@@ -125,10 +125,46 @@ fn the_target_is_stopped_after_the_fencing_of_a_lost_source() {
 }
 
 #[test]
+fn a_refresh_does_not_spare_the_target_of_a_lost_source_its_stop() {
+    let mut cluster = migrating(0);
+    let cleanup = Cleanup { resource: Some("vm".into()), ..Cleanup::default() };
+    cluster.world.handle(Event::Cleanup(cleanup));
+    cluster.lose("ser2");
+    cluster.run(1_000);
+    cluster.confirm_off("ser2");
+    assert_eq!(cluster.next_calls(), "stop vm on ser3, start vm on ser3");
+}
+
+#[test]
+fn a_withdrawn_stop_on_the_target_of_a_lost_source_is_sent_again() {
+    let mut cluster = migrating(0);
+    cluster.queued.push("stop vm on ser3");
+    cluster.fail("migrate_to vm");
+    cluster.run(1_000);
+    cluster.lose("ser2");
+    cluster.run(1_000);
+    cluster.confirm_off("ser2");
+    prefer(&mut cluster, "ser1");
+    assert!(!cluster.next_calls().contains("start"));
+    assert!(cluster.release().ends_with("start vm on ser1"));
+}
+
+#[test]
+fn the_source_is_stopped_after_the_fencing_of_a_lost_target() {
+    let mut cluster = migrating(0);
+    cluster.lose("ser3");
+    prefer(&mut cluster, "ser1");
+    assert_eq!(cluster.release(), "");
+    cluster.confirm_off("ser3");
+    assert_eq!(cluster.next_calls(), "stop vm on ser2, start vm on ser1");
+}
+
+#[test]
 fn a_failed_migration_is_recovered_once_whatever_the_clocks_say() {
     for (step, half) in [(0, "migrate_to vm"), (1, "migrate_from vm")] {
         let mut cluster = migrating(step);
         cluster.fail(half);
+        assert!(!cluster.world.controller.status().to_xml().contains("fail-count"));
         cluster.clock_error_ms = -60_000;
         assert_eq!(cluster.release(), "stop vm on ser3, stop vm on ser2, start vm on ser3");
         cluster.world.handle(Event::Replan { reason: "a test".to_owned() });

@@ -615,3 +615,20 @@ fn an_unfencing_in_a_dependency_cycle_runs_first() {
     world.advance(10);
     assert_eq!(crate::core::testing::fence_requests(&world).len(), 1);
 }
+
+#[test]
+fn a_failed_reload_counts_as_a_failed_start_unless_failures_are_ignored() {
+    for (on_fail, count) in [("restart", Some("INFINITY")), ("ignore", None)] {
+        let mut world = World::formed();
+        let attributes = format!("<attributes CRM_meta_on_fail='{on_fail}' ");
+        world.graphs.push_back(graph(
+            &operation(1, "reload-agent", 2, 0, &[]).replace("<attributes ", &attributes),
+        ));
+        world.handle(Event::Replan { reason: "test".into() });
+        world.advance(10);
+        let reload = world.one();
+        world.ends(&reload, 1);
+        assert_eq!(world.attribute(2, "fail-count-web#start_0"), count);
+        assert_eq!(world.entry("web_last_failure_0").unwrap().get("operation"), Some("start"));
+    }
+}

@@ -61,7 +61,7 @@ pub(super) struct Cluster {
     pub(super) clock_error_ms: i64,
     running: Vec<Operation>,
     /// The node and the ID of each active resource.
-    active: BTreeSet<(String, String)>,
+    pub(super) active: BTreeSet<(String, String)>,
     links: BTreeMap<NodeId, BTreeMap<NodeName, Link>>,
     /// The last call ID of each executor.
     calls: BTreeMap<NodeId, i64>,

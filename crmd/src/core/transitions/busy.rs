@@ -264,7 +264,8 @@ impl Busy {
         let is_busy = |action: &GraphAction| {
             !matches!(action.task, Task::Fence | Task::Shutdown)
                 && action.base_id().is_some_and(|id| self.set_of.contains_key(id))
-                && !terms.must_run(action)
+                && !terms.is_urgent(action)
+                && !terms.follow_ups.contains(&action.id)
         };
         let with_work =
             actions.values().filter(|action| is_busy(action)).filter_map(executing_node);

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use model::AgentAction::{MigrateFrom, MigrateTo, Notify};
+use model::AgentAction::{MigrateFrom, MigrateTo, Notify, Stop};
 
 use crate::core::graph::{ActionId, ActionKind, ActionRef, GraphAction, TransitionGraph};
 use crate::core::relations::Relations;
@@ -57,7 +57,7 @@ impl Terms {
 
     /// Returns `true` if an abort does not withdraw an action.
     pub(in crate::core) fn must_run(&self, action: &GraphAction) -> bool {
-        self.is_urgent(action) || self.follow_ups.contains(&action.id)
+        self.is_urgent(action) || (self.follow_ups.contains(&action.id) && !action.runs(&Stop))
     }
 }
 

@@ -5,5 +5,6 @@ mod fencing;
 mod late;
 mod limit;
 mod order;
+mod properties;
 mod rivals;
 mod silence;
