@@ -2,13 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use crmd::core::attributes::SetAttribute;
 use model::{ExitCode, NodeId};
 use node::core::Input;
 use node::core::message::{Action, Caller, Change, Outcome, Target, ToolId, ToolRequest};
 
 use crate::configuration::{self, nvpair};
 use crate::invariants::kept_writes;
-use crate::setting::Kind;
+use crate::setting::{Kind, SCORE};
 use crate::state::ticket::TicketChange;
 use crate::world::{SimEvent, World};
 
@@ -30,6 +31,10 @@ pub(crate) enum AdminRequest {
     Prefer(&'static str, NodeId),
     /// Clears all resource failures.
     Cleanup,
+    /// Deletes all histories, or those on one node.
+    Refresh(Option<NodeId>),
+    /// Sets the promotion score of a node, as the agent of the database does.
+    Score(NodeId),
     /// Turns `maintenance-mode` on or off.
     Maintenance(bool),
     /// Shuts down the receiving node cleanly.
@@ -187,6 +192,13 @@ impl World {
                 caller,
                 action: Action::ConfirmOff { target: format!("n{node}") },
             },
+            AdminRequest::Refresh(node) => {
+                let target = Target { node: node.map(|id| format!("n{id}")), ..Target::default() };
+                ToolRequest::Act { caller, action: Action::Refresh(target) }
+            }
+            AdminRequest::Score(node) => {
+                ToolRequest::Attributes { caller, changes: vec![score(*node)] }
+            }
             AdminRequest::Cleanup => {
                 ToolRequest::Act { caller, action: Action::Cleanup(Target::default()) }
             }
@@ -273,4 +285,10 @@ impl World {
         self.client.retry_at = self.now + RETRY_MS;
         self.send_request(node, admin_request);
     }
+}
+
+/// Returns the request with which the database's agent sets its promotion score.
+fn score(node: NodeId) -> SetAttribute {
+    let (name, value) = (SCORE.to_owned(), Some((10 * node.0).to_string()));
+    SetAttribute { node, set: None, name, value, dampening_ms: None, private: false }
 }

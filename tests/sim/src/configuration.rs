@@ -2,7 +2,7 @@
 
 use crate::devices::Device;
 use crate::protection::Protection;
-use crate::setting::{Fencing, SLOW_RESOURCE, Setting};
+use crate::setting::{ADDRESS, DB, FS, Fencing, MACHINE, SLOW_RESOURCE, Setting};
 use crate::state::remotes::{CONNECTION, FAR, GUEST, INNER, REMOTE, VM};
 use crate::state::ticket::{TICKET, TICKET_RESOURCE};
 
@@ -18,6 +18,7 @@ pub(crate) fn to_xml(setting: &Setting, removed: Option<Protection>) -> String {
     let devices: String = devices.map(|one| device(*one, setting, removed)).collect();
     let [a, b, first, second] = ["a", "b", "first", "second"].map(|id| primitive(id, setting));
     let (remotes, locations) = remote_nodes(setting);
+    let (services, relations) = services(setting);
     let levels = if setting.fencing == Fencing::Levels { levels() } else { String::new() };
     let ticket = format!(
         "<rsc_ticket id='needs-ticket' rsc='{TICKET_RESOURCE}' ticket='{TICKET}' loss-policy='stop'/>"
@@ -26,11 +27,11 @@ pub(crate) fn to_xml(setting: &Setting, removed: Option<Protection>) -> String {
     format!(
         "<configuration><crm_config><cluster_property_set id='cib-bootstrap-options'>{}\
          </cluster_property_set></crm_config><nodes/><resources>{devices}{a}{b}\
-         <group id='pair'>{first}{second}</group>{remotes}</resources><constraints>\
+         <group id='pair'>{first}{second}</group>{remotes}{services}</resources><constraints>\
          <rsc_location id='a-likes-n1' rsc='a' node='n1' score='100'/>\
          <rsc_order id='a-then-b' first='a' then='b'/>\
          <rsc_colocation id='pair-not-with-b' rsc='pair' with-rsc='b' score='-50'/>{ticket}\
-         {locations}</constraints>{levels}</configuration>",
+         {locations}{relations}</constraints>{levels}</configuration>",
         properties(setting)
     )
 }
@@ -77,15 +78,42 @@ fn remote_nodes(setting: &Setting) -> (String, String) {
     (resources.concat(), constraints.concat())
 }
 
+/// Returns the resources and the constraints of [`crate::setting::Services`].
+fn services(setting: &Setting) -> (String, String) {
+    let Some(services) = setting.services else { return Default::default() };
+    let [fs, machine, db, address] = [FS, MACHINE, DB, ADDRESS].map(|id| primitive(id, setting));
+    let interleave = options(FS, &[("interleave", "true")]);
+    let roles = options(DB, &[("promotable", "true"), ("notify", &services.notifies.to_string())]);
+    let resources = format!(
+        "<clone id='fs-clone'>{interleave}{fs}</clone>{machine}<clone id='db-clone'>{roles}{db}</clone>{address}"
+    );
+    let constraints = format!(
+        "<rsc_order id='fs-first' first='fs-clone' then='{MACHINE}'/>\
+         <rsc_colocation id='with-fs' rsc='{MACHINE}' with-rsc='fs-clone' score='INFINITY'/>\
+         <rsc_order id='db-first' first='db-clone' first-action='promote' then='{ADDRESS}' \
+         then-action='start'/><rsc_colocation id='with-db' rsc='{ADDRESS}' with-rsc='db-clone' \
+         with-rsc-role='Promoted' score='INFINITY'/>"
+    );
+    (resources, constraints)
+}
+
+fn options(id: &str, pairs: &[(&str, &str)]) -> String {
+    let set = format!("{id}-options");
+    let pairs: String = pairs.iter().map(|(name, value)| nvpair(&set, name, value)).collect();
+    format!("<meta_attributes id='{set}'>{pairs}</meta_attributes>")
+}
+
 /// Returns the meta attributes that make a resource the container of the guest node.
 fn guest_attributes() -> String {
-    let pairs = [
-        ("remote-node", format!("n{GUEST}")),
-        ("remote-connect-timeout", format!("{CONNECT_MS}ms")),
-        ("resource-stickiness", "200".to_owned()),
-    ];
-    let pairs = pairs.map(|(name, value)| nvpair("vm-guest", name, &value)).concat();
-    format!("<meta_attributes id='vm-guest'>{pairs}</meta_attributes>")
+    let (node, timeout) = (format!("n{GUEST}"), format!("{CONNECT_MS}ms"));
+    options(
+        VM,
+        &[
+            ("remote-node", &node),
+            ("remote-connect-timeout", &timeout),
+            ("resource-stickiness", "200"),
+        ],
+    )
 }
 
 fn properties(setting: &Setting) -> String {
@@ -103,8 +131,10 @@ fn properties(setting: &Setting) -> String {
         // running resources must be fenced.
         ("shutdown-escalation", if fencing.works() { "30s" } else { "20min" }),
     ]
+    .into_iter()
+    .chain(setting.services.map(|services| services.limit))
     .map(|(name, value)| nvpair("cib-bootstrap-options", name, value))
-    .concat()
+    .collect()
 }
 
 fn device(device: Device, setting: &Setting, removed: Option<Protection>) -> String {
@@ -144,9 +174,21 @@ fn primitive(id: &str, setting: &Setting) -> String {
         )
     };
     let stop_ms = if id == SLOW_RESOURCE { setting.slow_stop_ms + 2_300 } else { 3_000 };
-    let meta = if id == VM { guest_attributes() } else { String::new() };
+    let once = |names: &[&str]| names.iter().map(|name| op(name, 0, 3_000)).collect::<String>();
+    let promoted = format!(
+        "<op id='promoted' name='monitor' role='Promoted' interval='{}ms' timeout='2s'/>",
+        setting.monitor_ms - 100
+    );
+    let (meta, more) = match id {
+        VM => (guest_attributes(), String::new()),
+        MACHINE => {
+            (options(id, &[("allow-migrate", "true")]), once(&["migrate_to", "migrate_from"]))
+        }
+        DB => (String::new(), once(&["promote", "demote", "notify"]) + &promoted),
+        _ => Default::default(),
+    };
     format!(
-        "<primitive id='{id}' class='ocf' provider='sim' type='Thing'>{meta}<operations>{}{}{}\
+        "<primitive id='{id}' class='ocf' provider='sim' type='Thing'>{meta}<operations>{}{}{}{more}\
          </operations></primitive>",
         op("start", 0, 3_000),
         op("stop", 0, stop_ms),

@@ -45,11 +45,15 @@ pub struct Counts {
     pub remote_fencings: u64,
     /// The number of times that a guest ended while it had resources.
     pub guest_losses: u64,
+    pub promotions: u64,
+    pub migrations: u64,
+    /// The number of commands that were given on purpose while an agent ran.
+    pub interruptions: u64,
 }
 
 impl Counts {
     /// Returns the name and the value of each count.
-    pub fn columns(&self) -> [(&'static str, u64); 20] {
+    pub fn columns(&self) -> [(&'static str, u64); 23] {
         [
             ("elections", self.elections),
             ("fencings", self.fencings),
@@ -71,6 +75,9 @@ impl Counts {
             ("takeovers of a remote node", self.takeovers),
             ("fencings of a remote node", self.remote_fencings),
             ("losses of a guest", self.guest_losses),
+            ("promotions", self.promotions),
+            ("live migrations", self.migrations),
+            ("commands during an operation", self.interruptions),
         ]
     }
 
@@ -102,6 +109,9 @@ impl AddAssign for Counts {
         self.takeovers += other.takeovers;
         self.remote_fencings += other.remote_fencings;
         self.guest_losses += other.guest_losses;
+        self.promotions += other.promotions;
+        self.migrations += other.migrations;
+        self.interruptions += other.interruptions;
     }
 }
 

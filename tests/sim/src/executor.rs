@@ -13,9 +13,11 @@ use node::core::Input;
 
 use crate::connection_agent::asks_daemon;
 use crate::host::{Call, ExecutorInstance, Hang, Process};
-use crate::invariants::{arbitrator, one_dc, one_place, remote_nodes, restarts};
+use crate::invariants::{
+    arbitrator, maintenance, migrations, one_dc, one_place, orders, remote_nodes, restarts,
+};
 use crate::protection::Protection;
-use crate::setting::SLOW_RESOURCE;
+use crate::setting::{DB, SLOW_RESOURCE, is_clone};
 use crate::state::remotes::GatewayFrame;
 use crate::world::{SimEvent, World};
 
@@ -276,6 +278,9 @@ impl World {
         self.record_check(outcome);
         let outcome = remote_nodes::check_operation(self, node, &operation);
         self.record_check(outcome);
+        for check in [migrations::check_operation, orders::check, maintenance::check] {
+            self.record_check(check(self, node, &operation));
+        }
         // The agent of a connection fails only if it cannot connect.
         let (is_sound, asks) = (is_connection(&operation.agent), asks_daemon(&operation));
         let is_stop = operation.action == AgentAction::Stop && !is_sound;
@@ -284,8 +289,9 @@ impl World {
             self.has_random_failures() && !is_sound && (!is_stop || self.setting.fencing.works());
         let hangs = may_fail && self.random.permille(15);
         let (longest_ms, failures) = match operation.action {
-            AgentAction::Monitor => (60, 4),
+            AgentAction::Monitor | AgentAction::Notify => (60, 4),
             _ if is_sound => (60, 0),
+            AgentAction::MigrateTo => (2_500, 60),
             AgentAction::Stop if operation.resource.as_str() == SLOW_RESOURCE => {
                 (self.setting.slow_stop_ms, 10)
             }
@@ -389,10 +395,13 @@ impl World {
         process.acted = true;
         let resource = process.operation.resource.clone();
         let fails = process.outcome.rc != 0;
-        let counts = process.operation.agent.class != "stonith";
+        let counts = process.operation.agent.class != "stonith" && !is_clone(resource.as_str());
+        let (operation, began) = (Arc::clone(&process.operation), process.began);
         match process.operation.action {
             AgentAction::Start if !fails || coin => {
-                host.active.insert(resource.clone());
+                if host.active.insert(resource.clone()) && resource.as_str() == DB {
+                    host.was_promoted = false;
+                }
                 self.note(|| format!("n{node} {resource} IS ACTIVE"));
                 if counts {
                     let outcome = one_place::check(self, &resource, node);
@@ -401,6 +410,7 @@ impl World {
             }
             AgentAction::Stop if !fails => {
                 host.active.remove(&resource);
+                host.crashed.remove(&resource);
                 host.failed_stops.remove(&resource);
                 self.note(|| format!("n{node} {resource} is stopped"));
             }
@@ -410,6 +420,12 @@ impl World {
                     if is_started || host.active.contains(&resource) { 0 } else { 7 };
             }
             _ => {}
+        }
+        if (!fails || coin)
+            && let Some(code) = self.service_acts(node, &operation, began).filter(|_| !fails)
+            && let Some(process) = self.host(node).processes.get_mut(&number)
+        {
+            process.outcome.rc = code.code();
         }
         self.follow_vm(node);
     }

@@ -5,7 +5,7 @@ use model::{NodeId, ResourceId};
 use crate::client::AdminRequest;
 use crate::host::{Hang, STUCK_MS};
 use crate::invariants::healthy_node::Harm;
-use crate::setting::{Fencing, Kind, Pace, RESOURCES, TOKEN_MS};
+use crate::setting::{Fencing, Kind, MACHINE, Pace, RESOURCES, TOKEN_MS};
 use crate::state::partitions::Split;
 use crate::state::remotes::{GUEST, REMOTE};
 use crate::world::{SimEvent, World};
@@ -51,6 +51,10 @@ enum Fault {
     Standby,
     Disable,
     Cleanup,
+    /// The histories of all resources are deleted, on this node or on all.
+    Refresh,
+    /// The machine is moved to this node.
+    Move,
     /// Half of the nodes lose their power.
     HalfLoss,
     /// The nodes split into halves, for longer than a `Partition`.
@@ -105,6 +109,17 @@ const FAULTS: [(u64, Fault); 28] = [
     (2, Fault::Cleanup),
 ];
 
+/// The commands of an operator, with their relative weights.
+const COMMANDS: [(u64, Fault); 7] = [
+    (6, Fault::Move),
+    (5, Fault::Standby),
+    (3, Fault::Disable),
+    (3, Fault::Maintenance),
+    (3, Fault::Refresh),
+    (1, Fault::Cleanup),
+    (2, Fault::OrderlyStop),
+];
+
 /// The faults that test quorum rules, with their relative weights.
 const QUORUM_FAULTS: [(u64, Fault); 4] =
     [(6, Fault::HalfLoss), (6, Fault::HalfSplit), (2, Fault::Cascade), (1, Fault::SwapSides)];
@@ -143,6 +158,8 @@ impl Fault {
             | Self::Standby
             | Self::Disable
             | Self::Cleanup
+            | Self::Refresh
+            | Self::Move
             | Self::HalfLoss
             | Self::Cascade
             | Self::EarlyReturn
@@ -211,6 +228,8 @@ impl Fault {
             | Self::Standby
             | Self::Disable
             | Self::Cleanup
+            | Self::Refresh
+            | Self::Move
             | Self::EarlyReturn
             | Self::TicketLoss
             // Each loss of a cascade is recorded when it happens.
@@ -251,8 +270,25 @@ impl World {
         self.random.pick(&others).copied().unwrap_or(node)
     }
 
+    /// Sometimes gives a command while an agent changes a resource.
+    pub(crate) fn interrupt_operation(&mut self, node: NodeId) {
+        let mut agents = self.hosts.values().flat_map(|host| host.processes.values());
+        if self.setting.services.is_some()
+            && self.causes.has_settled()
+            && !self.is_awaiting_dc()
+            && agents.any(|agent| agent.has_runner())
+            && self.random.permille(25)
+        {
+            self.counts.interruptions += 1;
+            self.inject_one_of(node, &COMMANDS);
+        }
+    }
+
     /// Injects a random fault.
     pub(crate) fn inject_any(&mut self, node: NodeId) {
+        if self.setting.services.is_some() && self.random.permille(650) {
+            return self.inject_one_of(node, &COMMANDS);
+        }
         let share = match self.setting.kind {
             Kind::Plain | Kind::Growing => 40,
             _ => 450,
@@ -409,7 +445,14 @@ impl World {
             Fault::Cleanup if self.client.configured => {
                 self.send_request(node, AdminRequest::Cleanup)
             }
-            Fault::Cleanup => {}
+            Fault::Refresh if self.client.configured => {
+                let only = self.random.permille(300).then_some(node);
+                self.send_request(node, AdminRequest::Refresh(only));
+            }
+            Fault::Move if self.client.configured => {
+                self.send_request(node, AdminRequest::Prefer(MACHINE, node))
+            }
+            Fault::Cleanup | Fault::Refresh | Fault::Move => {}
         }
     }
 
@@ -431,6 +474,7 @@ impl World {
         let here: Vec<ResourceId> = all.into_iter().filter(|id| active.contains(id)).collect();
         let Some(resource) = self.random.pick(&here) else { return };
         self.host(node).active.remove(resource);
+        self.host(node).crashed.insert(resource.clone());
         self.note(|| format!("n{node} {resource} crashed"));
         self.follow_vm(node);
         self.record_fault_duration(self.setting.monitor_ms);

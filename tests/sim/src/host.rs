@@ -15,7 +15,7 @@ use stonithd::core::CallOrigin;
 use crate::conf_file::ConfFile;
 use crate::devices::Device;
 use crate::disk::Disk;
-use crate::setting::RESOURCES;
+use crate::setting::{DB, RESOURCES};
 use crate::state::device::DeviceClient;
 use crate::state::dlm::DlmHost;
 use crate::state::remotes::Gateway;
@@ -88,6 +88,10 @@ pub(crate) struct Host {
     pub(crate) executor_incarnations: u64,
     /// The resources that are really active on this host.
     pub(crate) active: BTreeSet<ResourceId>,
+    /// The resources that have crashed, and have not been stopped since.
+    pub(crate) crashed: BTreeSet<ResourceId>,
+    /// `true` if the database was promoted since its last start, and not demoted again.
+    pub(crate) was_promoted: bool,
     /// The resources that were active or starting when the host lost power. They stay in this set
     /// until the cluster can know that they have stopped.
     pub(crate) lost_with: BTreeSet<ResourceId>,
@@ -279,6 +283,8 @@ impl Host {
             executor: None,
             executor_incarnations: 0,
             active: BTreeSet::new(),
+            crashed: BTreeSet::new(),
+            was_promoted: false,
             lost_with: BTreeSet::new(),
             processes: BTreeMap::new(),
             calls: BTreeMap::new(),
@@ -344,10 +350,16 @@ impl Host {
 
     /// Returns `true` if `resource` is active or starting on this host.
     pub(crate) fn may_be_active(&self, resource: &ResourceId) -> bool {
-        self.active.contains(resource)
-            || self.processes.values().any(|process| {
-                process.operation.resource == *resource
-                    && process.operation.action == AgentAction::Start
-            })
+        self.active.contains(resource) || self.runs(resource.as_str(), &[AgentAction::Start])
+    }
+
+    /// Returns `true` if an agent runs one of `actions` for `resource`.
+    pub(crate) fn runs(&self, resource: &str, actions: &[AgentAction]) -> bool {
+        let mut operations = self.processes.values().map(|process| &process.operation);
+        operations.any(|one| one.resource.as_str() == resource && actions.contains(&one.action))
+    }
+
+    pub(crate) fn is_promoted(&self) -> bool {
+        self.was_promoted && self.active.contains(DB)
     }
 }

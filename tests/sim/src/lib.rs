@@ -51,6 +51,7 @@ pub mod run;
 mod schedule;
 mod scheduler;
 mod selection;
+mod services;
 mod setting;
 mod state;
 mod step;

@@ -99,6 +99,7 @@ impl World {
             host.lost_in_boot = host.boots;
         }
         host.lost_with.append(&mut host.active);
+        host.crashed.clear();
         host.calls.clear();
         host.kept_leases.0.clear();
         host.fence_runs.clear();

@@ -43,7 +43,7 @@ pub enum Protection {
 
 impl Protection {
     /// All protections with their command-line names.
-    pub const ALL: [(&'static str, Self); 25] = [
+    pub const ALL: [(&'static str, Self); 26] = [
         ("authority", Self::Authority),
         ("persistence", Self::Persistence),
         ("taking-up", Self::TakingUp),
@@ -69,6 +69,7 @@ impl Protection {
         ("lock-holder-never-clean", Self::Safeguard(Safeguard::LockHolderNeverClean)),
         ("router-asks-majority", Self::Safeguard(Safeguard::RouterAsksMajority)),
         ("await-remote-nodes", Self::Safeguard(Safeguard::AwaitRemoteNodes)),
+        ("related-resources-wait", Self::Safeguard(Safeguard::RelatedResourcesWait)),
     ];
 
     /// Returns `true` if the cluster generated from `seed` can have the failure that this
@@ -85,6 +86,7 @@ impl Protection {
             Self::Safeguard(Safeguard::RouterAsksMajority | Safeguard::AwaitRemoteNodes) => {
                 setting.has_remote && setting.fencing.works()
             }
+            Self::Safeguard(Safeguard::RelatedResourcesWait) => setting.services.is_some(),
             _ => true,
         }
     }

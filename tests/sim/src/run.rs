@@ -6,7 +6,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use model::Safeguard;
 
 use crate::counts::Counts;
-use crate::invariants::{convergence, kept_writes, lockspaces, problems_end};
+use crate::invariants::{convergence, kept_writes, lockspaces, monitors, problems_end};
 use crate::protection::Protection;
 use crate::world::World;
 
@@ -157,6 +157,7 @@ fn run_until_healthy(world: &mut World) {
         )));
         return;
     }
+    world.record_check(monitors::check(world));
     let policy = convergence::check_policy(&world.hosts, |node| world.wall(node));
     world.record_check(policy.map_err(|why| format!("invariant 6: {why}")));
     for (node, host) in &world.hosts {

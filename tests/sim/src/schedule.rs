@@ -5,7 +5,7 @@ use model::NodeId;
 
 use crate::host::Hang;
 use crate::invariants::{
-    can_act, convergence, deadlines, lockspaces, no_quorum, one_side, remote_nodes,
+    can_act, convergence, deadlines, lockspaces, maintenance, no_quorum, one_side, remote_nodes,
 };
 use crate::setting::{Fencing, Kind, Pace, TieBreaker};
 use crate::state::remotes::REMOTE;
@@ -26,6 +26,7 @@ impl World {
         self.disturb_lockspaces();
         let node = self.any_node();
         let has_settled = self.update_settled();
+        self.interrupt_operation(node);
         if self.random.permille(if self.setting.kind == Kind::Plain { 8 } else { 20 }) {
             self.write(node);
         }
@@ -138,6 +139,7 @@ impl World {
 
     /// Checks the time-limited invariants and performs the operator's pending actions.
     pub(crate) fn supervise(&mut self) {
+        self.maintenance_since = maintenance::since(self);
         self.send_next_request();
         self.continue_resize();
         self.tend_ticket();

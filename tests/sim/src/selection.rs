@@ -19,6 +19,7 @@ enum Property {
     Lockspaces,
     Remote,
     Guest,
+    Services,
 }
 
 impl Selector {
@@ -33,6 +34,7 @@ impl Selector {
             Property::Lockspaces => setting.lockspaces > 0,
             Property::Remote => setting.has_remote,
             Property::Guest => setting.has_guest,
+            Property::Services => setting.services.is_some(),
         }
     }
 }
@@ -51,6 +53,7 @@ impl FromStr for Selector {
             .chain([("ticket".to_owned(), Property::Ticket)])
             .chain([("lockspaces".to_owned(), Property::Lockspaces)])
             .chain([("remote".to_owned(), Property::Remote), ("guest".to_owned(), Property::Guest)])
+            .chain([("services".to_owned(), Property::Services)])
             .unzip();
         let found = names.iter().zip(properties).find(|(known, _)| *known == name);
         found.map(|(_, one)| Self(one)).ok_or_else(|| format!("use one of {}", names.join(", ")))

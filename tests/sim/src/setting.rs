@@ -7,7 +7,44 @@ use crate::state::remotes::{FAR, GUEST, INNER, VM};
 
 /// The ids of all resources, apart from fence devices and connections. `first` and `second` form a
 /// group. [`Setting::resources`] has those of one cluster.
-pub const RESOURCES: [&str; 7] = ["a", "b", "first", "second", FAR, VM, INNER];
+pub const RESOURCES: [&str; 11] =
+    ["a", "b", "first", "second", FAR, VM, INNER, FS, MACHINE, DB, ADDRESS];
+
+/// A cloned file system.
+pub const FS: &str = "fs";
+/// A virtual machine that needs [`FS`] and migrates live.
+pub const MACHINE: &str = "machine";
+/// A promotable database.
+pub const DB: &str = "db";
+/// The node attribute with the promotion score of [`DB`].
+pub const SCORE: &str = "master-db";
+/// The address of the promoted instance of [`DB`].
+pub const ADDRESS: &str = "address";
+
+/// Returns `true` for a resource that may be active on several nodes.
+pub fn is_clone(id: &str) -> bool {
+    matches!(id, FS | DB)
+}
+
+/// The settings of a cluster that has [`FS`], [`MACHINE`], [`DB`] and [`ADDRESS`].
+#[derive(Clone, Copy, Debug)]
+pub struct Services {
+    /// The value of `notify` for the database.
+    pub notifies: bool,
+    /// A cluster property that makes operations wait, with its value.
+    pub limit: (&'static str, &'static str),
+}
+
+impl Services {
+    fn draw(chance: &mut Random) -> Option<Self> {
+        let limit = chance.weighted(&[
+            (2, ("migration-limit", "1")),
+            (2, ("node-action-limit", "2")),
+            (1, ("batch-limit", "3")),
+        ]);
+        chance.permille(350).then(|| Self { notifies: chance.permille(400), limit })
+    }
+}
 
 /// The resource whose stop takes up to [`Setting::slow_stop_ms`].
 pub const SLOW_RESOURCE: &str = "b";
@@ -180,6 +217,7 @@ pub struct Setting {
     pub lockspaces: usize,
     pub has_remote: bool,
     pub has_guest: bool,
+    pub services: Option<Services>,
 }
 
 impl Setting {
@@ -252,6 +290,8 @@ impl Setting {
             has_remote: remote && is_fixed,
             // A host without storage may still run the guest, and only one guest is simulated.
             has_guest: guest && is_fixed && fencing != Fencing::Storage,
+            services: Services::draw(&mut Random::new(chance.clone().number() ^ 1))
+                .filter(|_| is_fixed && !remote && !guest),
         }
     }
 
@@ -260,6 +300,8 @@ impl Setting {
         let exists = |id: &&str| match *id {
             FAR => self.has_remote,
             VM | INNER => self.has_guest,
+            MACHINE | ADDRESS => self.services.is_some(),
+            FS | DB => false,
             _ => true,
         };
         RESOURCES.into_iter().filter(exists).collect()

@@ -268,6 +268,8 @@ pub struct World {
     pub(crate) events: u64,
     pub(crate) plans: u64,
     pub(crate) plan_failure: Option<String>,
+    /// The time since which all nodes have known of maintenance mode.
+    pub(crate) maintenance_since: Option<u64>,
 }
 
 impl World {
@@ -315,6 +317,7 @@ impl World {
             events: 0,
             plans: 0,
             plan_failure: None,
+            maintenance_since: None,
         };
         let setting = format!("{:?}", world.setting);
         world.note(|| setting);

@@ -103,3 +103,11 @@ fn a_lock_holder_that_is_recorded_as_clean_is_noticed() {
     let failure = first_lockspace_failure("lock-holder-never-clean");
     assert!(failure.starts_with("invariant 17") && failure.contains("as clean"), "{failure}");
 }
+
+#[test]
+fn a_plan_that_overtakes_a_running_operation_is_noticed_in_a_seed_that_passes_otherwise() {
+    let removed = Protection::named("related-resources-wait");
+    let fails = |seed: &u64| run(RunOptions { removed, ..order(*seed, 500) }).failure.is_some();
+    let seed = seeds_with("services", 100).find(fails).expect("a violation");
+    assert_eq!(run(order(seed, 500)).failure, None, "seed {seed}");
+}

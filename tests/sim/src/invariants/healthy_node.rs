@@ -161,6 +161,16 @@ impl Causes {
         self.harms.first().copied().filter(|_| self.was_steady && self.faults == 1)
     }
 
+    /// Returns `true` if no fault since the cluster last settled can cost a node or the quorum.
+    pub(crate) fn are_nodes_sound(&self) -> bool {
+        self.affected.is_empty()
+            && self.harms.iter().all(|(_, harm)| matches!(harm, Harm::None | Harm::Unmanaged))
+    }
+
+    pub(crate) fn has_settled(&self) -> bool {
+        self.has_settled
+    }
+
     pub(crate) fn faults(&self) -> u64 {
         self.faults
     }

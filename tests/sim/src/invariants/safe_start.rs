@@ -15,7 +15,7 @@
 use model::{AgentAction, NodeId, Operation, View};
 
 use crate::host::Host;
-use crate::setting::Fencing;
+use crate::setting::{Fencing, is_clone};
 
 /// Checks that a start command from the DC to `target` is safe.
 pub(crate) fn check<'a>(
@@ -25,8 +25,9 @@ pub(crate) fn check<'a>(
     target: NodeId,
     operation: &Operation,
 ) -> Result<(), String> {
-    let is_exempt =
-        operation.agent.class == "stonith" || model::remote::is_connection(&operation.agent);
+    let is_exempt = operation.agent.class == "stonith"
+        || model::remote::is_connection(&operation.agent)
+        || is_clone(operation.resource.as_str());
     if operation.action != AgentAction::Start || is_exempt {
         return Ok(());
     }

@@ -1,0 +1,64 @@
+//! The agents of the promotable database and of the machine that migrates live.
+
+use model::{AgentAction, NodeId, OcfCode, Operation};
+
+use crate::client::AdminRequest;
+use crate::invariants::{migrations, promotions};
+use crate::setting::{DB, MACHINE, SCORE};
+use crate::world::World;
+
+impl World {
+    /// Applies what an agent does beyond starting and stopping. Returns its exit code, if the state
+    /// of the service decides that.
+    pub(crate) fn service_acts(
+        &mut self,
+        node: NodeId,
+        operation: &Operation,
+        began: u64,
+    ) -> Option<OcfCode> {
+        use AgentAction::{Demote, MigrateFrom, MigrateTo, Monitor, Promote, Start};
+        let host = self.host(node);
+        let is_active = host.active.contains(&operation.resource);
+        match (operation.resource.as_str(), &operation.action) {
+            (DB, Promote | Demote) if !is_active => return Some(OcfCode::NotRunning),
+            (MACHINE, MigrateTo | MigrateFrom) if !is_active => return Some(OcfCode::UnknownError),
+            (MACHINE, MigrateTo) => return self.migrate(node, operation, began),
+            (DB, Demote) => host.was_promoted = false,
+            (DB, Promote) => {
+                host.was_promoted = true;
+                self.counts.promotions += 1;
+                self.record_check(promotions::check(self));
+            }
+            (DB, Start | Monitor) if is_active => {
+                let is_promoted = host.is_promoted() && operation.action == Monitor;
+                if host
+                    .core
+                    .as_ref()
+                    .is_some_and(|one| one.core.attributes().get(node, SCORE).is_none())
+                {
+                    self.send_request(node, AdminRequest::Score(node));
+                }
+                return is_promoted.then_some(OcfCode::RunningPromoted);
+            }
+            _ => {}
+        }
+        None
+    }
+
+    /// Moves the machine if the target's host is reachable, whether or not it runs the cluster.
+    fn migrate(&mut self, source: NodeId, operation: &Operation, began: u64) -> Option<OcfCode> {
+        let target = migrations::target(operation)?;
+        let is_cut = self.is_cut(source, target) || self.is_cut(target, source);
+        let has_storage = self.host(source).has_storage && self.host(target).has_storage;
+        let host = self.host(target);
+        if is_cut || !has_storage || !host.powered || host.switched_at > began {
+            return Some(OcfCode::UnknownError);
+        }
+        host.active.insert(MACHINE.into());
+        self.host(source).active.remove(MACHINE);
+        self.note(|| format!("n{target} {MACHINE} ARRIVES from n{source}"));
+        self.counts.migrations += 1;
+        self.record_check(migrations::check_arrival(self, target));
+        None
+    }
+}
