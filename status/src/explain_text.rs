@@ -64,7 +64,7 @@ pub fn lines(
     }
     lines.extend(choice_reason(explanation).map(|text| format!("  Chosen: {text}")));
     if explanation.actions.is_empty() {
-        if let Some(why) = &explanation.still {
+        if let (Some(why), None) = (&explanation.still, pending) {
             lines
                 .push(format!("  The cluster does nothing: {}", inaction_reason(why, explanation)));
         }

@@ -132,6 +132,18 @@ impl PendingOperation {
         format!("is being {done} on {}{}", self.node, since.unwrap_or_default())
     }
 
+    /// Returns `true` if the operation is a step of a planned action, and does not just precede it.
+    pub(crate) fn is_part_of(&self, action: &pengine::PlannedAction) -> bool {
+        let verbs: &[&str] = match self.operation.as_str() {
+            "start" => &["Start", "Promote", "Recover"],
+            "promote" => &["Promote", "Re-promote", "Recover"],
+            "stop" => &["Stop", "Move", "Migrate", "Restart", "Recover"],
+            "demote" => &["Demote", "Re-promote", "Stop", "Move", "Restart", "Recover"],
+            _ => return true,
+        };
+        verbs.iter().any(|verb| action.verb == *verb)
+    }
+
     /// Describes the start and the deadline, such as `running since 03:14:07, until 03:14:27 at most`.
     pub(crate) fn period(&self) -> Option<String> {
         let [start, deadline] =

@@ -119,7 +119,13 @@ fn of(
 ) -> Verdict {
     let id = &subject.resource;
     if let Some(pending) = PendingOperation::of(cib, id, &subject.active_on, None) {
-        let why = subject.actions.first().map(|action| because(action, subject, cib));
+        let why = subject.actions.first().map(|action| {
+            let why = because(action, subject, cib);
+            if pending.is_part_of(action) {
+                return why;
+            }
+            format!("; then it will {} ({}){why}", action.verb.to_lowercase(), action.details)
+        });
         let text = format!("{id} {}{}", pending.predicate(), why.unwrap_or_default());
         return Verdict::new(RootCause::OperationRunning, text);
     }

@@ -42,7 +42,8 @@ fn throttling_properties_are_set_without_a_warning() {
 #[test]
 fn a_count_may_have_a_plus_and_no_minus() {
     let home = TestDir::new();
-    home.assert_silent(&["property set cluster-ipc-limit=+500"]);
+    home.pcs("property set cluster-ipc-limit=+500");
+    assert!(home.pcs("property config").contains("cluster-ipc-limit=+500"));
     assert!(home.pcs("property set -- cluster-ipc-limit=-500").ends_with("exit 1\n"));
 }
 

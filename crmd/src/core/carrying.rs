@@ -252,6 +252,14 @@ impl Controller {
         if !self.members.get(key.node).is_some_and(MemberState::has_joined) {
             return StartOutcome::Failed;
         }
+        // The first half of a migration already activates the resource on its target.
+        let target = action.migration().filter(|_| key.is(&AgentAction::MigrateTo) && !unrecorded);
+        if target
+            .and_then(|(_, name)| self.member_named(name))
+            .is_some_and(|node| !self.may_start(node))
+        {
+            return StartOutcome::NotYet;
+        }
         // A start is held until the replicated log records that the node may run resources. Without
         // quorum and with `no-quorum-policy=ignore`, the log cannot be written.
         let is_held = starts && !unrecorded && !self.may_start(key.node);

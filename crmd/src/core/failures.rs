@@ -265,6 +265,7 @@ impl Controller {
         let target = self.migration_target(node, resource);
         self.emit(StatusChange::ForgetResource { node, resource: resource.clone() }, out);
         self.end_recurring(node, resource);
+        self.restore_pending(now, node, resource, out);
         if self.members.get(node).is_some() {
             let resource = resource.clone();
             self.command(node, out, |authority| ExecutorCommand::Forget {

@@ -149,7 +149,7 @@ pub fn merge_record(
 
 /// Returns `true` if `entry` is the pending entry of the operation that `result` ends, or belongs
 /// to a recurring operation that the executor has cancelled for it.
-fn is_ended_by(entry: &Element, result: &OpRecord) -> bool {
+pub(super) fn is_ended_by(entry: &Element, result: &OpRecord) -> bool {
     if is_pending(entry) {
         return entry.get("transition-key") == Some(&result.transition_key)
             && entry.get("operation") == Some(result.action.name());
@@ -193,6 +193,12 @@ fn entry_interval(entry: &Element) -> Option<u64> {
         return None;
     }
     entry.get("interval")?.parse().ok()
+}
+
+/// Returns the name of the recurring operation that an entry shows as running.
+pub(super) fn recurring_name(entry: &Element) -> Option<OperationName> {
+    let interval_ms = entry_interval(entry).filter(|ms| *ms > 0)?;
+    Some(OperationName { action: entry.get("operation")?.into(), interval_ms })
 }
 
 /// Removes the history entry of one operation.

@@ -2,7 +2,8 @@
 //!
 //! Until `migrate_from` has run, only the `migrate_to` in the source's history shows that the
 //! resource may be active on the target. That entry must not disappear before the target has been
-//! stopped or probed.
+//! stopped, probed or fenced. If the source must stop while its target can be neither reached nor
+//! fenced, the entry of that stop names the target instead.
 
 use std::collections::BTreeMap;
 
@@ -30,8 +31,41 @@ impl Controller {
     /// Returns the source and the target of an unfinished migration. That of a connection moves
     /// nothing, so it does not count.
     fn departure(&self, source: NodeId, resource: &ResourceId) -> Option<(&str, &str)> {
-        ends(self.departure_entry(source, resource)?)
+        let stop =
+            || self.resource_history(source, resource)?.children().find(|one| is_early_stop(one));
+        ends(self.departure_entry(source, resource).or_else(stop)?)
             .filter(|_| self.remotes.any_id(resource.as_str()).is_none())
+    }
+
+    /// Returns the source and the target if an operation stops the source of an unfinished
+    /// migration whose target can be neither reached nor fenced.
+    pub(super) fn abandoned_by(&self, key: &OperationKey) -> Option<(&str, &str)> {
+        if !key.is(&AgentAction::Stop) || (self.config.options().fencing && self.view.quorate) {
+            return None;
+        }
+        self.departure(key.node, &key.resource).filter(|(_, target)| !self.responds(target))
+    }
+
+    fn responds(&self, name: &str) -> bool {
+        self.member_named(name).is_some_and(|node| self.members.is_responsive(node))
+    }
+
+    /// Lets the next plan probe both ends of each abandoned migration whose target is back.
+    pub(super) fn probe_returned_targets(&mut self, now: Now, out: &mut Vec<Effect>) {
+        let has_returned = |entry: &Element| {
+            is_early_stop(entry)
+                && entry.get("rc-code") == Some("0")
+                && ends(entry).is_some_and(|(_, target)| self.responds(target))
+        };
+        let sources = self.view.members.keys().filter(|node| self.members.is_responsive(**node));
+        let abandoned = sources.flat_map(|source| {
+            let histories =
+                self.histories_on(*source).filter(|all| all.children().any(has_returned));
+            histories.filter_map(|all| Some((*source, ResourceId::from(all.id()?))))
+        });
+        for (source, resource) in abandoned.collect::<Vec<_>>() {
+            self.forget_history(now, source, &resource, "plan", out);
+        }
     }
 
     /// Returns the stops in a plan that are all that is left of a successful migration.
@@ -157,6 +191,11 @@ impl Controller {
             }
         }
     }
+}
+
+/// Returns `true` for the entry of a stop that has abandoned a migration.
+fn is_early_stop(entry: &Element) -> bool {
+    entry.get("operation") == Some("stop") && ends(entry).is_some() && !is_last_failure(entry)
 }
 
 /// Returns the source and the target in the history entry of a migration.

@@ -88,6 +88,7 @@ impl Controller {
                     connection: remote.name.to_string(),
                     container: remote.container.as_ref().map(ToString::to_string),
                     is_connected: self.view.members.contains_key(&node),
+                    is_lost: self.hides_resources(node),
                     resources: active
                         .filter_map(Element::id)
                         .map(|id| base_id(id).to_owned())

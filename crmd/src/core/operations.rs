@@ -1,9 +1,10 @@
 //! Sends operations to the executors, withdraws them, and compares them with the executors' reports.
 
+use cib::Element;
 use model::operation::UNPLANNED_TRANSITION_KEY;
 use model::{
     AgentAction, AgentSpec, ExecStatus, ExecutorCommand, Interval, Monotonic, NodeId, OpRecord,
-    Operation, ResourceId,
+    Operation, ResourceId, WallTime,
 };
 
 use super::controller::Controller;
@@ -35,10 +36,7 @@ impl Controller {
             ..InFlight::new(transition_key.clone(), now.monotonic, terms.relations.clone())
         };
         if key.is_cancellation {
-            under_way.sequence = Some(self.mandate.next_sequence());
-            under_way.deadline = Some(now.monotonic + self.config.options().cluster_delay_ms);
-            self.cancel(&key, transition_key, out);
-            return self.in_flight.insert(key, under_way);
+            return self.request_cancellation(now, key, under_way, out);
         }
         let delay_ms = action.meta("start_delay").and_then(|ms| ms.parse().ok()).unwrap_or(0);
         if key.is(&AgentAction::Start) {
@@ -48,6 +46,10 @@ impl Controller {
         parameters
             .entry("crm_feature_set".to_owned())
             .or_insert_with(|| history::FEATURE_SET.to_owned());
+        if let Some((source, target)) = self.abandoned_by(&key) {
+            parameters.insert("CRM_meta_migrate_source".to_owned(), source.to_owned());
+            parameters.insert("CRM_meta_migrate_target".to_owned(), target.to_owned());
+        }
         let operation = Operation {
             resource: key.resource.clone(),
             agent: AgentSpec {
@@ -73,6 +75,68 @@ impl Controller {
             self.send(now, key.node, &mut under_way, out);
         }
         self.in_flight.insert(key, under_way);
+    }
+
+    fn request_cancellation(
+        &mut self,
+        now: Now,
+        key: OperationKey,
+        mut under_way: InFlight,
+        out: &mut Vec<Effect>,
+    ) {
+        under_way.sequence = Some(self.mandate.next_sequence());
+        under_way.deadline = Some(now.monotonic + self.config.options().cluster_delay_ms);
+        self.cancel(&key, under_way.transition_key.clone(), out);
+        self.in_flight.insert(key, under_way);
+    }
+
+    /// Cancels the recurring operations that a withdrawn operation has ended. An executor of an
+    /// earlier version would keep them in its history, so that no plan would start them again.
+    pub(super) fn cancel_ended_monitors(
+        &mut self,
+        now: Now,
+        node: NodeId,
+        withdrawn: &OpRecord,
+        out: &mut Vec<Effect>,
+    ) {
+        let entries = self
+            .resource_history(node, &withdrawn.resource)
+            .into_iter()
+            .flat_map(Element::children);
+        let ended: Vec<_> = entries
+            .filter(|entry| history::is_ended_by(entry, withdrawn))
+            .filter_map(history::recurring_name)
+            .collect();
+        for operation in ended {
+            let key = OperationKey {
+                node,
+                resource: withdrawn.resource.clone(),
+                operation,
+                is_cancellation: true,
+            };
+            let under_way = InFlight::new(
+                withdrawn.transition_key.clone(),
+                now.monotonic,
+                self.config.relations().clone(),
+            );
+            self.request_cancellation(now, key, under_way, out);
+        }
+    }
+
+    /// Restores the pending entries of a resource whose history on a node was deleted.
+    pub(super) fn restore_pending(
+        &mut self,
+        now: Now,
+        node: NodeId,
+        resource: &ResourceId,
+        out: &mut Vec<Effect>,
+    ) {
+        let sent = self.in_flight.of(node, resource).filter(|(_, one)| !one.is_held());
+        for under_way in sent.map(|(_, one)| one.clone()).collect::<Vec<_>>() {
+            let wall =
+                WallTime(now.wall.0.saturating_sub_unsigned(now.monotonic.since(under_way.since)));
+            self.record_as_pending(Now { wall, ..now }, node, &under_way, out);
+        }
     }
 
     /// Sends an operation to a node's executor, and records it as pending in the status section if

@@ -88,6 +88,10 @@ impl Controller {
         if let Some(plan) = self.planning.timed_out(now.monotonic) {
             self.plan_failed(now, plan, "the scheduler did not answer".to_owned(), out);
         }
+        if let Some(resource) = self.transitions.ended_migration(self.occupants(now)) {
+            let reason = format!("the migration of {resource} has ended");
+            self.planning.want(now, now.monotonic, Urgency::Now, reason);
+        }
         if self.planning.is_idle()
             && self.transitions.needs_continuation(self.occupants(now).map(|one| one.resource))
         {
@@ -102,6 +106,7 @@ impl Controller {
         if !self.may_plan(now.monotonic) {
             return;
         }
+        self.probe_returned_targets(now, out);
         let Some(document) = self.planning_document() else { return };
         if self.transitions.awaits_continuation() {
             self.planning.note_left_over();
@@ -197,7 +202,7 @@ impl Controller {
             self.planning.want_again(self.plan_due_time(now, 0), asked);
             return;
         }
-        self.set_recheck(now, &graph);
+        self.planning.recheck(self.recheck_time(now, &graph), &asked);
         self.forget_needless_fencings(&graph, out);
         self.note_quarantine_probes(&graph);
         self.in_flight.keep_delays_of(&graph);
@@ -236,9 +241,9 @@ impl Controller {
         }
     }
 
-    /// Schedules the next time-based plan, from `cluster-recheck-interval` or the graph's
+    /// Returns the time of the next time-based plan, from `cluster-recheck-interval` or the graph's
     /// `recheck-by`, whichever is earlier.
-    fn set_recheck(&mut self, now: Now, graph: &TransitionGraph) {
+    fn recheck_time(&self, now: Now, graph: &TransitionGraph) -> Option<Monotonic> {
         let interval = Some(self.config.options().recheck_ms).filter(|ms| *ms > 0);
         let recheck_by = graph.head_number("recheck-by").map(|secs| {
             let until = WallTime::from_secs(secs).0.saturating_sub(now.wall.0);
@@ -246,7 +251,7 @@ impl Controller {
             u64::try_from(until).unwrap_or(0).max(500) + 500
         });
         let wait = interval.into_iter().chain(recheck_by).min();
-        self.planning.recheck(wait.map(|ms| now.monotonic + ms));
+        wait.map(|ms| now.monotonic + ms)
     }
 }
 

@@ -53,6 +53,10 @@ impl Controller {
                     return; // it will be told again after the join
                 };
                 if member.record_report(report) {
+                    if record.status == ExecStatus::Cancelled && record.request.timeout_ms.is_none()
+                    {
+                        self.cancel_ended_monitors(now, node, &record, out);
+                    }
                     self.complete_record(node, &mut record);
                     self.operation_ended(now, node, &record, out);
                 }

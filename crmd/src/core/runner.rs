@@ -254,6 +254,11 @@ impl Runner {
         self.follow_ups.extend(actions);
     }
 
+    /// Turns the follow-ups that `keep` rejects into ordinary actions.
+    pub fn retain_follow_ups(&mut self, keep: impl Fn(&GraphAction) -> bool) {
+        self.follow_ups.retain(|id| self.graph.actions.get(id).is_some_and(&keep));
+    }
+
     /// Returns `true` if an action starts even after an abort.
     pub fn is_follow_up(&self, id: ActionId) -> bool {
         self.follow_ups.contains(&id)

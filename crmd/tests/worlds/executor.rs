@@ -259,6 +259,6 @@ fn done(now: u64, call_id: i64, operation: &Operation, rc: i32) -> OpRecord {
         restart: None,
         secure: None,
         origin: "test".into(),
-        request: Default::default(),
+        request: operation.details(),
     }
 }

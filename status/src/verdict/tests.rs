@@ -248,3 +248,18 @@ fn a_restart_loop_gets_no_threshold_if_no_other_node_is_left() {
     let allowed = (r#"node="n1" score="-INFINITY""#, r#"node="n1" score="0""#);
     assert_eq!(first_remedy(&[allowed]), "pcs resource meta partner migration-threshold=3");
 }
+
+#[test]
+fn the_reason_for_the_next_action_is_not_given_for_the_running_one() {
+    let state = r#"uname="n3" in_ccm="true" crmd="online" join="member" expected="member""#;
+    let starting = format!(
+        r#"{state}><lrm><lrm_resources><lrm_resource id="partner" class="ocf" provider="heartbeat" type="Dummy">
+        <lrm_rsc_op id="partner_start_0" operation="start" interval="0" call-id="-1" op-status="-1" rc-code="193"/>
+        </lrm_resource></lrm_resources></lrm></node_state>"#
+    );
+    let text = judged("partner", &[(&format!("{state}/>"), &starting)]);
+    assert!(
+        text.starts_with("partner is being started on n3; then it will stop (n3), because"),
+        "{text}"
+    );
+}

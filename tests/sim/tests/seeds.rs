@@ -77,31 +77,31 @@ fn a_problem_that_is_never_withdrawn_is_noticed() {
     assert!(failures.next().is_some_and(|failure| failure.contains("invariant 12")));
 }
 
-/// Returns the first violation among the clusters with lockspaces if the protection `name` is
-/// removed.
-fn first_lockspace_failure(name: &str) -> String {
+/// Asserts that a seed with lockspaces passes, but violates invariant 17 with `words` in the message
+/// if the protection `name` is removed.
+fn assert_lockspace_failure(name: &str, words: &str) {
     let removed = Protection::named(name);
-    let mut failures = seeds_with("lockspaces,power,3-nodes", 100)
-        .filter_map(|seed| run(RunOptions { removed, ..order(seed, 500) }).failure);
-    failures.next().unwrap_or_default()
+    let fails = |seed: &u64| {
+        let failure = run(RunOptions { removed, ..order(*seed, 500) }).failure;
+        failure.is_some_and(|text| text.starts_with("invariant 17") && text.contains(words))
+    };
+    let seed = seeds_with("lockspaces,power,3-nodes", 100).find(fails).expect("a violation");
+    assert_eq!(run(order(seed, 500)).failure, None, "seed {seed}");
 }
 
 #[test]
 fn a_lockspace_that_does_not_await_fencing_is_noticed() {
-    let failure = first_lockspace_failure("lockspace-awaits-fencing");
-    assert!(failure.starts_with("invariant 17") && failure.contains("fenced"), "{failure}");
+    assert_lockspace_failure("lockspace-awaits-fencing", "fenced");
 }
 
 #[test]
 fn a_lockspace_that_starts_before_all_members_have_stopped_is_noticed() {
-    let failure = first_lockspace_failure("lockspace-barrier");
-    assert!(failure.starts_with("invariant 17") && failure.contains("still runs"), "{failure}");
+    assert_lockspace_failure("lockspace-barrier", "still runs");
 }
 
 #[test]
 fn a_lock_holder_that_is_recorded_as_clean_is_noticed() {
-    let failure = first_lockspace_failure("lock-holder-never-clean");
-    assert!(failure.starts_with("invariant 17") && failure.contains("as clean"), "{failure}");
+    assert_lockspace_failure("lock-holder-never-clean", "as clean");
 }
 
 #[test]

@@ -313,9 +313,11 @@ impl Planning {
         self.has_begun
     }
 
-    /// Sets the time of the next periodic recheck.
-    pub(in crate::core) fn recheck(&mut self, at: Option<Monotonic>) {
-        self.recheck_at = at;
+    /// Sets the time of the next periodic recheck. A continuation cannot postpone it, because it
+    /// does not plan all resources.
+    pub(in crate::core) fn recheck(&mut self, at: Option<Monotonic>, asked: &Asked) {
+        self.recheck_at =
+            self.recheck_at.filter(|_| asked.is_continuation).into_iter().chain(at).min();
     }
 
     /// Returns `true` if the periodic recheck is due, and clears its timer.

@@ -1,9 +1,9 @@
 //! Tests of commands and faults during a live migration, with the real scheduler.
 
-use model::NodeId;
+use model::{Generation, NodeId, Term};
 
 use super::remote_cluster::{Cluster, GUEST, WEB, primitive};
-use crate::core::interface::{Cleanup, Effect, Event};
+use crate::core::interface::{Cleanup, Duty, Effect, Event};
 
 const STEPS: [&str; 3] = ["migrate_to vm on ser2", "migrate_from vm on ser3", "stop vm on ser2"];
 
@@ -185,4 +185,42 @@ fn migration_limit_counts_both_halves_of_an_earlier_plan() {
     cluster.slow.pop();
     assert_eq!(cluster.next_calls(), STEPS[1]);
     assert!(cluster.release().contains("migrate_from other on ser1"));
+}
+
+#[test]
+fn a_target_that_returns_after_the_source_stopped_without_quorum_is_probed() {
+    let mut cluster = Cluster::new(&[&machine("vm")], &[("vm", "ser1")]);
+    cluster.slow.push("migrate_to vm");
+    prefer(&mut cluster, "ser3");
+    cluster.next_calls();
+    cluster.replace_dc();
+    cluster.world.set_view(&[1], false);
+    let (generation, term) = (Generation(1), Term(2));
+    cluster.world.handle(Event::TakeOver { duty: Duty::Coordinator, generation, term });
+    cluster.active.insert(("ser3".to_owned(), "vm".to_owned()));
+    assert_eq!(cluster.release(), "stop vm on ser1");
+    prefer(&mut cluster, "ser2");
+    cluster.world.set_view(&[1, 2, 3], true);
+    cluster.world.lead(3);
+    assert_eq!(
+        cluster.next_calls(),
+        "migrate_to vm on ser3, migrate_from vm on ser2, stop vm on ser3"
+    );
+}
+
+#[test]
+fn a_stop_on_the_source_that_waits_for_batch_limit_does_not_begin_in_maintenance_mode() {
+    let resources = [&*machine("vm"), WEB];
+    let homes = [("vm", "ser3"), ("web", "ser1")];
+    let mut cluster = migrating(1);
+    cluster.slow.push("start web");
+    cluster.configure(&resources, &homes);
+    assert_eq!(cluster.next_calls(), "start web on ser1");
+    for property in [("batch-limit", "1"), ("maintenance-mode", "true")] {
+        cluster.properties.push(property);
+        cluster.configure(&resources, &homes);
+        cluster.slow = vec!["start web"];
+        assert_eq!(cluster.next_calls(), "");
+    }
+    assert_eq!(cluster.release(), "");
 }

@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use model::{Generation, NodeId, Term};
 
-use super::remote_cluster::{Cluster, FAR, meta_attributes, primitive};
+use super::remote_cluster::{Cluster, FAR, GUEST, WEB, meta_attributes, primitive};
 use crate::core::attributes::Changed;
-use crate::core::interface::{Duty, Event};
+use crate::core::interface::{Cleanup, Duty, Event};
 use crate::core::waiting::Waiting;
 
 const HOMES: &[(&str, &str)] = &[("a", "ser1"), ("b", "ser1"), ("c", "ser1")];
@@ -38,6 +38,11 @@ fn set_score(cluster: &mut Cluster, node: u32, score: &str) -> String {
     let (name, value) = ("master-a".to_owned(), Some(score.to_owned()));
     cluster.world.handle(Event::Attribute(Changed { node: NodeId(node), set: None, name, value }));
     cluster.next_calls()
+}
+
+fn ticket(granted: bool) -> Event {
+    let text = format!("<tickets><ticket_state id='t' granted='{granted}'/></tickets>");
+    Event::Tickets(Some(Arc::new(cib::parse(&text).unwrap())))
 }
 
 fn clone_of_a(meta: &[(&str, &str)]) -> String {
@@ -189,10 +194,6 @@ fn cluster_delay_decides_when_a_result_is_overdue() {
 
 #[test]
 fn a_stop_for_lost_quorum_or_a_lost_ticket_waits_for_no_related_operation() {
-    let ticket = |granted: bool| {
-        let text = format!("<tickets><ticket_state id='t' granted='{granted}'/></tickets>");
-        Event::Tickets(Some(Arc::new(cib::parse(&text).unwrap())))
-    };
     let constraints = "<rsc_colocation id='ba' rsc='b' with-rsc='a' score='INFINITY'/>\
                        <rsc_ticket id='at' rsc='a' ticket='t' loss-policy='stop'/>";
     for has_quorum in [false, true] {
@@ -234,4 +235,99 @@ fn a_hanging_agent_on_a_remote_node_delays_neither_its_neighbours_nor_a_new_conn
     cluster.confirm_off("ser2");
     assert!(cluster.next_calls().starts_with("start far"));
     assert!(!cluster.wants_fencing("far"));
+}
+
+#[test]
+fn an_urgent_stop_follows_a_migration_while_a_relative_hangs() {
+    let resources = [&*primitive("a", &[("allow-migrate", "true")]), &primitive("b", &[])];
+    let mut cluster = Cluster::empty();
+    cluster.constraints = "<rsc_colocation id='ba' rsc='b' with-rsc='a' score='1'/>\
+        <rsc_ticket id='at' rsc='a' ticket='t' loss-policy='stop'/>"
+        .to_owned();
+    cluster.world.handle(ticket(true));
+    cluster.configure(&resources[..1], &[("a", "ser2")]);
+    cluster.next_calls();
+    cluster.slow = vec!["start b", "migrate_from a"];
+    cluster.configure(&resources, &[("a", "ser3"), ("b", "ser1")]);
+    assert_eq!(
+        cluster.next_calls(),
+        "migrate_to a on ser2, migrate_from a on ser3, start b on ser1"
+    );
+    cluster.world.handle(ticket(false));
+    assert_eq!(cluster.next_calls(), "");
+    cluster.slow.pop();
+    assert_eq!(cluster.next_calls(), "stop a on ser3, stop a on ser2");
+}
+
+/// Returns a cluster in which `web` runs on a remote node or guest, and the start of a relative of
+/// its `carrier` hangs. The carrier and `c` are on ser2.
+fn with_busy_carrier(definition: &str, carrier: &str, node: &str) -> Cluster {
+    let resources = [definition, WEB, &primitive("c", &[]), &primitive("a", &[])];
+    let homes = [(carrier, "ser2"), ("c", "ser2"), ("web", node), ("a", "ser1")];
+    let mut cluster = Cluster::new(&resources[..3], &homes);
+    cluster.constraints =
+        format!("<rsc_colocation id='x' rsc='a' with-rsc='{carrier}' score='1'/>");
+    cluster.slow.push("start a");
+    cluster.configure(&resources, &homes);
+    assert_eq!(cluster.next_calls(), "start a on ser1");
+    cluster
+}
+
+#[test]
+fn a_lost_remote_node_is_reconnected_while_a_relative_of_its_connection_hangs() {
+    let mut cluster = with_busy_carrier(FAR, "far", "far");
+    cluster.lose("ser2");
+    assert!(cluster.next_calls().starts_with("start far"));
+    cluster.confirm_off("ser2");
+    assert!(!cluster.release().contains("web") && !cluster.wants_fencing("far"));
+}
+
+#[test]
+fn a_guest_is_fenced_while_a_relative_of_its_container_hangs() {
+    let mut cluster = with_busy_carrier(GUEST, "vm", "inner");
+    cluster.world.handle(Event::Fail { node: NodeId(2), resource: "vm".into() });
+    cluster.clock_error_ms = 2_000;
+    assert_eq!(cluster.next_calls(), "stop inner on ser2, stop vm on ser2");
+    cluster.active.retain(|(node, _)| node != "inner");
+    cluster.world.histories.remove(&cluster.id("inner"));
+    assert_eq!(cluster.release(), "start vm on ser2, start inner on ser2, start web on inner");
+}
+
+#[test]
+fn a_lost_guest_with_a_busy_container_delays_no_unrelated_failover() {
+    let mut cluster = with_busy_carrier(GUEST, "vm", "inner");
+    cluster.lose("ser2");
+    cluster.run(100);
+    cluster.confirm_off("ser2");
+    let calls = cluster.next_calls();
+    assert!(calls.contains("start c") && !calls.contains("vm"), "{calls}");
+    cluster.active.retain(|(node, _)| node != "inner");
+    cluster.world.histories.remove(&cluster.id("inner"));
+    assert!(cluster.release().ends_with("start web on inner"));
+}
+
+#[test]
+fn a_refresh_does_not_hide_a_running_operation() {
+    let mut cluster = cluster("", "", "start a");
+    enable(&mut cluster, "a");
+    let entry = |cluster: &Cluster| cluster.world.entry("a_start_0").unwrap().to_xml();
+    let before = entry(&cluster);
+    cluster
+        .world
+        .handle(Event::Cleanup(Cleanup { resource: Some("a".into()), ..Cleanup::default() }));
+    assert_eq!(entry(&cluster), before);
+    assert_eq!([cluster.next_calls(), cluster.release()], ["", ""]);
+}
+
+#[test]
+fn a_continuation_does_not_postpone_the_recheck() {
+    let mut cluster = cluster(ORDER, "", "start a");
+    cluster.properties = vec![("cluster-recheck-interval", "10s")];
+    enable(&mut cluster, "a");
+    enable(&mut cluster, "ab");
+    cluster.run(5_000);
+    assert_eq!(cluster.release(), "start b on ser1");
+    let plans = cluster.world.plan_requests.len();
+    cluster.run(4_000);
+    assert_eq!(cluster.world.plan_requests.len(), plans + 1);
 }

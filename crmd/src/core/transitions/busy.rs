@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::{AgentAction, NodeId, Safeguard};
 
+use super::PlanFacts;
 use super::transition::Terms;
 use crate::core::graph::{ActionId, ActionKind, GraphAction, TransitionGraph};
 use crate::core::in_flight::{OperationKey, executing_node};
@@ -29,8 +30,20 @@ pub(in crate::core) struct RemoteNode {
     pub(in crate::core) connection: String,
     pub(in crate::core) container: Option<String>,
     pub(in crate::core) is_connected: bool,
+    /// `true` if the node has no connection, and may run resources.
+    pub(in crate::core) is_lost: bool,
     /// The resources that may be active on the node.
     pub(in crate::core) resources: Vec<String>,
+}
+
+/// The part of a new plan that recovers remote nodes and guests with busy carriers. The *carriers*
+/// of such a node are its connection and its container.
+#[derive(Debug, Default)]
+pub(super) struct NodeRecovery {
+    /// The stops that fence a guest, and the actions that reconnect a lost remote node.
+    pub(super) actions: Vec<ActionId>,
+    /// The nodes that the plan may fence only because it saw an intermediate state.
+    pub(super) in_doubt: BTreeSet<NodeId>,
 }
 
 /// The number of a set of related resources.
@@ -179,12 +192,7 @@ impl Busy {
     }
 
     /// Adds the resources that are related through the remote node or guest on which they run.
-    /// Returns the fencings that the plan may contain only because it saw an intermediate state.
-    pub(super) fn add_remote_nodes(
-        &mut self,
-        remotes: &[RemoteNode],
-        graph: &TransitionGraph,
-    ) -> BTreeSet<NodeId> {
+    pub(super) fn add_remote_nodes(&mut self, remotes: &[RemoteNode], graph: &TransitionGraph) {
         let mut planned: BTreeMap<NodeId, Vec<&str>> = BTreeMap::new();
         let (mut fenced, mut stopped) = (BTreeSet::new(), BTreeSet::new());
         for action in graph.actions.values().take_while(|_| !remotes.is_empty()) {
@@ -219,11 +227,63 @@ impl Busy {
                 }
             }
         }
-        let is_in_doubt = |remote: &&RemoteNode| match remote.container {
-            Some(_) => carriers(self, remote).is_some(),
-            None => remote.is_connected && self.operated.contains_key(&remote.connection),
-        };
-        remotes.iter().filter(is_in_doubt).map(|remote| remote.node).collect()
+    }
+
+    /// Decides which remote nodes and guests are recovered although their carriers are busy.
+    pub(super) fn node_recovery(&self, graph: &TransitionGraph, facts: &PlanFacts) -> NodeRecovery {
+        let mut planned: BTreeMap<&str, Vec<&GraphAction>> = BTreeMap::new();
+        let mut fenced = BTreeSet::new();
+        for action in graph.actions.values().take_while(|_| !facts.remotes.is_empty()) {
+            fenced.extend(executing_node(action).filter(|_| action.is_fencing()));
+            if let Some(id) = action.base_id() {
+                planned.entry(id).or_default().push(action);
+            }
+        }
+        let actions_of = |id: &String| planned.get(id.as_str()).into_iter().flatten().copied();
+        let mut recovery = NodeRecovery::default();
+        for remote in &facts.remotes {
+            let carriers = || remote.container.iter().chain([&remote.connection]);
+            if carriers().all(|id| self.set_of(id).is_none()) {
+                continue;
+            }
+            let is_in_use = carriers().any(|id| self.operated.contains_key(id));
+            let is_left_to_plan = carriers().all(|id| self.set_of(id) == self.waiting_set_of(id));
+            let actions = || carriers().flat_map(actions_of);
+            // The scheduler takes a guest for failed if it does not know where its container is.
+            let locates = |action: &GraphAction| {
+                let is_probe = OperationKey::of_action(action).is_some_and(|key| key.is_probe());
+                action.migration().is_some()
+                    || facts.source_stops.contains(&action.id)
+                    || (is_probe
+                        && (remote.is_connected || action.base_id() == remote.container.as_deref()))
+            };
+            if remote.container.is_none() {
+                if remote.is_connected && is_in_use {
+                    recovery.in_doubt.insert(remote.node);
+                } else if remote.is_lost && !is_in_use && is_left_to_plan {
+                    recovery.actions.extend(actions().map(|action| action.id));
+                }
+            } else if is_in_use || !is_left_to_plan || actions().any(locates) {
+                recovery.in_doubt.insert(remote.node);
+            } else if fenced.contains(&remote.node) {
+                let stops =
+                    actions().filter(|action| action.task == Task::Agent(AgentAction::Stop));
+                recovery.actions.extend(stops.map(|action| action.id));
+            }
+        }
+        recovery
+    }
+
+    /// Returns the migrating resources that are related to the urgent `stops`.
+    pub(super) fn migrations_before(
+        &self,
+        graph: &TransitionGraph,
+        stops: &[ActionId],
+    ) -> BTreeSet<String> {
+        let sets: BTreeSet<_> =
+            stops.iter().filter_map(|id| self.set_of(graph.actions.get(id)?.base_id()?)).collect();
+        let is_related = |id: &&String| self.set_of(id).is_some_and(|set| sets.contains(&set));
+        self.migrating.iter().filter(is_related).cloned().collect()
     }
 
     /// Returns the actions that may overtake the operations of related resources: the `stops`, the

@@ -14,15 +14,16 @@
 //!    changed, so this *continuation* aborts nothing. A set needs none if a transition that was not
 //!    aborted has done all its work.
 //!
-//! A fencing never waits. Neither does a stop for lost quorum or a lost ticket, because another
-//! partition or site is about to start the resource.
+//! The recovery of a node never waits: its fencing, the stop of a failed guest, and the new
+//! connection to a lost remote node. Neither does a stop for lost quorum or a lost ticket, because
+//! another partition or site is about to start the resource.
 
 mod busy;
 mod transition;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::{NodeId, ResourceId};
+use model::{AgentAction, NodeId, ResourceId};
 
 pub(super) use busy::{Busy, Occupant, RemoteNode};
 pub(super) use transition::{Terms, Transition};
@@ -52,6 +53,8 @@ pub(super) struct Transitions {
     busy: Busy,
     /// The operations that the last plan has left out.
     deferred: BTreeSet<OperationKey>,
+    /// The resources whose migration delays an urgent stop of the last plan.
+    urgent_after: BTreeSet<String>,
     /// `true` if an operation that no plan knows has ended since the last plan was requested.
     has_stray_result: bool,
     /// `true` from an abort until its operations are withdrawn.
@@ -101,7 +104,10 @@ impl Transitions {
     pub(super) fn abort(&mut self, reason: &str) {
         self.must_withdraw = true;
         for transition in self.by_number.values_mut() {
-            transition.runner.abort(ABORT_ALL, reason);
+            if transition.runner.abort(ABORT_ALL, reason) {
+                // The change may forbid the stop on the source of a migration.
+                transition.runner.retain_follow_ups(|action| !action.runs(&AgentAction::Stop));
+            }
         }
     }
 
@@ -197,6 +203,7 @@ impl Transitions {
             }
         }
         busy.note_in_progress(in_progress, partial, &self.busy);
+        self.urgent_after.clear();
         (self.busy, self.has_stray_result) = (busy, false);
     }
 
@@ -205,15 +212,19 @@ impl Transitions {
         &mut self,
         mut terms: Terms,
         mut graph: TransitionGraph,
-        PlanFacts { remotes, urgent_stops, source_stops }: &PlanFacts,
+        facts: &PlanFacts,
     ) -> &Runner {
+        let PlanFacts { remotes, urgent_stops, source_stops } = facts;
         terms.follow_ups = self.busy.run_first(&mut graph, source_stops);
-        let in_doubt = self.busy.add_remote_nodes(remotes, &graph);
+        self.busy.add_remote_nodes(remotes, &graph);
+        let recovery = self.busy.node_recovery(&graph, facts);
         terms.urgent = self.busy.urgent(&graph, urgent_stops);
+        terms.urgent.extend(recovery.actions);
+        self.urgent_after = self.busy.migrations_before(&graph, urgent_stops);
         let urgent = terms.urgent.iter().filter_map(|id| graph.actions.get(id));
         terms.overtaking =
             urgent.filter(|one| self.busy.had_operation(one)).map(|one| one.id).collect();
-        let deferred = self.busy.deferred(&mut graph, &terms, &in_doubt);
+        let deferred = self.busy.deferred(&mut graph, &terms, &recovery.in_doubt);
         let mut transition = Transition::new(terms, graph);
         transition.runner.skip(deferred.into_iter().collect());
         let is_outside = |action: &GraphAction| match action.base_id() {
@@ -238,6 +249,18 @@ impl Transitions {
     /// Returns `true` if a continuation is due, given the resources that have operations now.
     pub(super) fn needs_continuation<'a>(&self, running: impl Iterator<Item = &'a str>) -> bool {
         self.has_stray_result || self.busy.has_free_set(running)
+    }
+
+    /// Returns a resource whose migration has delayed an urgent stop, and is not among the
+    /// `occupants` any more.
+    pub(super) fn ended_migration<'a>(
+        &self,
+        occupants: impl Iterator<Item = Occupant<'a>>,
+    ) -> Option<&str> {
+        self.urgent_after.first()?;
+        let migrating: BTreeSet<_> =
+            occupants.filter(|one| one.migration.is_some()).map(|one| one.resource).collect();
+        self.urgent_after.iter().map(String::as_str).find(|id| !migrating.contains(id))
     }
 
     /// Returns the operations that the last plan has left to a continuation.

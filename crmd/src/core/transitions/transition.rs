@@ -22,7 +22,8 @@ pub(in crate::core) struct Terms {
     pub(in crate::core) number: u64,
     /// The relations in the configuration from which the plan was made.
     pub(in crate::core) relations: Relations,
-    /// The stops for lost quorum or a lost ticket, and the actions that they need.
+    /// The actions that recover a node, and the stops for lost quorum or a lost ticket with the
+    /// actions that they need.
     pub(super) urgent: BTreeSet<ActionId>,
     /// The urgent actions whose resource had an operation on their node at the time of the plan.
     pub(super) overtaking: BTreeSet<ActionId>,
