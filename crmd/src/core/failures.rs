@@ -238,8 +238,18 @@ impl Controller {
         // The resource of a surplus replica is an orphan with the same ID as those in the others.
         let runs_in_guest =
             self.is_guest(node) && is_active(self.status(), node, resource.as_str());
-        if !runs_in_guest && !self.is_last_trace(&resource) {
-            self.forget_history(now, node, &resource, "plan", out);
+        let history = self.resource_history(node, &resource).zip(action.resource.as_ref());
+        let has_new_agent = history.is_some_and(|(old, new)| {
+            ["class", "provider", "type"].map(|name| old.get(name))
+                != [Some(new.class.as_str()), new.provider.as_deref(), Some(new.kind.as_str())]
+        });
+        let is_deleted = !runs_in_guest
+            && !self.is_last_trace(&resource)
+            && self.forget_history(now, node, &resource, "plan", out);
+        if is_deleted && has_new_agent {
+            // The new agent may find the resource active, so the start is left to a plan with probes.
+            self.want_plan(now, Urgency::Now, format!("{resource} has another agent"));
+            return StartOutcome::InFlight;
         }
         StartOutcome::Done
     }

@@ -25,7 +25,7 @@ use super::controller::Controller;
 use super::entry::NodeRecord;
 use super::graph::{ActionKind, GraphAction, TransitionGraph};
 use super::interface::{Effect, Now, Severity};
-use super::journal::{JournalEvent, PlannedAction};
+use super::journal::{CONTINUED, JournalEvent, PlannedAction};
 use super::runner::{ActionState, Runner};
 use super::state::Urgency;
 use super::task::Task;
@@ -38,6 +38,8 @@ const BATCH_DELAY_MS: u64 = 5;
 /// The delay before recovering a resource that fails again immediately. Without it, a fast agent
 /// would keep its node in a busy loop.
 const REPEATED_FAILURE_DELAY_MS: u64 = 1_000;
+
+const RECHECK: &str = "it is time to check rules and failure timeouts";
 
 impl Controller {
     /// Schedules a new plan. Unless `urgency` is `Later`, all transitions are aborted.
@@ -79,11 +81,7 @@ impl Controller {
     pub(super) fn ask_for_plan(&mut self, now: Now, out: &mut Vec<Effect>) {
         if self.planning.take_due_recheck(now.monotonic) {
             self.config.reload_options(now.wall);
-            self.want_plan(
-                now,
-                Urgency::Soon,
-                "it is time to check rules and failure timeouts".to_owned(),
-            );
+            self.transitions.note_recheck();
         }
         if let Some(plan) = self.planning.timed_out(now.monotonic) {
             self.plan_failed(now, plan, "the scheduler did not answer".to_owned(), out);
@@ -95,7 +93,8 @@ impl Controller {
         if self.planning.is_idle()
             && self.transitions.needs_continuation(self.occupants(now).map(|one| one.resource))
         {
-            self.planning.want_continuation(now.monotonic);
+            let reason = if self.transitions.needs_recheck() { RECHECK } else { CONTINUED };
+            self.planning.want_continuation(now.monotonic, reason);
         }
         if !self.planning.is_due(now.monotonic) {
             return;
@@ -209,7 +208,7 @@ impl Controller {
         let terms = Terms::new(plan, self.planning.begin_transition(), asked.relations.clone());
         let facts = self.plan_facts(&graph);
         let actions = describe_actions(self.transitions.begin(terms, graph, &facts));
-        if !asked.is_continuation() || !actions.is_empty() {
+        if asked.reasons != [CONTINUED] || !actions.is_empty() {
             Self::journal(now, JournalEvent::Plan { plan, reasons: asked.reasons, actions }, out);
         }
         for reason in asked.later_changes {

@@ -17,6 +17,7 @@ from pathlib import Path
 
 import scenarios  # noqa: F401 (registers them)
 from cluster import SCENARIOS
+from deliberate import accepted
 from hosts import UNSHARE
 from records import differences, story, violations
 
@@ -29,6 +30,8 @@ IN_CI = [
     "during_start_clone_min",
     "during_migrate_to_unrelated",
     "during_stop_of_base_migration_arrives",
+    "during_migrate_to_undo",
+    "during_stop_failure_expires",
     "during_migration_limit",
     "during_notified_demote_undo",
     "migration_fails_with_threshold",
@@ -63,7 +66,7 @@ def record(options: argparse.Namespace, names: list[str]) -> None:
 
 def compare(options: argparse.Namespace, names: list[str]) -> tuple[list[str], list[str]]:
     """Prints the differences. Returns the scenarios that differ, and those in which Systole was unsafe."""
-    differing, unsafe = [], []
+    differing, unsafe, deliberate, listed = [], [], 0, accepted()
     for name in names:
         files = [options.results / side / f"{name}.json" for side in SIDES]
         if not all(file.exists() for file in files):
@@ -71,13 +74,14 @@ def compare(options: argparse.Namespace, names: list[str]) -> tuple[list[str], l
             differing.append(name)
             continue
         theirs, ours = (json.loads(file.read_text()) for file in files)
-        found = [f"{kind}: {text}" for kind, text in differences(theirs, ours) if kind in options.kinds.split(",")]
-        faults = violations(ours) + found
+        found = [f"{kind}: {text}".strip() for kind, text in differences(theirs, ours) if kind in options.kinds.split(",")]
+        faults = violations(ours) + [text for text in found if f"{name}: {text}" not in listed]
+        deliberate += bool(found) and not faults
         differing += [name] * bool(faults)
         unsafe += [name] * any(event["kind"] == "twice" for event in ours["events"])
         if faults or options.story:
             print(f"{name}:", *faults, f"P: {', '.join(story(theirs))}", f"S: {', '.join(story(ours))}", sep="\n  ")
-    print(f"{len(names) - len(differing)} equal, {len(differing)} different")
+    print(f"{len(names) - len(differing) - deliberate} equal, {deliberate} with deliberate differences, {len(differing)} different")
     return differing, unsafe
 
 

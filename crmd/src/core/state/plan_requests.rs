@@ -107,10 +107,6 @@ pub(in crate::core) struct Asked {
 }
 
 impl Asked {
-    pub(in crate::core) fn is_continuation(&self) -> bool {
-        self.is_continuation
-    }
-
     /// Returns `true` if the plan that answers this request must be discarded, because the cluster
     /// has changed in the meantime.
     pub(in crate::core) fn is_void(&self, now: Monotonic) -> bool {
@@ -205,9 +201,9 @@ impl Planning {
         }
     }
 
-    /// Requests a plan for resources whose operations have ended. No other plan may be pending.
-    pub(in crate::core) fn want_continuation(&mut self, now: Monotonic) {
-        let (due, reasons) = (now.max(self.rests_until), vec![CONTINUED.to_owned()]);
+    /// Requests a plan that aborts no transition. No other plan may be pending.
+    pub(in crate::core) fn want_continuation(&mut self, now: Monotonic, reason: &str) {
+        let (due, reasons) = (now.max(self.rests_until), vec![reason.to_owned()]);
         self.request = Request::Wanted(Wanted { due, first: due, reasons, is_continuation: true });
     }
 

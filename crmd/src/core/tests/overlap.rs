@@ -331,3 +331,25 @@ fn a_continuation_does_not_postpone_the_recheck() {
     cluster.run(4_000);
     assert_eq!(cluster.world.plan_requests.len(), plans + 1);
 }
+
+#[test]
+fn a_recheck_lets_a_transition_finish_and_plans_afterwards() {
+    let mut cluster = cluster(ORDER, "", "nothing");
+    cluster.properties = vec![("cluster-recheck-interval", "10s")];
+    cluster.queued.push("start a");
+    assert_eq!(enable(&mut cluster, "ab"), "start a on ser1");
+    cluster.run(11_000);
+    let plans = cluster.world.plan_requests.len();
+    assert_eq!(cluster.release(), "start b on ser1");
+    assert_eq!(cluster.world.plan_requests.len(), plans + 1);
+}
+
+#[test]
+fn a_new_agent_probes_before_it_starts() {
+    for enabled in ["", "a"] {
+        let mut cluster = cluster("", enabled, "monitor a on ser2");
+        cluster.configure(&[&primitive("a", &[]).replace("Dummy", "Other")], HOMES);
+        assert!(!cluster.next_calls().contains("start"));
+        assert_eq!(cluster.release(), "start a on ser1");
+    }
+}

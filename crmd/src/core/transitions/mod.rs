@@ -12,7 +12,7 @@
 //!    the controller never acts on the scheduler's view of an unfinished operation.
 //! 4. When a set of related resources has no operation left, another plan is made. Nothing has
 //!    changed, so this *continuation* aborts nothing. A set needs none if a transition that was not
-//!    aborted has done all its work.
+//!    aborted has done all its work. The periodic recheck is a continuation, too.
 //!
 //! The recovery of a node never waits: its fencing, the stop of a failed guest, and the new
 //! connection to a lost remote node. Neither does a stop for lost quorum or a lost ticket, because
@@ -57,6 +57,8 @@ pub(super) struct Transitions {
     urgent_after: BTreeSet<String>,
     /// `true` if an operation that no plan knows has ended since the last plan was requested.
     has_stray_result: bool,
+    /// `true` if a rule or a failure may have expired since the last plan was requested.
+    needs_recheck: bool,
     /// `true` from an abort until its operations are withdrawn.
     must_withdraw: bool,
 }
@@ -203,6 +205,9 @@ impl Transitions {
             }
         }
         busy.note_in_progress(in_progress, partial, &self.busy);
+        if std::mem::take(&mut self.needs_recheck) {
+            busy.await_all();
+        }
         self.urgent_after.clear();
         (self.busy, self.has_stray_result) = (busy, false);
     }
@@ -246,9 +251,19 @@ impl Transitions {
         self.has_stray_result |= !self.busy.is_awaited(resource);
     }
 
+    /// Has all resources planned again, each once its transition is done with it. An abort would end
+    /// the recovery from a failure that has just expired.
+    pub(super) fn note_recheck(&mut self) {
+        self.needs_recheck = true;
+    }
+
+    pub(super) fn needs_recheck(&self) -> bool {
+        self.needs_recheck
+    }
+
     /// Returns `true` if a continuation is due, given the resources that have operations now.
     pub(super) fn needs_continuation<'a>(&self, running: impl Iterator<Item = &'a str>) -> bool {
-        self.has_stray_result || self.busy.has_free_set(running)
+        self.has_stray_result || self.needs_recheck || self.busy.has_free_set(running)
     }
 
     /// Returns a resource whose migration has delayed an urgent stop, and is not among the

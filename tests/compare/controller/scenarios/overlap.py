@@ -205,6 +205,7 @@ def during_stop_anticolocation(t: Cluster) -> None:
 
 @scenario
 def during_stop_status(t: Cluster) -> None:
+    t.make_dc("n3")
     t.configure(stack())
     with t.during("db", "stop", "n1", disable("g")):
         t.look("crm_mon -1 | grep -w db")
