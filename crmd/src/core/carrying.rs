@@ -281,7 +281,7 @@ impl Controller {
     }
 
     /// Returns `true` if a non-recurring operation is in flight for the resource on the node.
-    fn is_busy(&self, node: NodeId, resource: &ResourceId) -> bool {
+    pub(super) fn is_busy(&self, node: NodeId, resource: &ResourceId) -> bool {
         self.in_flight.of(node, resource).any(|(key, _)| key.runs_once())
     }
 }

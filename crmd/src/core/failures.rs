@@ -235,6 +235,9 @@ impl Controller {
         out: &mut Vec<Effect>,
     ) -> StartOutcome {
         let Some((node, resource)) = resource_on_node(action) else { return StartOutcome::Failed };
+        if self.is_busy(node, &resource) && self.members.is_responsive(node) {
+            return StartOutcome::NotYet; // the result would restore the history
+        }
         // The resource of a surplus replica is an orphan with the same ID as those in the others.
         let runs_in_guest =
             self.is_guest(node) && is_active(self.status(), node, resource.as_str());
@@ -268,10 +271,13 @@ impl Controller {
         if self.shows_left_running(node) && !has_lock {
             return false; // no probe can follow while the node is away
         }
-        if self.has_running_migration(now, resource) {
+        let awaits_fencing =
+            self.config.options().fencing && self.absent_target(node, resource).is_some();
+        if awaits_fencing || self.has_running_migration(now, resource) {
             self.postponed_cleanups.insert((node, resource.clone()), by);
             return false;
         }
+        self.abandon_migration(node, resource);
         let target = self.migration_target(node, resource);
         self.emit(StatusChange::ForgetResource { node, resource: resource.clone() }, out);
         self.end_recurring(node, resource);

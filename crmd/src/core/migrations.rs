@@ -2,21 +2,21 @@
 //!
 //! Until `migrate_from` has run, only the `migrate_to` in the source's history shows that the
 //! resource may be active on the target. That entry must not disappear before the target has been
-//! stopped, probed or fenced. If the source must stop while its target can be neither reached nor
-//! fenced, the entry of that stop names the target instead.
+//! stopped, probed or fenced. If the source must stop earlier, the entry of that stop names the
+//! target instead.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Element;
 use model::{AgentAction, NodeId, ResourceId};
 
 use super::controller::Controller;
 use super::graph::{ActionId, TransitionGraph};
-use super::history::is_pending;
+use super::history::{call_id, is_pending};
 use super::in_flight::{OperationKey, executing_node};
 use super::interface::{Effect, Now};
 use super::journal::base_id;
-use super::scheduler_input::is_active;
+use super::scheduler_input::{is_active, may_be_active};
 use super::state::Urgency;
 use super::status::is_last_failure;
 use super::transitions::Occupant;
@@ -37,13 +37,24 @@ impl Controller {
             .filter(|_| self.remotes.any_id(resource.as_str()).is_none())
     }
 
-    /// Returns the source and the target if an operation stops the source of an unfinished
-    /// migration whose target can be neither reached nor fenced.
-    pub(super) fn abandoned_by(&self, key: &OperationKey) -> Option<(&str, &str)> {
-        if !key.is(&AgentAction::Stop) || (self.config.options().fencing && self.view.quorate) {
-            return None;
-        }
-        self.departure(key.node, &key.resource).filter(|(_, target)| !self.responds(target))
+    /// Returns the target of an unfinished migration if it does not respond and is not fenced.
+    pub(super) fn absent_target(&self, source: NodeId, resource: &ResourceId) -> Option<NodeId> {
+        let (_, name) =
+            self.departure(source, resource).filter(|(_, name)| !self.responds(name))?;
+        let listed = self.nodelist.iter().find(|(_, one)| one.as_str().eq_ignore_ascii_case(name));
+        let target = listed.map(|(node, _)| *node).or_else(|| self.remotes.any_id(name))?;
+        (!self.config.options().fencing || !self.is_empty(target)).then_some(target)
+    }
+
+    /// Gives up a migration whose target is absent, and has that target probed when it returns.
+    pub(super) fn abandon_migration(
+        &mut self,
+        source: NodeId,
+        resource: &ResourceId,
+    ) -> Option<NodeId> {
+        let target = self.absent_target(source, resource)?;
+        self.postponed_cleanups.insert((target, resource.clone()), "plan");
+        Some(target)
     }
 
     fn responds(&self, name: &str) -> bool {
@@ -124,21 +135,80 @@ impl Controller {
             {
                 continue;
             }
-            // A target without a history is probed.
-            let Some(mut record) = self.reported_failure(now, target, &resource) else { continue };
             let reason =
                 format!("{} was lost during the migration of {resource}", self.name(source));
-            record.exit_reason.clone_from(&reason);
-            // A probe would take a partly received machine for a running one.
-            self.postponed_cleanups.remove(&(target, resource.clone()));
-            self.date_after_history(target, &mut record);
-            self.emit_operation(target, record, out);
-            self.want_plan(now, Urgency::Now, reason);
+            self.fail_on_target(now, target, &resource, reason, out);
         }
     }
 
+    /// Records a failure on each target that a plan overlooks, and discards that plan. The scheduler
+    /// stops only the source if `migrate_from` cannot run, or if the nodes' clocks mislead it.
+    pub(super) fn fail_overlooked_targets(
+        &mut self,
+        now: Now,
+        graph: &TransitionGraph,
+        out: &mut Vec<Effect>,
+    ) {
+        let actions = graph
+            .actions
+            .values()
+            .filter(|one| one.runs(&AgentAction::Stop) || one.runs(&AgentAction::MigrateFrom));
+        let planned: BTreeSet<_> = actions
+            .filter_map(OperationKey::of_action)
+            .map(|key| (key.node, key.resource))
+            .collect();
+        for (source, resource) in &planned {
+            let Some(departure) = self.departure_entry(*source, resource) else { continue };
+            let Some(target) = self.migration_target(*source, resource) else { continue };
+            let is_known = self.resource_history(target, resource).is_none_or(|history| {
+                let is_newest =
+                    |entry: &Element| history.children().all(|one| call_id(one) <= call_id(entry));
+                may_be_active(history)
+                    || self.last_failure(target, resource).is_some_and(is_newest)
+                    || history
+                        .children()
+                        .any(|one| self.own_transition(one) > self.own_transition(departure))
+            });
+            // The plan's actions on a migrating resource are left out anyway.
+            if !is_known
+                && !self.transitions.was_migrating(resource.as_str())
+                && !planned.contains(&(target, resource.clone()))
+                && self.members.is_responsive(target)
+                && !self.is_cut_off(target)
+            {
+                let reason = format!("the migration of {resource} cannot be completed");
+                self.fail_on_target(now, target, resource, reason, out);
+            }
+        }
+    }
+
+    /// Returns the transition of a history entry, if this controller has requested its operation.
+    fn own_transition(&self, entry: &Element) -> Option<u64> {
+        let key = entry.get("transition-key")?.strip_suffix(self.identity.uuid.as_str())?;
+        key.split(':').nth(1)?.parse().ok()
+    }
+
+    fn fail_on_target(
+        &mut self,
+        now: Now,
+        target: NodeId,
+        resource: &ResourceId,
+        reason: String,
+        out: &mut Vec<Effect>,
+    ) {
+        // A target without a history is probed.
+        let Some(mut record) = self.reported_failure(now, target, resource) else { return };
+        record.exit_reason.clone_from(&reason);
+        // A probe would take a partly received machine for a running one.
+        self.postponed_cleanups.remove(&(target, resource.clone()));
+        self.date_after_history(target, &mut record);
+        self.emit_operation(target, record, out);
+        self.want_plan(now, Urgency::Now, reason);
+    }
+
     /// Makes the stop on the source of an unfinished migration wait for the stop on its target, or
-    /// for the target's fencing. A lost target may return before it is fenced.
+    /// for the target's fencing. A lost target may return before it is fenced. A lost ticket cannot
+    /// wait for a fencing.
     pub(super) fn stop_targets_first(&self, graph: &mut TransitionGraph) {
         let stops = graph.actions.values().filter(|action| action.runs(&AgentAction::Stop));
         let stops: BTreeMap<_, _> =
@@ -147,10 +217,17 @@ impl Controller {
         let fencings: BTreeMap<_, _> = fencings
             .filter_map(|one| Some((self.name(executing_node(one)?).to_string(), one.id)))
             .collect();
+        let losses = self.ticket_losses();
+        let is_urgent = |resource: &ResourceId| {
+            let related = self.config.relations().set_of(base_id(resource.as_str()));
+            related.iter().any(|id| losses.stopped.contains(id) || losses.demoted.contains(id))
+        };
         for (key, on_source) in &stops {
             let target = self.migration_target(key.node, &key.resource);
-            let fencing =
-                self.departure(key.node, &key.resource).and_then(|(_, name)| fencings.get(name));
+            let fencing = self
+                .departure(key.node, &key.resource)
+                .and_then(|(_, name)| fencings.get(name))
+                .filter(|_| !is_urgent(&key.resource));
             let on_target =
                 fencing.or_else(|| stops.get(&OperationKey { node: target?, ..key.clone() }));
             if let Some(on_target) = on_target
@@ -176,14 +253,15 @@ impl Controller {
                 || self.occupants(now).any(|one| one.resource == id))
     }
 
-    /// Deletes the histories whose cleanup has waited for a migration.
+    /// Deletes the histories whose cleanup has waited for a migration or for their node.
     pub(super) fn resume_cleanups(&mut self, now: Now, out: &mut Vec<Effect>) {
         if self.members.unanswered().next().is_some() {
             return;
         }
         for ((node, resource), by) in std::mem::take(&mut self.postponed_cleanups) {
-            if !self.carries_remote_node(node, &resource)
-                && !self.hides_resources(node)
+            if !self.members.is_responsive(node) {
+                self.postponed_cleanups.insert((node, resource), by);
+            } else if !self.carries_remote_node(node, &resource)
                 && self.forget_history(now, node, &resource, by, out)
             {
                 self.planning.discard_pending_plan();

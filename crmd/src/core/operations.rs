@@ -46,9 +46,12 @@ impl Controller {
         parameters
             .entry("crm_feature_set".to_owned())
             .or_insert_with(|| history::FEATURE_SET.to_owned());
-        if let Some((source, target)) = self.abandoned_by(&key) {
-            parameters.insert("CRM_meta_migrate_source".to_owned(), source.to_owned());
-            parameters.insert("CRM_meta_migrate_target".to_owned(), target.to_owned());
+        if key.is(&AgentAction::Stop)
+            && let Some(target) = self.abandon_migration(key.node, &key.resource)
+        {
+            parameters
+                .insert("CRM_meta_migrate_source".to_owned(), self.name(key.node).to_string());
+            parameters.insert("CRM_meta_migrate_target".to_owned(), self.name(target).to_string());
         }
         let operation = Operation {
             resource: key.resource.clone(),
@@ -357,6 +360,7 @@ impl Controller {
         let ends_second_copy = || {
             key.is(&AgentAction::Stop)
                 && self.is_active_elsewhere(key.node, id)
+                && !self.is_migrating(key.node, &key.resource)
                 && self.clone_of(id).is_none()
         };
         let must_run = has_begun(record)

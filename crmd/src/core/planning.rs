@@ -81,13 +81,22 @@ impl Controller {
     pub(super) fn ask_for_plan(&mut self, now: Now, out: &mut Vec<Effect>) {
         if self.planning.take_due_recheck(now.monotonic) {
             self.config.reload_options(now.wall);
-            self.transitions.note_recheck();
+            // A rule with a date changes the configuration in effect.
+            let has_dates =
+                |all: &Element| all.descendants().any(|one| one.name() == "date_expression");
+            if self.config.document().is_some_and(|all| has_dates(all)) {
+                self.want_plan(now, Urgency::Soon, RECHECK.to_owned());
+            } else {
+                self.transitions.note_recheck();
+            }
         }
         if let Some(plan) = self.planning.timed_out(now.monotonic) {
             self.plan_failed(now, plan, "the scheduler did not answer".to_owned(), out);
         }
-        if let Some(resource) = self.transitions.ended_migration(self.occupants(now)) {
-            let reason = format!("the migration of {resource} has ended");
+        if let Some(resource) =
+            self.transitions.ended_delay(self.occupants(now).map(|one| one.resource))
+        {
+            let reason = format!("the operation of {resource} has ended");
             self.planning.want(now, now.monotonic, Urgency::Now, reason);
         }
         if self.planning.is_idle()
@@ -188,8 +197,11 @@ impl Controller {
                 return;
             }
         };
-        let Some(asked) = self.planning.take_asked(plan) else { return };
         self.identify_remotes(&mut graph);
+        if self.planning.is_asked(plan) {
+            self.fail_overlooked_targets(now, &graph, out);
+        }
+        let Some(asked) = self.planning.take_asked(plan) else { return };
         self.free_connections(&mut graph);
         self.order_guest_ends(&mut graph);
         self.stop_targets_first(&mut graph);

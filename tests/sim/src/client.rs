@@ -102,6 +102,11 @@ impl Client {
         self.open.values().any(|(_, request)| matches!(request, AdminRequest::Ticket(_)))
     }
 
+    /// Returns `true` if a request that can move resources has no answer yet.
+    pub(crate) fn awaits_change(&self) -> bool {
+        self.open.values().any(|(_, request)| !matches!(request, AdminRequest::Write(_)))
+    }
+
     /// Returns `true` if the cluster is configured and no request is queued.
     pub(crate) fn is_done(&self) -> bool {
         self.configured && self.todo.is_empty()

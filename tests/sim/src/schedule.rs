@@ -124,7 +124,10 @@ impl World {
         }
         self.schedule.trigger = None;
         let all_run = convergence::check_resources(self).is_ok();
-        if self.causes.settle(all_run && !self.setting.random_failures) {
+        if self
+            .causes
+            .settle(all_run && !self.client.awaits_change() && !self.setting.random_failures)
+        {
             self.note(|| "the cluster has settled".to_owned());
         }
         true

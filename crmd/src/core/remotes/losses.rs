@@ -400,7 +400,7 @@ impl Controller {
         time.is_some_and(|time| time != "0") || (has_mark.contains(&true) && self.is_empty(node))
     }
 
-    pub(super) fn is_empty(&self, node: NodeId) -> bool {
+    pub(in crate::core) fn is_empty(&self, node: NodeId) -> bool {
         !self
             .records
             .proposed(node)

@@ -240,6 +240,11 @@ impl Planning {
         (now >= asked.at + RESPONSE_TIMEOUT_MS).then_some(asked.plan)
     }
 
+    /// Returns `true` if the scheduler is computing `plan`, and that plan may still be executed.
+    pub(in crate::core) fn is_asked(&self, plan: u64) -> bool {
+        matches!(&self.request, Request::Asked(asked) if asked.plan == plan && !asked.void)
+    }
+
     /// Removes and returns the pending request if it has the number `plan`.
     pub(in crate::core) fn take_asked(&mut self, plan: u64) -> Option<Asked> {
         match std::mem::take(&mut self.request) {

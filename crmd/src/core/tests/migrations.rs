@@ -2,6 +2,7 @@
 
 use model::{Generation, NodeId, Term};
 
+use super::overlap::ticket;
 use super::remote_cluster::{Cluster, GUEST, WEB, primitive};
 use crate::core::interface::{Cleanup, Duty, Effect, Event};
 
@@ -223,4 +224,65 @@ fn a_stop_on_the_source_that_waits_for_batch_limit_does_not_begin_in_maintenance
         assert_eq!(cluster.next_calls(), "");
     }
     assert_eq!(cluster.release(), "");
+}
+
+fn copies(cluster: &Cluster) -> Vec<&str> {
+    cluster.active.iter().filter(|(_, id)| id == "vm").map(|(node, _)| node.as_str()).collect()
+}
+
+#[test]
+fn a_machine_is_found_on_a_target_that_returns_unfenced() {
+    for (fencing, is_refreshed) in [("true", true), ("false", true), ("false", false)] {
+        let mut cluster = migrating(0);
+        cluster.properties = vec![("stonith-enabled", fencing)];
+        prefer(&mut cluster, "ser2");
+        cluster.lose("ser3");
+        cluster.active.remove(&("ser2".to_owned(), "vm".to_owned()));
+        cluster.active.insert(("ser3".to_owned(), "vm".to_owned()));
+        cluster.release();
+        if is_refreshed {
+            let cleanup = Cleanup { resource: Some("vm".into()), ..Cleanup::default() };
+            cluster.world.handle(Event::Cleanup(cleanup));
+        }
+        cluster.run(30_000);
+        cluster.world.set_view(&[1, 2, 3], true);
+        cluster.run(30_000);
+        assert_eq!(copies(&cluster), ["ser2"], "{fencing} {is_refreshed} {:?}", cluster.sent);
+    }
+}
+
+#[test]
+fn a_stop_for_a_lost_ticket_does_not_wait_for_the_fencing_of_the_target() {
+    let mut cluster = migrating(0);
+    cluster.world.handle(ticket(true));
+    cluster.constraints = "<rsc_ticket id='at' rsc='vm' ticket='t' loss-policy='stop'/>".to_owned();
+    prefer(&mut cluster, "ser3");
+    cluster.lose("ser3");
+    cluster.fail("migrate_to vm");
+    assert_eq!(cluster.next_calls(), "");
+    cluster.world.handle(ticket(false));
+    assert_eq!(cluster.next_calls(), "stop vm on ser2");
+}
+
+#[test]
+fn both_ends_are_stopped_if_they_lose_quorum_together() {
+    let mut cluster = migrating(0);
+    cluster.replace_dc();
+    cluster.world.set_view(&[1, 2, 3], false);
+    let (generation, term) = (Generation(1), Term(2));
+    cluster.world.handle(Event::TakeOver { duty: Duty::Coordinator, generation, term });
+    cluster.next_calls();
+    assert_eq!(cluster.release(), "stop vm on ser3, stop vm on ser2");
+}
+
+#[test]
+fn a_new_dc_withdraws_the_queued_stop_on_the_source() {
+    let mut cluster = migrating(1);
+    (cluster.slow, cluster.queued) = (Vec::new(), vec![STEPS[2]]);
+    cluster.next_calls();
+    cluster.replace_dc();
+    cluster.properties = vec![("maintenance-mode", "true")];
+    prefer(&mut cluster, "ser3");
+    assert_eq!([cluster.next_calls(), cluster.release()], ["", ""]);
+    assert_eq!(copies(&cluster), ["ser2", "ser3"], "the fixture keeps a copy until its stop");
 }

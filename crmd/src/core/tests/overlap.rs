@@ -40,7 +40,7 @@ fn set_score(cluster: &mut Cluster, node: u32, score: &str) -> String {
     cluster.next_calls()
 }
 
-fn ticket(granted: bool) -> Event {
+pub(super) fn ticket(granted: bool) -> Event {
     let text = format!("<tickets><ticket_state id='t' granted='{granted}'/></tickets>");
     Event::Tickets(Some(Arc::new(cib::parse(&text).unwrap())))
 }
@@ -261,12 +261,12 @@ fn an_urgent_stop_follows_a_migration_while_a_relative_hangs() {
 
 /// Returns a cluster in which `web` runs on a remote node or guest, and the start of a relative of
 /// its `carrier` hangs. The carrier and `c` are on ser2.
-fn with_busy_carrier(definition: &str, carrier: &str, node: &str) -> Cluster {
+fn with_busy_carrier(definition: &str, carrier: &str, node: &str, constraints: &str) -> Cluster {
     let resources = [definition, WEB, &primitive("c", &[]), &primitive("a", &[])];
     let homes = [(carrier, "ser2"), ("c", "ser2"), ("web", node), ("a", "ser1")];
     let mut cluster = Cluster::new(&resources[..3], &homes);
     cluster.constraints =
-        format!("<rsc_colocation id='x' rsc='a' with-rsc='{carrier}' score='1'/>");
+        format!("{constraints}<rsc_colocation id='x' rsc='a' with-rsc='{carrier}' score='1'/>");
     cluster.slow.push("start a");
     cluster.configure(&resources, &homes);
     assert_eq!(cluster.next_calls(), "start a on ser1");
@@ -275,7 +275,7 @@ fn with_busy_carrier(definition: &str, carrier: &str, node: &str) -> Cluster {
 
 #[test]
 fn a_lost_remote_node_is_reconnected_while_a_relative_of_its_connection_hangs() {
-    let mut cluster = with_busy_carrier(FAR, "far", "far");
+    let mut cluster = with_busy_carrier(FAR, "far", "far", "");
     cluster.lose("ser2");
     assert!(cluster.next_calls().starts_with("start far"));
     cluster.confirm_off("ser2");
@@ -284,7 +284,7 @@ fn a_lost_remote_node_is_reconnected_while_a_relative_of_its_connection_hangs() 
 
 #[test]
 fn a_guest_is_fenced_while_a_relative_of_its_container_hangs() {
-    let mut cluster = with_busy_carrier(GUEST, "vm", "inner");
+    let mut cluster = with_busy_carrier(GUEST, "vm", "inner", "");
     cluster.world.handle(Event::Fail { node: NodeId(2), resource: "vm".into() });
     cluster.clock_error_ms = 2_000;
     assert_eq!(cluster.next_calls(), "stop inner on ser2, stop vm on ser2");
@@ -295,7 +295,7 @@ fn a_guest_is_fenced_while_a_relative_of_its_container_hangs() {
 
 #[test]
 fn a_lost_guest_with_a_busy_container_delays_no_unrelated_failover() {
-    let mut cluster = with_busy_carrier(GUEST, "vm", "inner");
+    let mut cluster = with_busy_carrier(GUEST, "vm", "inner", "");
     cluster.lose("ser2");
     cluster.run(100);
     cluster.confirm_off("ser2");
@@ -351,5 +351,55 @@ fn a_new_agent_probes_before_it_starts() {
         cluster.configure(&[&primitive("a", &[]).replace("Dummy", "Other")], HOMES);
         assert!(!cluster.next_calls().contains("start"));
         assert_eq!(cluster.release(), "start a on ser1");
+    }
+}
+
+#[test]
+fn the_fencing_of_a_guest_stops_its_dependents_first_and_survives_a_new_plan() {
+    for slow in ["stop c", "stop inner"] {
+        let mut cluster =
+            with_busy_carrier(GUEST, "vm", "inner", "<rsc_order id='o' first='vm' then='c'/>");
+        cluster.slow.push(slow);
+        cluster.world.handle(Event::Fail { node: NodeId(2), resource: "vm".into() });
+        assert!(cluster.next_calls().contains(slow));
+        assert_eq!(replan(&mut cluster), "");
+        cluster.slow.pop();
+        assert_eq!(cluster.next_calls(), "stop vm on ser2", "{slow}");
+    }
+}
+
+#[test]
+fn maintenance_mode_withdraws_the_stop_of_a_failed_guest() {
+    let mut cluster = with_busy_carrier(GUEST, "vm", "inner", "");
+    cluster.queued.push("stop vm");
+    cluster.world.handle(Event::Fail { node: NodeId(2), resource: "vm".into() });
+    assert!(cluster.next_calls().contains("stop vm"));
+    cluster.properties = vec![("maintenance-mode", "true")];
+    cluster.configure(&[GUEST, WEB], &[]);
+    assert_eq!([cluster.next_calls(), cluster.release()], ["", ""]);
+    assert!(cluster.active.contains(&("ser2".to_owned(), "vm".to_owned())));
+}
+
+#[test]
+fn a_recheck_with_a_date_rule_aborts_the_transition() {
+    let rule = "<rsc_location id='l' rsc='a'><rule id='r' score='1'>\
+        <date_expression id='d' operation='gt' start='2001-01-01'/></rule></rsc_location>";
+    let mut cluster = cluster(rule, "", "nothing");
+    cluster.properties = vec![("cluster-recheck-interval", "10s")];
+    cluster.queued.push("start a");
+    enable(&mut cluster, "a");
+    cluster.run(11_000);
+    assert_eq!(cluster.next_calls(), "start a on ser1", "it was withdrawn");
+}
+
+#[test]
+fn a_new_agent_probes_each_instance_of_a_clone() {
+    let mut cluster = Cluster::new(&[&clone_of_a(&[])], &[]);
+    cluster.configure(&[&clone_of_a(&[]).replace("Dummy", "Other")], &[]);
+    cluster.run(2_000);
+    for node in ["ser1", "ser2", "ser3"] {
+        let calls =
+            cluster.sent.iter().filter_map(|one| one.strip_suffix(&format!(" a on {node}")));
+        assert_eq!(calls.collect::<Vec<_>>(), ["stop", "monitor", "start", "monitor"], "{node}");
     }
 }

@@ -136,7 +136,10 @@ impl Cluster {
     /// Makes ser1 a new DC, to which the executors report their running operations.
     pub(super) fn replace_dc(&mut self) {
         for operation in &self.running {
-            let record = pending_record(self.world.clock(), operation);
+            let mut record = pending_record(self.world.clock(), operation);
+            if self.queued.iter().any(|name| describe(operation).starts_with(name)) {
+                record.last_rc_change = model::WallTime(0);
+            }
             let node = self.id(&operation.node);
             self.world.histories.entry(node).or_default().push(record);
         }
@@ -242,7 +245,6 @@ impl Cluster {
 
     /// Ends the oldest operation that is not slow. Returns `false` if there is none.
     fn execute(&mut self) -> bool {
-        let describe = |one: &Operation| format!("{} {} on {}", one.action, one.resource, one.node);
         while !self.world.sent.is_empty() {
             let (node, command) = self.world.sent.remove(0);
             if let ExecutorCommand::Execute { operation, .. } = command {
@@ -338,4 +340,8 @@ impl Cluster {
         }
         self.report_links(router);
     }
+}
+
+fn describe(one: &Operation) -> String {
+    format!("{} {} on {}", one.action, one.resource, one.node)
 }

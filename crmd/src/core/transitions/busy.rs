@@ -42,6 +42,8 @@ pub(in crate::core) struct RemoteNode {
 pub(super) struct NodeRecovery {
     /// The stops that fence a guest, and the actions that reconnect a lost remote node.
     pub(super) actions: Vec<ActionId>,
+    /// The resources whose own operations delay such actions.
+    pub(super) after: Vec<String>,
     /// The nodes that the plan may fence only because it saw an intermediate state.
     pub(super) in_doubt: BTreeSet<NodeId>,
 }
@@ -166,6 +168,10 @@ impl Busy {
         self.in_progress = sets;
     }
 
+    pub(super) fn is_migrating(&self, resource: &str) -> bool {
+        self.migrating.contains(resource)
+    }
+
     pub(super) fn await_all(&mut self) {
         self.awaited = (0..self.sets).collect();
     }
@@ -240,7 +246,7 @@ impl Busy {
             }
         }
         let actions_of = |id: &String| planned.get(id.as_str()).into_iter().flatten().copied();
-        let mut recovery = NodeRecovery::default();
+        let (mut recovery, mut guest_stops) = (NodeRecovery::default(), Vec::new());
         for remote in &facts.remotes {
             let carriers = || remote.container.iter().chain([&remote.connection]);
             if carriers().all(|id| self.set_of(id).is_none()) {
@@ -257,6 +263,11 @@ impl Busy {
                     || (is_probe
                         && (remote.is_connected || action.base_id() == remote.container.as_deref()))
             };
+            if is_left_to_plan && (remote.is_lost || fenced.contains(&remote.node)) {
+                recovery
+                    .after
+                    .extend(carriers().filter(|id| self.operated.contains_key(*id)).cloned());
+            }
             if remote.container.is_none() {
                 if remote.is_connected && is_in_use {
                     recovery.in_doubt.insert(remote.node);
@@ -268,7 +279,14 @@ impl Busy {
             } else if fenced.contains(&remote.node) {
                 let stops =
                     actions().filter(|action| action.task == Task::Agent(AgentAction::Stop));
-                recovery.actions.extend(stops.map(|action| action.id));
+                guest_stops.extend(stops.map(|action| action.id));
+            }
+        }
+        // What must stop before a guest overtakes, too, unless it has an operation itself.
+        for id in self.with_preceding_stops(graph, guest_stops) {
+            match graph.actions[&id].base_id().filter(|id| self.operated.contains_key(*id)) {
+                Some(resource) => recovery.after.push(resource.to_owned()),
+                None => recovery.actions.push(id),
             }
         }
         recovery
@@ -298,6 +316,18 @@ impl Busy {
             (action.runs(&AgentAction::Stop) || action.runs(&AgentAction::Demote))
                 && action.base_id().is_some_and(|id| related.contains(id))
         });
+        self.with_preceding_stops(graph, stops.map(|action| action.id).collect())
+    }
+
+    /// Returns those of `stops` and of the actions before them that can safely overtake.
+    fn with_preceding_stops(
+        &self,
+        graph: &TransitionGraph,
+        stops: Vec<ActionId>,
+    ) -> BTreeSet<ActionId> {
+        if stops.is_empty() {
+            return BTreeSet::new();
+        }
         let may_overtake = |action: &GraphAction| {
             let id = action.base_id().unwrap_or_default();
             // The place of a migrating resource is known only afterwards.
@@ -305,7 +335,7 @@ impl Busy {
                 && self.set_of(id) == self.waiting_set_of(id)
                 && OperationKey::of_action(action).is_some_and(|key| !key.operation.may_activate())
         };
-        let mut urgent = graph.with_inputs(stops.map(|action| action.id).collect());
+        let mut urgent = graph.with_inputs(stops);
         urgent.retain(|id| graph.actions.get(id).is_some_and(may_overtake));
         urgent
     }

@@ -12,7 +12,7 @@
 //!    the controller never acts on the scheduler's view of an unfinished operation.
 //! 4. When a set of related resources has no operation left, another plan is made. Nothing has
 //!    changed, so this *continuation* aborts nothing. A set needs none if a transition that was not
-//!    aborted has done all its work. The periodic recheck is a continuation, too.
+//!    aborted has done all its work. A recheck without date rules is a continuation, too.
 //!
 //! The recovery of a node never waits: its fencing, the stop of a failed guest, and the new
 //! connection to a lost remote node. Neither does a stop for lost quorum or a lost ticket, because
@@ -53,7 +53,7 @@ pub(super) struct Transitions {
     busy: Busy,
     /// The operations that the last plan has left out.
     deferred: BTreeSet<OperationKey>,
-    /// The resources whose migration delays an urgent stop of the last plan.
+    /// The resources whose own operation delays an urgent action of the last plan.
     urgent_after: BTreeSet<String>,
     /// `true` if an operation that no plan knows has ended since the last plan was requested.
     has_stray_result: bool,
@@ -82,6 +82,11 @@ impl Transitions {
     /// Returns `true` if the last plan has left a resource to a later one.
     pub(super) fn is_awaited(&self, resource: &str) -> bool {
         self.busy.is_awaited(resource)
+    }
+
+    /// Returns `true` if a resource was migrating when the last plan was requested.
+    pub(super) fn was_migrating(&self, resource: &str) -> bool {
+        self.busy.is_migrating(base_id(resource))
     }
 
     /// Returns the runners of all transitions, oldest first.
@@ -224,8 +229,9 @@ impl Transitions {
         self.busy.add_remote_nodes(remotes, &graph);
         let recovery = self.busy.node_recovery(&graph, facts);
         terms.urgent = self.busy.urgent(&graph, urgent_stops);
-        terms.urgent.extend(recovery.actions);
+        terms.recovery.extend(recovery.actions);
         self.urgent_after = self.busy.migrations_before(&graph, urgent_stops);
+        self.urgent_after.extend(recovery.after);
         let urgent = terms.urgent.iter().filter_map(|id| graph.actions.get(id));
         terms.overtaking =
             urgent.filter(|one| self.busy.had_operation(one)).map(|one| one.id).collect();
@@ -266,16 +272,12 @@ impl Transitions {
         self.has_stray_result || self.needs_recheck || self.busy.has_free_set(running)
     }
 
-    /// Returns a resource whose migration has delayed an urgent stop, and is not among the
-    /// `occupants` any more.
-    pub(super) fn ended_migration<'a>(
-        &self,
-        occupants: impl Iterator<Item = Occupant<'a>>,
-    ) -> Option<&str> {
+    /// Returns a resource whose operation has delayed an urgent action, and that is not among the
+    /// `running` ones any more.
+    pub(super) fn ended_delay<'a>(&self, running: impl Iterator<Item = &'a str>) -> Option<&str> {
         self.urgent_after.first()?;
-        let migrating: BTreeSet<_> =
-            occupants.filter(|one| one.migration.is_some()).map(|one| one.resource).collect();
-        self.urgent_after.iter().map(String::as_str).find(|id| !migrating.contains(id))
+        let running: BTreeSet<_> = running.collect();
+        self.urgent_after.iter().map(String::as_str).find(|id| !running.contains(id))
     }
 
     /// Returns the operations that the last plan has left to a continuation.

@@ -22,8 +22,9 @@ pub(in crate::core) struct Terms {
     pub(in crate::core) number: u64,
     /// The relations in the configuration from which the plan was made.
     pub(in crate::core) relations: Relations,
-    /// The actions that recover a node, and the stops for lost quorum or a lost ticket with the
-    /// actions that they need.
+    /// The actions that recover a remote node or guest whose connection or container is busy.
+    pub(super) recovery: BTreeSet<ActionId>,
+    /// The stops for lost quorum or a lost ticket, and the actions that they need.
     pub(super) urgent: BTreeSet<ActionId>,
     /// The urgent actions whose resource had an operation on their node at the time of the plan.
     pub(super) overtaking: BTreeSet<ActionId>,
@@ -36,6 +37,7 @@ impl Terms {
             plan,
             number,
             relations,
+            recovery: BTreeSet::new(),
             urgent: BTreeSet::new(),
             overtaking: BTreeSet::new(),
             follow_ups: BTreeSet::new(),
@@ -48,7 +50,7 @@ impl Terms {
 
     /// Returns `true` if an action waits neither for related resources nor for `batch-limit`.
     pub(in crate::core) fn is_urgent(&self, action: &GraphAction) -> bool {
-        self.urgent.contains(&action.id)
+        self.urgent.contains(&action.id) || self.recovery.contains(&action.id)
     }
 
     /// Returns `true` if an action may repeat an operation of an earlier transition.
@@ -58,7 +60,8 @@ impl Terms {
 
     /// Returns `true` if an abort does not withdraw an action.
     pub(in crate::core) fn must_run(&self, action: &GraphAction) -> bool {
-        self.is_urgent(action) || (self.follow_ups.contains(&action.id) && !action.runs(&Stop))
+        self.urgent.contains(&action.id)
+            || (self.follow_ups.contains(&action.id) && !action.runs(&Stop))
     }
 }
 
