@@ -1,5 +1,7 @@
 //! Advances the transitions, and decides whether an action whose inputs are complete may begin.
 
+use std::collections::BTreeSet;
+
 use model::{AgentAction, NodeId, ResourceId};
 use pengine::status::Status;
 
@@ -11,7 +13,7 @@ use super::journal::JournalEvent;
 use super::left_running::base_id;
 use super::limits::Load;
 use super::planning::describe;
-use super::runner::{Progress, StartOutcome};
+use super::runner::{ActionState, Progress, StartOutcome};
 use super::scheduler_input::newest;
 use super::state::MemberState;
 use super::task::Task;
@@ -84,9 +86,18 @@ impl Controller {
             let status = &mut None;
             let is_probing = self.duty() == Duty::Dc && self.is_probing(&restarted);
             let left_promoted = self.left_promoted(runner);
+            let unsent =
+                runner.actions_in(ActionState::Waiting).take_while(|_| load.is_exhausted());
+            let unprobed: BTreeSet<_> = unsent
+                .filter_map(OperationKey::of_action)
+                .filter(OperationKey::is_probe)
+                .map(|key| key.node)
+                .collect();
             let awaits_probe = |action: &GraphAction| {
-                action.runs(&AgentAction::Promote)
-                    && action.base_id().is_some_and(|id| left_promoted.contains(id))
+                (action.runs(&AgentAction::Promote)
+                    && action.base_id().is_some_and(|id| left_promoted.contains(id)))
+                    || (action.task == Task::Shutdown
+                        && executing_node(action).is_some_and(|node| unprobed.contains(&node)))
             };
             runner.fire_all(|action| {
                 if is_held(self, action, out)

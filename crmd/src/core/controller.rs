@@ -19,8 +19,8 @@ use super::in_flight::Operations;
 use super::interface::{Duty, Effect, Event, Identity, Now, RequiredEntry};
 use super::journal::{CONFIGURATION_CHANGED, JournalEntry, JournalEvent};
 use super::state::{
-    Configuration, Fencings, LockHolders, Mandate, Members, NodeAttributes, Planning, Quarantines,
-    Records, Remotes, Reunion, SHUTDOWN, StatusSection, Urgency,
+    Configuration, Fencings, LockHolders, Mandate, Members, Migrations, NodeAttributes, Planning,
+    Quarantines, Records, Remotes, Reunion, SHUTDOWN, StatusSection, Urgency,
 };
 use super::status::{StatusChange, StatusUpdate};
 use super::transitions::Transitions;
@@ -60,8 +60,8 @@ pub struct Controller {
     pub(super) members: Members,
     pub(super) planning: Planning,
     pub(super) transitions: Transitions,
-    /// The histories to delete when the migration of their resource has ended, each with the name
-    /// of the request.
+    pub(super) migrations: Migrations,
+    /// The histories to delete when they can be probed again, each with the name of the request.
     pub(super) postponed_cleanups: BTreeMap<(NodeId, ResourceId), &'static str>,
     pub(super) in_flight: Operations,
     pub(super) fencings: Fencings,
@@ -101,6 +101,7 @@ impl Controller {
             members: Members::default(),
             planning: Planning::default(),
             transitions: Transitions::default(),
+            migrations: Migrations::default(),
             postponed_cleanups: BTreeMap::new(),
             in_flight: Operations::default(),
             fencings: Fencings::default(),
@@ -132,6 +133,7 @@ impl Controller {
                 self.take_over(now, duty, generation, term, out);
             }
             Event::StepDown => self.step_down(),
+            Event::ShutdownLocks { node, update } => self.inherit_locks(now, node, &update, out),
             Event::Status(update) => self.apply_status_update(now, &update, out),
             Event::SnapshotWanted { node } => {
                 if self.duty() != Duty::Member {

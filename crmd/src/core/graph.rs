@@ -90,6 +90,10 @@ impl GraphAction {
         self.kind == ActionKind::Resource && matches!(&self.task, Task::Agent(own) if own == action)
     }
 
+    pub fn is_probe(&self) -> bool {
+        self.runs(&AgentAction::Monitor) && self.interval_ms() == 0
+    }
+
     /// Returns `true` for the fencing of a node or a guest, but not for an unfencing.
     pub fn is_fencing(&self) -> bool {
         self.task == Task::Fence && self.meta("stonith_action") != Some("on")

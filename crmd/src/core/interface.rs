@@ -121,6 +121,8 @@ pub enum Event {
     StepDown,
     /// The DC sent an update of the status section.
     Status(StatusUpdate),
+    /// A member that was asked to join sent the shutdown locks in its copy of the status section.
+    ShutdownLocks { node: NodeId, update: StatusUpdate },
     /// A member missed a status update and requests the whole status section.
     SnapshotWanted { node: NodeId },
     /// A node's executor sent a report.

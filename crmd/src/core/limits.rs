@@ -40,9 +40,14 @@ impl Load {
             let count = self.migrations.get(node).copied().unwrap_or(0);
             self.migration_limit.is_some_and(|limit| count >= limit)
         };
-        self.free != Some(0)
+        !self.is_exhausted()
             && new_migration(action)
                 .is_none_or(|(source, target)| !is_full(source) && !is_full(target))
+    }
+
+    /// Returns `true` if `batch-limit` allows no further operation.
+    pub(super) fn is_exhausted(&self) -> bool {
+        self.free == Some(0)
     }
 
     /// Counts an operation that has begun.

@@ -14,7 +14,7 @@ use super::controller::Controller;
 use super::entry::{NodeRecord, RecordState, Watchdog};
 use super::interface::{Duty, Effect, Now};
 use super::journal::JournalEvent;
-use super::state::{Fencings, MemberState, Quarantines, Reunion, SHUTDOWN, Urgency};
+use super::state::{Fencings, MemberState, Migrations, Quarantines, Reunion, SHUTDOWN, Urgency};
 use super::status::{self, Presence, StatusChange};
 use super::transitions::Transitions;
 
@@ -73,6 +73,7 @@ impl Controller {
         self.mandate.end();
         self.planning.stop();
         self.transitions = Transitions::default();
+        self.migrations = Migrations::default();
         self.in_flight.clear();
         self.fencings = Fencings::default();
         self.quarantines = Quarantines::default();
@@ -338,10 +339,11 @@ impl Controller {
         let decides = self.decides();
         let Some(member) = self.members.get_mut(node).filter(|_| decides) else { return };
         member.note_join_sent(now.monotonic);
+        // The member responds with its shutdown locks, which the snapshot may lack.
+        self.send_join(node, out);
         if node != self.identity.me && !self.remotes.contains(node) {
             self.send_snapshot(node, out);
         }
-        self.send_join(node, out);
     }
 
     /// Handles a member whose executor obeys another DC with a higher Raft term. The member counts
@@ -448,9 +450,10 @@ impl Controller {
         let was_active =
             self.records.get(node).is_some_and(|one| one.may_run() && one.boot == boot);
         let is_blank = records.is_empty();
-        if was_active && is_blank {
+        if is_blank && self.records.get(node).is_some_and(NodeRecord::may_run) {
             self.fail_migrations_from(now, node, out);
         }
+        self.migrations.note_history(node);
         let name = self.name(node);
         let before = self.history_of(node);
         let failures = self.uncounted_failures(node, boot, &records);

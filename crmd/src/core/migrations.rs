@@ -11,12 +11,14 @@ use cib::Element;
 use model::{AgentAction, NodeId, ResourceId};
 
 use super::controller::Controller;
+use super::entry::RecordState;
 use super::graph::{ActionId, TransitionGraph};
 use super::history::{call_id, is_pending};
 use super::in_flight::{OperationKey, executing_node};
 use super::interface::{Effect, Now};
 use super::journal::base_id;
 use super::scheduler_input::{is_active, may_be_active};
+use super::shutdown_locks::is_locked;
 use super::state::Urgency;
 use super::status::is_last_failure;
 use super::transitions::Occupant;
@@ -57,12 +59,82 @@ impl Controller {
         Some(target)
     }
 
+    fn is_related_to_lost_ticket(&self, resource: &ResourceId) -> bool {
+        let losses = self.ticket_losses();
+        let related = self.config.relations().set_of(base_id(resource.as_str()));
+        related.iter().any(|id| losses.stopped.contains(id) || losses.demoted.contains(id))
+    }
+
     fn responds(&self, name: &str) -> bool {
         self.member_named(name).is_some_and(|node| self.members.is_responsive(node))
     }
 
+    /// Makes the status section show all targets of unfinished migrations to the next plan.
+    pub(super) fn reveal_targets(&mut self, now: Now, out: &mut Vec<Effect>) {
+        if self.planning.change().is_some() || self.transitions.needs_recheck() {
+            for source in self.hidden_nodes() {
+                self.fail_known_targets(now, source, out);
+            }
+        }
+        self.probe_returned_targets(now, out);
+        if self.migrations.take_doubt() {
+            self.probe_possible_targets(now, out);
+        }
+    }
+
+    /// Returns `true` if a resource may still arrive from a node whose history plans do not see.
+    pub(super) fn expects_arrival(&self) -> bool {
+        let hidden = self.hidden_nodes();
+        self.section.pending_by_node().any(|(node, one)| {
+            hidden.contains(&node) && self.migration_target(node, &one.resource).is_some()
+        })
+    }
+
+    /// Returns the resources for which the configuration may allow a live migration.
+    fn migratable(&self) -> Vec<String> {
+        self.config.document().map(|all| pengine::relations::migratable(all)).unwrap_or_default()
+    }
+
+    /// Lets the next plan probe each migratable resource that no history shows as active. The copy of
+    /// the status section that a new DC begins with may be outdated or empty.
+    fn probe_possible_targets(&mut self, now: Now, out: &mut Vec<Effect>) {
+        let members = self.view.members.keys().copied();
+        let members: Vec<_> = members.filter(|node| self.members.is_responsive(*node)).collect();
+        for resource in self.migratable().into_iter().map(ResourceId::from) {
+            let mut nodes = members.iter().chain(self.nodelist.keys());
+            if self.remotes.any_id(resource.as_str()).is_some()
+                || nodes.any(|node| self.needs_stop(*node, &resource))
+            {
+                continue;
+            }
+            for node in members.iter().copied() {
+                // Such a failure keeps the resource from the node, and must not be forgotten.
+                let bans = |failure: &Element| {
+                    failure.get("operation") == Some("start")
+                        || !matches!(failure.get("rc-code"), Some("0" | "1" | "7"))
+                };
+                if self.resource_history(node, &resource).is_some_and(|all| !is_locked(all))
+                    && !self.last_failure(node, &resource).is_some_and(bans)
+                {
+                    self.forget_history(now, node, &resource, "plan", out);
+                }
+            }
+        }
+    }
+
+    /// Returns `true` if the history on a node shows a resource as active or failed.
+    fn needs_stop(&self, node: NodeId, resource: &ResourceId) -> bool {
+        self.resource_history(node, resource).is_some_and(|history| {
+            let is_open = |failure: &Element| {
+                failure.get("operation") == Some(AgentAction::ReportedFailure.name())
+                    && history.children().all(|one| call_id(one) <= call_id(failure))
+            };
+            may_be_active(history) || self.last_failure(node, resource).is_some_and(is_open)
+        })
+    }
+
     /// Lets the next plan probe both ends of each abandoned migration whose target is back.
-    pub(super) fn probe_returned_targets(&mut self, now: Now, out: &mut Vec<Effect>) {
+    fn probe_returned_targets(&mut self, now: Now, out: &mut Vec<Effect>) {
         let has_returned = |entry: &Element| {
             is_early_stop(entry)
                 && entry.get("rc-code") == Some("0")
@@ -106,13 +178,15 @@ impl Controller {
         sources.any(|source| self.migration_target(*source, resource) == Some(node))
     }
 
-    /// Returns the migrations whose source is lost or silent. They go on until it is fenced.
+    /// Returns the migrations whose source is lost or silent. They go on until it is fenced, but a
+    /// lost ticket cannot wait for that.
     pub(super) fn lost_migrations(&self) -> impl Iterator<Item = Occupant<'_>> {
         let can_fence = self.config.options().fencing && self.view.quorate;
         let pending = self.section.pending_by_node().take_while(move |_| can_fence);
         pending
             .filter(|(_, one)| one.action == AgentAction::MigrateTo.name())
             .filter(|(node, _)| !self.members.is_responsive(*node) && !self.is_cut_off(*node))
+            .filter(|(_, one)| !self.is_related_to_lost_ticket(&one.resource))
             .filter_map(|(node, one)| {
                 let migration = Some(self.departure(node, &one.resource)?);
                 let resource = base_id(one.resource.as_str());
@@ -123,6 +197,18 @@ impl Controller {
     /// Records a failure on the target of each unfinished migration from `source`, so that the next
     /// plan stops the resource there. Call this before the source's history ceases to count.
     pub(super) fn fail_migrations_from(&mut self, now: Now, source: NodeId, out: &mut Vec<Effect>) {
+        let has_left = self.records.get(source).is_none_or(|one| one.state == RecordState::Clean);
+        if !has_left && self.migrations.note_loss(source) && !self.migratable().is_empty() {
+            self.want_plan(
+                now,
+                Urgency::Now,
+                format!("the operations of {} are unknown", self.name(source)),
+            );
+        }
+        self.fail_known_targets(now, source, out);
+    }
+
+    fn fail_known_targets(&mut self, now: Now, source: NodeId, out: &mut Vec<Effect>) {
         let departs = |history: &&Element| history.children().any(|entry| ends(entry).is_some());
         let resources = self.histories_on(source).filter(departs).filter_map(Element::id);
         for resource in resources.map(ResourceId::from).collect::<Vec<_>>() {
@@ -160,15 +246,10 @@ impl Controller {
         for (source, resource) in &planned {
             let Some(departure) = self.departure_entry(*source, resource) else { continue };
             let Some(target) = self.migration_target(*source, resource) else { continue };
-            let is_known = self.resource_history(target, resource).is_none_or(|history| {
-                let is_newest =
-                    |entry: &Element| history.children().all(|one| call_id(one) <= call_id(entry));
-                may_be_active(history)
-                    || self.last_failure(target, resource).is_some_and(is_newest)
-                    || history
-                        .children()
-                        .any(|one| self.own_transition(one) > self.own_transition(departure))
-            });
+            let is_known = self.needs_stop(target, resource)
+                || departure
+                    .get("transition-key")
+                    .is_some_and(|key| self.migrations.is_settled(resource, key));
             // The plan's actions on a migrating resource are left out anyway.
             if !is_known
                 && !self.transitions.was_migrating(resource.as_str())
@@ -182,10 +263,16 @@ impl Controller {
         }
     }
 
-    /// Returns the transition of a history entry, if this controller has requested its operation.
-    fn own_transition(&self, entry: &Element) -> Option<u64> {
-        let key = entry.get("transition-key")?.strip_suffix(self.identity.uuid.as_str())?;
-        key.split(':').nth(1)?.parse().ok()
+    /// Records a stop that this DC has requested, if it follows a migration to `node`.
+    pub(super) fn note_stop_on_target(&mut self, node: NodeId, resource: &ResourceId) {
+        let mut sources = self.view.members.keys();
+        let source = sources.find(|source| self.migration_target(**source, resource) == Some(node));
+        let departure = source.and_then(|source| self.departure_entry(*source, resource));
+        if let Some(key) =
+            departure.filter(|one| !is_pending(one)).and_then(|one| one.get("transition-key"))
+        {
+            self.migrations.settle(resource.clone(), key.to_owned());
+        }
     }
 
     fn fail_on_target(
@@ -217,17 +304,12 @@ impl Controller {
         let fencings: BTreeMap<_, _> = fencings
             .filter_map(|one| Some((self.name(executing_node(one)?).to_string(), one.id)))
             .collect();
-        let losses = self.ticket_losses();
-        let is_urgent = |resource: &ResourceId| {
-            let related = self.config.relations().set_of(base_id(resource.as_str()));
-            related.iter().any(|id| losses.stopped.contains(id) || losses.demoted.contains(id))
-        };
         for (key, on_source) in &stops {
             let target = self.migration_target(key.node, &key.resource);
             let fencing = self
                 .departure(key.node, &key.resource)
                 .and_then(|(_, name)| fencings.get(name))
-                .filter(|_| !is_urgent(&key.resource));
+                .filter(|_| !self.is_related_to_lost_ticket(&key.resource));
             let on_target =
                 fencing.or_else(|| stops.get(&OperationKey { node: target?, ..key.clone() }));
             if let Some(on_target) = on_target
@@ -248,26 +330,10 @@ impl Controller {
             .keys()
             .chain(self.nodelist.keys())
             .any(|node| self.is_migrating(*node, resource))
-            && (!self.planning.is_idle()
+            && (self.expects_arrival()
+                || !self.planning.is_idle()
                 || self.transitions.is_awaited(id)
                 || self.occupants(now).any(|one| one.resource == id))
-    }
-
-    /// Deletes the histories whose cleanup has waited for a migration or for their node.
-    pub(super) fn resume_cleanups(&mut self, now: Now, out: &mut Vec<Effect>) {
-        if self.members.unanswered().next().is_some() {
-            return;
-        }
-        for ((node, resource), by) in std::mem::take(&mut self.postponed_cleanups) {
-            if !self.members.is_responsive(node) {
-                self.postponed_cleanups.insert((node, resource), by);
-            } else if !self.carries_remote_node(node, &resource)
-                && self.forget_history(now, node, &resource, by, out)
-            {
-                self.planning.discard_pending_plan();
-                self.want_plan(now, Urgency::Soon, format!("{by} of {resource}"));
-            }
-        }
     }
 }
 

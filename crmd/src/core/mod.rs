@@ -17,7 +17,8 @@
 mod arbitrators;
 pub mod attributes;
 mod carrying;
-pub mod controller;
+pub mod cleanups;
+mod controller;
 pub mod entry;
 mod failures;
 mod fencing;
@@ -30,6 +31,7 @@ mod leaving;
 mod left_running;
 mod limits;
 pub mod link;
+mod lock_transfer;
 mod members;
 mod migrations;
 mod occupancy;

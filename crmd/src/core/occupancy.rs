@@ -55,12 +55,17 @@ impl Controller {
         running.chain(due).chain(self.lost_migrations())
     }
 
+    /// Returns the resources that a new plan would have to leave alone.
+    pub(super) fn busy(&self, now: Now) -> Busy {
+        let occupants: Vec<_> = self.occupants(now).collect();
+        Busy::new(self.config.relations(), &occupants, |name| self.member_named(name))
+    }
+
     /// Divides the resources between the transitions in progress and the next plan.
     pub(super) fn hand_over(&mut self, now: Now) {
         self.in_flight.retain(|_, one| !one.is_held());
         self.fencings.unbind();
-        let occupants: Vec<_> = self.occupants(now).collect();
-        let busy = Busy::new(self.config.relations(), &occupants, |name| self.member_named(name));
+        let busy = self.busy(now);
         let running: BTreeSet<_> =
             self.running_operations(now).filter_map(|(_, one)| one.action).collect();
         self.transitions.hand_over(busy, &running, self.identity.me);
@@ -75,7 +80,9 @@ impl Controller {
         let source_stops = self.source_stops(graph);
         let overlaps = self.transitions.has_busy_resources() || !source_stops.is_empty();
         let remotes = if overlaps { self.remote_nodes_with_resources() } else { Vec::new() };
-        PlanFacts { remotes, urgent_stops: self.urgent_stops(graph), source_stops }
+        let (urgent_probes, urgent_stops) =
+            self.urgent_actions(graph).into_iter().partition(|id| graph.actions[id].is_probe());
+        PlanFacts { remotes, urgent_stops, urgent_probes, source_stops }
     }
 
     fn remote_nodes_with_resources(&self) -> Vec<RemoteNode> {
@@ -98,8 +105,8 @@ impl Controller {
             .collect()
     }
 
-    /// Returns the stops and demotions in a plan that lost quorum or a lost ticket calls for.
-    fn urgent_stops(&self, graph: &TransitionGraph) -> Vec<ActionId> {
+    /// Returns the stops, demotions and probes in a plan that lost quorum or a lost ticket calls for.
+    fn urgent_actions(&self, graph: &TransitionGraph) -> Vec<ActionId> {
         let policy = self.config.options().no_quorum_policy.as_str();
         let lacks_quorum = !self.view.quorate && !matches!(policy, "ignore" | "freeze");
         let losses = self.ticket_losses();
@@ -107,7 +114,8 @@ impl Controller {
             let id = action.base_id().unwrap_or_default();
             let must_stop = lacks_quorum || losses.stopped.contains(id);
             (action.runs(&AgentAction::Stop) && must_stop)
-                || (action.runs(&AgentAction::Demote) && (must_stop || losses.demoted.contains(id)))
+                || ((action.is_probe() || action.runs(&AgentAction::Demote))
+                    && (must_stop || losses.demoted.contains(id)))
         };
         graph.actions.values().filter(is_urgent).map(|action| action.id).collect()
     }

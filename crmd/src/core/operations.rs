@@ -55,11 +55,11 @@ impl Controller {
         }
         let operation = Operation {
             resource: key.resource.clone(),
-            agent: AgentSpec {
+            agent: self.former_agent(&key).unwrap_or_else(|| AgentSpec {
                 class: resource.class.clone(),
                 provider: resource.provider.clone(),
                 kind: resource.kind.clone(),
-            },
+            }),
             action: key.operation.action.clone(),
             interval_ms: key.operation.interval_ms,
             timeout_ms: timeout_ms(action, &key),
@@ -78,6 +78,18 @@ impl Controller {
             self.send(now, key.node, &mut under_way, out);
         }
         self.in_flight.insert(key, under_way);
+    }
+
+    /// Returns the agent that has started a resource, if the operation is a part of ending it. The
+    /// configuration may name another agent by now.
+    fn former_agent(&self, key: &OperationKey) -> Option<AgentSpec> {
+        let ends = matches!(
+            key.operation.action,
+            AgentAction::Stop | AgentAction::Demote | AgentAction::Notify
+        );
+        let history = self.resource_history(key.node, &key.resource).filter(|_| ends)?;
+        let get = |name| history.get(name).map(str::to_owned);
+        Some(AgentSpec { class: get("class")?, provider: get("provider"), kind: get("type")? })
     }
 
     fn request_cancellation(

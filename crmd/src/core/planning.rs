@@ -114,7 +114,7 @@ impl Controller {
         if !self.may_plan(now.monotonic) {
             return;
         }
-        self.probe_returned_targets(now, out);
+        self.reveal_targets(now, out);
         let Some(document) = self.planning_document() else { return };
         if self.transitions.awaits_continuation() {
             self.planning.note_left_over();
@@ -261,7 +261,11 @@ impl Controller {
             // Expiry times are whole seconds, so add a margin to be sure that they have passed.
             u64::try_from(until).unwrap_or(0).max(500) + 500
         });
-        let wait = interval.into_iter().chain(recheck_by).min();
+        // The stop on a target is repeated at growing intervals, because it may precede the arrival.
+        let repeat = self
+            .expects_arrival()
+            .then(|| (now.monotonic.since(self.mandate.since()) / 2).max(1_000));
+        let wait = interval.into_iter().chain(recheck_by).chain(repeat).min();
         wait.map(|ms| now.monotonic + ms)
     }
 }

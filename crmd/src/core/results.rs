@@ -106,6 +106,21 @@ impl Controller {
         if under_way.is_none() && !is_cancelled && self.is_recorded(node, record) {
             return; // told again
         }
+        let was_deleted = self
+            .resource_history(node, &record.resource)
+            .is_none_or(|all| all.children().all(history::is_pending));
+        if was_deleted
+            && under_way.is_none()
+            && record.interval_ms > 0
+            && !is_cancelled
+            && !record.is_unexpected()
+        {
+            return; // the deletion of the history has ended this monitor since
+        }
+        if key.is(&AgentAction::Stop) && under_way.as_ref().is_some_and(|one| one.action.is_some())
+        {
+            self.note_stop_on_target(node, &record.resource);
+        }
         if record.name().cancels_recurring() {
             self.end_recurring(node, &record.resource);
         }

@@ -98,31 +98,13 @@ impl Controller {
             status::apply(section, &StatusChange::ForgetHistory { node });
             status::apply(section, &StatusChange::Node { node, name, presence });
         }
-        let options = self.config.options();
-        let stops_resources = match options.no_quorum_policy.as_str() {
-            "ignore" => false,
-            "freeze" => self.has_lost_ticket(),
-            "fence" | "suicide" => !(options.fencing && self.had_quorum),
-            _ => true,
-        };
-        // Hide the histories of absent nodes if resources here must stop, because quorum or a ticket
-        // is lost. Otherwise such a stop could wait for a stop on a node that can be neither reached
-        // nor fenced. A coordinator starts nothing, and other starts still wait for the fencing.
-        let is_coordinator = self.duty() == Duty::Coordinator;
-        let lacks_quorum = is_coordinator && !self.view.quorate && stops_resources;
-        self.show_absent_remotes(&mut section, lacks_quorum);
+        self.show_absent_remotes(&mut section, self.stops_for_quorum());
         self.show_removed_guests(&mut section);
         self.show_forgotten_remotes(&mut section);
         self.undo_broken_moves(&mut section);
         self.hide_monitors_of_failed_links(&mut section);
-        let awaits_fencing =
-            |node: NodeId| (is_coordinator && self.view.quorate) || self.fencings.is_awaited(node);
-        for node in self.nodelist.keys().copied() {
-            let is_known =
-                !self.view.members.contains_key(&node) && self.history_of(node).is_some();
-            if is_known && (lacks_quorum || (awaits_fencing(node) && self.has_lost_ticket())) {
-                status::apply(Arc::make_mut(&mut section), &StatusChange::ForgetHistory { node });
-            }
+        for node in self.hidden_nodes() {
+            status::apply(Arc::make_mut(&mut section), &StatusChange::ForgetHistory { node });
         }
         for (node, resource) in self.second_copies() {
             if self.is_active_elsewhere(node, resource) {
@@ -131,6 +113,38 @@ impl Controller {
             }
         }
         section
+    }
+
+    /// Returns `true` if this partition must stop resources because it has no quorum.
+    fn stops_for_quorum(&self) -> bool {
+        let options = self.config.options();
+        let stops_resources = match options.no_quorum_policy.as_str() {
+            "ignore" => false,
+            "freeze" => self.has_lost_ticket(),
+            "fence" | "suicide" => !(options.fencing && self.had_quorum),
+            _ => true,
+        };
+        self.duty() == Duty::Coordinator && !self.view.quorate && stops_resources
+    }
+
+    /// Returns the absent nodes whose histories the scheduler does not see, because quorum or a ticket
+    /// is lost. A stop here could otherwise wait for a stop on a node that can be neither reached nor
+    /// fenced. A coordinator starts nothing, and other starts still wait for the fencing.
+    pub(super) fn hidden_nodes(&self) -> Vec<NodeId> {
+        let awaits_fencing = |node: NodeId| {
+            (self.duty() == Duty::Coordinator && self.view.quorate)
+                || self.fencings.is_awaited(node)
+        };
+        self.nodelist
+            .keys()
+            .copied()
+            .filter(|node| {
+                !self.view.members.contains_key(node) && self.history_of(*node).is_some()
+            })
+            .filter(|node| {
+                self.stops_for_quorum() || (awaits_fencing(*node) && self.has_lost_ticket())
+            })
+            .collect()
     }
 
     /// Returns `true` if a member was fenced by a device that leaves it running, such as a storage

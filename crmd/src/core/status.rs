@@ -239,7 +239,7 @@ fn find_node(status: &mut Element, node: NodeId) -> Option<&mut Element> {
 }
 
 /// Returns a mutable reference to a node's `<node_state>` element, creating it if necessary.
-fn node_state(status: &mut Element, node: NodeId) -> &mut Element {
+pub(super) fn node_state(status: &mut Element, node: NodeId) -> &mut Element {
     let id = node.to_string();
     if status.children().all(|child| !is_state_of(child, &id)) {
         let before = |child: &Element| child.id().and_then(|id| id.parse().ok()) < Some(node.0);
@@ -313,7 +313,7 @@ fn set_history(state: &mut Element, boot: BootId, executor: ExecutorId, records:
 }
 
 /// Adds an `<lrm>` element with these histories, which are sorted by ID.
-fn insert_histories(state: &mut Element, histories: impl IntoIterator<Item = Element>) {
+pub(super) fn insert_histories(state: &mut Element, histories: impl IntoIterator<Item = Element>) {
     let mut resources = Element::new("lrm_resources");
     histories.into_iter().for_each(|history| resources.push(history));
     let lrm = Element::new("lrm").with("id", state.id().unwrap_or_default()).with_child(resources);

@@ -124,6 +124,9 @@ impl NodeCore {
                     // A DC treats a lease as forgotten if no member that has joined knows it.
                     self.send_leases(now, from, out);
                     self.send_links(now, from, out);
+                    if let Some(locks) = self.controller.shutdown_locks() {
+                        self.send(from, PeerMessage::Status(Arc::new(locks)), out);
+                    }
                 }
                 self.handle_executor_command(from, command, out);
             }
@@ -147,8 +150,13 @@ impl NodeCore {
                 self.notify_controller(now, controller::Event::Reconnected { node: from });
             }
             PeerMessage::Status(update) => {
-                if self.dc() == Some(from) {
-                    let update = Arc::unwrap_or_clone(update);
+                let update = Arc::unwrap_or_clone(update);
+                if update.has_only_locks() {
+                    self.notify_controller(
+                        now,
+                        controller::Event::ShutdownLocks { node: from, update },
+                    );
+                } else if self.dc() == Some(from) {
                     self.notify_controller(now, controller::Event::Status(update));
                 }
             }

@@ -76,6 +76,25 @@ pub fn constrained_by(document: &Element, constraints: &[&Element]) -> BTreeSet<
     places.flat_map(|place| history_ids(document, links.outermost[place])).collect()
 }
 
+/// Returns the history IDs of the resources for which `allow-migrate` may be true. A setting in the
+/// defaults or in a template counts for all resources but clones and bundles.
+pub fn migratable(document: &Element) -> Vec<String> {
+    let Some(configuration) = document.child("configuration") else { return Vec::new() };
+    let allows = |part: &Element| values(part.descendants(), "allow-migrate").any(model::is_true);
+    let resources = configuration.child("resources").filter(|_| allows(configuration));
+    let all = || resources.into_iter().flat_map(Element::children);
+    let templates = all().filter(|one| one.name() == "template");
+    let is_general = templates.chain(configuration.child("rsc_defaults")).any(allows);
+    let refers = |top: &Element| top.descendants().any(|one| one.get("id-ref").is_some());
+    all()
+        .filter(|top| {
+            matches!(top.name(), "primitive" | "group")
+                && (is_general || allows(top) || refers(top))
+        })
+        .flat_map(|top| history_ids(document, top))
+        .collect()
+}
+
 fn history_ids(document: &Element, top: &Element) -> Vec<String> {
     let resources = document.at(&["configuration", "resources"]);
     resources.map(|all| ids_within(all, top)).unwrap_or_default()

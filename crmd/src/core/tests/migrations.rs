@@ -286,3 +286,33 @@ fn a_new_dc_withdraws_the_queued_stop_on_the_source() {
     assert_eq!([cluster.next_calls(), cluster.release()], ["", ""]);
     assert_eq!(copies(&cluster), ["ser2", "ser3"], "the fixture keeps a copy until its stop");
 }
+
+#[test]
+fn a_dc_that_never_saw_the_migration_finds_the_machine_after_the_fencing() {
+    let mut cluster = migrating(0);
+    cluster.lose("ser2");
+    prefer(&mut cluster, "ser1");
+    cluster.forget_status();
+    cluster.replace_dc();
+    assert_eq!(cluster.release(), "");
+    cluster.active.insert(("ser3".to_owned(), "vm".to_owned()));
+    cluster.confirm_off("ser2");
+    assert_eq!(
+        cluster.next_calls(),
+        "migrate_to vm on ser3, migrate_from vm on ser1, stop vm on ser3"
+    );
+}
+
+#[test]
+fn a_target_without_quorum_stops_a_machine_that_arrives_late() {
+    let mut cluster = migrating(0);
+    cluster.lose("ser2");
+    cluster.world.set_view(&[1, 3], false);
+    let (generation, term) = (Generation(1), Term(2));
+    cluster.world.handle(Event::TakeOver { duty: Duty::Coordinator, generation, term });
+    cluster.run(60_000);
+    assert!((1..15).contains(&cluster.sent_like("stop vm on ser3").len()), "{:?}", cluster.sent);
+    cluster.active.insert(("ser3".to_owned(), "vm".to_owned()));
+    cluster.run(31_000);
+    assert_eq!(copies(&cluster), ["ser2"]);
+}

@@ -6,7 +6,7 @@ use model::{Generation, NodeId, Term};
 
 use super::remote_cluster::{Cluster, FAR, GUEST, WEB, meta_attributes, primitive};
 use crate::core::attributes::Changed;
-use crate::core::interface::{Cleanup, Duty, Event};
+use crate::core::interface::{Cleanup, Duty, Effect, Event};
 use crate::core::waiting::Waiting;
 
 const HOMES: &[(&str, &str)] = &[("a", "ser1"), ("b", "ser1"), ("c", "ser1")];
@@ -295,15 +295,20 @@ fn a_guest_is_fenced_while_a_relative_of_its_container_hangs() {
 
 #[test]
 fn a_lost_guest_with_a_busy_container_delays_no_unrelated_failover() {
-    let mut cluster = with_busy_carrier(GUEST, "vm", "inner", "");
-    cluster.lose("ser2");
-    cluster.run(100);
-    cluster.confirm_off("ser2");
-    let calls = cluster.next_calls();
-    assert!(calls.contains("start c") && !calls.contains("vm"), "{calls}");
-    cluster.active.retain(|(node, _)| node != "inner");
-    cluster.world.histories.remove(&cluster.id("inner"));
-    assert!(cluster.release().ends_with("start web on inner"));
+    for has_new_dc in [false, true] {
+        let mut cluster = with_busy_carrier(GUEST, "vm", "inner", "");
+        cluster.lose("ser2");
+        if has_new_dc {
+            cluster.replace_dc();
+        }
+        cluster.run(100);
+        cluster.confirm_off("ser2");
+        let calls = cluster.next_calls();
+        assert!(calls.contains("start c") && !calls.contains("vm"), "{calls}");
+        cluster.active.retain(|(node, _)| node != "inner");
+        cluster.world.histories.remove(&cluster.id("inner"));
+        assert!(cluster.release().ends_with("start web on inner"));
+    }
 }
 
 #[test]
@@ -402,4 +407,61 @@ fn a_new_agent_probes_each_instance_of_a_clone() {
             cluster.sent.iter().filter_map(|one| one.strip_suffix(&format!(" a on {node}")));
         assert_eq!(calls.collect::<Vec<_>>(), ["stop", "monitor", "start", "monitor"], "{node}");
     }
+}
+
+#[test]
+fn the_former_agent_stops_a_resource() {
+    let mut cluster = cluster("", "a", "monitor a");
+    cluster.configure(&[&primitive("a", &[]).replace("Dummy", "Other")], HOMES);
+    assert_eq!(cluster.next_calls(), "stop a on ser1");
+    let stop = cluster.world.histories[&NodeId(1)].iter().find(|one| one.key() == "a_stop_0");
+    assert_eq!(stop.unwrap().agent.kind, "Dummy");
+}
+
+#[test]
+fn a_refresh_keeps_an_active_resource_monitored_until_it_can_be_probed() {
+    let mut cluster = cluster(ORDER, "a", "start b");
+    enable(&mut cluster, "ab");
+    cluster.world.handle(Event::Cleanup(Cleanup::default()));
+    cluster.next_calls();
+    assert!(cluster.world.entry("a_monitor_10000").is_some());
+    cluster.slow.clear();
+    cluster.run(1_000);
+    assert_eq!(cluster.sent_like("monitor a on ser1").len(), 2, "the probe and the new monitor");
+}
+
+#[test]
+fn a_resource_without_history_and_ticket_is_found_and_stopped_while_a_relative_hangs() {
+    let constraints = "<rsc_colocation id='ba' rsc='b' with-rsc='a' score='1'/>\
+                       <rsc_ticket id='at' rsc='a' ticket='t' loss-policy='stop'/>";
+    let mut cluster = cluster(constraints, "", "start b");
+    cluster.world.handle(ticket(true));
+    enable(&mut cluster, "ab");
+    cluster.world.histories.get_mut(&NodeId(1)).unwrap().retain(|one| one.resource.as_str() != "a");
+    cluster.replace_dc();
+    cluster.world.handle(ticket(false));
+    assert_eq!(cluster.next_calls(), "stop a on ser1");
+}
+
+#[test]
+fn a_result_that_crosses_a_refresh_does_not_restore_its_monitor() {
+    let mut cluster = cluster("", "a", "nothing");
+    let mut records = cluster.world.histories[&NodeId(1)].iter();
+    let result = records.find(|one| one.key() == "a_monitor_10000").unwrap().clone();
+    cluster.world.handle(Event::Cleanup(Cleanup::default()));
+    cluster.world.report(1, result);
+    assert!(cluster.world.entry("a_monitor_10000").is_none());
+}
+
+#[test]
+fn a_node_does_not_leave_while_its_probes_wait_for_batch_limit() {
+    let mut cluster = cluster("", "a", "monitor a on ser3");
+    cluster.properties = vec![("batch-limit", "1")];
+    enable(&mut cluster, "a");
+    cluster.active.insert(("ser2".to_owned(), "c".to_owned()));
+    cluster.world.handle(Event::Cleanup(Cleanup::default()));
+    cluster.world.handle(Event::LeaveAsked { node: NodeId(2) });
+    cluster.next_calls();
+    assert!(!cluster.world.effects.iter().any(|one| matches!(one, Effect::MayLeave { .. })));
+    assert_eq!(cluster.release(), "stop c on ser2");
 }

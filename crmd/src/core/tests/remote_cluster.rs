@@ -146,6 +146,11 @@ impl Cluster {
         self.world.lead(2);
     }
 
+    /// Empties the DC's copy of the status section, as a restart of its daemon does.
+    pub(super) fn forget_status(&mut self) {
+        self.world.controller.section = Default::default();
+    }
+
     /// Returns the operations sent so far that begin with `prefix`.
     pub(super) fn sent_like(&self, prefix: &str) -> Vec<&str> {
         self.sent.iter().map(String::as_str).filter(|one| one.starts_with(prefix)).collect()

@@ -1,9 +1,9 @@
 //! Tests of `shutdown-lock`.
 
-use model::{BootId, NodeId};
+use model::{BootId, Generation, NodeId, Term};
 
 use super::remote_cluster::{Cluster, WEB};
-use crate::core::interface::{Cleanup, Event};
+use crate::core::interface::{Cleanup, Duty, Event};
 
 /// Returns a cluster with a new DC, in which `web` waits for ser2.
 fn locked(limit: &'static str) -> Cluster {
@@ -50,5 +50,22 @@ fn a_lock_ends_with_its_limit_a_refresh_on_its_node_or_a_fencing() {
         let mut cluster = locked("30s");
         end(&mut cluster);
         assert!(cluster.next_calls().starts_with("start web"));
+    }
+}
+
+#[test]
+fn a_dc_that_has_restarted_learns_the_locks_from_a_member() {
+    for is_told in [false, true] {
+        let mut cluster = locked("0");
+        let update = cluster.world.controller.shutdown_locks().unwrap();
+        cluster.forget_status();
+        let take_over =
+            Event::TakeOver { duty: Duty::Dc, generation: Generation(1), term: Term(3) };
+        let locks = is_told.then_some(Event::ShutdownLocks { node: NodeId(3), update });
+        for event in [take_over].into_iter().chain(locks) {
+            cluster.world.controller.handle(cluster.world.clock(), event, &mut Vec::new());
+        }
+        cluster.world.lead(4);
+        assert_eq!(cluster.next_calls().contains("start web"), !is_told);
     }
 }

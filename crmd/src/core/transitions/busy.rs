@@ -1,13 +1,14 @@
 //! The resources and nodes that running operations keep from a new plan.
 
+mod overtaking;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::{AgentAction, NodeId, Safeguard};
 
-use super::PlanFacts;
 use super::transition::Terms;
 use crate::core::graph::{ActionId, ActionKind, GraphAction, TransitionGraph};
-use crate::core::in_flight::{OperationKey, executing_node};
+use crate::core::in_flight::executing_node;
 use crate::core::relations::{JointRelations, Relations};
 use crate::core::task::Task;
 
@@ -36,16 +37,17 @@ pub(in crate::core) struct RemoteNode {
     pub(in crate::core) resources: Vec<String>,
 }
 
-/// The part of a new plan that recovers remote nodes and guests with busy carriers. The *carriers*
-/// of such a node are its connection and its container.
-#[derive(Debug, Default)]
-pub(super) struct NodeRecovery {
-    /// The stops that fence a guest, and the actions that reconnect a lost remote node.
-    pub(super) actions: Vec<ActionId>,
-    /// The resources whose own operations delay such actions.
-    pub(super) after: Vec<String>,
-    /// The nodes that the plan may fence only because it saw an intermediate state.
-    pub(super) in_doubt: BTreeSet<NodeId>,
+/// The facts about a new plan that its graph does not show.
+#[derive(Debug)]
+pub(in crate::core) struct PlanFacts {
+    pub(in crate::core) remotes: Vec<RemoteNode>,
+    /// The stops and demotions for lost quorum or a lost ticket.
+    pub(in crate::core) urgent_stops: Vec<ActionId>,
+    /// The probes that may find a resource which needs such a stop.
+    pub(in crate::core) urgent_probes: Vec<ActionId>,
+    /// The stops that end the migrations of earlier plans on their sources. They count as running
+    /// operations, because the scheduler would restart all that depends on their resources.
+    pub(in crate::core) source_stops: Vec<ActionId>,
 }
 
 /// The number of a set of related resources.
@@ -136,6 +138,10 @@ impl Busy {
 
     pub(super) fn is_empty(&self) -> bool {
         self.sets == 0
+    }
+
+    pub(in crate::core) fn contains(&self, resource: &str) -> bool {
+        self.set_of.contains_key(resource)
     }
 
     pub(super) fn set_of(&self, resource: &str) -> Option<SetId> {
@@ -233,111 +239,6 @@ impl Busy {
                 }
             }
         }
-    }
-
-    /// Decides which remote nodes and guests are recovered although their carriers are busy.
-    pub(super) fn node_recovery(&self, graph: &TransitionGraph, facts: &PlanFacts) -> NodeRecovery {
-        let mut planned: BTreeMap<&str, Vec<&GraphAction>> = BTreeMap::new();
-        let mut fenced = BTreeSet::new();
-        for action in graph.actions.values().take_while(|_| !facts.remotes.is_empty()) {
-            fenced.extend(executing_node(action).filter(|_| action.is_fencing()));
-            if let Some(id) = action.base_id() {
-                planned.entry(id).or_default().push(action);
-            }
-        }
-        let actions_of = |id: &String| planned.get(id.as_str()).into_iter().flatten().copied();
-        let (mut recovery, mut guest_stops) = (NodeRecovery::default(), Vec::new());
-        for remote in &facts.remotes {
-            let carriers = || remote.container.iter().chain([&remote.connection]);
-            if carriers().all(|id| self.set_of(id).is_none()) {
-                continue;
-            }
-            let is_in_use = carriers().any(|id| self.operated.contains_key(id));
-            let is_left_to_plan = carriers().all(|id| self.set_of(id) == self.waiting_set_of(id));
-            let actions = || carriers().flat_map(actions_of);
-            // The scheduler takes a guest for failed if it does not know where its container is.
-            let locates = |action: &GraphAction| {
-                let is_probe = OperationKey::of_action(action).is_some_and(|key| key.is_probe());
-                action.migration().is_some()
-                    || facts.source_stops.contains(&action.id)
-                    || (is_probe
-                        && (remote.is_connected || action.base_id() == remote.container.as_deref()))
-            };
-            if is_left_to_plan && (remote.is_lost || fenced.contains(&remote.node)) {
-                recovery
-                    .after
-                    .extend(carriers().filter(|id| self.operated.contains_key(*id)).cloned());
-            }
-            if remote.container.is_none() {
-                if remote.is_connected && is_in_use {
-                    recovery.in_doubt.insert(remote.node);
-                } else if remote.is_lost && !is_in_use && is_left_to_plan {
-                    recovery.actions.extend(actions().map(|action| action.id));
-                }
-            } else if is_in_use || !is_left_to_plan || actions().any(locates) {
-                recovery.in_doubt.insert(remote.node);
-            } else if fenced.contains(&remote.node) {
-                let stops =
-                    actions().filter(|action| action.task == Task::Agent(AgentAction::Stop));
-                guest_stops.extend(stops.map(|action| action.id));
-            }
-        }
-        // What must stop before a guest overtakes, too, unless it has an operation itself.
-        for id in self.with_preceding_stops(graph, guest_stops) {
-            match graph.actions[&id].base_id().filter(|id| self.operated.contains_key(*id)) {
-                Some(resource) => recovery.after.push(resource.to_owned()),
-                None => recovery.actions.push(id),
-            }
-        }
-        recovery
-    }
-
-    /// Returns the migrating resources that are related to the urgent `stops`.
-    pub(super) fn migrations_before(
-        &self,
-        graph: &TransitionGraph,
-        stops: &[ActionId],
-    ) -> BTreeSet<String> {
-        let sets: BTreeSet<_> =
-            stops.iter().filter_map(|id| self.set_of(graph.actions.get(id)?.base_id()?)).collect();
-        let is_related = |id: &&String| self.set_of(id).is_some_and(|set| sets.contains(&set));
-        self.migrating.iter().filter(is_related).cloned().collect()
-    }
-
-    /// Returns the actions that may overtake the operations of related resources: the `stops`, the
-    /// other stops and demotions of their relatives, and what precedes them.
-    pub(super) fn urgent(&self, graph: &TransitionGraph, stops: &[ActionId]) -> BTreeSet<ActionId> {
-        if stops.is_empty() {
-            return BTreeSet::new();
-        }
-        let resources = stops.iter().filter_map(|id| graph.actions.get(id)?.base_id());
-        let related = self.relations.with_related(resources.collect());
-        let stops = graph.actions.values().filter(|action| {
-            (action.runs(&AgentAction::Stop) || action.runs(&AgentAction::Demote))
-                && action.base_id().is_some_and(|id| related.contains(id))
-        });
-        self.with_preceding_stops(graph, stops.map(|action| action.id).collect())
-    }
-
-    /// Returns those of `stops` and of the actions before them that can safely overtake.
-    fn with_preceding_stops(
-        &self,
-        graph: &TransitionGraph,
-        stops: Vec<ActionId>,
-    ) -> BTreeSet<ActionId> {
-        if stops.is_empty() {
-            return BTreeSet::new();
-        }
-        let may_overtake = |action: &GraphAction| {
-            let id = action.base_id().unwrap_or_default();
-            // The place of a migrating resource is known only afterwards.
-            !self.migrating.contains(id)
-                && self.set_of(id) == self.waiting_set_of(id)
-                && OperationKey::of_action(action).is_some_and(|key| !key.operation.may_activate())
-        };
-        let mut urgent = graph.with_inputs(stops);
-        urgent.retain(|id| graph.actions.get(id).is_some_and(may_overtake));
-        urgent
     }
 
     /// Returns the actions that a new plan must leave out, and frees its fencings from them.

@@ -25,7 +25,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::{AgentAction, NodeId, ResourceId};
 
-pub(super) use busy::{Busy, Occupant, RemoteNode};
+pub(super) use busy::{Busy, Occupant, PlanFacts, RemoteNode};
 pub(super) use transition::{Terms, Transition};
 
 use super::graph::{ActionId, ActionRef, GraphAction, TransitionGraph};
@@ -33,17 +33,6 @@ use super::in_flight::{OperationKey, executing_node};
 use super::journal::base_id;
 use super::runner::{ABORT_ALL, ActionState, Runner};
 use super::task::Task;
-
-/// The facts about a new plan that its graph does not show.
-#[derive(Debug)]
-pub(super) struct PlanFacts {
-    pub(super) remotes: Vec<RemoteNode>,
-    /// The stops and demotions for lost quorum or a lost ticket.
-    pub(super) urgent_stops: Vec<ActionId>,
-    /// The stops that end the migrations of earlier plans on their sources. They count as running
-    /// operations, because the scheduler would restart all that depends on their resources.
-    pub(super) source_stops: Vec<ActionId>,
-}
 
 /// The transitions in progress.
 #[derive(Clone, Debug, Default)]
@@ -224,12 +213,13 @@ impl Transitions {
         mut graph: TransitionGraph,
         facts: &PlanFacts,
     ) -> &Runner {
-        let PlanFacts { remotes, urgent_stops, source_stops } = facts;
+        let PlanFacts { remotes, urgent_stops, urgent_probes, source_stops } = facts;
         terms.follow_ups = self.busy.run_first(&mut graph, source_stops);
         self.busy.add_remote_nodes(remotes, &graph);
         let recovery = self.busy.node_recovery(&graph, facts);
         terms.urgent = self.busy.urgent(&graph, urgent_stops);
         terms.recovery.extend(recovery.actions);
+        terms.urgent.extend(self.busy.overtaking_probes(&graph, urgent_probes));
         self.urgent_after = self.busy.migrations_before(&graph, urgent_stops);
         self.urgent_after.extend(recovery.after);
         let urgent = terms.urgent.iter().filter_map(|id| graph.actions.get(id));

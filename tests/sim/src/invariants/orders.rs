@@ -32,6 +32,8 @@ pub(crate) fn check(world: &World, node: NodeId, operation: &Operation) -> Resul
                     || !any(&|host| host.active.contains(base) || host.crashed.contains(base))
                     || (base == DB && !any(&|host| host.was_promoted))
             }
+            // The order concerns the demotion. After a failed probe, the scheduler knows of none.
+            Stop if id == DB => false,
             Stop | Demote if id == base => any(&|host| {
                 host.active.contains(dependent)
                     || host.runs(dependent, &[Start, MigrateTo, MigrateFrom])

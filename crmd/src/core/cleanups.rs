@@ -1,0 +1,199 @@
+//! Deletes the history of a resource, so that it is probed again.
+
+use std::collections::BTreeSet;
+
+use cib::Element;
+use model::{ExecutorCommand, NodeId, ResourceId};
+
+use super::controller::Controller;
+use super::graph::GraphAction;
+use super::interface::{Cleanup, Effect, Now};
+use super::runner::StartOutcome;
+use super::scheduler_input::is_active;
+use super::shutdown_locks::is_locked;
+use super::state::{Remote, Urgency};
+use super::status::{self, StatusChange};
+use super::transitions::Busy;
+
+use super::failures::{is_good_probe, last_failure_in, resource_on_node};
+
+impl Controller {
+    /// Clears failures and history at a user's request. The affected resources are probed again.
+    pub(super) fn cleanup(&mut self, now: Now, cleanup: &Cleanup, out: &mut Vec<Effect>) {
+        if !self.decides() {
+            return;
+        }
+        let by = if cleanup.only_failed { "cleanup" } else { "refresh" };
+        let (mut cleared, busy) = (BTreeSet::new(), self.busy(now));
+        for (node, resource, failed) in self.cleanup_targets(cleanup) {
+            let prefix = format!("fail-count-{resource}#");
+            let counted = self.attributes.names(node).any(|name| name.starts_with(&prefix));
+            if cleanup.only_failed && !failed && !counted {
+                continue;
+            }
+            self.clear_counts(node, &resource, cleanup.operation.as_ref(), out);
+            if self.carries_remote_node(node, &resource) {
+                // Without this history, the scheduler would fence the remote node as lost.
+                if self.last_failure(node, &resource).is_some_and(|entry| !is_good_probe(entry)) {
+                    self.forget_last_failure(node, &resource, out);
+                }
+                self.journal_cleared(now, node, resource.clone(), by, out);
+            } else if self.would_hide(&busy, node, &resource) {
+                if failed {
+                    self.forget_last_failure(node, &resource, out);
+                }
+                self.postponed_cleanups.insert((node, resource.clone()), by);
+            } else if !self.hides_resources(node) {
+                self.forget_history(now, node, &resource, by, out);
+            }
+            cleared.insert(resource);
+        }
+        if !cleared.is_empty() {
+            self.planning.discard_pending_plan();
+            let names: Vec<&str> = cleared.iter().map(ResourceId::as_str).take(5).collect();
+            self.want_plan(now, Urgency::Soon, format!("{by} of {}", names.join(", ")));
+        }
+    }
+
+    /// Deletes the histories whose cleanup has waited for an operation or for their node.
+    pub(super) fn resume_cleanups(&mut self, now: Now, out: &mut Vec<Effect>) {
+        let mut nodes = self.postponed_cleanups.keys().map(|(node, _)| *node);
+        if !nodes.any(|node| self.members.is_responsive(node))
+            || self.members.unanswered().next().is_some()
+        {
+            return;
+        }
+        let busy = self.busy(now);
+        for ((node, resource), by) in std::mem::take(&mut self.postponed_cleanups) {
+            if !self.members.is_responsive(node) || self.would_hide(&busy, node, &resource) {
+                self.postponed_cleanups.insert((node, resource), by);
+            } else if !self.carries_remote_node(node, &resource)
+                && self.forget_history(now, node, &resource, by, out)
+            {
+                self.planning.discard_pending_plan();
+                self.want_plan(now, Urgency::Soon, format!("{by} of {resource}"));
+            }
+        }
+    }
+
+    /// Returns `true` if an active resource could not be probed at once after a cleanup. It would
+    /// look stopped, and have no monitor.
+    fn would_hide(&self, busy: &Busy, node: NodeId, resource: &ResourceId) -> bool {
+        busy.contains(super::journal::base_id(resource.as_str()))
+            && self.members.is_responsive(node)
+            && is_active(self.status(), node, resource.as_str())
+            && !self.in_flight.of(node, resource).any(|(key, _)| key.changes_state())
+    }
+
+    /// Returns the nodes and resources that a cleanup request selects, each with `true` if its
+    /// history contains a failure.
+    fn cleanup_targets(&self, cleanup: &Cleanup) -> Vec<(NodeId, ResourceId, bool)> {
+        let wanted = cleanup.resource.as_ref().map(|id| {
+            let parts = self.config.document().map(|all| pengine::history_ids(all, id.as_str()));
+            let mut ids: BTreeSet<_> =
+                parts.into_iter().flatten().chain([id.to_string()]).collect();
+            // The connection to a guest is a part of the resource that contains it.
+            let is_inside =
+                |one: &&Remote| one.container.as_ref().is_some_and(|id| ids.contains(id.as_str()));
+            let guests = self.remotes.listed().map(|(_, remote)| remote).filter(is_inside);
+            let connections: Vec<_> = guests.map(|guest| guest.name.to_string()).collect();
+            ids.extend(connections);
+            ids
+        });
+        let mut targets = Vec::new();
+        for state in self.status().children() {
+            let Some(node) = status::node_of(state) else {
+                continue;
+            };
+            if cleanup.node.is_some_and(|only| only != node) {
+                continue;
+            }
+            let resources = state.at(&["lrm", "lrm_resources"]);
+            for history in resources.into_iter().flat_map(Element::children) {
+                let Some(id) = history.id() else { continue };
+                // The ID of a cloned primitive also selects its numbered instances.
+                let base = id.split(':').next().unwrap_or(id);
+                let is_selected =
+                    wanted.as_ref().is_none_or(|w| w.contains(id) || w.contains(base));
+                // Only a request that names the node releases a shutdown lock.
+                if is_selected && (cleanup.node.is_some() || !is_locked(history)) {
+                    let failed =
+                        last_failure_in(history).is_some_and(|entry| !is_good_probe(entry));
+                    targets.push((node, ResourceId::from(id), failed));
+                }
+            }
+        }
+        targets
+    }
+
+    /// Executes a transition's action to delete a resource's history on a node.
+    pub(super) fn forget_resource(
+        &mut self,
+        now: Now,
+        action: &GraphAction,
+        out: &mut Vec<Effect>,
+    ) -> StartOutcome {
+        let Some((node, resource)) = resource_on_node(action) else { return StartOutcome::Failed };
+        if self.is_busy(node, &resource) && self.members.is_responsive(node) {
+            return StartOutcome::NotYet; // the result would restore the history
+        }
+        // The resource of a surplus replica is an orphan with the same ID as those in the others.
+        let runs_in_guest =
+            self.is_guest(node) && is_active(self.status(), node, resource.as_str());
+        let history = self.resource_history(node, &resource).zip(action.resource.as_ref());
+        let has_new_agent = history.is_some_and(|(old, new)| {
+            ["class", "provider", "type"].map(|name| old.get(name))
+                != [Some(new.class.as_str()), new.provider.as_deref(), Some(new.kind.as_str())]
+        });
+        let is_deleted = !runs_in_guest
+            && !self.is_last_trace(&resource)
+            && self.forget_history(now, node, &resource, "plan", out);
+        if is_deleted && has_new_agent {
+            // The new agent may find the resource active, so the start is left to a plan with probes.
+            self.want_plan(now, Urgency::Now, format!("{resource} has another agent"));
+            return StartOutcome::InFlight;
+        }
+        StartOutcome::Done
+    }
+
+    /// Deletes a resource's history on one node from the status section and the executor, so that
+    /// it is probed again. Returns `false` if that is impossible or must wait.
+    pub(super) fn forget_history(
+        &mut self,
+        now: Now,
+        node: NodeId,
+        resource: &ResourceId,
+        by: &'static str,
+        out: &mut Vec<Effect>,
+    ) -> bool {
+        let has_lock = self.resource_history(node, resource).is_some_and(is_locked);
+        if self.shows_left_running(node) && !has_lock {
+            return false; // no probe can follow while the node is away
+        }
+        let awaits_fencing =
+            self.config.options().fencing && self.absent_target(node, resource).is_some();
+        if awaits_fencing || self.has_running_migration(now, resource) {
+            self.postponed_cleanups.insert((node, resource.clone()), by);
+            return false;
+        }
+        self.abandon_migration(node, resource);
+        let target = self.migration_target(node, resource);
+        self.emit(StatusChange::ForgetResource { node, resource: resource.clone() }, out);
+        self.end_recurring(node, resource);
+        self.restore_pending(now, node, resource, out);
+        if self.members.get(node).is_some() {
+            let resource = resource.clone();
+            self.command(node, out, |authority| ExecutorCommand::Forget {
+                authority,
+                resource,
+                operation: None,
+            });
+        }
+        self.journal_cleared(now, node, resource.clone(), by, out);
+        // Only the deleted history showed that the resource may have arrived on the target.
+        if let Some(target) = target.filter(|target| !self.carries_remote_node(*target, resource)) {
+            self.forget_history(now, target, resource, by, out);
+        }
+        true
+    }
+}

@@ -1,0 +1,42 @@
+//! What the DC knows about live migrations beyond the status section.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::{NodeId, ResourceId};
+
+/// The first-hand knowledge of one term of a DC.
+#[derive(Clone, Debug, Default)]
+pub(in crate::core) struct Migrations {
+    /// The nodes that have reported their histories. The DC knows all migrations from these.
+    heard: BTreeSet<NodeId>,
+    /// `true` if a node may have taken the only trace of a migration with it.
+    is_in_doubt: bool,
+    /// The transition key of the last `migrate_to` of a resource after which its target was stopped.
+    settled: BTreeMap<ResourceId, String>,
+}
+
+impl Migrations {
+    pub(in crate::core) fn note_history(&mut self, node: NodeId) {
+        self.heard.insert(node);
+    }
+
+    /// Records that the history of a node is gone. Returns `true` if it never reached this DC.
+    pub(in crate::core) fn note_loss(&mut self, node: NodeId) -> bool {
+        let is_unheard = !self.heard.contains(&node);
+        self.is_in_doubt |= is_unheard;
+        is_unheard
+    }
+
+    /// Returns `true` once after the loss of a history that never reached this DC.
+    pub(in crate::core) fn take_doubt(&mut self) -> bool {
+        std::mem::take(&mut self.is_in_doubt)
+    }
+
+    pub(in crate::core) fn settle(&mut self, resource: ResourceId, key: String) {
+        self.settled.insert(resource, key);
+    }
+
+    pub(in crate::core) fn is_settled(&self, resource: &ResourceId, key: &str) -> bool {
+        self.settled.get(resource).is_some_and(|settled| settled == key)
+    }
+}
