@@ -9,13 +9,13 @@ use super::controller::Controller;
 use super::graph::{ActionKind, GraphAction};
 use super::in_flight::{OperationKey, executing_node};
 use super::interface::{Duty, Effect, Now};
-use super::journal::JournalEvent;
+use super::journal::{CONTINUED, JournalEvent};
 use super::left_running::base_id;
 use super::limits::Load;
 use super::planning::describe;
 use super::runner::{ActionState, Progress, StartOutcome};
 use super::scheduler_input::newest;
-use super::state::MemberState;
+use super::state::{MemberState, Urgency};
 use super::task::Task;
 use super::transitions::{Terms, Transition};
 
@@ -128,6 +128,17 @@ impl Controller {
         }
         if failed == 0 && runner.aborted().is_none() && self.is_idle() {
             self.members.note_probed(&self.members.with_new_executor());
+        }
+        // The stops on a node that is to be fenced can form a cycle with a live migration.
+        let fences_member = |action: &GraphAction| {
+            action.is_fencing()
+                && executing_node(action).is_some_and(|node| self.nodelist.contains_key(&node))
+        };
+        if waiting > 0
+            && runner.actions_in(ActionState::Done).any(fences_member)
+            && !cycle(transition).is_empty()
+        {
+            self.want_plan(now, Urgency::Soon, CONTINUED.to_owned());
         }
         if *number == self.planning.last_transition() {
             self.planning.note_cycle(cycle(transition).into_iter().filter_map(describe).collect());

@@ -20,10 +20,12 @@ pub(crate) fn plan(document: &Element, now: WallTime) -> Result<PlanResult, Stri
     let status = pengine::status::read(document, now, &options);
     let mut objections = pengine::check::objections(&status, &plan.graph);
     // Report an ordering cycle, because the generated constraints never form one. Allow it if the
-    // plan unfences a node, because the controller resolves such a cycle.
-    let unfences =
-        plan.graph.descendants().any(|one| one.get("CRM_meta_stonith_action") == Some("on"));
-    objections.extend(pengine::check::cycle(&plan.graph).filter(|_| !unfences));
+    // plan fences or unfences a node, because the controller resolves such a cycle.
+    let fences = plan
+        .graph
+        .descendants()
+        .any(|one| one.name() == "crm_event" && one.get("operation") == Some("stonith"));
+    objections.extend(pengine::check::cycle(&plan.graph).filter(|_| !fences));
     if !objections.is_empty() {
         let objections = objections.join("; ");
         return Err(format!("the plan does not pass its check: {objections}"));

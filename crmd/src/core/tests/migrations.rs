@@ -316,3 +316,21 @@ fn a_target_without_quorum_stops_a_machine_that_arrives_late() {
     cluster.run(31_000);
     assert_eq!(copies(&cluster), ["ser2"]);
 }
+
+#[test]
+fn a_migration_follows_the_fencing_of_a_third_node_with_its_storage() {
+    let storage = format!("<clone id='k'>{}</clone>", primitive("fs", &[]));
+    let order = "<rsc_order id='o' first='k' then='vm'/><rsc_colocation id='c' rsc='vm' with-rsc='k' score='INFINITY'/>";
+    let mut cluster = Cluster::empty();
+    cluster.constraints =
+        format!("{order}<rsc_location id='l' rsc='k' node='ser1' score='-INFINITY'/>");
+    cluster.configure(&[&storage, &machine("vm")], &[("vm", "ser2")]);
+    cluster.next_calls();
+    cluster.lose("ser3");
+    order.clone_into(&mut cluster.constraints);
+    cluster.configure(&[&storage, &machine("vm")], &[("vm", "ser1")]);
+    let mut calls = cluster.next_calls();
+    cluster.confirm_off("ser3");
+    calls += &cluster.next_calls();
+    assert_eq!(copies(&cluster), ["ser1"], "{calls}");
+}
