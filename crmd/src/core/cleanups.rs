@@ -1,6 +1,6 @@
 //! Deletes the history of a resource, so that it is probed again.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Element;
 use model::{ExecutorCommand, NodeId, ResourceId};
@@ -8,6 +8,7 @@ use model::{ExecutorCommand, NodeId, ResourceId};
 use super::controller::Controller;
 use super::graph::GraphAction;
 use super::interface::{Cleanup, Effect, Now};
+use super::journal::base_id;
 use super::runner::StartOutcome;
 use super::scheduler_input::is_active;
 use super::shutdown_locks::is_locked;
@@ -58,7 +59,14 @@ impl Controller {
     /// Deletes the histories whose cleanup has waited for an operation or for their node.
     pub(super) fn resume_cleanups(&mut self, now: Now, out: &mut Vec<Effect>) {
         let mut nodes = self.postponed_cleanups.keys().map(|(node, _)| *node);
+        // A continuation follows the operations that a cleanup waits for.
+        let is_due = || {
+            self.planning.is_wanted()
+                || !self.transitions.awaits_continuation()
+                || self.transitions.needs_continuation(self.occupants(now).map(|one| one.resource))
+        };
         if !nodes.any(|node| self.members.is_responsive(node))
+            || !is_due()
             || self.members.unanswered().next().is_some()
         {
             return;
@@ -76,10 +84,25 @@ impl Controller {
         }
     }
 
+    /// Drops the postponed cleanups of the active resources that a `new` configuration changes or
+    /// deletes. Only their histories show that they need a stop.
+    pub(super) fn cancel_outdated_cleanups(&mut self, new: &Element) {
+        let Some(old) = self.config.document().filter(|_| !self.postponed_cleanups.is_empty())
+        else {
+            return;
+        };
+        let (old, new, section) = (primitives(old), primitives(new), self.section.element());
+        self.postponed_cleanups.retain(|(node, resource), _| {
+            let id = base_id(resource.as_str());
+            !is_active(section, *node, resource.as_str())
+                || old.get(id).is_some_and(|old| new.get(id) == Some(old))
+        });
+    }
+
     /// Returns `true` if an active resource could not be probed at once after a cleanup. It would
     /// look stopped, and have no monitor.
     fn would_hide(&self, busy: &Busy, node: NodeId, resource: &ResourceId) -> bool {
-        busy.contains(super::journal::base_id(resource.as_str()))
+        busy.contains(base_id(resource.as_str()))
             && self.members.is_responsive(node)
             && is_active(self.status(), node, resource.as_str())
             && !self.in_flight.of(node, resource).any(|(key, _)| key.changes_state())
@@ -196,4 +219,9 @@ impl Controller {
         }
         true
     }
+}
+
+fn primitives(document: &Element) -> BTreeMap<&str, &Element> {
+    let all = document.descendants().filter(|one| one.name() == "primitive");
+    all.filter_map(|one| Some((one.id()?, one))).collect()
 }

@@ -480,6 +480,7 @@ impl Controller {
 
     fn config_changed(&mut self, now: Now, config: Arc<Element>) {
         let was_in_maintenance = self.config.options().maintenance;
+        self.cancel_outdated_cleanups(&config);
         if self.config.replace(config, now.wall) {
             if self.config.options().maintenance && !was_in_maintenance {
                 self.planning.discard_pending_plan();

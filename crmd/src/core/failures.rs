@@ -112,6 +112,8 @@ impl Controller {
         if !history::counts_as_failure(record) {
             return;
         }
+        // An earlier cleanup must not erase this failure.
+        self.postponed_cleanups.remove(&(node, record.resource.clone()));
         let operation = record.recorded_name().to_string();
         let (resource, fatal) = (&record.resource, self.is_fatal(record));
         let name = format!("fail-count-{resource}#{operation}");

@@ -65,6 +65,15 @@ impl Controller {
         related.iter().any(|id| losses.stopped.contains(id) || losses.demoted.contains(id))
     }
 
+    /// Returns `true` if a resource whose ticket is lost may still arrive from `source`.
+    pub(super) fn sends_without_ticket(&self, source: NodeId) -> bool {
+        self.section.pending_by_node().any(|(node, one)| {
+            node == source
+                && self.migration_target(node, &one.resource).is_some()
+                && self.is_related_to_lost_ticket(&one.resource)
+        })
+    }
+
     fn responds(&self, name: &str) -> bool {
         self.member_named(name).is_some_and(|node| self.members.is_responsive(node))
     }
@@ -111,6 +120,7 @@ impl Controller {
                 // Such a failure keeps the resource from the node, and must not be forgotten.
                 let bans = |failure: &Element| {
                     failure.get("operation") == Some("start")
+                        || (failure.get("interval") != Some("0") && self.may_stay_down(&resource))
                         || !matches!(failure.get("rc-code"), Some("0" | "1" | "7"))
                 };
                 if self.resource_history(node, &resource).is_some_and(|all| !is_locked(all))
@@ -120,6 +130,19 @@ impl Controller {
                 }
             }
         }
+    }
+
+    /// Returns `true` if an `on-fail` that applies to a resource may act until its cleanup.
+    fn may_stay_down(&self, resource: &ResourceId) -> bool {
+        let Some(document) = self.config.document() else { return false };
+        let own = document.find_id(resource.as_str());
+        let template = own.and_then(|own| document.find_id(own.get("template")?));
+        let parts = [own, template, document.at(&["configuration", "op_defaults"])];
+        parts.into_iter().flatten().flat_map(Element::descendants).any(|one| {
+            let pair = one.get("value").filter(|_| one.get("name") == Some("on-fail"));
+            let policy = one.get("on-fail").or(pair).unwrap_or_default();
+            ["stop", "block", "standby"].iter().any(|name| policy.eq_ignore_ascii_case(name))
+        })
     }
 
     /// Returns `true` if the history on a node shows a resource as active or failed.
@@ -333,6 +356,7 @@ impl Controller {
             && (self.expects_arrival()
                 || !self.planning.is_idle()
                 || self.transitions.is_awaited(id)
+                || self.transitions.will_act_on(id)
                 || self.occupants(now).any(|one| one.resource == id))
     }
 }

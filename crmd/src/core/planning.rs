@@ -81,14 +81,7 @@ impl Controller {
     pub(super) fn ask_for_plan(&mut self, now: Now, out: &mut Vec<Effect>) {
         if self.planning.take_due_recheck(now.monotonic) {
             self.config.reload_options(now.wall);
-            // A rule with a date changes the configuration in effect.
-            let has_dates =
-                |all: &Element| all.descendants().any(|one| one.name() == "date_expression");
-            if self.config.document().is_some_and(|all| has_dates(all)) {
-                self.want_plan(now, Urgency::Soon, RECHECK.to_owned());
-            } else {
-                self.transitions.note_recheck();
-            }
+            self.transitions.note_recheck();
         }
         if let Some(plan) = self.planning.timed_out(now.monotonic) {
             self.plan_failed(now, plan, "the scheduler did not answer".to_owned(), out);
@@ -264,7 +257,7 @@ impl Controller {
         // The stop on a target is repeated at growing intervals, because it may precede the arrival.
         let repeat = self
             .expects_arrival()
-            .then(|| (now.monotonic.since(self.mandate.since()) / 2).max(1_000));
+            .then(|| (now.monotonic.since(self.mandate.since()) / 2).clamp(1_000, 30_000));
         let wait = interval.into_iter().chain(recheck_by).chain(repeat).min();
         wait.map(|ms| now.monotonic + ms)
     }

@@ -142,7 +142,9 @@ impl Controller {
                 !self.view.members.contains_key(node) && self.history_of(*node).is_some()
             })
             .filter(|node| {
-                self.stops_for_quorum() || (awaits_fencing(*node) && self.has_lost_ticket())
+                self.stops_for_quorum()
+                    || (awaits_fencing(*node)
+                        && (self.has_lost_ticket() || self.sends_without_ticket(*node)))
             })
             .collect()
     }

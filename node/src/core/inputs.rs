@@ -124,7 +124,10 @@ impl NodeCore {
                     // A DC treats a lease as forgotten if no member that has joined knows it.
                     self.send_leases(now, from, out);
                     self.send_links(now, from, out);
-                    if let Some(locks) = self.controller.shutdown_locks() {
+                    // An earlier version would take the update of a DC for the whole status section.
+                    if self.controller.duty() != Duty::Dc
+                        && let Some(locks) = self.controller.shutdown_locks()
+                    {
                         self.send(from, PeerMessage::Status(Arc::new(locks)), out);
                     }
                 }

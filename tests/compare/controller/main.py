@@ -35,6 +35,7 @@ IN_CI = [
     "during_migration_limit",
     "during_notified_demote_undo",
     "migration_fails_with_threshold",
+    "dampening",
     "seed_[1-3]",
 ]
 SCENARIOS_PER_CLUSTER = 15

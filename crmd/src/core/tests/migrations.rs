@@ -334,3 +334,49 @@ fn a_migration_follows_the_fencing_of_a_third_node_with_its_storage() {
     calls += &cluster.next_calls();
     assert_eq!(copies(&cluster), ["ser1"], "{calls}");
 }
+
+#[test]
+fn a_new_dc_keeps_a_machine_down_if_on_fail_says_so() {
+    for policy in ["stop", "block"] {
+        let resource = machine("vm").replace("interval=", &format!("on-fail='{policy}' interval="));
+        let mut cluster = Cluster::new(&[&resource], &[("vm", "ser3")]);
+        cluster.crash("vm", "ser3");
+        cluster.next_calls();
+        cluster.lose("ser2");
+        cluster.replace_dc();
+        cluster.run(100);
+        cluster.confirm_off("ser2");
+        assert_eq!(cluster.next_calls(), "", "{policy}");
+    }
+}
+
+#[test]
+fn a_target_without_its_ticket_stops_a_machine_that_arrives_late() {
+    let mut cluster = migrating(0);
+    cluster.world.handle(ticket(true));
+    cluster.constraints = "<rsc_ticket id='at' rsc='vm' ticket='t' loss-policy='stop'/>".to_owned();
+    prefer(&mut cluster, "ser3");
+    cluster.lose("ser2");
+    cluster.run(200_000);
+    cluster.world.handle(ticket(false));
+    assert_eq!(cluster.next_calls(), "stop vm on ser3");
+    cluster.active.insert(("ser3".to_owned(), "vm".to_owned()));
+    cluster.run(31_000);
+    assert_eq!(copies(&cluster), ["ser2"]);
+}
+
+#[test]
+fn a_refresh_waits_for_a_second_half_that_batch_limit_delays() {
+    let mut cluster = migrating(0);
+    cluster.slow.push("start web");
+    for limit in ["0", "1"] {
+        cluster.properties = vec![("batch-limit", limit)];
+        cluster.configure(&[&machine("vm"), WEB], &[("vm", "ser3")]);
+        cluster.next_calls();
+    }
+    cluster.replace_dc();
+    cluster.world.handle(Event::Cleanup(Cleanup::default()));
+    cluster.slow = vec!["start web"];
+    assert_eq!(cluster.next_calls(), "");
+    assert_eq!(cluster.release(), STEPS[1..].join(", "));
+}

@@ -386,18 +386,6 @@ fn maintenance_mode_withdraws_the_stop_of_a_failed_guest() {
 }
 
 #[test]
-fn a_recheck_with_a_date_rule_aborts_the_transition() {
-    let rule = "<rsc_location id='l' rsc='a'><rule id='r' score='1'>\
-        <date_expression id='d' operation='gt' start='2001-01-01'/></rule></rsc_location>";
-    let mut cluster = cluster(rule, "", "nothing");
-    cluster.properties = vec![("cluster-recheck-interval", "10s")];
-    cluster.queued.push("start a");
-    enable(&mut cluster, "a");
-    cluster.run(11_000);
-    assert_eq!(cluster.next_calls(), "start a on ser1", "it was withdrawn");
-}
-
-#[test]
 fn a_new_agent_probes_each_instance_of_a_clone() {
     let mut cluster = Cluster::new(&[&clone_of_a(&[])], &[]);
     cluster.configure(&[&clone_of_a(&[]).replace("Dummy", "Other")], &[]);
@@ -464,4 +452,21 @@ fn a_node_does_not_leave_while_its_probes_wait_for_batch_limit() {
     cluster.next_calls();
     assert!(!cluster.world.effects.iter().any(|one| matches!(one, Effect::MayLeave { .. })));
     assert_eq!(cluster.release(), "stop c on ser2");
+}
+
+#[test]
+fn a_postponed_refresh_erases_no_later_failure_or_change() {
+    let events: [fn(&mut Cluster); 3] = [
+        |cluster| cluster.crash("a", "ser1"),
+        |cluster| cluster.configure(&[], &[]),
+        |cluster| cluster.configure(&[&primitive("a", &[]).replace("Dummy", "Other")], &[]),
+    ];
+    for event in events {
+        let mut cluster = cluster(ORDER, "a", "start b");
+        enable(&mut cluster, "ab");
+        cluster.world.handle(Event::Cleanup(Cleanup::default()));
+        cluster.run(3_000);
+        event(&mut cluster);
+        assert!(cluster.release().contains("stop a on ser1"));
+    }
 }

@@ -204,6 +204,17 @@ impl Cluster {
         self.world.report(node.0, OpRecord { call_id, rc: 1, status: ExecStatus::Done, ..record });
     }
 
+    /// Ends a resource on a node, and lets its monitor notice that.
+    pub(super) fn crash(&mut self, resource: &str, name: &str) {
+        let node = self.id(name);
+        let mut records = self.world.histories[&node].iter();
+        let monitor = records.find(|one| one.resource.as_str() == resource && one.interval_ms > 0);
+        let record =
+            OpRecord { rc: 7, last_rc_change: self.world.clock().wall, ..monitor.unwrap().clone() };
+        self.active.remove(&(name.to_owned(), resource.to_owned()));
+        self.world.report(node.0, record);
+    }
+
     /// Reports that the link to a remote node has failed.
     pub(super) fn fail_link(&mut self, name: &str) {
         let router = self.world.controller.router(self.id(name)).unwrap();

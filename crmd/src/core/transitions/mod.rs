@@ -12,7 +12,7 @@
 //!    the controller never acts on the scheduler's view of an unfinished operation.
 //! 4. When a set of related resources has no operation left, another plan is made. Nothing has
 //!    changed, so this *continuation* aborts nothing. A set needs none if a transition that was not
-//!    aborted has done all its work. A recheck without date rules is a continuation, too.
+//!    aborted has done all its work. The periodic recheck is a continuation, too.
 //!
 //! The recovery of a node never waits: its fencing, the stop of a failed guest, and the new
 //! connection to a lost remote node. Neither does a stop for lost quorum or a lost ticket, because
@@ -76,6 +76,14 @@ impl Transitions {
     /// Returns `true` if a resource was migrating when the last plan was requested.
     pub(super) fn was_migrating(&self, resource: &str) -> bool {
         self.busy.is_migrating(base_id(resource))
+    }
+
+    /// Returns `true` if a transition that was not aborted has an action left for a resource.
+    pub(super) fn will_act_on(&self, resource: &str) -> bool {
+        let runners = self.runners().filter(|runner| runner.aborted().is_none());
+        runners
+            .flat_map(|runner| runner.actions_in(ActionState::Waiting))
+            .any(|action| action.base_id() == Some(resource))
     }
 
     /// Returns the runners of all transitions, oldest first.
@@ -235,11 +243,34 @@ impl Transitions {
         if transition.runner.actions_in(ActionState::Skipped).any(is_outside) {
             self.busy.await_all();
         }
+        self.await_changed_sets(&transition.runner);
         let skipped = transition.runner.actions_in(ActionState::Skipped);
         let is_left = |id: &str| self.busy.set_of(id).is_none() || self.busy.is_awaited(id);
         let left = skipped.filter(|action| action.base_id().is_some_and(is_left));
         self.deferred = left.filter_map(OperationKey::of_action).collect();
         &self.by_number.entry(transition.terms.number).or_insert(transition).runner
+    }
+
+    /// Gives a set a continuation if a new plan wants other changes than the transition at work on it.
+    /// The placement of unrelated resources can decide between equally good nodes.
+    fn await_changed_sets(&mut self, new: &Runner) {
+        let keys = new.actions_in(ActionState::Skipped).filter_map(OperationKey::of_action);
+        let mut wanted: BTreeSet<_> = keys
+            .filter(|key| key.changes_state() && !self.is_awaited(base_id(key.resource.as_str())))
+            .collect();
+        if wanted.is_empty() {
+            return;
+        }
+        for key in self
+            .runners()
+            .flat_map(|old| old.graph().actions.values())
+            .filter_map(OperationKey::of_action)
+        {
+            wanted.remove(&key);
+        }
+        for key in wanted {
+            self.busy.await_set_of(base_id(key.resource.as_str()));
+        }
     }
 
     /// Records the end of an operation that no transition was waiting for.
