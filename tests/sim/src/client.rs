@@ -266,6 +266,14 @@ impl World {
         }
     }
 
+    /// Queues a cleanup if a promotion fails after fault injection has ended. As under Pacemaker,
+    /// only a plan after its recovery promotes the best instance again.
+    pub(crate) fn clean_up_late_promotion(&mut self) {
+        if self.calm {
+            self.client.todo.push_back(AdminRequest::Cleanup);
+        }
+    }
+
     /// Sends or retries the simulated administrator's next queued request, or the initial
     /// configuration if the cluster has none yet.
     pub(crate) fn send_next_request(&mut self) {

@@ -360,6 +360,9 @@ impl World {
     fn observe_journal(&mut self, node: NodeId, what: &JournalEvent) {
         self.note(|| format!("n{node} journal: {what:?}"));
         match what {
+            JournalEvent::FailCount { operation, .. } if operation == "promote_0" => {
+                self.clean_up_late_promotion();
+            }
             JournalEvent::FailCount { count, resource, .. } if count == "INFINITY" => {
                 self.clean_up_late_failure();
                 self.clean_up_remote_failure(resource.as_str());

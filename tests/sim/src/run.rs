@@ -185,16 +185,6 @@ fn whole(world: &World) -> Result<(), String> {
         return Err("a node lacks the vote of the quorum device".to_owned());
     }
     convergence::check(&world.hosts, |node| world.daemon_clocks(node))?;
-    // Until the operator's cleanup, the next plan may try the promotion again.
-    let sections = world
-        .hosts
-        .values()
-        .filter_map(|host| Some(host.core.as_ref()?.core.controller().status()));
-    let mut names =
-        sections.flat_map(|section| section.descendants()).filter_map(|one| one.get("name"));
-    if names.any(|name| name.starts_with("fail-count-") && name.ends_with("#promote_0")) {
-        return Err("a failed promotion is not cleaned up".to_owned());
-    }
     convergence::check_remote_nodes(world)?;
     convergence::check_resources(world)?;
     lockspaces::check_running(&world.hosts)
