@@ -43,7 +43,10 @@ impl Controller {
                 if failed {
                     self.forget_last_failure(node, &resource, out);
                 }
-                self.postponed_cleanups.insert((node, resource.clone()), by);
+                // No probe would find a deleted resource, which still waits for its stop.
+                if !self.config.relations().set_of(base_id(resource.as_str())).is_empty() {
+                    self.postponed_cleanups.insert((node, resource.clone()), by);
+                }
             } else if !self.hides_resources(node) {
                 self.forget_history(now, node, &resource, by, out);
             }

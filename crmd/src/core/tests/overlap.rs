@@ -164,7 +164,7 @@ fn a_continuation_withdraws_nothing() {
     assert_eq!(cluster.next_calls(), "start b on ser1");
     let plans = cluster.world.plan_requests.len();
     assert_eq!(cluster.release(), "");
-    assert_eq!(cluster.world.plan_requests.len(), plans, "the second plan has completed `c`");
+    assert_eq!(cluster.world.plan_requests.len(), plans + 1, "the last plan sees no operation");
 }
 
 #[test]
@@ -456,7 +456,11 @@ fn a_node_does_not_leave_while_its_probes_wait_for_batch_limit() {
 
 #[test]
 fn a_postponed_refresh_erases_no_later_failure_or_change() {
-    let events: [fn(&mut Cluster); 3] = [
+    let events: [fn(&mut Cluster); 4] = [
+        |cluster| {
+            cluster.configure(&[], &[]);
+            cluster.world.handle(Event::Cleanup(Cleanup::default()));
+        },
         |cluster| cluster.crash("a", "ser1"),
         |cluster| cluster.configure(&[], &[]),
         |cluster| cluster.configure(&[&primitive("a", &[]).replace("Dummy", "Other")], &[]),

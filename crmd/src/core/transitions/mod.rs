@@ -13,6 +13,8 @@
 //! 4. When a set of related resources has no operation left, another plan is made. Nothing has
 //!    changed, so this *continuation* aborts nothing. A set needs none if a transition that was not
 //!    aborted has done all its work. The periodic recheck is a continuation, too.
+//! 5. The last plan is made while nothing is busy, because the places of unrelated resources can
+//!    decide between equally good nodes.
 //!
 //! The recovery of a node never waits: its fencing, the stop of a failed guest, and the new
 //! connection to a lost remote node. Neither does a stop for lost quorum or a lost ticket, because
@@ -243,34 +245,11 @@ impl Transitions {
         if transition.runner.actions_in(ActionState::Skipped).any(is_outside) {
             self.busy.await_all();
         }
-        self.await_changed_sets(&transition.runner);
         let skipped = transition.runner.actions_in(ActionState::Skipped);
         let is_left = |id: &str| self.busy.set_of(id).is_none() || self.busy.is_awaited(id);
         let left = skipped.filter(|action| action.base_id().is_some_and(is_left));
         self.deferred = left.filter_map(OperationKey::of_action).collect();
         &self.by_number.entry(transition.terms.number).or_insert(transition).runner
-    }
-
-    /// Gives a set a continuation if a new plan wants other changes than the transition at work on it.
-    /// The placement of unrelated resources can decide between equally good nodes.
-    fn await_changed_sets(&mut self, new: &Runner) {
-        let keys = new.actions_in(ActionState::Skipped).filter_map(OperationKey::of_action);
-        let mut wanted: BTreeSet<_> = keys
-            .filter(|key| key.changes_state() && !self.is_awaited(base_id(key.resource.as_str())))
-            .collect();
-        if wanted.is_empty() {
-            return;
-        }
-        for key in self
-            .runners()
-            .flat_map(|old| old.graph().actions.values())
-            .filter_map(OperationKey::of_action)
-        {
-            wanted.remove(&key);
-        }
-        for key in wanted {
-            self.busy.await_set_of(base_id(key.resource.as_str()));
-        }
     }
 
     /// Records the end of an operation that no transition was waiting for.
@@ -290,7 +269,13 @@ impl Transitions {
 
     /// Returns `true` if a continuation is due, given the resources that have operations now.
     pub(super) fn needs_continuation<'a>(&self, running: impl Iterator<Item = &'a str>) -> bool {
-        self.has_stray_result || self.needs_recheck || self.busy.has_free_set(running)
+        let mut running = running.peekable();
+        let ends_overlap =
+            self.by_number.is_empty() && !self.busy.is_empty() && running.peek().is_none();
+        ends_overlap
+            || self.has_stray_result
+            || self.needs_recheck
+            || self.busy.has_free_set(running)
     }
 
     /// Returns a resource whose operation has delayed an urgent action, and that is not among the
