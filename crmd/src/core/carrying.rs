@@ -187,6 +187,7 @@ impl Controller {
                 let outcome = self.begin_operation(now, terms, action, out);
                 if outcome == StartOutcome::InFlight {
                     load.add(action);
+                    self.transitions.note_sent(action);
                 }
                 outcome
             }

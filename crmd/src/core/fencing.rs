@@ -214,6 +214,7 @@ impl Controller {
         } else if !is_here {
             self.mark_down(node, out);
         }
+        self.transitions.note_fenced(node);
         self.release_shutdown_locks(now, node, out);
         if !self.confirm_fencing(node, true) {
             self.want_plan(now, Urgency::Now, format!("{name} is confirmed off"));

@@ -121,7 +121,7 @@ impl GraphAction {
 }
 
 /// A set of actions that may start once all their inputs have completed.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Synapse {
     /// The priority of the synapse. When a transition is aborted, synapses with a lower priority
     /// than the abort no longer start. A synapse with priority 1,000,000 survives every abort.

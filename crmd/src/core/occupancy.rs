@@ -65,6 +65,7 @@ impl Controller {
     pub(super) fn hand_over(&mut self, now: Now) {
         self.in_flight.retain(|_, one| !one.is_held());
         self.fencings.unbind();
+        self.transitions.send_notices(|| self.planning.begin_transition());
         let busy = self.busy(now);
         let running: BTreeSet<_> =
             self.running_operations(now).filter_map(|(_, one)| one.action).collect();

@@ -164,7 +164,7 @@ fn a_continuation_withdraws_nothing() {
     assert_eq!(cluster.next_calls(), "start b on ser1");
     let plans = cluster.world.plan_requests.len();
     assert_eq!(cluster.release(), "");
-    assert_eq!(cluster.world.plan_requests.len(), plans + 1, "the last plan sees no operation");
+    assert_eq!(cluster.world.plan_requests.len(), plans, "the second plan has completed `c`");
 }
 
 #[test]
@@ -472,5 +472,21 @@ fn a_postponed_refresh_erases_no_later_failure_or_change() {
         cluster.run(3_000);
         event(&mut cluster);
         assert!(cluster.release().contains("stop a on ser1"));
+    }
+}
+
+#[test]
+fn the_other_instances_are_told_of_a_fencing_whose_plan_was_aborted() {
+    for is_aborted in [false, true] {
+        let mut cluster = Cluster::new(&[&clone_of_a(&[("notify", "true")])], &[]);
+        cluster.lose("ser3");
+        cluster.next_calls();
+        if is_aborted {
+            cluster.world.handle(Event::Replan { reason: "a test".to_owned() });
+        }
+        cluster.confirm_off("ser3");
+        assert_eq!(cluster.next_calls(), "notify a on ser1, notify a on ser2", "{is_aborted}");
+        assert_eq!(replan(&mut cluster), "");
+        assert!(cluster.world.controller.is_idle());
     }
 }

@@ -178,6 +178,10 @@ impl Busy {
         self.migrating.contains(resource)
     }
 
+    pub(super) fn await_set_of(&mut self, resource: &str) {
+        self.awaited.extend(self.set_of(resource));
+    }
+
     pub(super) fn await_all(&mut self) {
         self.awaited = (0..self.sets).collect();
     }

@@ -13,14 +13,13 @@
 //! 4. When a set of related resources has no operation left, another plan is made. Nothing has
 //!    changed, so this *continuation* aborts nothing. A set needs none if a transition that was not
 //!    aborted has done all its work. The periodic recheck is a continuation, too.
-//! 5. The last plan is made while nothing is busy, because the places of unrelated resources can
-//!    decide between equally good nodes.
 //!
 //! The recovery of a node never waits: its fencing, the stop of a failed guest, and the new
 //! connection to a lost remote node. Neither does a stop for lost quorum or a lost ticket, because
 //! another partition or site is about to start the resource.
 
 mod busy;
+mod notices;
 mod transition;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -42,6 +41,9 @@ pub(super) struct Transitions {
     by_number: BTreeMap<u64, Transition>,
     /// The resources that were busy when the last plan was requested.
     busy: Busy,
+    notices: notices::Notices,
+    /// The terms of the last plan.
+    last: Option<Terms>,
     /// The operations that the last plan has left out.
     deferred: BTreeSet<OperationKey>,
     /// The resources whose own operation delays an urgent action of the last plan.
@@ -224,6 +226,8 @@ impl Transitions {
         facts: &PlanFacts,
     ) -> &Runner {
         let PlanFacts { remotes, urgent_stops, urgent_probes, source_stops } = facts;
+        self.notices.read(&graph);
+        self.last = Some(terms.clone());
         terms.follow_ups = self.busy.run_first(&mut graph, source_stops);
         self.busy.add_remote_nodes(remotes, &graph);
         let recovery = self.busy.node_recovery(&graph, facts);
@@ -245,11 +249,51 @@ impl Transitions {
         if transition.runner.actions_in(ActionState::Skipped).any(is_outside) {
             self.busy.await_all();
         }
+        self.await_changed_sets(&transition.runner);
         let skipped = transition.runner.actions_in(ActionState::Skipped);
         let is_left = |id: &str| self.busy.set_of(id).is_none() || self.busy.is_awaited(id);
         let left = skipped.filter(|action| action.base_id().is_some_and(is_left));
         self.deferred = left.filter_map(OperationKey::of_action).collect();
         &self.by_number.entry(transition.terms.number).or_insert(transition).runner
+    }
+
+    /// Gives a set a continuation if a new plan places it elsewhere than the transition at work on it.
+    /// The places of unrelated resources can decide between equally good nodes.
+    fn await_changed_sets(&mut self, new: &Runner) {
+        use ActionState::{Done, InFlight, Skipped, Waiting};
+        let starts = |runner: &Runner, state| {
+            let starts = runner
+                .actions_in(state)
+                .filter(|one| one.runs(&AgentAction::Start) || one.runs(&AgentAction::MigrateFrom));
+            let open = starts.filter(|one| one.base_id().is_some_and(|id| !self.is_awaited(id)));
+            open.filter_map(OperationKey::of_action).collect::<BTreeSet<_>>()
+        };
+        let old = |state| {
+            let runners = self.runners().filter(|one| one.aborted().is_none());
+            runners.flat_map(|one| starts(one, state)).collect::<BTreeSet<_>>()
+        };
+        let wanted = &starts(new, Skipped) - &(&old(InFlight) | &old(Done));
+        for key in &wanted ^ &old(Waiting) {
+            self.busy.await_set_of(base_id(key.resource.as_str()));
+        }
+    }
+
+    pub(super) fn note_fenced(&mut self, node: NodeId) {
+        self.notices.note_fenced(node);
+    }
+
+    pub(super) fn note_sent(&mut self, action: &GraphAction) {
+        self.notices.note_sent(action);
+    }
+
+    /// Begins a transition for the notifications after a fencing that no other one has sent.
+    pub(super) fn send_notices(&mut self, number: impl FnOnce() -> u64) {
+        if let Some((graph, last)) = self.notices.take_due().zip(self.last.clone()) {
+            let mut transition = Transition::new(Terms { number: number(), ..last }, graph);
+            // It has only follow-ups, and leaves the other work on its sets to a continuation.
+            transition.runner.abort(ABORT_ALL, "a node is fenced");
+            self.put_back(transition);
+        }
     }
 
     /// Records the end of an operation that no transition was waiting for.
@@ -269,13 +313,7 @@ impl Transitions {
 
     /// Returns `true` if a continuation is due, given the resources that have operations now.
     pub(super) fn needs_continuation<'a>(&self, running: impl Iterator<Item = &'a str>) -> bool {
-        let mut running = running.peekable();
-        let ends_overlap =
-            self.by_number.is_empty() && !self.busy.is_empty() && running.peek().is_none();
-        ends_overlap
-            || self.has_stray_result
-            || self.needs_recheck
-            || self.busy.has_free_set(running)
+        self.has_stray_result || self.needs_recheck || self.busy.has_free_set(running)
     }
 
     /// Returns a resource whose operation has delayed an urgent action, and that is not among the
