@@ -26,6 +26,7 @@ def queue(name: str, action: str, cause: str, event: str, **more: str) -> None:
 
         for one in names:
             t.steer(one, action, "hold", "n1")
+        time.sleep(31)  # Pacemaker applies a new limit with a delay.
         t.run(cause)
         until(20, begun)
         time.sleep(2)

@@ -48,9 +48,9 @@ def exit_codes(action: str) -> None:
     scenario(play, f"codes_{action}")
 
 
-def role_codes(action: str) -> None:
+def role_codes(action: str, codes: list[int], suffix: str = "") -> None:
     def play(t: Cluster) -> None:
-        names = {f"r{code}": code for code in [0] * (action == "monitor") + CODES}
+        names = {f"r{code}": code for code in codes}
         for name in names:
             t.scores(name, n1=10, n2=5)
             if action == "promote":
@@ -62,13 +62,16 @@ def role_codes(action: str) -> None:
                 t.steer(name, action, f"finish {code}", "n1")
         t.run(standby("n1")) if action == "demote" else t.settle(2)
 
-    scenario(play, f"codes_promoted_{action}")
+    scenario(play, f"codes_promoted_{action}{suffix}")
 
 
 for action in "probe", "start", "monitor", "stop":
     exit_codes(action)
-for action in "promote", "monitor", "demote":
-    role_codes(action)
+role_codes("monitor", [0, *CODES])
+role_codes("demote", CODES)
+# In both products, any new plan during the recovery promotes the failed instance again. So each code is played alone.
+for code in CODES:
+    role_codes("promote", [code], f"_{code}")
 
 
 @scenario
