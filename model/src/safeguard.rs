@@ -57,6 +57,14 @@ pub enum Safeguard {
     AwaitRemoteNodes,
     /// While an operation runs, no action of a newer plan begins on a related resource.
     RelatedResourcesWait,
+    /// After all members have booted, the log's record that an absent node is off no longer counts.
+    ProofPerBoot,
+    /// A node that reaches no agreement in time installs a view alone, and merges again.
+    AgreementDeadline,
+    /// A node that is still heard is fenced only once the view has been stable for a token.
+    StableViewBeforeFencing,
+    /// A voter that was being unfenced when it lost the others does not continue without them.
+    UnfencingVoidsLicence,
 }
 
 impl Safeguard {

@@ -259,6 +259,31 @@ pub struct LiveLog {
     /// The kind of `obstacle`. Earlier versions do not send it.
     #[serde(default)]
     pub obstacle_kind: Option<ObstacleKind>,
+    /// The way in which an operator can give this partition a DC, if it has none and cannot simply
+    /// elect one. Earlier versions do not send it.
+    #[serde(default)]
+    pub way_back: Option<WayBack>,
+}
+
+/// The way in which a partition can continue without its missing nodes.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(tag = "kind", rename_all = "snake_case")]
+pub enum WayBack {
+    /// The partition continues by itself once the missing nodes are confirmed off.
+    Fencing,
+    /// `pcs quorum unblock` on this node.
+    Unblock,
+    /// `pcs quorum recover` with all missing nodes, on this node.
+    Recover,
+    /// Another member has a newer copy of the log, so the command must be typed there.
+    Elsewhere { node: String },
+    /// A member does not say how new its copy of the log is. It must respond or be stopped first.
+    SilentMember { node: String },
+    /// No member has a usable copy of the log.
+    NoCopy,
+    /// A way that a newer version has sent and that this version does not know.
+    #[serde(other)]
+    Other,
 }
 
 /// The reason why the replicated log cannot commit.
