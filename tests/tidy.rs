@@ -20,7 +20,7 @@ const LAYERS: &[&[&str]] = &[
     &["exporter"],
     &["web"],
     &["pcs-cli", "tools", "pcsd", "node", "lab"],
-    &["sim", "ladder", "parsers", "trials"],
+    &["sim", "ladder", "models", "parsers", "trials"],
     &["systole"],
 ];
 
@@ -113,7 +113,7 @@ fn dependencies_of(manifest: &str) -> Vec<String> {
 fn directory_of(name: &str) -> PathBuf {
     match name {
         "systole" => root(),
-        "sim" | "ladder" | "parsers" | "trials" => root().join("tests").join(name),
+        "sim" | "ladder" | "models" | "parsers" | "trials" => root().join("tests").join(name),
         name => root().join(name),
     }
 }

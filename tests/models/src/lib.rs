@@ -1,0 +1,1 @@
+//! Exhaustive checks of small clusters with the model checker stateright.
