@@ -288,7 +288,18 @@ impl Transitions {
 
     /// Begins a transition for the notifications after a fencing that no other one has sent.
     pub(super) fn send_notices(&mut self, number: impl FnOnce() -> u64) {
-        if let Some((graph, last)) = self.notices.take_due().zip(self.last.clone()) {
+        // A transition keeps its actions on the resources that it is still working on.
+        let will_send = |notice: &GraphAction| {
+            self.by_number.values().any(|Transition { terms, runner }| {
+                let related = terms.relations.set_of(notice.base_id().unwrap_or_default());
+                let is_related =
+                    |one: &GraphAction| related.iter().any(|id| one.base_id() == Some(id.as_str()));
+                runner.aborted().is_none()
+                    && runner.actions_in(ActionState::Waiting).any(|one| one == notice)
+                    && runner.actions_in(ActionState::InFlight).any(is_related)
+            })
+        };
+        if let Some((graph, last)) = self.notices.take_due(will_send).zip(self.last.clone()) {
             let mut transition = Transition::new(Terms { number: number(), ..last }, graph);
             // It has only follow-ups, and leaves the other work on its sets to a continuation.
             transition.runner.abort(ABORT_ALL, "a node is fenced");
