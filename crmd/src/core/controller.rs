@@ -49,8 +49,8 @@ pub struct Controller {
     /// The end of the wait for this node's own watchdog. See [`Event::WatchdogExpected`].
     watchdog_due: Option<Monotonic>,
     pub(super) lock_holders: LockHolders,
-    /// See [`Event::ReturnedVoters`].
-    pub(super) returned_voters: BTreeSet<NodeId>,
+    /// See [`Event::Unproven`].
+    pub(super) unproven: BTreeSet<NodeId>,
     pub(super) config: Configuration,
     pub(super) records: Records,
     /// The `<tickets>` element, if any ticket has a state.
@@ -92,7 +92,7 @@ impl Controller {
             watchdogs: BTreeMap::new(),
             watchdog_due: None,
             lock_holders: LockHolders::default(),
-            returned_voters: BTreeSet::new(),
+            unproven: BTreeSet::new(),
             config: Configuration::default(),
             records: Records::default(),
             tickets: None,
@@ -157,7 +157,7 @@ impl Controller {
             }
             Event::WatchdogExpected { until } => self.watchdog_due = until,
             Event::LockHolders(nodes) => self.lock_holders_changed(now, nodes),
-            Event::ReturnedVoters(nodes) => self.returned_voters_changed(now, nodes),
+            Event::Unproven(nodes) => self.unproven_changed(now, nodes),
             Event::LeaveAsked { node } => self.leave_asked(now, node, out),
             Event::LeaveWithdrawn { node } => self.leave_withdrawn(now, node, out),
             Event::Fenced { node, boot, proof } => self.fenced(now, node, boot, proof, out),

@@ -74,6 +74,13 @@ pub struct NodeRecord {
     /// The resource that contains a guest node, which the configuration may no longer have.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub container: Option<ResourceId>,
+    /// In the `Clean` state, the run of the node daemon that has left.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub incarnation: Option<Incarnation>,
+    /// `true` if all members have booted since this was recorded, so that the node may have
+    /// continued without them. Only the node daemon reads and writes it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub doubted: bool,
 }
 
 /// A resource that was still active when its node shut down cleanly.
@@ -129,6 +136,8 @@ impl NodeRecord {
             readmissions: 0,
             name: None,
             container: None,
+            incarnation: None,
+            doubted: false,
         }
     }
 

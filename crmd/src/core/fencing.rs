@@ -221,6 +221,21 @@ impl Controller {
         }
     }
 
+    /// Updates the nodes that must join or be fenced, whatever their records say.
+    pub(super) fn unproven_changed(&mut self, now: Now, nodes: BTreeSet<NodeId>) {
+        let former = std::mem::replace(&mut self.unproven, nodes);
+        let has_joined =
+            |node: &NodeId| self.members.get(*node).is_some_and(|one| one.has_joined());
+        let changed =
+            self.unproven.symmetric_difference(&former).copied().find(|node| !has_joined(node));
+        if let Some(node) = changed.filter(|_| self.decides()) {
+            let state =
+                if former.contains(&node) { "is known to run nothing" } else { "may be running" };
+            self.planning.discard_pending_plan();
+            self.want_plan(now, Urgency::Now, format!("{} {state}", self.name(node)));
+        }
+    }
+
     /// Handles a successful unfencing.
     pub(super) fn unfenced(&mut self, now: Now, node: NodeId, boot: BootId, out: &mut Vec<Effect>) {
         let Some(under_way) = self.fencings.get_mut(node, boot, false) else { return };

@@ -159,9 +159,8 @@ pub enum Event {
     /// The nodes that are members of a lockspace, whose join is proposed to the replicated log, or
     /// that were expelled from one and have not rebooted since.
     LockHolders(BTreeSet<NodeId>),
-    /// The absent nodes that are recorded as fenced or stopped, but have voted since. This partition
-    /// can write the replicated log only after they are fenced.
-    ReturnedVoters(BTreeSet<NodeId>),
+    /// The nodes whose records do not prove that they are off. They must join or be fenced.
+    Unproven(BTreeSet<NodeId>),
     /// A member has reported its connections to remote nodes. Every member receives this event.
     RemoteLinks { router: NodeId, links: Links },
     /// A node requests a clean shutdown.

@@ -52,7 +52,7 @@ impl Controller {
         out: &mut Vec<Effect>,
     ) {
         let Some(member) = self.view.members.get(&node) else { return };
-        let boot = member.boot;
+        let (boot, incarnation) = (member.boot, Some(member.incarnation));
         if self.duty() == Duty::Coordinator {
             // Let the node leave at once. A coordinator (the DC's stand-in without quorum) cannot
             // record the clean shutdown in the replicated log, so the other nodes will have to
@@ -63,7 +63,7 @@ impl Controller {
         if !self.lock_holders.drain(node) {
             let left_running = self.find_left_running(now, (node, boot), status);
             let clean = NodeRecord::new(node, boot, RecordState::Clean);
-            self.propose(now, NodeRecord { left_running, ..clean }, out);
+            self.propose(now, NodeRecord { left_running, incarnation, ..clean }, out);
         }
         self.release_leavers(now, out);
     }

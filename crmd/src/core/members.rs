@@ -419,6 +419,7 @@ impl Controller {
         let is_expected = |node: &NodeId| {
             let record = self.records.get(*node);
             let is_off = !self.view.members.contains_key(node)
+                && !self.unproven.contains(node)
                 && record.is_some_and(|record| record.state == RecordState::Fenced);
             let has_joined = self.members.get(*node).is_some_and(MemberState::has_joined);
             !is_off && !has_joined && !self.is_arbitrator(*node)

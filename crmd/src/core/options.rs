@@ -15,6 +15,8 @@ pub struct Options {
     pub fencing_attempts: u32,
     /// `true` if a fence device or a watchdog is configured.
     pub can_fence: bool,
+    pub has_fence_device: bool,
+    pub startup_fencing: bool,
     /// `true` if nodes must be unfenced before resources start on them.
     pub unfencing: bool,
     /// The `no-quorum-policy` property, in lower case.
@@ -66,17 +68,21 @@ impl Options {
             get(name).and_then(|v| v.parse::<i64>().ok()).and_then(|n| usize::try_from(n).ok())
         };
         let positive = |name: &str| limit(name).filter(|n| *n > 0);
+        let has_fence_device = config
+            .at(&["configuration", "resources"])
+            .into_iter()
+            .flat_map(Element::descendants)
+            .any(|e| e.name() == "primitive" && e.get("class") == Some("stonith"));
         Self {
             fencing: options.fencing,
             fencing_attempts: limit("stonith-max-attempts")
                 .and_then(|n| u32::try_from(n).ok())
                 .map_or(10, |n| n.max(1)),
             can_fence: get("have-watchdog").is_some_and(|value| model::is_true(value))
-                || config
-                    .at(&["configuration", "resources"])
-                    .into_iter()
-                    .flat_map(Element::descendants)
-                    .any(|e| e.name() == "primitive" && e.get("class") == Some("stonith")),
+                || has_fence_device,
+            has_fence_device,
+            startup_fencing: get("startup-fencing")
+                .is_none_or(|value| model::read_boolean(value) != Some(false)),
             unfencing: options.fencing && pengine::unfencing_provided(config),
             no_quorum_policy: get("no-quorum-policy")
                 .map_or_else(|| "stop".to_owned(), |policy| policy.to_ascii_lowercase()),

@@ -139,15 +139,6 @@ impl Controller {
         }
     }
 
-    /// Updates the absent nodes that must be fenced again, and plans for those that are new.
-    pub(super) fn returned_voters_changed(&mut self, now: Now, nodes: BTreeSet<NodeId>) {
-        let former = std::mem::replace(&mut self.returned_voters, nodes);
-        if let Some(node) = self.returned_voters.difference(&former).next().copied() {
-            let reason = format!("{} has returned and is lost again", self.name(node));
-            self.want_plan(now, Urgency::Now, reason);
-        }
-    }
-
     /// Updates the set of nodes that are being fenced. No resources start on such a node until its
     /// fencing ends.
     pub(super) fn set_being_fenced(

@@ -78,7 +78,9 @@ impl Controller {
             let mark = StatusChange::Attribute { node, set: None, name, value };
             status::apply(Arc::make_mut(&mut section), &mark);
         }
-        for node in self.returned_voters.iter().copied() {
+        for node in
+            self.unproven.iter().copied().filter(|node| !self.view.members.contains_key(node))
+        {
             let (name, presence) = (self.name(node), Presence::Lost);
             status::apply(
                 Arc::make_mut(&mut section),

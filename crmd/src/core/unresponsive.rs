@@ -67,7 +67,7 @@ impl Controller {
         // replicated log. A reboot is always trusted, because a persistent fault would otherwise
         // get the node fenced after every boot.
         let is_empty = has_rebooted || (has_stopped_all && !self.config.options().ignores_quorum());
-        is_empty && self.records.proposed(node).is_none()
+        is_empty && self.records.proposed(node).is_none() && !self.unproven.contains(&node)
     }
 
     /// Handles an operation whose result is overdue.

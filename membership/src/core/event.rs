@@ -168,6 +168,8 @@ pub enum Effect {
     AskDevice(DeviceQuestion),
     /// The result of [`VoteRules::smallest_quorum`] has changed. It is `None` at first.
     SmallestQuorum(Option<usize>),
+    /// Whether a node of a pair has quorum without having seen its peer. It is `false` at first.
+    StartsAlone(bool),
     /// A member's node daemon restarted within the token timeout, without a reboot. Its resources
     /// are unaffected.
     MemberRestarted {

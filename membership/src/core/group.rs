@@ -66,6 +66,8 @@ pub struct Group {
     log: Option<LogClaim>,
     /// The value of the last `Effect::SmallestQuorum`.
     smallest_quorum: Option<usize>,
+    /// The value of the last `Effect::StartsAlone`.
+    starts_alone: bool,
     random: fastrand::Rng,
     budget: SendBudget,
     sequence: u64,
@@ -117,6 +119,7 @@ impl Group {
             history: VoteHistory::new(expected),
             log: None,
             smallest_quorum: None,
+            starts_alone: false,
             random: fastrand::Rng::with_seed(me.seed),
             budget: SendBudget::new(now),
             sequence: 0,

@@ -19,6 +19,8 @@ pub struct LogClaim {
     /// The voters that this node has seen since it started, and that therefore cannot have
     /// continued without it.
     pub met: BTreeSet<NodeId>,
+    /// The voters that are members but cannot vote, because they have lost their copy of the log.
+    pub emptied: BTreeSet<NodeId>,
     /// The nodes that an entry not yet known to be committed makes voters, or removes as voters.
     pub changing: BTreeSet<NodeId>,
     /// The nodes that vote or may run resources, or `None` if that is not certain.
@@ -38,7 +40,7 @@ pub struct LogVerdict {
 pub enum Share {
     /// Unknown, because this node has no log.
     NoLog,
-    /// Fewer than half.
+    /// Fewer than half, or no majority because a member has lost its copy.
     Minority,
     /// Exactly half, but a pending change of the voters may have made the others a majority.
     ChangingHalf,
@@ -57,11 +59,15 @@ impl LogClaim {
     pub fn judge(&self, members: &[NodeId]) -> LogVerdict {
         let is_member = |node: &NodeId| members.contains(node);
         let present = self.voters.iter().filter(|node| is_member(node)).count();
+        let emptied =
+            self.emptied.intersection(&self.voters).filter(|node| is_member(node)).count();
         // Only the removal of a missing voter cannot strengthen the missing ones.
         let is_harmless = |node: &NodeId| self.voters.contains(node) && !is_member(node);
         let share = if self.voters.is_empty() {
             Share::NoLog
-        } else if 2 * present < self.voters.len() {
+        } else if 2 * present < self.voters.len()
+            || (emptied > 0 && 2 * (present - emptied) <= self.voters.len())
+        {
             Share::Minority
         } else if 2 * present == self.voters.len() && !self.changing.iter().all(is_harmless) {
             Share::ChangingHalf

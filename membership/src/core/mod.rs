@@ -38,6 +38,7 @@ mod group;
 pub mod log_claim;
 mod peer;
 pub mod quorum;
+pub mod rules;
 mod status;
 
 /// The time without progress after which the node daemon's loop counts as hung and heartbeats stop,

@@ -66,6 +66,11 @@ impl VoteRules {
         }
     }
 
+    /// Returns `true` if a node of a pair has quorum without having seen its peer.
+    pub fn starts_alone(&self) -> bool {
+        self.two_node && !self.wait_for_all
+    }
+
     /// Returns the votes of the quorum device, or 0 if there is none.
     pub fn device_votes(&self) -> u32 {
         self.device.map_or(0, |device| device.votes)
@@ -206,6 +211,10 @@ pub fn compute_quorum(
     let outlasts_device = support.device == Some(DeviceVote::Unreachable)
         && (history.last_quorate.is_some() || history.is_set_by_operator)
         && with_device >= needed;
+    // `ffsplit` denies its vote to fewer than half of the nodes, even if no others are left.
+    let is_recovered = history.is_set_by_operator
+        && of_nodes >= history.expected
+        && of_nodes.saturating_mul(2) < nodelist.values().sum();
     let needs_log = Safeguard::QuorumNeedsLog.is_enabled();
     let by_log = match support.log {
         Some(Share::Minority | Share::ChangingHalf) if has_votes && needs_log => {
@@ -214,7 +223,7 @@ pub fn compute_quorum(
         Some(Share::NoLog) if has_votes && needs_log && !is_majority => Some(ByLog::TooFewVoters),
         Some(Share::DoubtfulHalf) if has_votes && needs_log => Some(ByLog::OthersNotSeen),
         // No other partition could act, so there is nothing for a tie breaker or a device to decide.
-        Some(Share::Everything) if !has_votes && (may_tie || outlasts_device) => {
+        Some(Share::Everything) if !has_votes && (may_tie || outlasts_device || is_recovered) => {
             Some(ByLog::OthersAreOff)
         }
         // The device may choose a minority, but that cannot have quorum.

@@ -83,6 +83,8 @@ pub enum Notice {
     AskDevice(DeviceQuestion),
     /// See [`crate::core::Effect::SmallestQuorum`].
     SmallestQuorum(Option<usize>),
+    /// See [`crate::core::Effect::StartsAlone`].
+    StartsAlone(bool),
     /// The heartbeats have stopped because the controller's loop reports no progress (`true`), or
     /// they resume.
     Stuck(bool),

@@ -289,6 +289,7 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
                 Effect::LinkChange { node, link, up } => Notice::LinkChange { node, link, up },
                 Effect::AskDevice(question) => Notice::AskDevice(question),
                 Effect::SmallestQuorum(nodes) => Notice::SmallestQuorum(nodes),
+                Effect::StartsAlone(value) => Notice::StartsAlone(value),
                 Effect::Listen { ms } => Notice::Listen { ms },
                 Effect::Warning(warning) => Notice::Warning(warning),
                 Effect::Left => {

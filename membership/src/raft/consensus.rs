@@ -4,6 +4,19 @@
 //! `election` (leadership), `voters` (adding and removing voters), `half` (continuing with half of
 //! the voters) and `snapshots` (compaction).
 
+mod attempt;
+mod election;
+mod grant;
+mod half;
+mod peers;
+mod phase;
+mod pump;
+mod recovery;
+mod snapshots;
+#[cfg(test)]
+mod tests;
+mod voters;
+
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -14,13 +27,13 @@ use raft::{RawNode, StateRole};
 use crate::core::STUCK_MS;
 use crate::core::log_claim::LogClaim;
 
-use super::event::{Config, Dispensable, Effect, Event, Leadership, Licence, Rejection, RequestId};
-use super::grant::Half;
+use self::attempt::Attempt;
+use self::peers::Replica;
+use self::phase::{Phase, Stopped};
+use super::event::{Config, Dispensable, Effect, Event, Leadership, Rejection, RequestId};
 use super::lineage;
 use super::memory::MemoryLog;
-use super::peers::Replica;
 use super::record::{Ancestor, Base, Context, InternalState, Voters};
-use super::recovery::RecoveryAttempt;
 
 /// The length of one raft tick in milliseconds.
 pub const TICK_MS: u64 = 20;
@@ -82,141 +95,117 @@ pub enum CommitBlocker {
     Stopped { reason: String },
 }
 
-/// A replacement of the whole log that is being written to disk.
-#[derive(Debug)]
-pub(super) struct Replacing {
-    pub(super) seq: u64,
-    pub(super) log: MemoryLog,
-    pub(super) kind: Replacement,
-}
-
-#[derive(Clone, Copy, Debug)]
-pub(super) enum Replacement {
-    Born,
-    Forced { licence: Licence, request: Option<RequestId> },
-    Adopted,
-    Emptied,
-}
-
 /// A batch of log records that is being written to disk, with the raft messages that may be sent
 /// only after that write.
 #[derive(Debug)]
-pub(super) struct InFlight {
-    pub(super) seq: u64,
+struct InFlight {
+    seq: u64,
     /// The number of the last raft `Ready` that the batch covers.
-    pub(super) number: u64,
-    pub(super) messages: Vec<eraftpb::Message>,
-    pub(super) since: Monotonic,
+    number: u64,
+    messages: Vec<eraftpb::Message>,
+    since: Monotonic,
 }
 
 /// A pending request to transfer leadership.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Handover {
-    pub(super) id: RequestId,
+struct Handover {
+    id: RequestId,
     /// `true` if the transfer happens because the leader is leaving the cluster. The caller must
     /// then repeat its `Leave` request on the new leader.
-    pub(super) leaving: bool,
-    pub(super) since: Monotonic,
+    leaving: bool,
+    since: Monotonic,
 }
 
 /// The log's own state at the moment when it asked the caller for snapshot data. Both are combined
 /// when the data arrives.
 #[derive(Clone, Debug)]
-pub(super) struct SnapshotPoint {
+struct SnapshotPoint {
     /// The index of the last entry delivered to the caller.
-    pub(super) delivered_index: u64,
-    pub(super) applied: u64,
-    pub(super) own: InternalState,
-    pub(super) voters: Voters,
+    delivered_index: u64,
+    applied: u64,
+    own: InternalState,
+    voters: Voters,
 }
 
 /// The state machine of the replicated log. It performs no I/O: the caller passes in events and
 /// executes the returned effects.
 pub struct Consensus {
-    pub(super) config: Config,
-    pub(super) logger: slog::Logger,
-    /// The raft instance. `None` while this node has no log or its log is being replaced, and after
-    /// a failure.
-    pub(super) raw: Option<RawNode<MemoryLog>>,
-    pub(super) replacing: Option<Replacing>,
-    pub(super) stopped: Option<String>,
-    /// The voters at the time this node stopped participating in the log.
-    last_voters: Voters,
-    /// The Raft term at the time this node stopped participating in the log. Commands that this
-    /// node issues afterwards must rank above that term.
-    last_term: Term,
+    config: Config,
+    logger: slog::Logger,
+    phase: Phase,
+    own: InternalState,
+    applied: u64,
+    delivered_index: u64,
+    store: u64,
+    stores_made: u64,
+    blank: bool,
 
-    pub(super) own: InternalState,
-    pub(super) applied: u64,
-    pub(super) delivered_index: u64,
-    pub(super) store: u64,
-    pub(super) stores_made: u64,
-    pub(super) blank: bool,
+    now: Monotonic,
+    ticked: Monotonic,
+    tick_seen: Monotonic,
+    view: View,
+    peers: BTreeMap<NodeId, Replica>,
+    condemned: BTreeSet<NodeId>,
+    version: (u64, u64),
+    desired_nodes: BTreeSet<NodeId>,
 
-    pub(super) now: Monotonic,
-    pub(super) ticked: Monotonic,
-    pub(super) tick_seen: Monotonic,
-    pub(super) view: View,
-    pub(super) peers: BTreeMap<NodeId, Replica>,
-    pub(super) condemned: BTreeSet<NodeId>,
-    pub(super) version: (u64, u64),
-    pub(super) desired_nodes: BTreeSet<NodeId>,
-
-    pub(super) seq: u64,
-    pub(super) in_flight: VecDeque<InFlight>,
+    seq: u64,
+    in_flight: VecDeque<InFlight>,
     /// The time until which the disk may be busy with a large write. Slow-disk detection is
     /// suspended until then.
-    pub(super) disk_busy_until: Monotonic,
+    disk_busy_until: Monotonic,
     /// The time of the last heartbeat response that was sent without waiting for the disk.
-    pub(super) responded_while_busy: Monotonic,
+    responded_while_busy: Monotonic,
     /// A `MsgTimeoutNow` that is deferred until pending writes finish. Otherwise a sole voter could
     /// become leader with entries that are not on disk.
-    pub(super) deferred_timeout_now: Option<eraftpb::Message>,
+    deferred_timeout_now: Option<eraftpb::Message>,
     /// The recipients of raft messages that could not be sent, each with `true` if the message was
     /// a snapshot.
-    pub(super) undelivered: Vec<(NodeId, bool)>,
-    pub(super) snapshots_sent: BTreeMap<NodeId, Monotonic>,
+    undelivered: Vec<(NodeId, bool)>,
+    snapshots_sent: BTreeMap<NodeId, Monotonic>,
     /// The time of the last raft message from each peer.
-    pub(super) heard: BTreeMap<NodeId, Monotonic>,
-    pub(super) snapshot_point: Option<SnapshotPoint>,
+    heard: BTreeMap<NodeId, Monotonic>,
+    snapshot_point: Option<SnapshotPoint>,
 
-    pub(super) proposals: BTreeSet<RequestId>,
-    pub(super) changes: BTreeSet<RequestId>,
-    pub(super) handovers: Vec<Handover>,
-    pub(super) confirmations: BTreeMap<u64, Option<RequestId>>,
-    pub(super) confirmation: u64,
+    proposals: BTreeSet<RequestId>,
+    changes: BTreeSet<RequestId>,
+    /// The pending batch that stores the commit of the last voter change.
+    unsynced_voters: Option<u64>,
+    /// The requests that have succeeded once that batch is on disk.
+    unsynced_changes: Vec<RequestId>,
+    handovers: Vec<Handover>,
+    confirmations: BTreeMap<u64, Option<RequestId>>,
+    confirmation: u64,
     /// `true` if this node was paused while it was leader, and a quorum has not confirmed its
     /// leadership since.
-    pub(super) unconfirmed: bool,
+    unconfirmed: bool,
 
-    /// The running `pcs quorum recover` attempt to continue without permanently lost voters, if
-    /// any.
-    pub(super) recovery: Option<RecoveryAttempt>,
-    pub(super) recoveries: u64,
-
-    /// The running attempt of half of the voters to continue without the others, if any.
-    pub(super) half: Option<Half>,
+    attempt: Attempt,
+    /// The number of promotions that this node has attempted.
+    promotions: u64,
+    /// See `Event::Unfencing`.
+    is_unfencing: bool,
     /// The voters that a half has continued without, until they return.
-    pub(super) left_behind: BTreeSet<NodeId>,
+    left_behind: BTreeSet<NodeId>,
     /// See `Event::Dispensable`.
-    pub(super) dispensable: Dispensable,
+    dispensable: Dispensable,
 
-    pub(super) leadership: Leadership,
-    pub(super) campaign_at: Option<Monotonic>,
-    pub(super) attempts: u32,
+    leadership: Leadership,
+    campaign_at: Option<Monotonic>,
+    attempts: u32,
     /// `true` if the leader is known to be lost, so an election can start without waiting for it.
-    pub(super) leader_lost: bool,
+    leader_lost: bool,
     /// `true` if this node was a Raft candidate when `note_candidacy` last ran.
-    pub(super) candidate: bool,
+    candidate: bool,
     /// The term in which this leader last proposed a marker entry. Once committed, that entry
     /// proves that both voters of a two-node cluster hold all earlier entries.
-    pub(super) marker_proposed: u64,
+    marker_proposed: u64,
     /// The nodes that left the log cleanly but are still cluster members, each with its daemon run
     /// ID and the time this was first noticed.
-    pub(super) lingering: BTreeMap<NodeId, (u64, Monotonic)>,
+    lingering: BTreeMap<NodeId, (u64, Monotonic)>,
     /// The time until which the disk counts as too slow for this node to lead.
-    pub(super) slow_until: Monotonic,
-    pub(super) slow_disk_reported: bool,
+    slow_until: Monotonic,
+    slow_disk_reported: bool,
 }
 
 impl std::fmt::Debug for Consensus {
@@ -245,11 +234,7 @@ impl Consensus {
         let desired_nodes = config.nodelist.clone();
         let mut core = Self {
             logger: super::logging::logger(),
-            raw: None,
-            replacing: None,
-            stopped: None,
-            last_voters: Voters::default(),
-            last_term: Term::default(),
+            phase: Phase::Empty,
             own: InternalState::default(),
             applied: 0,
             delivered_index: 0,
@@ -275,13 +260,15 @@ impl Consensus {
             snapshot_point: None,
             proposals: BTreeSet::new(),
             changes: BTreeSet::new(),
+            unsynced_voters: None,
+            unsynced_changes: Vec::new(),
             handovers: Vec::new(),
             confirmations: BTreeMap::new(),
             confirmation: 0,
             unconfirmed: false,
-            recovery: None,
-            recoveries: 0,
-            half: None,
+            attempt: Attempt::None,
+            promotions: 0,
+            is_unfencing: false,
             left_behind: BTreeSet::new(),
             dispensable: Dispensable::default(),
             leadership: Leadership::default(),
@@ -331,7 +318,7 @@ impl Consensus {
     /// Processes one event and appends the resulting effects to `out`.
     pub fn handle(&mut self, now: Monotonic, event: Event, out: &mut Vec<Effect>) {
         self.now = self.now.max(now);
-        if let Some(reason) = &self.stopped {
+        if let Some(Stopped { reason, .. }) = self.phase.stopped() {
             if let Some(id) = request_of(&event) {
                 let reason = Rejection::Refused(reason.clone());
                 out.push(Effect::Rejected { id, reason });
@@ -400,6 +387,7 @@ impl Consensus {
             Event::Leave { id, node } => self.leave(id, node, out),
             Event::GoAlone { id, licence } => self.go_alone(id, licence, out),
             Event::Condemned { node, condemned } => self.condemn(node, condemned),
+            Event::Unfencing(is_under_way) => self.set_unfencing(is_under_way),
             Event::Version { admin_epoch, epoch } => {
                 // Never lower the recorded CIB version. Otherwise two nodes that compare their
                 // diverged logs could each conclude that the other wins, and both would discard
@@ -415,7 +403,7 @@ impl Consensus {
                 self.stop(error, out);
             }
             Event::Unreachable { node } => {
-                if let Some(raw) = &mut self.raw {
+                if let Some(raw) = self.phase.raw_mut() {
                     raw.report_unreachable(u64::from(node.0));
                 }
             }
@@ -427,7 +415,7 @@ impl Consensus {
     fn advance(&mut self, out: &mut Vec<Effect>) {
         for _ in 0..ROUNDS_MAX {
             self.pump(out);
-            if self.stopped.is_some() {
+            if self.phase.stopped().is_some() {
                 return;
             }
             self.report_leadership(out);
@@ -455,7 +443,7 @@ impl Consensus {
         let may_lead = self.has_voter_quorum() || self.may_lead_half();
         self.mark_recent_peers_active();
         for _ in 0..due.min(CATCH_UP_TICKS) {
-            let Some(raw) = &mut self.raw else { break };
+            let Some(raw) = self.phase.raw_mut() else { break };
             // Advance a follower's election timeout only if this node is allowed to become leader.
             // That timeout is only a fallback.
             if raw.raft.state == StateRole::Leader || (may_lead && self.in_flight.is_empty()) {
@@ -490,7 +478,7 @@ impl Consensus {
     }
 
     /// Returns the metadata that marks a log entry as request `id` of this run of the node daemon.
-    pub(super) fn context(&self, id: RequestId) -> Context {
+    fn context(&self, id: RequestId) -> Context {
         Context {
             node: self.config.node.0,
             incarnation: self.config.incarnation.0,
@@ -500,16 +488,16 @@ impl Consensus {
     }
 
     /// Returns the raft instance if this node is the leader.
-    pub(super) fn leading(&mut self) -> Option<&mut RawNode<MemoryLog>> {
-        self.raw.as_mut().filter(|raw| raw.raft.state == StateRole::Leader)
+    fn leading(&mut self) -> Option<&mut RawNode<MemoryLog>> {
+        self.phase.raw_mut().filter(|raw| raw.raft.state == StateRole::Leader)
     }
 
-    pub(super) fn not_leader(&self, id: RequestId, out: &mut Vec<Effect>) {
+    fn not_leader(&self, id: RequestId, out: &mut Vec<Effect>) {
         let leader = self.known_leader();
         out.push(Effect::Rejected { id, reason: Rejection::NotLeader { leader } });
     }
 
-    pub(super) fn refuse(id: RequestId, why: impl Into<String>, out: &mut Vec<Effect>) {
+    fn refuse(id: RequestId, why: impl Into<String>, out: &mut Vec<Effect>) {
         out.push(Effect::Rejected { id, reason: Rejection::Refused(why.into()) });
     }
 
@@ -535,7 +523,7 @@ impl Consensus {
         self.confirmations.insert(number, id);
     }
 
-    pub(super) fn confirmed(&mut self, context: &[u8], out: &mut Vec<Effect>) {
+    fn confirmed(&mut self, context: &[u8], out: &mut Vec<Effect>) {
         let Ok(bytes) = <[u8; 8]>::try_from(context) else { return };
         let later = self.confirmations.split_off(&(u64::from_be_bytes(bytes) + 1));
         for id in std::mem::replace(&mut self.confirmations, later).into_values() {
@@ -547,16 +535,13 @@ impl Consensus {
     }
 
     /// Stops participating in the log. This node no longer votes or acknowledges entries.
-    pub(super) fn stop(&mut self, reason: String, out: &mut Vec<Effect>) {
+    fn stop(&mut self, reason: String, out: &mut Vec<Effect>) {
         self.abort_recovery(&reason, out);
         self.abandon_half(out);
-        self.last_voters = self.voters_now();
-        self.last_term = self.authority().1;
-        self.raw = None;
-        self.replacing = None;
+        let (voters, term) = (self.voters_now(), self.authority().1);
+        self.phase = Phase::Stopped(Stopped { reason: reason.clone(), voters, term });
         self.in_flight.clear();
         self.deferred_timeout_now = None;
-        self.stopped = Some(reason.clone());
         self.report_leadership(out);
         out.push(Effect::Stopped { reason });
     }
@@ -569,7 +554,11 @@ impl Consensus {
     /// Returns the log's generation, which increases whenever the voters are changed by force, and
     /// the Raft term. Together they rank a DC's commands (`model::Authority`).
     pub fn authority(&self) -> (Generation, Term) {
-        let term = self.raw.as_ref().map_or(self.last_term, |raw| Term(raw.raft.term));
+        let term = match &self.phase {
+            Phase::Running(raw) => Term(raw.raft.term),
+            Phase::Stopped(stopped) => stopped.term,
+            Phase::Empty | Phase::Replacing(_) => Term::default(),
+        };
         (self.generation(), term)
     }
 
@@ -588,9 +577,14 @@ impl Consensus {
     pub fn voters(&self) -> BTreeSet<NodeId> {
         // Read the voters directly, without the copies that `voters_now` makes, because this runs
         // for every input of the node daemon.
-        match &self.raw {
-            Some(raw) => raw.raft.prs().conf().voters().ids().iter().filter_map(node_id).collect(),
-            None => node_ids(self.last_voters.voters.iter().chain(&self.last_voters.outgoing)),
+        match &self.phase {
+            Phase::Running(raw) => {
+                raw.raft.prs().conf().voters().ids().iter().filter_map(node_id).collect()
+            }
+            Phase::Stopped(Stopped { voters, .. }) => {
+                node_ids(voters.voters.iter().chain(&voters.outgoing))
+            }
+            Phase::Empty | Phase::Replacing(_) => BTreeSet::new(),
         }
     }
 
@@ -616,7 +610,7 @@ impl Consensus {
     /// Returns this node's role in the replicated log.
     pub fn standing(&self) -> LogRole {
         let me = self.config.node;
-        if self.stopped.is_some() {
+        if self.phase.stopped().is_some() {
             LogRole::Stopped
         } else if self.own.lineage.is_empty() {
             LogRole::Empty
@@ -633,7 +627,7 @@ impl Consensus {
 
     /// Returns the reason that no entry can be committed now, if there is one.
     pub fn obstacle(&self) -> Option<CommitBlocker> {
-        if let Some(reason) = &self.stopped {
+        if let Some(Stopped { reason, .. }) = self.phase.stopped() {
             return Some(CommitBlocker::Stopped { reason: reason.clone() });
         }
         if self.own.lineage.is_empty() {
@@ -665,24 +659,34 @@ impl Consensus {
     /// Returns the index of the last entry known to be committed. An entry is applied only once it
     /// is also on this node's disk.
     pub fn committed_index(&self) -> u64 {
-        self.raw.as_ref().map_or(0, |raw| raw.raft.raft_log.committed)
+        self.phase.raw().map_or(0, |raw| raw.raft.raft_log.committed)
     }
 
     /// Returns the index of the last entry in the log.
     pub fn last_index(&self) -> u64 {
-        self.raw.as_ref().map_or(0, |raw| raw.raft.raft_log.last_index())
+        self.phase.raw().map_or(0, |raw| raw.raft.raft_log.last_index())
     }
 
-    /// Returns `true` if this run of the daemon has completed a handshake with `node` since the
-    /// local log was last replaced.
+    /// Returns `true` if this boot has completed a handshake with `node` since the local log was
+    /// last replaced and since this node was last unfenced.
     pub fn has_met(&self, node: NodeId) -> bool {
-        self.peers.get(&node).is_some_and(|peer| peer.met)
+        !self.is_unfencing && self.peers.get(&node).is_some_and(|peer| peer.met)
+    }
+
+    /// Returns the generation of the log's last promotion, or 0 if there was none.
+    pub fn last_promotion(&self) -> u64 {
+        lineage::promotion(&self.own.lineage).map_or(0, |ancestor| ancestor.generation)
+    }
+
+    /// Returns `true` while the whole log is being replaced on disk.
+    pub fn is_replacing(&self) -> bool {
+        self.phase.replacing().is_some()
     }
 
     /// Returns the voters, and those of them that this node could continue without after their
     /// fencing. Returns `None` while the log is being replaced.
     pub fn claim(&self) -> Option<LogClaim> {
-        if self.replacing.is_some() {
+        if self.is_replacing() {
             return None;
         }
         if self.blank || self.own.lineage.is_empty() {
@@ -690,38 +694,54 @@ impl Consensus {
         }
         let voters = self.voters();
         let may_hold_licence = voters.contains(&self.config.node)
-            && self.stopped.is_none()
+            && self.phase.stopped().is_none()
             && (voters.len() != 2 || self.has_all_entries_of_pair());
         let met = voters.iter().copied().filter(|node| may_hold_licence && self.has_met(*node));
         let position = (self.generation().0, self.applied);
         let changing = self.pending_voter_changes().into_iter().map(|(node, _)| node).collect();
-        Some(LogClaim { position, met: met.collect(), voters, changing, indispensable: None })
+        let emptied = voters
+            .iter()
+            .copied()
+            .filter(|node| self.is_present(*node) && !self.can_vote(*node))
+            .collect();
+        Some(LogClaim {
+            position,
+            met: met.collect(),
+            emptied,
+            voters,
+            changing,
+            indispensable: None,
+        })
     }
 
-    pub(super) fn known_leader(&self) -> Option<NodeId> {
-        let leader = self.raw.as_ref().map_or(0, |raw| raw.raft.leader_id);
+    fn known_leader(&self) -> Option<NodeId> {
+        let leader = self.phase.raw().map_or(0, |raw| raw.raft.leader_id);
         node_id(leader)
     }
 
-    pub(super) fn voters_now(&self) -> Voters {
-        let conf = self.raw.as_ref().map(|raw| raw.raft.prs().conf().to_conf_state());
-        conf.map(|conf| super::convert::voters_to_record(&conf))
-            .unwrap_or_else(|| self.last_voters.clone())
+    fn voters_now(&self) -> Voters {
+        match &self.phase {
+            Phase::Running(raw) => {
+                super::convert::voters_to_record(&raw.raft.prs().conf().to_conf_state())
+            }
+            Phase::Stopped(stopped) => stopped.voters.clone(),
+            Phase::Empty | Phase::Replacing(_) => Voters::default(),
+        }
     }
 
-    pub(super) fn is_listed(&self) -> bool {
+    fn is_listed(&self) -> bool {
         self.config.nodelist.contains(&self.config.node)
     }
 
-    pub(super) fn is_present(&self, node: NodeId) -> bool {
+    fn is_present(&self, node: NodeId) -> bool {
         node == self.config.node || self.view.members.contains_key(&node)
     }
 
     /// Starts or restarts raft with `log`.
-    pub(super) fn start_raft(&mut self, log: MemoryLog, out: &mut Vec<Effect>) {
+    fn start_raft(&mut self, log: MemoryLog, out: &mut Vec<Effect>) {
         let config = self.raft_config();
         match RawNode::new(&config, log, &self.logger) {
-            Ok(raw) => self.raw = Some(raw),
+            Ok(raw) => self.phase = Phase::Running(Box::new(raw)),
             Err(error) => self.stop(
                 format!("the log's state is not one raft can start from ({error}); move it away to rejoin empty"),
                 out,
@@ -755,14 +775,14 @@ impl Consensus {
         }
     }
 
-    pub(super) fn incarnation_here(&self, node: NodeId) -> Option<Incarnation> {
+    fn incarnation_here(&self, node: NodeId) -> Option<Incarnation> {
         self.view.members.get(&node).map(|member| member.incarnation)
     }
 }
 
 /// Converts a raft node ID. Returns `None` if it is out of range or 0, which raft uses for "no
 /// node".
-pub(super) fn node_id(id: u64) -> Option<NodeId> {
+fn node_id(id: u64) -> Option<NodeId> {
     u32::try_from(id).ok().filter(|id| *id != 0).map(NodeId)
 }
 
@@ -785,6 +805,7 @@ fn request_of(event: &Event) -> Option<RequestId> {
         | Event::DesiredNodes(_)
         | Event::Dispensable(_)
         | Event::Condemned { .. }
+        | Event::Unfencing(_)
         | Event::Version { .. }
         | Event::Snapshot { .. }
         | Event::PersistDone { .. }

@@ -70,12 +70,13 @@ pub enum Licence {
     /// The peer is confirmed fenced, and fencing was requested only after `Event::Condemned` made
     /// this node ignore the peer's messages.
     Fenced,
-    /// An operator has confirmed that the peer is off and will stay off (`pcs quorum unblock`).
-    /// Changes that only the peer had may be lost.
-    Confirmed,
-    /// An operator has declared most voters permanently lost (`pcs quorum recover`). Changes that
-    /// only those voters had are lost.
-    Recovered,
+    /// An operator, or `wait_for_all=0`, has given up the missing nodes and the changes that only
+    /// they have. Any complete copy of the log can be promoted, and then outranks the others.
+    Promoted {
+        at: model::WallTime,
+        /// `false` if nobody has made sure that the missing nodes are off.
+        are_off: bool,
+    },
     /// All other voters have returned without their copy of the log, so this node has the only one.
     /// The state machine detects this case by itself.
     Wiped,
@@ -127,11 +128,14 @@ pub enum Event {
     /// the request on the new leader.
     Leave { id: RequestId, node: NodeId },
     /// Continue without the absent voters, which must be exactly half of the voters. With
-    /// `Licence::Recovered`, make this node the only voter. The response is `Done` or `Rejected`.
+    /// `Licence::Promoted`, make this node the only voter. The response is `Done` or `Rejected`.
     GoAlone { id: RequestId, licence: Licence },
     /// Fencing of `node` has been requested. Its messages are ignored until this event is sent with
     /// `condemned: false`.
     Condemned { node: NodeId, condemned: bool },
+    /// An unfencing of this node has begun (`true`) or ended. It may undo a fencing that this node
+    /// knows nothing about, so only a later handshake shows that a peer has not continued alone.
+    Unfencing(bool),
     /// The CIB version has changed. If two nodes' logs have diverged, the version decides which log
     /// is kept.
     Version { admin_epoch: u64, epoch: u64 },
@@ -265,6 +269,32 @@ pub enum ResetReason {
     /// The winner has the higher `admin_epoch`, then the higher `epoch`, then more entries since
     /// the logs diverged, then the lower node ID.
     Diverged,
+    /// Another copy of the log was promoted. `has_changes` is `true` if that copy lacks changes of
+    /// the configuration that this one has.
+    GivenUp { has_changes: bool },
+    /// This node's disk is older than what the node has acknowledged, as after a restore.
+    RolledBack,
     /// The creation of the log did not complete on all nodes. The discarded log holds no data.
     CreationIncomplete,
+}
+
+impl ResetReason {
+    /// Returns the word in the names of the archived files.
+    pub fn archive_name(self) -> &'static str {
+        match self {
+            Self::Stale | Self::RolledBack | Self::GivenUp { has_changes: false } => "stale",
+            Self::Diverged | Self::GivenUp { has_changes: true } => "diverged",
+            Self::CreationIncomplete => "stillborn",
+        }
+    }
+}
+
+/// The member whose copy of the log can be promoted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum NewestCopy {
+    Here,
+    On(NodeId),
+    /// This member has not described its copy.
+    Unknown(NodeId),
+    Nowhere,
 }

@@ -5,7 +5,8 @@
 
 use model::NodeId;
 
-use super::record::Ancestor;
+use super::record::{Ancestor, Base, Context};
+use crate::core::rules::PROMOTION_STEP;
 
 /// The relation of the local log's lineage (its history of forced voter changes) to a peer's.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -60,6 +61,29 @@ pub(super) fn entries_since(lineage: &[Ancestor], fork: usize, writes: u64) -> u
 /// empty.
 pub(super) fn generation(lineage: &[Ancestor]) -> u64 {
     lineage.last().map_or(0, |a| a.generation)
+}
+
+/// Returns the last generation of `lineage` that began with a promotion.
+pub(super) fn promotion(lineage: &[Ancestor]) -> Option<&Ancestor> {
+    let is_jump = |pair: &&[Ancestor]| {
+        pair[1].generation.saturating_sub(pair[0].generation) >= PROMOTION_STEP
+    };
+    lineage.windows(2).rfind(is_jump).map(|pair| &pair[1])
+}
+
+/// Returns the generation of the last promotion of a stored log, or 0 if there was none.
+pub fn last_promotion(log: &Base) -> u64 {
+    let snapshot = log.snapshot.as_ref();
+    let own = snapshot.and_then(|snapshot| snapshot.own.as_ref());
+    let mut lineage = own.map(|own| own.lineage.clone()).unwrap_or_default();
+    let later = log
+        .entries
+        .iter()
+        .filter(|entry| snapshot.is_none_or(|snapshot| entry.index > snapshot.index));
+    lineage.extend(later.filter_map(|entry| {
+        <Context as prost::Message>::decode(entry.context.as_slice()).ok()?.ancestor
+    }));
+    promotion(&lineage).map_or(0, |ancestor| ancestor.generation)
 }
 
 /// Returns a 64-bit FNV-1a hash that identifies a log's history of forced voter changes.

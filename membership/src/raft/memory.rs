@@ -121,6 +121,7 @@ impl MemoryLog {
         self.start_index + self.entries.len() as u64
     }
 
+    #[cfg(test)]
     pub(super) fn hard(&self) -> &eraftpb::HardState {
         &self.hard
     }

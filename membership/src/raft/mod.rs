@@ -18,30 +18,20 @@
 pub mod consensus;
 mod convert;
 pub mod durable;
-mod election;
 pub mod event;
-mod grant;
-mod half;
 mod lineage;
 pub mod log_store;
 mod logging;
 mod memory;
-mod peers;
-mod pump;
 pub mod record;
-mod recovery;
 mod screening;
-mod snapshots;
-mod voters;
 mod warning;
-
-#[cfg(test)]
-mod tests;
 
 pub use consensus::{CommitBlocker, Consensus, ENTRY_BYTES_MAX, LogRole, TICK_MS};
 
 pub use event::{
-    Config, Dispensable, Effect, Event, Leadership, Licence, Objection, Offer, Rejection,
-    RequestId, ResetReason, VoterChange,
+    Config, Dispensable, Effect, Event, Leadership, Licence, NewestCopy, Objection, Offer,
+    Rejection, RequestId, ResetReason, VoterChange,
 };
+pub use lineage::last_promotion;
 pub use warning::LogWarning;

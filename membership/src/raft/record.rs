@@ -211,6 +211,7 @@ pub struct Ancestor {
     #[prost(uint32, tag = "2")]
     pub by: u32,
     /// A value that distinguishes two forced changes of voters that got the same generation number.
+    /// A promotion stores the `epoch` of the configuration here.
     #[prost(uint64, tag = "3")]
     pub salt: u64,
     /// The value of `InternalState::writes` when the log was created or this change of voters was

@@ -16,7 +16,7 @@ use super::interface::Output;
 use super::message::{Outcome, PeerMessage, Requester, ReunionMessage};
 use super::node_core::NodeCore;
 use super::state::{Pending, Policy, Withdrawal};
-use super::store::{self, Applied, Store, StoreError};
+use super::store::{Applied, Store, StoreError};
 use super::work::{StoreOperation, Task};
 
 impl NodeCore {
@@ -63,16 +63,15 @@ impl NodeCore {
                     raft::Licence::Fenced if is_half => "they are confirmed off",
                     raft::Licence::Unlicensed if is_half => "nobody made sure that they are off",
                     raft::Licence::Unlicensed => "nobody made sure that the other node is off",
-                    raft::Licence::Confirmed => "an operator says that the other node is off",
                     raft::Licence::Fenced => "the other node is confirmed off",
-                    raft::Licence::Recovered => {
-                        "an operator says that the others are lost for ever"
+                    raft::Licence::Promoted { .. } => {
+                        "changes that only the missing nodes have are given up"
                     }
                     raft::Licence::Wiped => "all others have lost their part of the log",
                 };
-                self.going_alone.forget_fenced();
+                self.going_alone.succeed();
                 self.clear_all_condemned(now);
-                if matches!(licence, raft::Licence::Unlicensed | raft::Licence::Confirmed) {
+                if matches!(licence, raft::Licence::Unlicensed | raft::Licence::Promoted { .. }) {
                     self.going_alone.begin(Arc::clone(self.store.committed()));
                     out.push(Output::KeepBeforeSplit(Arc::clone(self.store.committed())));
                 }
@@ -129,15 +128,18 @@ impl NodeCore {
         reason: raft::ResetReason,
         out: &mut Vec<Output>,
     ) {
-        let why = match reason {
-            raft::ResetReason::Stale => "stale",
-            raft::ResetReason::Diverged => "diverged",
-            raft::ResetReason::CreationIncomplete => "stillborn",
-        };
+        let why = reason.archive_name();
+        if reason == raft::ResetReason::RolledBack {
+            let message = "this node's disk is older than what it had stored before, as after a restore; \
+                           it copies the configuration from the other nodes";
+            self.record_local_warning(now, message.to_owned(), out);
+        }
         // Warn only if acknowledged changes are lost. That requires a diverged log in which the
         // configuration has changed. A stale or never-started log has no such changes to lose.
         let is_lost = || self.going_alone.has_changed(self.store.committed());
-        if reason == raft::ResetReason::Diverged && is_lost() {
+        if (reason == raft::ResetReason::Diverged && is_lost())
+            || reason == (raft::ResetReason::GivenUp { has_changes: true })
+        {
             let name = self.name_of(winner);
             let message = format!(
                 "the nodes changed the configuration apart from each other, and that of {name} counts; this node's \
@@ -150,7 +152,8 @@ impl NodeCore {
         out.push(Output::Archive { document, why: why.to_owned() });
         if reason != raft::ResetReason::CreationIncomplete {
             let is_unfenced_pair = !self.policy.fencing && self.settings.nodelist.len() == 2;
-            let has_served = reason == raft::ResetReason::Diverged;
+            let has_served =
+                matches!(reason, raft::ResetReason::Diverged | raft::ResetReason::GivenUp { .. });
             out.push(Output::Executor(self.executor.give_way(
                 winner,
                 is_unfenced_pair,
@@ -252,7 +255,9 @@ impl NodeCore {
     }
 
     pub(super) fn publish_node_records(&mut self, now: Now) {
-        let records = self.store.records().clone();
+        let mut records = self.store.records().clone();
+        // A change of the doubt is no new record for the controller.
+        records.values_mut().for_each(|record| record.doubted = false);
         self.notify_controller(now, controller::Event::NodeRecords(records));
         self.publish_recorded_watchdogs(now);
         self.publish_readmissions(now);
@@ -271,7 +276,10 @@ impl NodeCore {
             Some(Pending::HandOver) => self.leaving.hand_over_ended(false),
             Some(Pending::Succession) => self.succession.end(),
             Some(Pending::OperatorContinue(wanted)) => self.complete_continue(now, wanted, out),
-            Some(Pending::Record | Pending::Lockspace(_) | Pending::GoAlone) | None => {}
+            Some(
+                Pending::Record | Pending::FeatureLevel | Pending::Lockspace(_) | Pending::GoAlone,
+            )
+            | None => {}
         }
     }
 
@@ -295,9 +303,7 @@ impl NodeCore {
             Some(Pending::HandOver) => {
                 self.leaving.hand_over_ended(matches!(reason, Rejection::Refused(_)));
             }
-            Some(Pending::GoAlone) if reason == Rejection::Busy => {
-                self.going_alone.retry(now.monotonic);
-            }
+            Some(Pending::GoAlone) if reason == Rejection::Busy => {}
             Some(Pending::GoAlone) => {
                 let why = format!(
                     "cannot go on without the other {} yet: {}",
@@ -307,16 +313,12 @@ impl NodeCore {
                 if self.going_alone.record_rejection(&why) {
                     self.record_local_warning(now, why, out);
                 }
-                self.going_alone.retry(now.monotonic);
             }
             Some(Pending::OperatorContinue(wanted)) => {
                 let outcome = self.continue_rejection(&reason);
                 out.push(Output::Reply { id: wanted.tool, outcome });
-                // Schedule another automatic attempt to continue as the only voter. The operator's
-                // rejected request may have displaced one.
-                self.going_alone.retry(now.monotonic);
             }
-            Some(Pending::Record | Pending::Lockspace(_)) | None => {}
+            Some(Pending::Record | Pending::FeatureLevel | Pending::Lockspace(_)) | None => {}
         }
     }
 
@@ -344,12 +346,8 @@ impl NodeCore {
                 }
             }
             controller::Effect::Record(record) => {
-                let entry = crmd::core::entry::Entry::Node(record);
-                let id = self.requests.open(Pending::Record);
-                self.notify_consensus(
-                    now,
-                    raft::Event::Propose { id, data: store::encode(&entry) },
-                );
+                self.record_doubts(now);
+                self.propose_record(now, record);
             }
             controller::Effect::Status(update) => {
                 let update = Arc::new(update);

@@ -33,7 +33,7 @@ impl NodeCore {
             && self.nodes_with_level(|level| level < Some(FEATURE_LEVEL)).is_empty()
         {
             self.raise_level_at = now.monotonic + RETRY_MS;
-            let id = self.requests.open(Pending::Record);
+            let id = self.requests.open(Pending::FeatureLevel);
             let data = store::encode(&Entry::FeatureLevel(FEATURE_LEVEL));
             self.notify_consensus(now, raft::Event::Propose { id, data });
         }

@@ -342,21 +342,7 @@ impl NodeCore {
         }
         let event = match &record.state {
             State::Done if ends_boot => {
-                let is_partner = self.is_survivor()
-                    && self.consensus.voters().contains(&node)
-                    && boot == self.controller.boot_to_fence(node);
-                // Do not continue alone if the other node has fenced this node from its storage.
-                // That node has then continued alone itself and may have newer changes.
-                let has_lost = record.request.by_cluster && self.is_fenced_from_storage();
-                if is_partner && !has_lost && !self.view.members.contains_key(&node) {
-                    // Block the other node's raft messages. If an operator confirmed it off, no
-                    // fencing request has blocked them yet.
-                    self.notify_consensus(now, raft::Event::Condemned { node, condemned: true });
-                    self.going_alone.mark_fenced(node);
-                    self.plan_going_alone(now);
-                } else {
-                    self.notify_consensus(now, raft::Event::Condemned { node, condemned: false });
-                }
+                self.notify_consensus(now, raft::Event::Condemned { node, condemned: false });
                 let proof = record.proof.clone();
                 controller::Event::Fenced { node, boot: Some(boot), proof }
             }

@@ -55,7 +55,7 @@ impl NodeCore {
             self.send_decisions(node, out);
             self.send_leases(now, node, out);
         }
-        self.plan_going_alone(now);
+        self.going_alone.enter_view(now.monotonic);
     }
 
     /// Learns node names from `view` and returns the view with each member named as in the updated
@@ -93,9 +93,7 @@ impl NodeCore {
         for node in self.others().into_iter().filter(|node| !known.members.contains_key(node)) {
             self.exchange_events(node, out);
         }
-        if self.going_alone.fenced().is_some_and(|node| self.view.members.contains_key(&node)) {
-            self.going_alone.forget_fenced();
-        }
+        self.sightings.note_view(&self.view);
         out.push(Output::Executor(self.executor_quorum()));
         if !lost.is_empty() {
             self.pending_requests.forget_nodes(&lost);

@@ -110,6 +110,8 @@ pub struct Settings {
     /// The transient node attributes that an earlier run of the daemon saved with
     /// [`Output::KeepAttributes`], or an empty string.
     pub attributes: String,
+    /// The text of the last [`Output::KeepMet`] on this host, or an empty string.
+    pub met: String,
     /// `true` if the survivor of a two-node cluster may continue alone with
     /// `stonith-enabled=false`. Only simulations set this to `false`.
     pub may_go_alone: bool,
@@ -126,6 +128,10 @@ pub enum Input {
     View(View),
     /// The fewest nodes that can have quorum, or `None` if only a majority can.
     SmallestQuorum(Option<usize>),
+    /// Whether `wait_for_all=0` lets a node of a pair start without its peer.
+    StartsAlone(bool),
+    /// The cluster does not run on an absent node, and its copy of the log was not promoted.
+    NeverContinued(NodeId),
     /// This node was paused, or its peers dropped it from the membership. For `ms` milliseconds, it
     /// must neither fence them nor continue without them.
     Listen { ms: u64 },
@@ -224,6 +230,8 @@ pub enum Output {
     /// Save this node's transient attributes for the next run of the daemon. They are discarded if
     /// this node leaves gracefully.
     KeepAttributes(String),
+    /// Save the voters that this node has met, for the next run of the daemon in this boot.
+    KeepMet(String),
     /// Replace a file with ticket state for the next run of the daemon.
     KeepTickets { file: TicketFile, text: String },
     /// Remove the marker file that `pcs cluster setup` left, because the replicated log has now

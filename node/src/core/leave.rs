@@ -35,7 +35,8 @@ use super::state::{LEADERLESS_MS, Pending};
 /// The time that a leaving node waits for a DC when too many voters are missing.
 const NO_DC_TIMEOUT_MS: u64 = 3_000;
 
-/// The time that a leaving DC waits for a new member to become a voter.
+/// The time that a leaving DC waits for a new member to become a voter, or for any voter to take
+/// over.
 const NEWCOMER_MS: u64 = 10_000;
 
 impl NodeCore {
@@ -61,6 +62,9 @@ impl NodeCore {
         let all = self.leaving.step(now.monotonic, dc);
         match (self.duty(), dc) {
             (Duty::Dc, _) => {
+                if waited_ms < NEWCOMER_MS && self.successor().is_none() {
+                    self.leaving.retry_successors();
+                }
                 if let Some(to) = self.successor().filter(|_| !all) {
                     self.leaving.hand_over(to);
                     let id = self.requests.open(Pending::HandOver);

@@ -23,6 +23,7 @@
 
 #![warn(clippy::wildcard_enum_match_arm)]
 
+mod absence;
 pub mod alerts;
 mod arbitrator;
 mod changes;

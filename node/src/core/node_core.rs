@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use cib::Element;
 use crmd::core::attributes::{self, Attributes};
-use crmd::core::entry::RecordState;
+
 use crmd::core::interface::{Duty, Identity};
 use crmd::core::{Controller, Now};
 use membership::raft::record::Base;
@@ -28,7 +28,7 @@ use super::remotes::Terms;
 use super::state::{
     Admitted, AlertedFencings, DlmClient, GoingAlone, KeptAttributes, Leaving, Listening,
     LogRequests, Mandate, OwnExecutor, PendingDecisions, PendingRequests, Pings, Policy, Postponed,
-    Problems, RemoteLinks, SmallQuorum, StoppedLog, Succession, Withdrawal,
+    Problems, RemoteLinks, Sightings, SmallQuorum, StoppedLog, Succession, Withdrawal,
 };
 use super::store::Store;
 use super::tickets::Tickets;
@@ -71,6 +71,7 @@ pub struct NodeCore {
     pub(super) postponed: Postponed,
     pub(super) leaving: Leaving,
     pub(super) going_alone: GoingAlone,
+    pub(super) sightings: Sightings,
     pub(super) small_quorum: SmallQuorum,
     pub(super) listening: Listening,
     pub(super) admitted: Admitted,
@@ -173,6 +174,7 @@ impl NodeCore {
             leaving: Leaving::default(),
             admitted: Admitted::default(),
             going_alone: GoingAlone::default(),
+            sightings: Sightings::default(),
             small_quorum: SmallQuorum::default(),
             listening: Listening::new(),
             unwritten: PendingDecisions::default(),
@@ -190,6 +192,7 @@ impl NodeCore {
             settings,
         };
         core.load_decisions();
+        core.restore_met();
         core.queue.extend(effects.into_iter().map(QueuedEffect::Consensus));
         core.publish_arbitrators(now);
         let nodelist = core.settings.nodelist.clone();
@@ -225,6 +228,8 @@ impl NodeCore {
         match input {
             Input::View(view) => self.handle_view(now, view, out),
             Input::SmallestQuorum(size) => self.small_quorum.set_size(size),
+            Input::StartsAlone(starts_alone) => self.going_alone.set_starts_alone(starts_alone),
+            Input::NeverContinued(node) => self.sightings.note_never_continued(node),
             Input::Listen { ms } => self.listening.begin(now.monotonic, ms),
             Input::Token(token_ms) => {
                 self.settings.token_ms = token_ms;
@@ -308,7 +313,8 @@ impl NodeCore {
                 self.notify_controller(now, crmd::core::Event::Tick);
                 self.notify_attributes(now, attributes::Event::Tick);
                 self.notify_fencer(now, stonithd::core::Event::Tick);
-                self.go_alone_when_due(now);
+                self.going_alone.tick(now.monotonic, self.policy.dc_deadtime_ms);
+                self.record_doubts(now);
                 self.check_leader(now, out);
                 self.check_liveness(now, out);
                 self.write_decisions(now, out);
@@ -349,6 +355,9 @@ impl NodeCore {
             if self.start_next_queued(now, out) {
                 continue;
             }
+            self.publish_unfencing(now);
+            self.go_alone_when_due(now);
+            self.publish_unproven(now);
             self.offer_leadership(now);
             self.update_tickets(now, out);
             self.update_duty(now, out);
@@ -357,7 +366,7 @@ impl NodeCore {
             self.update_remote_links(now, out);
             self.publish_remote_boots(now);
             self.publish_guarded_remotes(now);
-            self.publish_returned_voters(now);
+
             self.update_dispensable(now);
             self.resume_postponed(now, out);
             self.continue_leaving(now, out);
@@ -366,6 +375,7 @@ impl NodeCore {
             }
         }
         self.respond_to_idle_waiters(now, out);
+        self.respond_to_recoveries(now, out);
         if self.going_alone.note_sole_voter(self.consensus.is_sole_voter()) {
             out.push(Output::SoleVoter);
         }
@@ -478,14 +488,10 @@ impl NodeCore {
     /// Returns `true` if this node is continuing alone in a two-node cluster without confirmation
     /// that the other node is off.
     pub fn is_unsafe(&self) -> bool {
-        let records = self.store.records();
-        let is_off = |node: &NodeId, name: &NodeName| {
-            let fenced = records.get(node).is_some_and(|one| one.state == RecordState::Fenced);
-            fenced || self.fencer.is_off(&self.target(name.as_str()))
-        };
         let mut absent =
-            self.settings.nodelist.iter().filter(|(node, _)| !self.view.members.contains_key(node));
-        self.consensus.is_unlicensed() && !absent.all(|(node, name)| is_off(node, name))
+            self.settings.nodelist.keys().filter(|node| !self.view.members.contains_key(node));
+        self.consensus.is_unlicensed()
+            && absent.any(|node| self.fate(*node) == membership::core::rules::Fate::Unknown)
     }
 
     /// Returns the reason why the survivor of a two-node cluster cannot continue alone, if there is

@@ -11,88 +11,89 @@ use std::collections::BTreeSet;
 
 use crmd::core::Now;
 use crmd::core::entry::RecordState;
+use membership::core::rules::{Fate, Survivor};
 use membership::raft::{self, Dispensable, Licence};
 use model::{NodeId, Safeguard};
 
 use super::interface::Output;
 use super::node_core::NodeCore;
-use super::state::Pending;
+use super::state::{Met, Pending};
 
 impl NodeCore {
-    /// Returns the missing voters if this node is a voter in a partition with quorum and exactly
-    /// half of the voters.
-    pub(super) fn missing_half(&self) -> Option<BTreeSet<NodeId>> {
-        let may_continue =
-            self.view.quorate && self.log_stopped().is_none() && !self.is_lone_arbitrator();
+    /// Returns the voters that this partition can continue without once they have ended.
+    pub(super) fn lost_voters(&self) -> Option<BTreeSet<NodeId>> {
+        if self.leadership.acting
+            || !self.view.quorate
+            || self.log_stopped().is_some()
+            || self.is_lone_arbitrator()
+        {
+            return None;
+        }
+        let missing = if self.starts_alone() {
+            self.consensus.voters().into_iter().filter(|node| *node != self.settings.me).collect()
+        } else {
+            // In a larger half, another member may hold the licence.
+            let can_follow = |missing: &BTreeSet<NodeId>| {
+                missing.len() > 1 || !self.policy.fencing || self.can_outlive_peer()
+            };
+            self.consensus.missing_half().filter(can_follow)?
+        };
         // While this node leaves, its view can differ from that of the log.
-        let missing = may_continue.then(|| self.consensus.missing_half())??;
         missing.iter().all(|node| !self.view.members.contains_key(node)).then_some(missing)
     }
 
+    /// Returns `true` if this node is one of two voters, and only the other one's end is missing.
+    pub(super) fn can_outlive_peer(&self) -> bool {
+        self.consensus.why_not_alone(Licence::Unlicensed).is_none()
+            && !self.is_fenced_from_storage()
+    }
+
+    /// Returns `true` if `wait_for_all=0` lets this node give up the changes of its peer.
+    pub(super) fn starts_alone(&self) -> bool {
+        self.going_alone.starts_alone()
+            && self.view.members.len() == 1
+            && self.consensus.has_copy()
+            && !self.consensus.has_voter_majority()
+            && !self.is_fenced_from_storage()
+            && !self.can_outlive_peer()
+    }
+
     /// Returns `true` if this node's partition cannot write the replicated log until the missing
-    /// half of the voters is confirmed off. Returns `false` while this node is leaving.
+    /// voters are confirmed off. Returns `false` while this node is leaving.
     pub(super) fn is_survivor(&self) -> bool {
-        self.policy.fencing
-            && !self.leadership.acting
-            && !self.is_leaving()
-            && self.missing_half().is_some()
+        self.policy.fencing && !self.is_leaving() && self.lost_voters().is_some()
     }
 
-    /// Returns the survivor that stands in for the DC until the missing half is confirmed off.
+    /// Returns the survivor that stands in for the DC until the missing voters are confirmed off.
     pub(super) fn first_survivor(&self) -> Option<NodeId> {
-        if self.leadership.acting || self.missing_half().is_none() {
-            return None;
-        }
+        self.lost_voters()?;
+        let me = self.settings.me;
         // This node's configuration may be too old to say that fencing is enabled.
-        let has_joined = |node| node != self.settings.me && self.executor.dc() == Some(node);
-        self.consensus.newest_present_voter().filter(|node| self.is_survivor() || has_joined(*node))
+        let has_joined = |node| node != me && self.executor.dc() == Some(node);
+        let newest =
+            if self.starts_alone() { Some(me) } else { self.consensus.newest_present_voter() };
+        newest.filter(|node| self.is_survivor() || has_joined(*node))
     }
 
-    /// Schedules an attempt to continue without the missing half, if that is allowed now.
-    pub(super) fn plan_going_alone(&mut self, now: Now) {
-        self.going_alone.plan(self.licence().map(|_| now.monotonic));
-        self.go_alone_when_due(now);
+    fn as_survivor(&self) -> Survivor {
+        Survivor {
+            is_cut_off: self.is_fenced_from_storage(),
+            is_leaving: self.is_leaving(),
+            is_arbitrator: self.is_arbitrator(),
+        }
     }
 
-    /// Returns the reason why this node may continue without the missing half, if there is one.
-    fn licence(&self) -> Option<Licence> {
-        let missing = self.missing_half()?;
-        let are_off = match missing.len() {
-            // An arbitrator runs nothing and never continues alone, so it need not be off.
-            1 if missing.iter().all(|node| self.controller.is_arbitrator(*node)) => true,
-            1 => self.going_alone.fenced().is_some_and(|node| missing.contains(&node)),
-            _ => missing.iter().all(|node| self.has_ended(*node)) && !self.is_fenced_from_storage(),
-        };
+    /// Returns the reason why this node may continue without `missing`, if there is one.
+    fn licence(&self, now: Now, missing: &BTreeSet<NodeId>) -> Option<Licence> {
+        let are_off = self.as_survivor().is_licensed(missing.iter().map(|node| self.fate(*node)));
+        // Only the newest configuration says whether fencing is disabled.
         let needs_no_proof = !self.policy.fencing && self.settings.may_go_alone;
-        if are_off { Some(Licence::Fenced) } else { needs_no_proof.then_some(Licence::Unlicensed) }
-    }
-
-    /// Returns `true` if the daemon of an absent node has ended since it was last a member, because
-    /// the node was fenced or has left in order.
-    fn has_ended(&self, node: NodeId) -> bool {
-        let is_orderly = || self.away(&self.name_of(node).into()).is_some_and(|away| away.orderly);
-        self.fencing_proof(node).is_some()
-            || (self.has_record(node, RecordState::Clean) && is_orderly())
-    }
-
-    /// Tells the controller which missing voters it must have fenced although they are recorded as
-    /// empty. They have taken part in the log since, in a later boot or without their storage, so
-    /// their record allows no half to continue.
-    pub(super) fn publish_returned_voters(&mut self, now: Now) {
-        let mut nodes = self.missing_half().filter(|_| self.is_survivor()).unwrap_or_default();
-        let is_pair = nodes.len() == 1;
-        nodes.retain(|node| {
-            let Some(record) = self.store.records().get(node) else { return false };
-            let is_cut_off = record.state == RecordState::Fenced
-                && self.fencer.storage_fencing(&self.target(&self.name_of(*node))).is_some();
-            let has_rebooted = !record.may_run()
-                && record.boot != self.controller.boot_to_fence(*node)
-                && !self.controller.is_arbitrator(*node);
-            let is_off = if is_pair { self.licence().is_some() } else { self.has_ended(*node) };
-            (is_cut_off || has_rebooted) && !is_off
-        });
-        if self.going_alone.note_returned(&nodes) {
-            self.notify_controller(now, crmd::core::Event::ReturnedVoters(nodes));
+        if self.starts_alone() {
+            (are_off || needs_no_proof).then_some(Licence::Promoted { at: now.wall, are_off })
+        } else if are_off {
+            Some(Licence::Fenced)
+        } else {
+            (needs_no_proof && self.consensus.has_newest_log()).then_some(Licence::Unlicensed)
         }
     }
 
@@ -106,24 +107,44 @@ impl NodeCore {
         self.fencer.storage_fencing(&self.target(&self.name_of(self.settings.me))).is_some()
     }
 
+    /// Continues without the missing voters if that is allowed now.
     pub(super) fn go_alone_when_due(&mut self, now: Now) {
-        if self.listening.is_active(now.monotonic) || !self.going_alone.take_due(now.monotonic) {
+        let Some(missing) = self.lost_voters() else { return };
+        if self.listening.is_active(now.monotonic)
+            || self.consensus.is_continuing_as_half()
+            || self.jobs.is_behind()
+        {
             return;
         }
-        let Some(licence) = self.licence() else { return };
-        // Only the newest configuration says whether fencing is disabled.
-        let is_newest = self.consensus.has_newest_log();
-        if self.consensus.is_continuing_as_half() || (licence == Licence::Unlicensed && !is_newest)
-        {
-            return self.going_alone.retry(now.monotonic);
+        let Some(licence) = self.licence(now, &missing) else { return };
+        if !self.going_alone.take_due(now.monotonic) {
+            return;
         }
         if licence == Licence::Fenced {
-            for node in self.missing_half().unwrap_or_default() {
+            for node in missing {
                 self.notify_consensus(now, raft::Event::Condemned { node, condemned: true });
             }
         }
         let id = self.requests.open(Pending::GoAlone);
         self.notify_consensus(now, raft::Event::GoAlone { id, licence });
+    }
+
+    /// Tells the log when an unfencing of this node begins or ends.
+    pub(super) fn publish_unfencing(&mut self, now: Now) {
+        let is_under_way =
+            self.fencer.is_being_unfenced() && Safeguard::UnfencingVoidsLicence.is_enabled();
+        if self.sightings.note_unfencing(is_under_way) {
+            self.notify_consensus(now, raft::Event::Unfencing(is_under_way));
+        }
+    }
+
+    /// Takes over the voters that a crashed daemon has met. They continue without this node only
+    /// after they have fenced it, so its restart changes nothing.
+    pub(super) fn restore_met(&mut self) {
+        let Ok(met) = serde_json::from_str::<Met>(&self.settings.met) else { return };
+        if (met.boot, met.generation) == (self.settings.boot, self.consensus.generation().0) {
+            self.consensus.restore_met(met.nodes);
+        }
     }
 
     /// Returns `true` if this node is the only voter and the other node has left gracefully or is
@@ -135,10 +156,18 @@ impl NodeCore {
     /// Tells membership how this node stands in the log.
     pub(super) fn publish_log_claim(&mut self, out: &mut Vec<Output>) {
         let Some(mut claim) = self.consensus.claim() else { return };
+        if self.is_arbitrator() {
+            claim.met.clear();
+        }
+        let outlasts_daemon = self.policy.fencing && !self.is_leaving();
+        let nodes = if outlasts_daemon { claim.met.clone() } else { BTreeSet::new() };
+        let met = Met { boot: self.settings.boot, generation: claim.position.0, nodes };
+        out.extend(self.sightings.save(met).map(Output::KeepMet));
         let is_needed = self.small_quorum.size().is_some();
+        // A doubt does not withhold the quorum that is needed to resolve it.
         let may_run = |node: &NodeId| {
             let record = self.store.records().get(node);
-            record.is_none_or(|record| record.may_run()) && self.fencing_proof(*node).is_none()
+            record.is_none_or(|record| record.may_run()) && self.fate(*node) == Fate::Unknown
         };
         if is_needed && Safeguard::TieBreakerHandover.is_enabled() && !self.is_unsafe() {
             let mut nodes = claim.voters.clone();

@@ -43,7 +43,7 @@ pub(super) struct Host {
     pub(super) core: Option<NodeCore>,
     pub(super) boot: BootId,
     incarnation: u64,
-    disk: Option<Base>,
+    pub(super) disk: Option<Base>,
     /// The version of the `cib.xml` that the host had before the replicated log was created.
     found: Option<Version>,
     pub(super) executor: Executor,
@@ -70,6 +70,7 @@ pub(super) struct Host {
     /// The standby and maintenance changes made without quorum, as the daemon saved them.
     decisions: String,
     attributes: String,
+    met: String,
     /// The saved ticket state, and the time at which its leases were saved.
     tickets: (SavedTickets, u64),
     /// The error of this host's wall clock in milliseconds.
@@ -183,6 +184,7 @@ impl Cluster {
             stalled: false,
             decisions: String::new(),
             attributes: String::new(),
+            met: String::new(),
             tickets: Default::default(),
             clock_error_ms: 0,
             disk_is_full: false,
@@ -272,6 +274,7 @@ impl Cluster {
             existing_cib_version: host.found,
             decisions: host.decisions.clone(),
             attributes: host.attributes.clone(),
+            met: host.met.clone(),
             may_go_alone,
             at_once_bytes: crate::core::work::AT_ONCE_BYTES,
         };
@@ -625,6 +628,7 @@ impl Cluster {
                     self.host(id).tickets.0.revocations = text;
                 }
                 Output::KeepAttributes(text) => self.host(id).attributes = text,
+                Output::KeepMet(text) => self.host(id).met = text,
                 Output::KeepDecisions(text) => self.host(id).decisions = text,
                 Output::SaveDocument(_) => self.host(id).documents += 1,
                 Output::Dlm(message) => self.host(id).for_dlm.push(message),

@@ -33,9 +33,10 @@ impl NodeCore {
             ToolRequest::Act { caller: _, action: Action::Leave { all } } => {
                 self.leaving.shutdown_for_tool(now.monotonic, id, all);
             }
-            ToolRequest::Act { caller: _, action: Action::ExpectVotes { votes } } => {
-                let outcome = self.expect_votes(votes, out);
-                out.push(Output::Reply { id, outcome });
+            ToolRequest::Act { caller, action: Action::ExpectVotes { votes } } => {
+                if let Some(outcome) = self.expect_votes(now, (id, caller), votes, out) {
+                    out.push(Output::Reply { id, outcome });
+                }
             }
             ToolRequest::Act { caller, action: Action::Unblock } => {
                 if let Some(outcome) = self.unblock(now, id, caller, out) {
@@ -43,7 +44,7 @@ impl NodeCore {
                 }
             }
             ToolRequest::Act { caller, action: Action::Recover { lost } } => {
-                if let Some(outcome) = self.recover(now, id, caller, &lost) {
+                if let Some(outcome) = self.recover(now, id, caller, &lost, out) {
                     out.push(Output::Reply { id, outcome });
                 }
             }

@@ -1,33 +1,124 @@
 //! Handles operator requests that change the expected votes or give up on missing nodes.
 //!
-//! A partition can act only if it has quorum and contains a majority of the log's voters. Requests
-//! that would give it quorum without that majority are rejected. In a two-node cluster, one node
-//! can continue alone if an operator confirms that the other is off.
+//! All of them take the same steps: they promote this node's copy of the log if the members lack a
+//! majority of its voters, record the missing nodes as off, set the votes, and wait for a DC. The
+//! client has tried to fence the missing nodes before.
 
 use crmd::core::Now;
-use membership::raft::{self, Licence, Objection, Rejection};
+use membership::raft::{self, Licence, LogRole, NewestCopy, Objection, Rejection};
 use model::{ExitCode, NodeId};
+use status::live::WayBack;
 
 use super::interface::Output;
 use super::message::{Caller, Outcome, PeerMessage, ToolId};
 use super::node_core::NodeCore;
 use super::state::{ContinueRequest, Pending};
 
+/// The time within which a recovery command must lead to a DC. Clients wait a little longer.
+const DC_TIMEOUT_MS: u64 = 20_000;
+
 impl NodeCore {
-    /// Sets the expected votes on all members.
-    pub(super) fn expect_votes(&self, votes: u32, out: &mut Vec<Output>) -> Outcome {
-        if let Some(why) = self.missing_voters_error() {
-            return Outcome::refused(ExitCode::Quorum, why);
+    /// Returns the way in which an operator can give this partition a DC. Returns `None` if it has
+    /// one, is about to elect one, or has never run.
+    pub fn way_back(&self) -> Option<WayBack> {
+        let (consensus, quorate) = (&self.consensus, self.view.quorate);
+        let members = self.view.members.len();
+        let can_elect = match consensus.standing() {
+            LogRole::Stopped => members > 1,
+            LogRole::Empty => return None,
+            LogRole::Blank | LogRole::Learner | LogRole::Voter | LogRole::Outsider => {
+                consensus.has_voter_majority()
+            }
+        };
+        if members == 0 || self.has_dc() || (quorate && can_elect) || consensus.is_replacing() {
+            return None;
         }
+        let is_licensed_by_fencing = self
+            .lost_voters()
+            .is_some_and(|lost| lost.len() > 1 || self.can_outlive_peer() || self.starts_alone());
+        if is_licensed_by_fencing && !self.is_fenced_from_storage() {
+            return Some(WayBack::Fencing);
+        }
+        let (nodes, has_voters) = (self.settings.nodelist.len(), consensus.has_voter_majority());
+        let is_unblocked = nodes <= 2 || members >= nodes || (has_voters && 2 * members > nodes);
+        Some(match if has_voters { NewestCopy::Here } else { consensus.newest_copy() } {
+            NewestCopy::Here if is_unblocked => WayBack::Unblock,
+            NewestCopy::Here => WayBack::Recover,
+            // That member is about to admit this node.
+            NewestCopy::On(node) if quorate && !consensus.is_stuck(node) => return None,
+            NewestCopy::On(node) => WayBack::Elsewhere { node: self.name_of(node) },
+            NewestCopy::Unknown(node) if self.log_stopped().is_some() => {
+                WayBack::Elsewhere { node: self.name_of(node) }
+            }
+            NewestCopy::Unknown(node) => WayBack::SilentMember { node: self.name_of(node) },
+            NewestCopy::Nowhere => WayBack::NoCopy,
+        })
+    }
+
+    fn has_dc(&self) -> bool {
+        let leadership = self.leadership;
+        self.view.quorate
+            && leadership.leader.is_some()
+            && (leadership.acting || !leadership.is_leader)
+    }
+
+    fn absent_nodes(&self) -> Vec<NodeId> {
+        self.settings
+            .nodelist
+            .keys()
+            .copied()
+            .filter(|node| !self.view.members.contains_key(node))
+            .collect()
+    }
+
+    /// Returns the absent nodes that neither a device nor an operator has confirmed off.
+    fn unconfirmed_nodes(&self) -> Vec<NodeId> {
+        let mut nodes = self.absent_nodes();
+        nodes.retain(|node| {
+            self.fencing_proof(*node).is_none() && !self.controller.is_arbitrator(*node)
+        });
+        nodes
+    }
+
+    /// Handles `pcs quorum expected-votes`. Returns `None` if the response is deferred.
+    pub(super) fn expect_votes(
+        &mut self,
+        now: Now,
+        (tool, caller): (ToolId, Caller),
+        votes: u32,
+        out: &mut Vec<Output>,
+    ) -> Option<Outcome> {
+        if self.has_dc() {
+            self.set_votes(votes, out);
+            return Some(Outcome::done());
+        }
+        let unconfirmed = self.unconfirmed_nodes();
+        // A majority of the voters elects a DC, which fences the nodes that may run resources.
+        if !unconfirmed.is_empty() && !self.consensus.has_voter_majority() {
+            return Some(self.refusal_for_missing(&unconfirmed));
+        }
+        let request = ContinueRequest { tool, caller, lost: Vec::new(), votes: Some(votes) };
+        self.request_continue(now, request, out)
+    }
+
+    fn set_votes(&self, votes: u32, out: &mut Vec<Output>) {
         out.push(Output::ExpectVotes(votes));
         for node in self.others() {
             self.send(node, PeerMessage::ExpectedVotes(votes), out);
         }
-        Outcome::done()
     }
 
-    /// Handles `pcs quorum unblock`. Returns `None` if the response is deferred until this node has
-    /// become the only voter.
+    fn refusal_for_missing(&self, nodes: &[NodeId]) -> Outcome {
+        let names: Vec<String> = nodes.iter().map(|node| self.name_of(*node)).collect();
+        let text = format!(
+            "nodes that hold the configuration are missing ({}), and no number of votes makes up \
+             for them; start them, or see 'pcs status'. Nothing was done",
+            names.join(", ")
+        );
+        Outcome::refused(ExitCode::Quorum, text)
+    }
+
+    /// Handles `pcs quorum unblock`. Returns `None` if the response is deferred.
     pub(super) fn unblock(
         &mut self,
         now: Now,
@@ -35,32 +126,24 @@ impl NodeCore {
         caller: Caller,
         out: &mut Vec<Output>,
     ) -> Option<Outcome> {
-        if let Some(pending) = self.requests.going_alone() {
-            // The other node was just fenced and this node is already about to continue alone, so
-            // reuse that request.
-            *pending = Pending::OperatorContinue(ContinueRequest {
-                tool,
-                caller,
-                lost: Vec::new(),
-                is_permanent: false,
-            });
-            return None;
+        let lost = self.absent_nodes();
+        let way_back = self.way_back();
+        let is_pair_of_voters = self.consensus.voters().len() <= 2;
+        if way_back == Some(WayBack::Recover)
+            && !is_pair_of_voters
+            && !self.consensus.has_voter_majority()
+        {
+            return Some(self.refusal_for_missing(&lost));
         }
-        let alone_of_pair = self.view.members.len() == 1 && self.consensus.voters().len() == 2;
-        if !alone_of_pair {
-            if let Some(why) = self.missing_voters_error() {
-                return Some(Outcome::refused(ExitCode::Quorum, why));
-            }
-            out.push(Output::SoleVoter);
-            return Some(Outcome::done());
-        }
-        let me = self.settings.me;
-        let lost = self.consensus.voters().into_iter().filter(|voter| *voter != me).collect();
-        self.request_continue(
-            now,
-            ContinueRequest { tool, caller, lost, is_permanent: false },
-            Licence::Confirmed,
-        )
+        let lacks_votes =
+            !self.view.quorate && 2 * self.view.members.len() <= self.settings.nodelist.len();
+        let votes = lacks_votes.then(|| self.member_count());
+        self.request_continue(now, ContinueRequest { tool, caller, lost, votes }, out)
+    }
+
+    /// Returns the number of members. As the expected votes, membership raises it to their votes.
+    fn member_count(&self) -> u32 {
+        u32::try_from(self.view.members.len()).unwrap_or(u32::MAX)
     }
 
     /// Handles `pcs quorum recover`, which lets the cluster continue after a majority of its nodes
@@ -73,6 +156,7 @@ impl NodeCore {
         tool: ToolId,
         caller: Caller,
         lost: &[String],
+        out: &mut Vec<Output>,
     ) -> Option<Outcome> {
         let is_named = |name: &str| lost.iter().any(|other| other == name);
         let known = |name: &&String| self.settings.nodelist.values().any(|n| n.as_str() == *name);
@@ -101,49 +185,80 @@ impl NodeCore {
             );
             return Some(Outcome::refused(ExitCode::Usage, text));
         }
-        let request = ContinueRequest { tool, caller, lost: gone, is_permanent: true };
-        self.request_continue(now, request, Licence::Recovered)
+        // A fencing by this command may already have led to a DC.
+        if self.has_dc() && (gone.is_empty() || !self.unconfirmed_nodes().is_empty()) {
+            let text = "the nodes that are here are enough to decide; nothing has to be given up";
+            return Some(Outcome::refused(ExitCode::Quorum, text));
+        }
+        let votes = Some(self.member_count());
+        self.request_continue(now, ContinueRequest { tool, caller, lost: gone, votes }, out)
     }
 
     fn request_continue(
         &mut self,
         now: Now,
-        request: ContinueRequest,
-        licence: Licence,
+        mut request: ContinueRequest,
+        out: &mut Vec<Output>,
     ) -> Option<Outcome> {
-        if let Some(why) = self.consensus.why_not_alone(licence) {
-            return Some(Outcome::refused(ExitCode::Quorum, why));
+        if matches!(self.consensus.standing(), LogRole::Empty | LogRole::Stopped) {
+            let (_, why) = self.log_obstacle(false)?;
+            return Some(Outcome::refused(ExitCode::Quorum, format!("{why}; nothing was done")));
         }
-        let id = self.requests.open(Pending::OperatorContinue(request));
-        self.notify_consensus(now, raft::Event::GoAlone { id, licence });
+        let must_promote = match self.way_back() {
+            None => {
+                request.lost.clear();
+                false
+            }
+            Some(WayBack::Fencing) => false,
+            // Several voters that are a majority keep their copies.
+            Some(_) if self.consensus.has_voter_majority() => {
+                self.consensus.is_sole_voter()
+                    && self.unconfirmed_nodes().iter().all(|node| request.lost.contains(node))
+            }
+            Some(_) => true,
+        };
+        if must_promote {
+            let licence = Licence::Promoted { at: now.wall, are_off: true };
+            if let Some(why) = self.consensus.why_not_alone(licence) {
+                return Some(Outcome::refused(ExitCode::Quorum, why));
+            }
+            let id = self.requests.open(Pending::OperatorContinue(request));
+            self.notify_consensus(now, raft::Event::GoAlone { id, licence });
+        } else {
+            self.complete_continue(now, request, out);
+        }
         None
     }
 
-    /// Completes an operator's request to continue without the missing nodes, after this node has
-    /// durably become the only voter.
+    /// Takes the steps of an operator's request that follow the promotion.
     pub(super) fn complete_continue(
         &mut self,
         now: Now,
         request: ContinueRequest,
         out: &mut Vec<Output>,
     ) {
-        let ContinueRequest { tool, caller, lost, is_permanent: for_ever } = request;
-        for node in lost {
-            let name = self.name_of(node);
-            if !self.fencer.is_off(&self.target(&name)) {
-                // Record the lost node as confirmed off. This fails only if it has just returned,
-                // and then it needs no confirmation.
-                let _confirmed = self.confirm_off(now, caller.clone(), &name);
-            }
+        let ContinueRequest { tool, caller, lost, votes } = request;
+        for node in self.unconfirmed_nodes().into_iter().filter(|node| lost.contains(node)) {
+            self.confirm_off(now, caller.clone(), &self.name_of(node));
         }
-        if for_ever || self.small_quorum.size().is_some() {
-            let votes = u32::try_from(self.view.members.len()).unwrap_or(u32::MAX);
-            out.push(Output::ExpectVotes(votes));
-            for node in self.others() {
-                self.send(node, PeerMessage::ExpectedVotes(votes), out);
-            }
+        out.push(Output::SoleVoter);
+        if let Some(votes) = votes {
+            self.set_votes(votes, out);
         }
-        out.push(Output::Reply { id: tool, outcome: Outcome::done() });
+        self.going_alone.await_dc(tool, now.monotonic + DC_TIMEOUT_MS);
+    }
+
+    /// Responds to the recovery commands once there is a DC, or their time is over.
+    pub(super) fn respond_to_recoveries(&mut self, now: Now, out: &mut Vec<Output>) {
+        for id in self.going_alone.take_commands(now.monotonic, self.has_dc()) {
+            let text = "the cluster still has no DC; 'pcs status' says why";
+            let outcome = if self.has_dc() {
+                Outcome::done()
+            } else {
+                Outcome::refused(ExitCode::NoDc, text)
+            };
+            out.push(Output::Reply { id, outcome });
+        }
     }
 
     /// Builds the error to return when an operator asks to continue without the missing nodes and
@@ -170,26 +285,5 @@ impl NodeCore {
             ),
         };
         Outcome::refused(ExitCode::Quorum, text)
-    }
-
-    /// Returns an error message that names the missing voters if this partition lacks a majority of
-    /// the log's voters.
-    fn missing_voters_error(&self) -> Option<String> {
-        let voters = self.consensus.voters();
-        let missing: Vec<String> = voters
-            .iter()
-            .filter(|voter| !self.view.members.contains_key(voter))
-            .map(|voter| self.name_of(*voter))
-            .collect();
-        if (voters.len() - missing.len()) * 2 > voters.len() {
-            return None;
-        }
-        Some(format!(
-            "{} of the {} nodes that hold the configuration are missing ({}), and no number of votes \
-             makes up for them; start them. Nothing was done",
-            missing.len(),
-            voters.len(),
-            missing.join(", ")
-        ))
     }
 }

@@ -31,18 +31,29 @@ pub(super) enum GroupInput {
     /// unaffected.
     Restarted(NodeId),
     /// This node must not act against missing peers for `ms` milliseconds.
-    Listen { ms: u64 },
+    Listen {
+        ms: u64,
+    },
     /// The quorum device, if there is one, must be asked for its vote on a new view.
     AskDevice(DeviceQuestion),
     /// The fewest nodes that can have quorum, if they are no majority.
     SmallestQuorum(Option<usize>),
+    StartsAlone(bool),
     /// A warning for the administrator.
     Warning(Warning),
     /// A message about a change in connectivity to a peer. It is logged and sent to the tools that
     /// follow cluster events.
-    Info { kind: &'static str, text: String, is_warning: bool },
+    Info {
+        kind: &'static str,
+        text: String,
+        is_warning: bool,
+    },
     /// A link to a peer went down or came up.
-    Link { peer: String, link: u8, up: bool },
+    Link {
+        peer: String,
+        link: u8,
+        up: bool,
+    },
     /// The peers have been notified that this node is leaving.
     Left,
 }
@@ -213,6 +224,7 @@ fn input(notice: Notice, name: &impl Fn(&NodeId) -> String) -> Option<GroupInput
         Notice::Listen { ms } => GroupInput::Listen { ms },
         Notice::AskDevice(question) => GroupInput::AskDevice(question),
         Notice::SmallestQuorum(nodes) => GroupInput::SmallestQuorum(nodes),
+        Notice::StartsAlone(value) => GroupInput::StartsAlone(value),
         Notice::Left => GroupInput::Left,
     })
 }

@@ -61,7 +61,7 @@ pub(super) fn live(core: &NodeCore, network: &Network, now: Now) -> LiveInfo {
             voters: consensus.voters().into_iter().map(name).collect(),
             obstacle,
             obstacle_kind,
-            way_back: None,
+            way_back: core.way_back().filter(|_| !is_removed),
         },
         busy: !core.controller().is_idle(),
         fencings: core.fencer().records_with_archive().into_iter().map(fencing).collect(),

@@ -26,6 +26,24 @@ impl QuorumMemory {
         noted.zip(since_boot_ms()).is_some_and(|(then, now)| now.abs_diff(then) <= QUORUM_MEMORY_MS)
     }
 
+    fn met_file(&self) -> PathBuf {
+        self.0.with_file_name("met.json")
+    }
+
+    /// Returns the voters that the previous daemon had met, in the form in which it saved them.
+    pub(super) fn met(&self) -> String {
+        std::fs::read_to_string(self.met_file()).unwrap_or_default()
+    }
+
+    pub(super) fn save_met(&self, text: &str) {
+        let path = self.met_file();
+        if exec::files::replace(&path, text.as_bytes(), exec::files::FileOptions::RUNTIME).is_err()
+        {
+            // A missing file is safe, but an outdated one is not.
+            let _removed = std::fs::remove_file(&path);
+        }
+    }
+
     /// Records whether this node has quorum now.
     pub(super) fn note(&self, has_quorum: bool) {
         // Ignore errors. Without the file, a restarted daemon waits for its peer, which is safe.

@@ -257,6 +257,7 @@ impl Daemon {
                 self.io.network.peers().reconnect(node);
             }
             GroupInput::SmallestQuorum(nodes) => self.step(Input::SmallestQuorum(nodes)),
+            GroupInput::StartsAlone(value) => self.step(Input::StartsAlone(value)),
             GroupInput::AskDevice(question) => self.io.network.ask_device(question),
             GroupInput::Listen { ms } => self.step(Input::Listen { ms }),
             GroupInput::Warning(warning) => {
@@ -438,6 +439,7 @@ impl Daemon {
                     self.io.storage.write(FileWrite::BeforeSplit(document))
                 }
                 Output::KeepAttributes(text) => self.io.storage.write(FileWrite::Attributes(text)),
+                Output::KeepMet(text) => self.io.storage.save_met(&text),
                 Output::KeepTickets { file, text } => self.io.storage.save_tickets(file, text),
                 Output::KeepDecisions(text) => self.io.storage.write(FileWrite::Decisions(text)),
                 Output::Archive { document, why } => {

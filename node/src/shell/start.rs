@@ -314,6 +314,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
         // The file with changes made without quorum normally does not exist.
         decisions: fs::read_to_string(paths.cib_dir().join(DECISIONS)).unwrap_or_default(),
         attributes: attributes.unwrap_or_default(),
+        met: if is_written { quorum_memory.met() } else { String::new() },
         may_go_alone: true,
         at_once_bytes: crate::core::work::AT_ONCE_BYTES,
     };

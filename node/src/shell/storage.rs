@@ -104,6 +104,10 @@ impl Storage {
         }
     }
 
+    pub(super) fn save_met(&self, text: &str) {
+        self.quorum_memory.save_met(text);
+    }
+
     /// Discards the saved transient attributes, leases and quorum state. They are only meant for a
     /// restart after a crash.
     pub(super) fn discard_restart_state(&self) {

@@ -272,6 +272,16 @@ impl Fencer {
         self.context.history.proof_of(target).map(|record| record.proof.as_str())
     }
 
+    /// Returns `true` while an unfencing of this node is under way.
+    pub fn is_being_unfenced(&self) -> bool {
+        self.context.history.open().any(|record| {
+            let request = &record.request;
+            !request.action.ends_boot()
+                && record.completes.is_none()
+                && request.target.node == Some(self.me())
+        })
+    }
+
     /// Returns the fencing that has cut `target` off from its storage or network during its given
     /// boot, unless that was undone.
     pub fn storage_fencing(&self, target: &Target) -> Option<&Record> {

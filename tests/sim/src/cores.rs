@@ -75,6 +75,7 @@ impl World {
             existing_cib_version: None,
             decisions: String::new(),
             attributes: self.host(node).kept_attributes.clone(),
+            met: self.host(node).kept_met.clone(),
             may_go_alone: true,
             // Let half of the daemons run all CIB work as background jobs, by setting the size
             // limit for inline work to 0.
@@ -285,6 +286,7 @@ impl World {
                     let input = Box::new(Input::JobFinished(Box::new(job.run())));
                     self.after(took, SimEvent::Input { node, life, input });
                 }
+                Output::KeepMet(text) => self.host(node).kept_met = text,
                 Output::KeepAttributes(text) => self.host(node).kept_attributes = text,
                 Output::KeepTickets { file: TicketFile::Leases, text } => {
                     self.host(node).kept_leases = (text, self.now)

@@ -78,6 +78,10 @@ impl World {
                     let input = Box::new(Input::SmallestQuorum(size));
                     self.after(1, SimEvent::Input { node, life, input });
                 }
+                Effect::StartsAlone(value) => {
+                    let input = Box::new(Input::StartsAlone(value));
+                    self.after(1, SimEvent::Input { node, life, input });
+                }
                 Effect::Listen { ms } => {
                     let input = Box::new(Input::Listen { ms });
                     self.after(1, SimEvent::Input { node, life, input });

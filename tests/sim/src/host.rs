@@ -74,6 +74,7 @@ pub(crate) struct Host {
     pub(crate) marked: bool,
     /// The copy of the transient node attributes in `/run/systole`.
     pub(crate) kept_attributes: String,
+    pub(crate) kept_met: String,
     /// The saved leases of tickets, and the time at which they were saved. A reboot clears them.
     pub(crate) kept_leases: (String, u64),
     /// The saved revocations of tickets that are not in the log yet.
@@ -274,6 +275,7 @@ impl Host {
             boots: 0,
             disk: Disk::default(),
             kept_attributes: String::new(),
+            kept_met: String::new(),
             kept_leases: Default::default(),
             kept_revocations: String::new(),
             had_quorum: None,

@@ -176,11 +176,15 @@ impl Group {
         Some(self.log.as_ref().filter(|_| !is_pair)?.judge(members))
     }
 
-    /// Emits `Effect::SmallestQuorum` if corosync.conf has changed its value.
+    /// Emits `Effect::SmallestQuorum` and `Effect::StartsAlone` if corosync.conf has changed them.
     pub(super) fn announce_smallest_quorum(&mut self, out: &mut Vec<Effect>) {
         let nodes = self.conf.rules.smallest_quorum(&self.conf.votes());
         if std::mem::replace(&mut self.smallest_quorum, nodes) != nodes {
             out.push(Effect::SmallestQuorum(nodes));
+        }
+        let starts_alone = self.conf.rules.starts_alone() && self.conf.nodes.len() == 2;
+        if std::mem::replace(&mut self.starts_alone, starts_alone) != starts_alone {
+            out.push(Effect::StartsAlone(starts_alone));
         }
     }
 

@@ -16,9 +16,9 @@ use raft::{StateRole, eraftpb};
 
 use crate::core::STUCK_MS;
 
-use super::consensus::{Consensus, Handover};
-use super::event::{Effect, Leadership, Rejection, RequestId};
-use super::warning::LogWarning;
+use super::{Consensus, Handover};
+use crate::raft::event::{Effect, Leadership, Rejection, RequestId};
+use crate::raft::warning::LogWarning;
 
 /// The delay before a node starts an election grows by this many milliseconds for each present
 /// voter that has a lower node ID.
@@ -48,17 +48,18 @@ const SLOW_MS: u64 = 10_000;
 
 impl Consensus {
     /// Returns `true` if the membership is quorate and contains a majority of the Raft voters.
-    /// Voters that have lost their copy of the log do not count.
     pub(super) fn has_voter_quorum(&self) -> bool {
-        let Some(raw) = &self.raw else { return false };
+        self.view.quorate && self.has_voter_majority()
+    }
+
+    /// Returns `true` if the members that can vote are a majority of the Raft voters.
+    pub fn has_voter_majority(&self) -> bool {
+        let Some(raw) = self.phase.raw() else { return false };
         let conf = raw.raft.prs().conf().to_conf_state();
-        let here =
-            |id: &&u64| super::consensus::node_id(**id).is_some_and(|node| self.can_vote(node));
+        let here = |id: &&u64| super::node_id(**id).is_some_and(|node| self.can_vote(node));
         let has_quorum = |voters: &[u64]| voters.iter().filter(here).count() * 2 > voters.len();
         let outgoing = &conf.voters_outgoing;
-        self.view.quorate
-            && has_quorum(&conf.voters)
-            && (outgoing.is_empty() || has_quorum(outgoing))
+        has_quorum(&conf.voters) && (outgoing.is_empty() || has_quorum(outgoing))
     }
 
     /// Clears the known leader if it has left the membership or the membership has no quorum.
@@ -72,7 +73,7 @@ impl Consensus {
 
     /// Makes this node a follower without a leader, in the same term.
     pub(super) fn forget_leader(&mut self) {
-        let Some(raw) = &mut self.raw else { return };
+        let Some(raw) = self.phase.raw_mut() else { return };
         if raw.raft.leader_id != 0 || raw.raft.state != StateRole::Follower {
             let term = raw.raft.term;
             raw.raft.become_follower(term, 0);
@@ -86,7 +87,7 @@ impl Consensus {
     /// raft's state changed.
     pub(super) fn elect(&mut self) -> bool {
         let may_lead = self.has_voter_quorum() || self.may_lead_half();
-        let Some(raw) = &self.raw else {
+        let Some(raw) = self.phase.raw() else {
             self.campaign_at = None;
             return false;
         };
@@ -146,7 +147,7 @@ impl Consensus {
         }
         let election_delay = self.election_delay();
         let now = self.now;
-        let Some(raw) = &mut self.raw else { return false };
+        let Some(raw) = self.phase.raw_mut() else { return false };
         if raw.campaign().is_err() {
             return false;
         }
@@ -163,16 +164,16 @@ impl Consensus {
     }
 
     fn can_reach_quorum(&self) -> bool {
-        let Some(raw) = &self.raw else { return false };
+        let Some(raw) = self.phase.raw() else { return false };
         let conf = raw.raft.prs().conf().to_conf_state();
         let me = u64::from(self.config.node.0);
         let reach = |id: &&u64| {
             **id == me
-                || super::consensus::node_id(**id)
+                || super::node_id(**id)
                     .and_then(|node| self.peers.get(&node))
                     .is_some_and(super::peers::Replica::is_usable)
         };
-        let in_place = usize::from(self.half.is_some());
+        let in_place = usize::from(self.attempt.half().is_some());
         let enough =
             |voters: &[u64]| (voters.iter().filter(reach).count() + in_place) * 2 > voters.len();
         enough(&conf.voters) && (conf.voters_outgoing.is_empty() || enough(&conf.voters_outgoing))
@@ -181,13 +182,12 @@ impl Consensus {
     /// Returns `true` if this node is a candidate and has not won although all present voters have
     /// responded. Absent voters will never respond.
     fn has_lost_the_votes(&self) -> bool {
-        let Some(raw) = &self.raw else { return false };
+        let Some(raw) = self.phase.raw() else { return false };
         let (granted, rejected, _) = raw.raft.prs().tally_votes();
         let voters = self.voters_now();
         let everybody: BTreeSet<u64> =
             voters.voters.iter().chain(&voters.outgoing).copied().collect();
-        let here =
-            |id: &&u64| super::consensus::node_id(**id).is_some_and(|id| self.is_present(id));
+        let here = |id: &&u64| super::node_id(**id).is_some_and(|id| self.is_present(id));
         raw.raft.state == StateRole::Candidate
             && rejected > 0
             && granted + rejected >= everybody.iter().filter(here).count()
@@ -197,12 +197,12 @@ impl Consensus {
     /// lost the election, ends it without waiting for the timer.
     pub(super) fn note_candidacy(&mut self) {
         if self.has_lost_the_votes()
-            && let Some(raw) = &mut self.raw
+            && let Some(raw) = self.phase.raw_mut()
         {
             let term = raw.raft.term;
             raw.raft.become_follower(term, 0);
         }
-        let Some(raw) = &self.raw else { return };
+        let Some(raw) = self.phase.raw() else { return };
         if raw.raft.state == StateRole::Candidate {
             let patience = self.now + (VOTE_MS << self.attempts.min(BACKOFF_DOUBLINGS_MAX));
             if self.campaign_at.is_some_and(|at| at < patience) && !self.candidate {
@@ -224,8 +224,8 @@ impl Consensus {
     /// depended on it.
     pub(super) fn report_leadership(&mut self, out: &mut Vec<Effect>) {
         let (generation, term) = self.authority();
-        let is_leader = self.raw.as_ref().is_some_and(|raw| raw.raft.state == StateRole::Leader);
-        let has_applied = self.raw.as_ref().is_some_and(|raw| raw.raft.apply_to_current_term());
+        let is_leader = self.phase.raw().is_some_and(|raw| raw.raft.state == StateRole::Leader);
+        let has_applied = self.phase.raw().is_some_and(|raw| raw.raft.apply_to_current_term());
         let may_lead = is_leader && self.has_voter_quorum();
         let leadership = Leadership {
             leader: self.known_leader(),
@@ -280,7 +280,7 @@ impl Consensus {
     /// Returns the reachable voter that is best suited to take over leadership: the longest log
     /// wins, then the lowest node ID.
     pub(super) fn successor(&self) -> Option<NodeId> {
-        let raw = self.raw.as_ref()?;
+        let raw = self.phase.raw()?;
         let me = self.config.node;
         let usable = |node: &NodeId| {
             *node != me
@@ -325,7 +325,7 @@ impl Consensus {
     /// less often. Cluster membership, not raft, decides which nodes are lost.
     pub(super) fn mark_recent_peers_active(&mut self) {
         let now = self.now;
-        let Some(raw) = &mut self.raw else { return };
+        let Some(raw) = self.phase.raw_mut() else { return };
         for (node, heard) in &self.heard {
             if now.since(*heard) <= FOLLOWER_SILENCE_MS
                 && let Some(progress) = raw.raft.mut_prs().get_mut(u64::from(node.0))
@@ -381,7 +381,7 @@ impl Consensus {
     /// A new leader does not help if all disks are slow, or in a two-node cluster, where both nodes
     /// must write every entry.
     fn successor_with_a_faster_disk(&self) -> Option<NodeId> {
-        let raft = &self.raw.as_ref()?.raft;
+        let raft = &self.phase.raw()?.raft;
         let written = |node: &NodeId| raft.prs().get(u64::from(node.0)).map_or(0, |p| p.matched);
         let is_faster = |node: &NodeId| written(node) > raft.raft_log.persisted;
         self.successor().filter(|node| self.voters().len() > 2 && is_faster(node))

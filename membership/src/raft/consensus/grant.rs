@@ -2,7 +2,7 @@
 
 use model::{Monotonic, NodeId};
 
-use super::event::{Licence, RequestId};
+use crate::raft::event::{Licence, RequestId};
 
 /// The message with which the holder of a licence lets the other present voters use it.
 #[derive(Clone, PartialEq, Eq, prost::Message)]

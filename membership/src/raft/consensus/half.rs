@@ -23,14 +23,15 @@ use prost::Message as _;
 use raft::StateRole;
 use raft::eraftpb::{self, ConfChangeType, MessageType};
 
-use super::consensus::{Consensus, node_id};
-use super::convert;
-use super::event::{Effect, Licence, Rejection, RequestId, VoterChange};
+use super::attempt::Attempt;
 use super::grant::{Grant, Half, Source};
-use super::lineage;
 use super::peers::Body;
-use super::record::{Ancestor, Context};
 use super::voters::conf_change;
+use super::{Consensus, node_id};
+use crate::raft::convert;
+use crate::raft::event::{Effect, Licence, Rejection, RequestId, VoterChange};
+use crate::raft::lineage;
+use crate::raft::record::{Ancestor, Context};
 
 /// The interval at which the holder repeats its grant, in milliseconds.
 const GRANT_INTERVAL_MS: u64 = 50;
@@ -67,7 +68,7 @@ impl Consensus {
 
     /// Returns `true` while this node and the other present voters try to continue as a half.
     pub fn is_continuing_as_half(&self) -> bool {
-        self.half.is_some()
+        self.attempt.half().is_some()
     }
 
     /// Describes the two halves, if the present voters could continue as one.
@@ -126,7 +127,7 @@ impl Consensus {
 
     /// Returns the changes of the voters that are in the log but not applied yet.
     pub(super) fn pending_voter_changes(&self) -> Vec<(NodeId, ConfChangeType)> {
-        let Some(raw) = &self.raw else { return Vec::new() };
+        let Some(raw) = self.phase.raw() else { return Vec::new() };
         let changes = raw.store().after(self.applied).filter_map(convert::conf_change);
         let of_a_voter = |change: eraftpb::ConfChangeSingle| {
             let kind = ConfChangeType::try_from(change.change_type).ok()?;
@@ -139,7 +140,7 @@ impl Consensus {
 
     /// Makes this node the holder of a licence for its half.
     pub(super) fn begin_half(&mut self, id: RequestId, licence: Licence, out: &mut Vec<Effect>) {
-        match self.halves(licence == Licence::Unlicensed).filter(|_| self.half.is_none()) {
+        match self.halves(licence == Licence::Unlicensed).filter(|_| self.attempt.is_none()) {
             Some(grant) => self.enter_half(grant, Source::Own { id, licence, granted: None }),
             None => out.push(Effect::Rejected { id, reason: Rejection::Busy }),
         }
@@ -147,14 +148,14 @@ impl Consensus {
 
     /// Accepts the holder's grant if this node sees the same two halves.
     pub(super) fn on_grant(&mut self, by: NodeId, grant: Grant) {
-        if self.half.is_none() && self.halves(grant.unlicensed).as_ref() == Some(&grant) {
+        if self.attempt.is_none() && self.halves(grant.unlicensed).as_ref() == Some(&grant) {
             self.enter_half(grant, Source::Granted { by });
         }
     }
 
     fn enter_half(&mut self, grant: Grant, source: Source) {
         let generation = lineage::generation(&self.own.lineage);
-        self.half = Some(Half { grant, source, generation, proposed: None });
+        self.attempt = Attempt::Half(Half { grant, source, generation, proposed: None });
         // Drop a candidacy, which may count the vote of a node that is missing now.
         if self.known_leader().is_none() {
             self.forget_leader();
@@ -163,15 +164,16 @@ impl Consensus {
 
     /// Ends a grant of `node`, because the session with it has ended.
     pub(super) fn revoke_grant(&mut self, node: NodeId) {
-        let is_from = |half: &mut Half| matches!(half.source, Source::Granted { by } if by == node);
-        if self.half.take_if(is_from).is_some() {
+        let is_from = |half: &Half| matches!(half.source, Source::Granted { by } if by == node);
+        if self.attempt.half().is_some_and(is_from) {
+            self.attempt = Attempt::None;
             self.forget_leader();
         }
     }
 
     /// Ends the attempt without success.
     pub(super) fn abandon_half(&mut self, out: &mut Vec<Effect>) {
-        let Some(half) = self.half.take() else { return };
+        let Some(half) = self.attempt.take_half() else { return };
         self.forget_leader();
         if let Source::Own { id, .. } = half.source {
             for node in half.grant.present {
@@ -183,12 +185,12 @@ impl Consensus {
 
     /// Returns `true` if the present voters count as a quorum in an election.
     pub(super) fn may_lead_half(&self) -> bool {
-        self.half.as_ref().is_some_and(|half| self.voter_to_remove(&half.grant).is_some())
+        self.attempt.half().is_some_and(|half| self.voter_to_remove(&half.grant).is_some())
     }
 
     /// Takes the next step of the attempt, if there is one. Returns `true` if raft's state changed.
     pub(super) fn continue_half(&mut self, out: &mut Vec<Effect>) -> bool {
-        let Some(half) = &self.half else { return false };
+        let Some(half) = self.attempt.half() else { return false };
         if half.generation != lineage::generation(&self.own.lineage) && self.has_voter_quorum() {
             self.complete_half(out);
             return true;
@@ -199,7 +201,7 @@ impl Consensus {
         }
         let Some(missing) = self.voter_to_remove(&half.grant) else { return false };
         self.send_grants(out);
-        match self.raw.as_ref().map(|raw| raw.raft.state) {
+        match self.phase.raw().map(|raw| raw.raft.state) {
             Some(StateRole::PreCandidate | StateRole::Candidate) => self.vote_in_place_of(missing),
             Some(StateRole::Leader) => self.propose_generation(missing) || self.commit_generation(),
             Some(StateRole::Follower) | None => false,
@@ -208,7 +210,8 @@ impl Consensus {
 
     fn send_grants(&mut self, out: &mut Vec<Effect>) {
         let (now, me) = (self.now, self.config.node);
-        let Some(Half { grant, source: Source::Own { granted, .. }, .. }) = &mut self.half else {
+        let Some(Half { grant, source: Source::Own { granted, .. }, .. }) = self.attempt.half_mut()
+        else {
             return;
         };
         if granted.is_some_and(|at| now.since(at) < GRANT_INTERVAL_MS) {
@@ -224,7 +227,7 @@ impl Consensus {
     /// Gives this candidate the vote of one missing voter. It then has a majority exactly if all
     /// present voters vote for it. Returns `true` if that has decided the round.
     fn vote_in_place_of(&mut self, missing: NodeId) -> bool {
-        let Some(raw) = &mut self.raw else { return false };
+        let Some(raw) = self.phase.raw_mut() else { return false };
         let state = raw.raft.state;
         let (kind, term) = if state == StateRole::PreCandidate {
             (MessageType::MsgRequestPreVoteResponse, raw.raft.term + 1)
@@ -243,7 +246,9 @@ impl Consensus {
 
     /// Proposes the entry that removes `missing` and starts a new generation, once in each term.
     fn propose_generation(&mut self, missing: NodeId) -> bool {
-        let (Some(half), Some(raw)) = (&mut self.half, &mut self.raw) else { return false };
+        let (Some(half), Some(raw)) = (self.attempt.half_mut(), self.phase.raw_mut()) else {
+            return false;
+        };
         let term = raw.raft.term;
         if half.proposed.is_some_and(|(proposed_in, _)| proposed_in == term) {
             return false;
@@ -274,7 +279,9 @@ impl Consensus {
 
     /// Commits the proposed entry once all present voters have stored it.
     fn commit_generation(&mut self) -> bool {
-        let (Some(half), Some(raw)) = (&self.half, &mut self.raw) else { return false };
+        let (Some(half), Some(raw)) = (self.attempt.half(), self.phase.raw_mut()) else {
+            return false;
+        };
         let Some((term, index)) = half.proposed else { return false };
         for node in &half.grant.missing {
             // Keep raft from stepping down for lack of a majority while a disk is slow.
@@ -295,7 +302,7 @@ impl Consensus {
     }
 
     fn complete_half(&mut self, out: &mut Vec<Effect>) {
-        let Some(Half { grant, source, .. }) = self.half.take() else { return };
+        let Some(Half { grant, source, .. }) = self.attempt.take_half() else { return };
         self.left_behind = grant.missing.into_iter().map(NodeId).collect();
         let licence = match source {
             Source::Own { id, licence, .. } => {

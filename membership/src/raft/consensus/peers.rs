@@ -11,22 +11,22 @@ use model::{Monotonic, NodeId, View};
 use prost::Message as _;
 use raft::eraftpb;
 
-use super::consensus::{Consensus, node_id};
-use super::convert;
-use super::event::{Effect, Offer, ResetReason};
 use super::grant::Grant;
-use super::lineage::{self, Relation, Weight};
-use super::record::{Ancestor, Context};
 use super::recovery::Inquiry;
-use super::screening;
-use super::warning::LogWarning;
+use super::{Consensus, node_id};
+use crate::raft::convert;
+use crate::raft::event::{Effect, Offer, ResetReason};
+use crate::raft::lineage::{self, Relation, Weight};
+use crate::raft::record::{Ancestor, Context};
+use crate::raft::screening;
+use crate::raft::warning::LogWarning;
 
 /// The interval between handshake messages to a member that has not responded, in milliseconds.
 const GREETING_INTERVAL_MS: u64 = 100;
 /// The minimum interval between responses to messages from a stale session, in milliseconds.
 const STALE_REPLY_INTERVAL_MS: u64 = 20;
 /// The maximum packet size, with room for the largest entry and a CIB.
-const PACKET_BYTES_MAX: usize = 3 * super::consensus::ENTRY_BYTES_MAX;
+const PACKET_BYTES_MAX: usize = 3 * super::ENTRY_BYTES_MAX;
 
 /// The identity of one end of a session: the ID of the daemon's run and a session number.
 #[derive(Clone, Copy, PartialEq, Eq, prost::Message)]
@@ -81,6 +81,7 @@ pub(super) struct Greeting {
     pub(super) untouched: bool,
     #[prost(uint64, tag = "4")]
     pub(super) store: u64,
+    /// See [`Consensus::rank`].
     #[prost(uint64, tag = "5")]
     pub(super) admin_epoch: u64,
     #[prost(uint64, tag = "6")]
@@ -97,6 +98,17 @@ pub(super) struct Greeting {
     /// The number of the sender's membership view. Older versions send 0.
     #[prost(uint64, tag = "10")]
     view: u64,
+    /// `true` if the sender takes itself for a voter. Older versions send none of the fields from
+    /// here on.
+    #[prost(bool, tag = "11")]
+    is_voter: bool,
+    /// `true` if the sender's partition cannot elect a leader. It then repeats this message.
+    #[prost(bool, tag = "12")]
+    pub(super) is_stuck: bool,
+    #[prost(uint64, tag = "13")]
+    pub(super) last_term: u64,
+    #[prost(uint64, tag = "14")]
+    pub(super) last_index: u64,
 }
 
 /// The session state for one peer.
@@ -111,8 +123,7 @@ pub(super) struct Replica {
     pub(super) lineage: u64,
     /// The peer's latest fresh handshake message and the session token that came with it.
     heard: Option<(SessionToken, Greeting)>,
-    /// `true` if this run of the daemon has completed a handshake with the peer since the local log
-    /// was last replaced.
+    /// See [`Consensus::has_met`].
     pub(super) met: bool,
     greeted: Option<Monotonic>,
 }
@@ -185,17 +196,17 @@ impl Consensus {
             }
         }
         self.forget_lost_leader();
-        self.greet_half(0, out);
+        self.greet_while_stuck(0, out);
     }
 
-    /// Tells the other voters of a half how new this node's log is, unless they were told less than
-    /// `interval_ms` ago.
-    fn greet_half(&mut self, interval_ms: u64, out: &mut Vec<Effect>) {
-        if self.missing_half().is_none() {
+    /// Tells the other members how new this node's log is while no leader can be elected, unless
+    /// they were told less than `interval_ms` ago.
+    fn greet_while_stuck(&mut self, interval_ms: u64, out: &mut Vec<Effect>) {
+        if self.leadership.acting || self.blank || self.has_voter_quorum() {
             return;
         }
         let now = self.now;
-        for node in self.voters() {
+        for node in self.view.members.keys().copied().collect::<Vec<_>>() {
             let Some(peer) = self.peers.get(&node).filter(|peer| peer.is_usable()) else {
                 continue;
             };
@@ -215,7 +226,7 @@ impl Consensus {
         self.revoke_grant(node);
         self.peer(node).lose();
         self.heard.remove(&node);
-        if let Some(raw) = &mut self.raw {
+        if let Some(raw) = self.phase.raw_mut() {
             raw.report_unreachable(u64::from(node.0));
         }
         if self.snapshots_sent.contains_key(&node) {
@@ -231,6 +242,23 @@ impl Consensus {
         }
         self.snapshots_sent.clear();
         self.undelivered.clear();
+    }
+
+    /// Takes over the peers that an earlier daemon has met in this boot and in this generation.
+    pub fn restore_met(&mut self, nodes: impl IntoIterator<Item = NodeId>) {
+        for node in nodes {
+            self.peer(node).met = true;
+        }
+    }
+
+    pub(super) fn set_unfencing(&mut self, is_under_way: bool) {
+        let was_under_way = std::mem::replace(&mut self.is_unfencing, is_under_way);
+        if was_under_way && !is_under_way {
+            for node in self.peers.keys().copied().collect::<Vec<_>>() {
+                self.end_session(node);
+                self.peer(node).met = false;
+            }
+        }
     }
 
     pub(super) fn condemn(&mut self, node: NodeId, condemned: bool) {
@@ -263,26 +291,31 @@ impl Consensus {
                 self.greet(node, heard, out);
             }
         }
-        self.greet_half(GREETING_INTERVAL_MS, out);
+        self.greet_while_stuck(GREETING_INTERVAL_MS, out);
     }
 
     fn greet(&mut self, to: NodeId, echo: Option<SessionToken>, out: &mut Vec<Effect>) {
-        if self.condemned.contains(&to) || self.replacing.is_some() {
+        if self.condemned.contains(&to) || self.is_replacing() {
             // Send no handshake to a node that is being fenced, or while the local log is being
             // replaced. In the latter case, neither the old nor the new log can be announced.
             return;
         }
+        let (last_term, last_index) = self.last_entry();
         let greeting = Greeting {
             lineage: self.own.lineage.clone(),
             blank: self.blank,
             untouched: self.is_untouched(),
             store: self.store,
-            admin_epoch: self.version.0,
+            admin_epoch: self.rank(),
             epoch: self.version.1,
             writes: self.own.writes,
             has_session: echo.is_some() && self.peer(to).theirs == echo,
             view: self.view.number,
             offer: self.config.offer,
+            is_voter: self.voters().contains(&self.config.node),
+            is_stuck: !self.has_voter_quorum(),
+            last_term,
+            last_index,
         };
         let packet = Packet {
             from: Some(self.my_token(to)),
@@ -347,7 +380,7 @@ impl Consensus {
     /// Processes a packet from a peer.
     pub(super) fn receive(&mut self, from: NodeId, bytes: &[u8], out: &mut Vec<Effect>) {
         let is_peer = from != self.config.node && self.is_present(from);
-        if !is_peer || self.condemned.contains(&from) || self.replacing.is_some() {
+        if !is_peer || self.condemned.contains(&from) || self.is_replacing() {
             // Ignore the packet if the sender is not a cluster member or is being fenced, or if the
             // local log is being replaced.
             return;
@@ -428,13 +461,25 @@ impl Consensus {
         }
         while self.commit_forgotten_generation(&greeting.lineage, out) {}
         match lineage::relate(&self.own.lineage, &greeting.lineage) {
+            // A sole voter's generation never had other voters before, so this disk has missed the
+            // promotion of the peer.
+            Relation::Equal
+                if greeting.is_voter
+                    && self.is_sole_voter()
+                    && self.pending_voter_changes().is_empty() =>
+            {
+                self.give_way(greeting.lineage, from, ResetReason::RolledBack, out);
+            }
             Relation::Equal => self.establish(from, token, !greeting.has_session, out),
             Relation::Behind if greeting.blank && !self.blank => {
                 // Keep the local log for now. The peer knows a newer history of the log but has
                 // none of its data, so wait for a node that does.
                 self.greet_if(is_new, from, token, out);
             }
-            Relation::Behind => self.give_way(greeting.lineage, from, ResetReason::Stale, out),
+            Relation::Behind => {
+                let reason = self.given_up_by(&greeting).unwrap_or(ResetReason::Stale);
+                self.give_way(greeting.lineage, from, reason, out);
+            }
             Relation::Ahead => {
                 self.peer(from).theirs = None;
                 self.greet_if(is_new, from, token, out);
@@ -445,7 +490,7 @@ impl Consensus {
                     let reason = if self.is_untouched() {
                         ResetReason::CreationIncomplete
                     } else {
-                        ResetReason::Diverged
+                        self.given_up_by(&greeting).unwrap_or(ResetReason::Diverged)
                     };
                     self.give_way(greeting.lineage, from, reason, out);
                 } else {
@@ -465,7 +510,7 @@ impl Consensus {
         let mine = theirs.starts_with(&self.own.lineage).then(|| theirs.get(known)).flatten();
         let includes_me = |next: &&Ancestor| next.by == me || !next.witnesses.is_empty();
         let Some(next) = mine.filter(includes_me).filter(|_| !self.blank) else { return false };
-        let Some(raw) = &mut self.raw else { return false };
+        let Some(raw) = self.phase.raw_mut() else { return false };
         let made_it = |entry: &&eraftpb::Entry| {
             let context = Context::decode(entry.context.as_slice()).unwrap_or_default();
             context.ancestor.is_some_and(|ancestor| {
@@ -480,6 +525,21 @@ impl Consensus {
             self.pump(out);
         }
         self.own.lineage.len() > known
+    }
+
+    /// Returns the first criterion by which diverged logs are compared: the last promotion, then
+    /// `admin_epoch`. Both travel in one number, so that earlier versions choose the same winner.
+    fn rank(&self) -> u64 {
+        self.last_promotion().saturating_add(self.version.0)
+    }
+
+    /// Returns the reason for giving way if a peer's log was promoted without this node.
+    fn given_up_by(&self, theirs: &Greeting) -> Option<ResetReason> {
+        let promotion =
+            lineage::promotion(&theirs.lineage).filter(|one| !self.own.lineage.contains(one))?;
+        let was_promoted =
+            lineage::promotion(&self.own.lineage).is_some_and(|own| !theirs.lineage.contains(own));
+        Some(ResetReason::GivenUp { has_changes: was_promoted || self.version.1 > promotion.salt })
     }
 
     fn greet_if(&mut self, new: bool, to: NodeId, token: SessionToken, out: &mut Vec<Effect>) {
@@ -502,7 +562,7 @@ impl Consensus {
             return mine_holds < they_hold;
         }
         let mine = Weight {
-            admin_epoch: self.version.0,
+            admin_epoch: self.rank(),
             epoch: self.version.1,
             entries_since_fork: lineage::entries_since(&self.own.lineage, fork, self.own.writes),
             node: self.config.node,
@@ -539,7 +599,7 @@ impl Consensus {
         let reborn = peer.theirs.is_some_and(|old| old.incarnation != token.incarnation);
         peer.theirs = Some(token);
         self.revoke_grant(from);
-        if let Some(raw) = &mut self.raw {
+        if let Some(raw) = self.phase.raw_mut() {
             // Tell raft that any messages sent in an earlier session are lost.
             raw.report_unreachable(u64::from(from.0));
         }
@@ -600,11 +660,19 @@ impl Consensus {
         }
         let last = self.last_index();
         let (own_index, blank) = (self.applied, self.blank);
+        // A leader announces no commit beyond what this node has acknowledged.
+        if kind == Kind::MsgHeartbeat
+            && message.commit > last
+            && !blank
+            && message.term >= self.authority().1.0
+        {
+            return self.give_way(self.own.lineage.clone(), from, ResetReason::RolledBack, out);
+        }
         if kind == Kind::MsgTimeoutNow && !self.in_flight.is_empty() {
             self.deferred_timeout_now = Some(message);
             return;
         }
-        let Some(raw) = &mut self.raw else { return };
+        let Some(raw) = self.phase.raw_mut() else { return };
         let plausible = match kind {
             Kind::MsgRequestVote | Kind::MsgRequestPreVote => !blank,
             Kind::MsgAppend => !(blank && message.index == 0),

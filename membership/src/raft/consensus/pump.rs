@@ -6,11 +6,12 @@ use prost::Message as _;
 use raft::StateRole;
 use raft::eraftpb;
 
-use super::consensus::{Consensus, InFlight, Replacement, node_id};
-use super::convert;
-use super::event::{Effect, Rejection, RequestId};
-use super::record::{Context, Record, Snapshot};
-use super::warning::LogWarning;
+use super::phase::{Replacement, Replacing};
+use super::{Consensus, InFlight, node_id};
+use crate::raft::convert;
+use crate::raft::event::{Effect, Rejection, RequestId};
+use crate::raft::record::{Context, Record, Snapshot};
+use crate::raft::warning::LogWarning;
 
 /// The maximum number of pending disk batches. At the limit, raft's output is not drained, which
 /// bounds memory use.
@@ -41,12 +42,14 @@ impl Consensus {
     /// Drains raft's `Ready` output.
     pub(super) fn pump(&mut self, out: &mut Vec<Effect>) {
         while self.in_flight.len() < IN_FLIGHT_MAX {
-            let Some(raw) = self.raw.as_mut().filter(|raw| raw.has_ready()) else { return };
+            let Some(raw) = self.phase.raw_mut().filter(|raw| raw.has_ready()) else { return };
             let mut ready = raw.ready();
             let messages = ready.take_messages();
             let mut after_disk = ready.take_persisted_messages();
             let committed = ready.take_committed_entries();
             let confirmed = ready.take_read_states();
+            // A node that forgot the commit of a voter change would wait for the former voters.
+            let changes_voters = committed.iter().any(|entry| entry.entry_type != 0);
             let (number, must_sync) = (ready.number(), ready.must_sync());
             let snapshot = (!ready.snapshot().is_empty()).then(|| ready.snapshot().clone());
             let entries = ready.take_entries();
@@ -56,7 +59,7 @@ impl Consensus {
                 + snapshot.as_ref().map_or(0, |snapshot| snapshot.data.len());
             self.note_large_write(bytes);
             let mut records = Vec::new();
-            let Some(raw) = &mut self.raw else { return };
+            let Some(raw) = self.phase.raw_mut() else { return };
             if let Some(hard) = &hard {
                 raw.mut_store().set_hard(hard.clone());
             }
@@ -65,7 +68,7 @@ impl Consensus {
             } else if let Some(hard) = &hard {
                 records.push(Record::hard(convert::hard_to_record(hard)));
             }
-            let Some(raw) = &mut self.raw else { return };
+            let Some(raw) = self.phase.raw_mut() else { return };
             if !entries.is_empty() {
                 raw.mut_store().append(&entries);
                 let entries = entries.iter().map(convert::entry_to_record).collect();
@@ -73,8 +76,15 @@ impl Consensus {
             }
             raw.advance_append_async(ready);
 
+            if changes_voters && records.is_empty() {
+                records.push(Record::hard(raw.store().hard_record()));
+            }
             if !records.is_empty() {
-                let seq = self.persist(records, must_sync, out);
+                let seq = self.persist(records, must_sync || changes_voters, out);
+                if changes_voters {
+                    self.unsynced_voters = Some(seq);
+                }
+
                 if must_sync {
                     let (since, messages) = (self.now, Vec::new());
                     self.in_flight.push_back(InFlight { seq, number, messages, since });
@@ -89,7 +99,7 @@ impl Consensus {
                 last.number = number;
                 last.messages.extend(after_disk);
             } else {
-                if let Some(raw) = &mut self.raw {
+                if let Some(raw) = self.phase.raw_mut() {
                     raw.on_persist_ready(number);
                 }
                 for message in after_disk {
@@ -146,7 +156,7 @@ impl Consensus {
             data: body.data,
         };
         let (store, blank) = (self.store, self.blank);
-        let base = self.raw.as_mut().map(|raw| {
+        let base = self.phase.raw_mut().map(|raw| {
             let log = raw.mut_store();
             log.install(snapshot);
             log.base(store, blank)
@@ -164,7 +174,7 @@ impl Consensus {
             if let Some(change) = convert::conf_change(entry) {
                 self.apply_change(&change, &context, out);
                 if let Some(id) = request.filter(|id| self.changes.remove(id)) {
-                    out.push(Effect::Done { id });
+                    self.finish_when_synced(id, out);
                 }
             } else if context.marker != 0 {
                 self.own.marker = context.marker;
@@ -183,6 +193,14 @@ impl Consensus {
         self.applied_to_raft();
     }
 
+    /// Reports the success of a request once a power loss can no longer undo the last voter change.
+    pub(super) fn finish_when_synced(&mut self, id: RequestId, out: &mut Vec<Effect>) {
+        match self.unsynced_voters {
+            Some(_) => self.unsynced_changes.push(id),
+            None => out.push(Effect::Done { id }),
+        }
+    }
+
     fn apply_change(
         &mut self,
         change: &eraftpb::ConfChangeV2,
@@ -190,7 +208,7 @@ impl Consensus {
         out: &mut Vec<Effect>,
     ) {
         let index = self.applied;
-        let Some(raw) = &mut self.raw else { return };
+        let Some(raw) = self.phase.raw_mut() else { return };
         for single in &change.changes {
             let kind = eraftpb::ConfChangeType::try_from(single.change_type).ok();
             if kind == Some(eraftpb::ConfChangeType::AddLearnerNode) {
@@ -240,7 +258,7 @@ impl Consensus {
     /// Reports the applied index to raft once those entries are on disk.
     fn applied_to_raft(&mut self) {
         let applied = self.applied;
-        let Some(raw) = &mut self.raw else { return };
+        let Some(raw) = self.phase.raw_mut() else { return };
         let log = &raw.raft.raft_log;
         // Wait until the applied entries are on disk. A snapshot is applied immediately, but raft
         // may be told so only after it is written.
@@ -252,9 +270,12 @@ impl Consensus {
     /// Handles the completed write of batch `seq` and all earlier batches.
     pub(super) fn on_persisted(&mut self, seq: u64, took_ms: u64, out: &mut Vec<Effect>) {
         self.check_write_duration(took_ms, out);
+        if self.unsynced_voters.take_if(|batch| *batch <= seq).is_some() {
+            out.extend(self.unsynced_changes.drain(..).map(|id| Effect::Done { id }));
+        }
         while self.in_flight.front().is_some_and(|batch| batch.seq <= seq) {
             let Some(batch) = self.in_flight.pop_front() else { break };
-            if let Some(raw) = &mut self.raw {
+            if let Some(raw) = self.phase.raw_mut() {
                 raw.on_persist_ready(batch.number);
             }
             self.applied_to_raft();
@@ -272,14 +293,13 @@ impl Consensus {
         {
             self.step_raft(from, &prost::Message::encode_to_vec(&urged), out);
         }
-        if self.replacing.as_ref().is_some_and(|replacing| replacing.seq <= seq) {
-            self.on_log_replaced(out);
+        if let Some(replacing) = self.phase.take_replaced(seq) {
+            self.on_log_replaced(replacing, out);
         }
     }
 
     /// Resumes operation after a replacement of the whole log has been written to disk.
-    fn on_log_replaced(&mut self, out: &mut Vec<Effect>) {
-        let Some(replacing) = self.replacing.take() else { return };
+    fn on_log_replaced(&mut self, replacing: Replacing, out: &mut Vec<Effect>) {
         match replacing.kind {
             Replacement::Emptied => {
                 self.greet_all(out);
@@ -330,7 +350,7 @@ impl Consensus {
         for (to, is_snapshot) in &failures {
             if *is_snapshot {
                 self.report_snapshot(*to, false);
-            } else if let Some(raw) = &mut self.raw {
+            } else if let Some(raw) = self.phase.raw_mut() {
                 raw.report_unreachable(u64::from(to.0));
             }
         }
@@ -339,7 +359,7 @@ impl Consensus {
 
     /// Returns the followers that need a snapshot or have never responded.
     pub(super) fn lagging_peers(&self) -> Vec<u64> {
-        let Some(raw) = &self.raw else { return Vec::new() };
+        let Some(raw) = self.phase.raw() else { return Vec::new() };
         if raw.raft.state != StateRole::Leader {
             return Vec::new();
         }
@@ -358,7 +378,7 @@ impl Consensus {
     pub(super) fn forget_requests(&mut self, leader: Option<NodeId>, out: &mut Vec<Effect>) {
         let proposals = std::mem::take(&mut self.proposals);
         let changes = std::mem::take(&mut self.changes);
-        for id in proposals.into_iter().chain(changes) {
+        for id in proposals.into_iter().chain(changes).chain(self.unsynced_changes.drain(..)) {
             out.push(Effect::Rejected { id, reason: Rejection::Unknown });
         }
         // Complete the plain leadership transfers. A request to leave the cluster stays pending

@@ -1,18 +1,17 @@
-//! Implements `pcs quorum recover`, which lets exactly one remaining voter, the one with the newest
-//! log, continue alone.
+//! Promotes the newest copy of the log among the members, whether or not its node is a voter.
 //!
-//! The recovering node queries all other present voters for their last entry and needs the consent
+//! The node queries all other members that have a copy for their last entry and needs the consent
 //! of each. If two nodes recover at once, the newer log wins, then the lower node ID. A node that
 //! consents abandons its own attempt.
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
 
-use model::{Monotonic, NodeId};
+use model::NodeId;
 
-use super::consensus::Consensus;
-use super::event::{Effect, Licence, Objection, Rejection, RequestId};
+use super::Consensus;
+use super::attempt::{Attempt, Promotion};
 use super::peers::Body;
+use crate::raft::event::{Effect, Licence, NewestCopy, Objection, Rejection, RequestId};
 
 /// The time within which all voters must respond, in milliseconds.
 const RESPONSE_TIMEOUT_MS: u64 = 3_000;
@@ -38,41 +37,79 @@ pub(super) struct Inquiry {
     objects: bool,
 }
 
-/// A recovery attempt that is waiting for the other voters' responses.
-#[derive(Clone, Debug)]
-pub(super) struct RecoveryAttempt {
-    id: RequestId,
-    number: u64,
-    waits_for: BTreeSet<NodeId>,
-    until: Monotonic,
-    asked: Monotonic,
-}
-
 impl Consensus {
-    /// Returns the reason that recovery is unnecessary or impossible on this node, or `None` if it
-    /// may proceed.
-    pub(super) fn why_not_recovered(&self) -> Option<String> {
-        let Some(others) = self.other_voters() else {
-            return Some("this node has no vote: run it on another one that is left".to_owned());
+    /// Returns the reason that a promotion is unnecessary or impossible on this node, or `None` if
+    /// it may proceed.
+    pub(super) fn why_not_promoted(&self) -> Option<String> {
+        let why = if !self.has_copy() {
+            "this node has no copy of the configuration: run it on another one that is left"
+        } else if self.has_voter_quorum() {
+            "the nodes that are here are enough to decide; nothing has to be given up"
+        } else if !self.voters_now().outgoing.is_empty() {
+            "several voters were being changed at once; start the missing nodes"
+        } else {
+            return None;
         };
-        let missing = others.iter().filter(|node| !self.can_vote(**node)).count();
-        (missing * 2 <= others.len()).then(|| {
-            "the nodes that are here are enough to decide; nothing has to be given up".to_owned()
-        })
+        Some(why.to_owned())
+    }
+
+    /// Returns `true` if this node has a complete copy of the log, and can write to it.
+    pub fn has_copy(&self) -> bool {
+        !self.blank && self.phase.raw().is_some()
+    }
+
+    /// Returns the other members, except those that are known to have no copy of the log.
+    fn members_with_copy(&self) -> impl Iterator<Item = NodeId> {
+        let lacks_copy = |node: &NodeId| {
+            let greeting = self.peers.get(node).and_then(|peer| peer.greeting());
+            greeting.is_some_and(|greeting| greeting.blank || greeting.lineage.is_empty())
+        };
+        self.view
+            .members
+            .keys()
+            .copied()
+            .filter(move |node| *node != self.config.node && !lacks_copy(node))
+    }
+
+    /// Returns the member with the newest copy of the log, in a partition that cannot elect a
+    /// leader. A member with an earlier version reports a newer copy only during the promotion.
+    pub fn newest_copy(&self) -> NewestCopy {
+        let mut newest = self.has_copy().then(|| (self.last_entry(), NewestCopy::Here));
+        for node in self.members_with_copy() {
+            let peer = self.peers.get(&node).filter(|peer| peer.is_usable());
+            let Some(greeting) = peer.and_then(|peer| peer.greeting()) else {
+                return NewestCopy::Unknown(node);
+            };
+            let last = (greeting.last_term, greeting.last_index);
+            if newest.is_none_or(|(known, _)| last > known) {
+                newest = Some((last, NewestCopy::On(node)));
+            }
+        }
+        newest.map_or(NewestCopy::Nowhere, |(_, copy)| copy)
+    }
+
+    /// Returns `true` if another member reports that it cannot elect a leader in this view.
+    pub fn is_stuck(&self, node: NodeId) -> bool {
+        self.current_greeting(node).is_some_and(|greeting| greeting.is_stuck)
     }
 
     /// Starts an attempt to continue without the missing voters.
-    pub(super) fn begin_recovery(&mut self, id: RequestId, out: &mut Vec<Effect>) {
-        if self.recovery.is_some() {
-            out.push(Effect::Rejected { id, reason: Rejection::Busy });
-            return;
+    pub(super) fn begin_recovery(
+        &mut self,
+        id: RequestId,
+        licence: Licence,
+        out: &mut Vec<Effect>,
+    ) {
+        self.abandon_half(out);
+        if !self.attempt.is_none() {
+            return out.push(Effect::Rejected { id, reason: Rejection::Busy });
         }
-        let others = self.other_voters().unwrap_or_default().into_iter();
-        let waits_for = others.filter(|node| self.is_present(*node)).collect();
-        self.recoveries += 1;
-        let number = self.config.salt.wrapping_add(self.recoveries);
+        let waits_for = self.members_with_copy().collect();
+        self.promotions += 1;
+        let number = self.config.salt.wrapping_add(self.promotions);
         let (until, asked) = (self.now + RESPONSE_TIMEOUT_MS, self.now);
-        self.recovery = Some(RecoveryAttempt { id, number, waits_for, until, asked });
+        self.attempt =
+            Attempt::Promotion(Promotion { id, licence, number, waits_for, until, asked });
         self.ask_voters(out);
         self.recover_when_all_consent(out);
     }
@@ -82,14 +119,14 @@ impl Consensus {
         Inquiry { number, last_term, last_index, answer: false, objects: false }
     }
 
-    fn last_entry(&self) -> (u64, u64) {
-        self.raw
-            .as_ref()
+    pub(super) fn last_entry(&self) -> (u64, u64) {
+        self.phase
+            .raw()
             .map_or((0, 0), |raw| (raw.raft.raft_log.last_term(), raw.raft.raft_log.last_index()))
     }
 
     fn ask_voters(&mut self, out: &mut Vec<Effect>) {
-        let Some(attempt) = &self.recovery else { return };
+        let Some(attempt) = self.attempt.promotion() else { return };
         let inquiry = self.inquiry(attempt.number);
         for node in attempt.waits_for.clone() {
             self.send_in_session(node, Body::Inquiry(inquiry), out);
@@ -101,7 +138,7 @@ impl Consensus {
         let entry = (theirs.last_term, theirs.last_index);
         if !theirs.answer {
             let mine = (self.last_entry(), Reverse(self.config.node));
-            let objects = self.recovery.is_some() && mine > (entry, Reverse(from));
+            let objects = self.attempt.promotion().is_some() && mine > (entry, Reverse(from));
             if !objects {
                 self.give_recovery_up(from, Objection::Rival, out);
             }
@@ -109,7 +146,8 @@ impl Consensus {
             return self.send_in_session(from, Body::Inquiry(answer), out);
         }
         let newer = entry > self.last_entry();
-        let Some(attempt) = self.recovery.as_mut().filter(|it| it.number == theirs.number) else {
+        let Some(attempt) = self.attempt.promotion_mut().filter(|it| it.number == theirs.number)
+        else {
             return;
         };
         if newer || theirs.objects {
@@ -121,18 +159,21 @@ impl Consensus {
     }
 
     fn recover_when_all_consent(&mut self, out: &mut Vec<Effect>) {
-        let Some(attempt) = self.recovery.take_if(|attempt| attempt.waits_for.is_empty()) else {
+        if self.attempt.promotion().is_some_and(|attempt| !attempt.waits_for.is_empty()) {
+            return;
+        }
+        let Some(attempt) = self.attempt.take_promotion() else {
             return;
         };
-        match self.why_not_recovered() {
+        match self.why_not_promoted() {
             Some(why) => Self::refuse(attempt.id, why, out),
-            None => self.force_sole_voter(Licence::Recovered, Some(attempt.id), out),
+            None => self.force_sole_voter(attempt.licence, Some(attempt.id), out),
         }
     }
 
     /// Aborts the recovery attempt because of another voter's objection.
     fn give_recovery_up(&mut self, node: NodeId, objection: Objection, out: &mut Vec<Effect>) {
-        if let Some(attempt) = self.recovery.take() {
+        if let Some(attempt) = self.attempt.take_promotion() {
             let reason = Rejection::Objection { node, objection };
             out.push(Effect::Rejected { id: attempt.id, reason });
         }
@@ -140,7 +181,7 @@ impl Consensus {
 
     /// Aborts the recovery attempt because its preconditions no longer hold.
     pub(super) fn abort_recovery(&mut self, why: &str, out: &mut Vec<Effect>) {
-        if let Some(attempt) = self.recovery.take() {
+        if let Some(attempt) = self.attempt.take_promotion() {
             Self::refuse(attempt.id, why, out);
         }
     }
@@ -148,7 +189,7 @@ impl Consensus {
     /// Repeats the query to voters that have not responded, and aborts the attempt on timeout.
     pub(super) fn continue_recovery(&mut self, out: &mut Vec<Effect>) {
         let now = self.now;
-        let Some(attempt) = &mut self.recovery else { return };
+        let Some(attempt) = self.attempt.promotion_mut() else { return };
         if attempt.until <= now {
             let silent = attempt.waits_for.first().copied().unwrap_or(self.config.node);
             return self.give_recovery_up(silent, Objection::Silent, out);

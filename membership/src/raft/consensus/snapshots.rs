@@ -2,9 +2,9 @@
 
 use model::NodeId;
 
-use super::consensus::{Consensus, SnapshotPoint};
-use super::event::Effect;
-use super::record::{Record, Snapshot};
+use super::{Consensus, SnapshotPoint};
+use crate::raft::event::Effect;
+use crate::raft::record::{Record, Snapshot};
 
 /// The number of entries after which a new snapshot is requested, to keep the log short.
 const SNAPSHOT_ENTRIES: u64 = 1_000;
@@ -24,7 +24,7 @@ impl Consensus {
         };
         self.note_large_write(data.len());
         let (store, blank) = (self.store, self.blank);
-        let Some(raw) = &mut self.raw else { return };
+        let Some(raw) = self.phase.raw_mut() else { return };
         let log = raw.mut_store();
         if mark.applied <= log.snapshot_index() {
             return;
@@ -62,7 +62,7 @@ impl Consensus {
         if self.snapshot_point.is_some() {
             return;
         }
-        let Some(raw) = &self.raw else { return };
+        let Some(raw) = self.phase.raw() else { return };
         let (entries, bytes) = raw.store().since_snapshot();
         let wanted = raw.store().take_snapshot_request();
         let due = entries > SNAPSHOT_ENTRIES || bytes > SNAPSHOT_BYTES;
@@ -90,7 +90,7 @@ impl Consensus {
         self.snapshots_sent.remove(&to);
         let status =
             if delivered { raft::SnapshotStatus::Finish } else { raft::SnapshotStatus::Failure };
-        if let Some(raw) = &mut self.raw {
+        if let Some(raw) = self.phase.raw_mut() {
             raw.report_snapshot(u64::from(to.0), status);
         }
     }

@@ -7,14 +7,16 @@ use model::NodeId;
 use prost::Message as _;
 use raft::eraftpb;
 
-use super::consensus::{Consensus, Replacement, Replacing};
-use super::convert;
-use super::event::{Effect, Licence, Rejection, RequestId, ResetReason, VoterChange};
-use super::lineage;
-use super::memory::MemoryLog;
+use super::Consensus;
 use super::peers::Replica;
-use super::record::{Ancestor, Base, Context, Hard, InternalState, Record, Snapshot, Voters};
-use super::warning::LogWarning;
+use super::phase::{Phase, Replacement, Replacing};
+use crate::core::rules::promoted_generation;
+use crate::raft::convert;
+use crate::raft::event::{Effect, Licence, Rejection, RequestId, ResetReason, VoterChange};
+use crate::raft::lineage;
+use crate::raft::memory::MemoryLog;
+use crate::raft::record::{Ancestor, Base, Context, Hard, InternalState, Record, Snapshot, Voters};
+use crate::raft::warning::LogWarning;
 
 /// The maximum number of entries by which a learner may lag when it is promoted to voter.
 const CAUGHT_UP_ENTRIES: u64 = 16;
@@ -27,7 +29,7 @@ const INITIAL_INDEX: u64 = 1;
 impl Consensus {
     /// Creates the log or changes its voters as needed. Returns `true` if anything changed.
     pub(super) fn adjust_voters(&mut self, out: &mut Vec<Effect>) -> bool {
-        if self.replacing.is_some() {
+        if self.is_replacing() {
             return false;
         }
         if self.own.lineage.is_empty() {
@@ -51,7 +53,7 @@ impl Consensus {
 
     /// Returns `true` if this node's log has not changed since it was created.
     pub(super) fn is_untouched(&self) -> bool {
-        let Some(raw) = &self.raw else { return false };
+        let Some(raw) = self.phase.raw() else { return false };
         !self.blank
             && self.own.lineage.len() == 1
             && raw.raft.raft_log.last_index() == INITIAL_INDEX
@@ -73,7 +75,6 @@ impl Consensus {
     ) {
         self.abort_recovery("another node has gone on meanwhile; nothing was done here", out);
         self.abandon_half(out);
-        self.raw = None;
         self.in_flight.clear();
         self.deferred_timeout_now = None;
         self.snapshot_point = None;
@@ -88,7 +89,7 @@ impl Consensus {
         let mut records = before;
         records.push(Record::base(base.clone()));
         let seq = self.persist(records, true, out);
-        self.replacing = Some(Replacing { seq, log: MemoryLog::new(base), kind });
+        self.phase = Phase::Replacing(Box::new(Replacing { seq, log: MemoryLog::new(base), kind }));
         self.leader_lost = true;
     }
 
@@ -150,11 +151,7 @@ impl Consensus {
     ) {
         let mut before = Vec::new();
         if !self.blank {
-            let word = match reason {
-                ResetReason::Stale => "stale",
-                ResetReason::Diverged => "diverged",
-                ResetReason::CreationIncomplete => "stillborn",
-            };
+            let word = reason.archive_name();
             before.push(Record::archive(format!("{word}-g{}", self.generation().0)));
             out.push(Effect::ArchiveAndReset { winner, reason });
         }
@@ -243,7 +240,7 @@ impl Consensus {
     }
 
     fn has_caught_up(&self, node: NodeId) -> bool {
-        let Some(raw) = &self.raw else { return false };
+        let Some(raw) = self.phase.raw() else { return false };
         let Some(progress) = raw.raft.prs().get(u64::from(node.0)) else { return false };
         // A learner has not caught up until it has received the snapshot.
         progress.matched >= raw.store().snapshot_index().min(raw.raft.raft_log.committed)
@@ -255,7 +252,7 @@ impl Consensus {
     /// `true` if it proposed a change.
     fn grow(&mut self) -> bool {
         let conf = self.voters_now();
-        let busy = self.raw.as_ref().is_none_or(|raw| raw.raft.has_pending_conf());
+        let busy = self.phase.raw().is_none_or(|raw| raw.raft.has_pending_conf());
         if busy || !conf.outgoing.is_empty() {
             return false;
         }
@@ -291,7 +288,7 @@ impl Consensus {
 
     /// Removes an absent node that should no longer count toward the required majority.
     fn shrink(&mut self) -> bool {
-        let busy = self.raw.as_ref().is_none_or(|raw| raw.raft.has_pending_conf());
+        let busy = self.phase.raw().is_none_or(|raw| raw.raft.has_pending_conf());
         let node = self.removable_node().or_else(|| self.dispensable_voter());
         let Some(node) = node.filter(|_| !busy) else { return false };
         tracing::debug!(%node, "removing an absent node from the log");
@@ -314,7 +311,7 @@ impl Consensus {
             return None;
         }
         let voters = conf.voters.iter().filter(|_| conf.voters.len() > 2);
-        let all = voters.chain(&conf.learners).filter_map(|id| super::consensus::node_id(*id));
+        let all = voters.chain(&conf.learners).filter_map(|id| super::node_id(*id));
         all.filter(|node| !self.desired_nodes.contains(node) && !self.is_present(*node)).min()
     }
 
@@ -403,8 +400,7 @@ impl Consensus {
         let enough_without_its_vote = stay * 2 > voters.len().saturating_sub(1);
         let its_vote_matters = is_pair || (!enough_stay && enough_without_its_vote);
         if !voters.contains(&node) || !its_vote_matters {
-            out.push(Effect::Done { id });
-            return;
+            return self.finish_when_synced(id, out);
         }
         let mut context = self.context(id);
         if is_pair {
@@ -429,7 +425,7 @@ impl Consensus {
         let is_pair =
             conf.voters.len() == 2 && conf.outgoing.is_empty() && conf.voters.contains(&me);
         let other = conf.voters.iter().find(|id| **id != me)?;
-        super::consensus::node_id(*other).filter(|_| is_pair && !self.blank)
+        super::node_id(*other).filter(|_| is_pair && !self.blank)
     }
 
     /// Returns `true` if all other voters are present but have lost their logs, so that this node
@@ -452,7 +448,7 @@ impl Consensus {
         let me = u64::from(self.config.node.0);
         let takes_part = conf.outgoing.is_empty() && conf.voters.contains(&me) && !self.blank;
         let others = conf.voters.iter().filter(|id| **id != me);
-        takes_part.then(|| others.filter_map(|id| super::consensus::node_id(*id)).collect())
+        takes_part.then(|| others.filter_map(|id| super::node_id(*id)).collect())
     }
 
     /// Returns `true` if this node, as one of two voters, is known to have all committed entries:
@@ -465,32 +461,31 @@ impl Consensus {
     /// Returns the reason that this node may not continue without the absent voters, or `None` if
     /// it may.
     pub fn why_not_alone(&self, licence: Licence) -> Option<String> {
-        if licence == Licence::Recovered {
-            return self.why_not_recovered();
+        if matches!(licence, Licence::Promoted { .. }) {
+            return self.why_not_promoted();
         }
         let Some(other) = self.other_of_pair() else { return self.why_not_half(licence) };
-        if licence != Licence::Wiped && self.is_present(other) {
+        if self.is_present(other) {
             return Some(format!("node {other} is here"));
         }
-        let by_an_operator = licence == Licence::Confirmed;
-        if !self.view.quorate && licence != Licence::Wiped && !by_an_operator {
+        if !self.view.quorate {
             return Some("this node's view is not quorate".to_owned());
         }
         if licence == Licence::Fenced && !self.condemned.contains(&other) {
-            return Some(format!("the fencing of node {other} was not requested by this life"));
+            return Some(format!("node {other} is not confirmed off"));
         }
-        if licence != Licence::Wiped && !by_an_operator && !self.has_met(other) {
+        if !self.has_met(other) {
             return Some(format!(
                 "node {other} was not seen since this node started, and may have gone on alone; start \
                  it, or run 'pcs quorum unblock' if it is certainly off"
             ));
         }
-        if !self.has_all_entries_of_pair() && !by_an_operator {
+        if !self.has_all_entries_of_pair() {
             return Some(format!(
                 "node {other} may hold acknowledged changes that this node does not; start it"
             ));
         }
-        let raw = self.raw.as_ref()?;
+        let raw = self.phase.raw()?;
         let me = u64::from(self.config.node.0);
         for entry in raw.store().after(self.applied) {
             let changes = convert::conf_change(entry).map(|c| c.changes).unwrap_or_default();
@@ -510,12 +505,12 @@ impl Consensus {
     }
 
     pub(super) fn go_alone(&mut self, id: RequestId, licence: Licence, out: &mut Vec<Effect>) {
-        if self.replacing.is_some() {
+        if self.is_replacing() {
             out.push(Effect::Rejected { id, reason: Rejection::Busy });
         } else if let Some(why) = self.why_not_alone(licence) {
             Self::refuse(id, why, out);
-        } else if licence == Licence::Recovered {
-            self.begin_recovery(id, out);
+        } else if matches!(licence, Licence::Promoted { .. }) {
+            self.begin_recovery(id, licence, out);
         } else if self.other_of_pair().is_none() {
             self.begin_half(id, licence, out);
         } else {
@@ -534,19 +529,31 @@ impl Consensus {
         request: Option<RequestId>,
         out: &mut Vec<Effect>,
     ) {
-        let Some(others) = self.other_voters() else { return };
+        let me = self.config.node;
+        // Change the voters one at a time, because a joint change would require their votes.
+        let others = self.voters().into_iter().filter(|node| *node != me);
+        let mut changes: Vec<VoterChange> = others.map(VoterChange::Remove).collect();
+        let current = lineage::generation(&self.own.lineage);
+        let (generation, salt, unlicensed) = match licence {
+            Licence::Promoted { at, are_off } => {
+                changes.insert(0, VoterChange::Promote(me));
+                (promoted_generation(current, at.0), self.version.1, !are_off)
+            }
+            Licence::Fenced | Licence::Wiped => (current + 1, u64::from(me.0), false),
+            Licence::Unlicensed => (current + 1, u64::from(me.0), true),
+        };
+        self.abort_recovery("this node has continued by itself meanwhile", out);
         self.abandon_half(out);
-        let Some(mut raw) = self.raw.take() else { return };
         self.forget_requests(None, out);
+        let Some(raw) = self.phase.raw_mut() else { return };
         let conf = raw.raft.prs().conf().to_conf_state();
         let term = raw.raft.term + 1;
         let mut log = std::mem::take(raw.mut_store());
-        let me = self.config.node;
 
-        // Keep the uncommitted entries, but blank the voter changes among them, because the voters
+        // Keep the unapplied entries, but blank the voter changes among them, because the voters
         // are being redefined here. Entries that raft had not yet passed to storage are dropped.
         // They were never acknowledged.
-        let mut tail: Vec<eraftpb::Entry> = log.after(log.hard().commit).cloned().collect();
+        let mut tail: Vec<eraftpb::Entry> = log.after(self.applied).cloned().collect();
         for entry in &mut tail {
             if entry.entry_type != 0 {
                 *entry = eraftpb::Entry {
@@ -557,20 +564,13 @@ impl Consensus {
             }
         }
         let mut context = self.context(RequestId(0));
-        context.ancestor = Some(Ancestor {
-            generation: lineage::generation(&self.own.lineage) + 1,
-            by: me.0,
-            salt: u64::from(me.0),
-            unlicensed: matches!(licence, Licence::Unlicensed | Licence::Confirmed),
-            ..Ancestor::default()
-        });
-        // Remove the other voters one at a time. Removing them in a single joint change would
-        // require their votes.
+        context.ancestor =
+            Some(Ancestor { generation, by: me.0, salt, unlicensed, ..Ancestor::default() });
         let mut index = log.last();
-        for (at, other) in others.iter().enumerate() {
+        for (at, change) in changes.iter().enumerate() {
             index += 1;
-            let change = conf_change(&[VoterChange::Remove(*other)]);
-            let is_last = at + 1 == others.len();
+            let change = conf_change(&[*change]);
+            let is_last = at + 1 == changes.len();
             tail.push(eraftpb::Entry {
                 index,
                 term,
@@ -593,8 +593,11 @@ impl Consensus {
         self.snapshot_point = None;
         self.end_all_sessions();
         self.leader_lost = true;
-        self.replacing =
-            Some(Replacing { seq, log, kind: Replacement::Forced { licence, request } });
+        self.phase = Phase::Replacing(Box::new(Replacing {
+            seq,
+            log,
+            kind: Replacement::Forced { licence, request },
+        }));
     }
 }
 

@@ -1,10 +1,11 @@
 //! The state of a node that continues after it has lost half of the log's voters.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use cib::Element;
-use model::{Monotonic, NodeId};
+use model::Monotonic;
+
+use crate::core::message::ToolId;
 
 /// The delay before a rejected attempt to continue alone is retried.
 const RETRY_MS: u64 = 100;
@@ -12,13 +13,18 @@ const RETRY_MS: u64 = 100;
 /// Tracks this node's attempts to continue without the missing half of the voters.
 #[derive(Debug, Default)]
 pub(in crate::core) struct GoingAlone {
-    at: Option<Monotonic>,
+    /// The earliest time of the next attempt.
+    at: Monotonic,
     /// The reason why the last attempt was rejected.
     why_not: Option<String>,
-    /// The missing voter that was fenced last, until it is seen again or this node has continued.
-    fenced: Option<NodeId>,
-    /// The missing voters that must be fenced again, as the controller knows them.
-    returned: BTreeSet<NodeId>,
+    /// `true` if `wait_for_all=0` lets a node of a pair start without its peer.
+    starts_alone: bool,
+    /// The time of the last view.
+    view_since: Monotonic,
+    /// `true` once that view has lasted for `dc-deadtime`.
+    has_waited: bool,
+    /// The recovery commands that wait for a DC, with their deadlines.
+    commands: Vec<(ToolId, Monotonic)>,
     /// `true` if the membership layer has been notified that this node is the only voter.
     reported_sole_voter: bool,
     /// The CIB at the time when this node started to run without the other node.
@@ -39,19 +45,55 @@ impl GoingAlone {
         before.is_none() || before != document.at(&configuration)
     }
 
-    /// Schedules the next attempt to become the only voter, or cancels it if `at` is `None`.
-    pub(in crate::core) fn plan(&mut self, at: Option<Monotonic>) {
-        (self.at, self.why_not) = (at, None);
+    /// Starts afresh in a new view.
+    pub(in crate::core) fn enter_view(&mut self, now: Monotonic) {
+        (self.at, self.why_not) = (now, None);
+        (self.view_since, self.has_waited) = (now, false);
     }
 
-    /// Returns `true` and clears the schedule if an attempt to become the only voter is due.
+    pub(in crate::core) fn set_starts_alone(&mut self, starts_alone: bool) {
+        self.starts_alone = starts_alone;
+    }
+
+    pub(in crate::core) fn may_start_alone(&self) -> bool {
+        self.starts_alone
+    }
+
+    /// Notes whether the current view has lasted for `deadtime_ms`.
+    pub(in crate::core) fn tick(&mut self, now: Monotonic, deadtime_ms: u64) {
+        self.has_waited = now.since(self.view_since) >= deadtime_ms;
+    }
+
+    /// Returns `true` if this node may start without its peer, and has waited long enough for it.
+    pub(in crate::core) fn starts_alone(&self) -> bool {
+        self.starts_alone && self.has_waited
+    }
+
+    /// Lets a recovery command wait for a DC.
+    pub(in crate::core) fn await_dc(&mut self, tool: ToolId, until: Monotonic) {
+        self.commands.push((tool, until));
+    }
+
+    /// Removes and returns the recovery commands whose wait is over.
+    pub(in crate::core) fn take_commands(&mut self, now: Monotonic, has_dc: bool) -> Vec<ToolId> {
+        self.commands
+            .extract_if(.., |(_, until)| has_dc || *until <= now)
+            .map(|(tool, _)| tool)
+            .collect()
+    }
+
+    /// Returns `true` if an attempt may be made now, and delays the next one.
     pub(in crate::core) fn take_due(&mut self, now: Monotonic) -> bool {
-        self.at.take_if(|at| *at <= now).is_some()
+        let is_due = self.at <= now;
+        if is_due {
+            self.at = now + RETRY_MS;
+        }
+        is_due
     }
 
-    /// Schedules another attempt to become the only voter after a short delay.
-    pub(in crate::core) fn retry(&mut self, now: Monotonic) {
-        self.at = Some(now + RETRY_MS);
+    /// Forgets why earlier attempts were rejected.
+    pub(in crate::core) fn succeed(&mut self) {
+        self.why_not = None;
     }
 
     /// Records why an attempt to become the only voter was rejected. Returns `true` if the reason
@@ -62,25 +104,6 @@ impl GoingAlone {
 
     pub(in crate::core) fn why_not(&self) -> Option<&str> {
         self.why_not.as_deref()
-    }
-
-    /// Records that a missing voter is confirmed off.
-    pub(in crate::core) fn mark_fenced(&mut self, node: NodeId) {
-        self.fenced = Some(node);
-    }
-
-    /// Forgets the confirmation, because it is used up or the node is a member again.
-    pub(in crate::core) fn forget_fenced(&mut self) {
-        self.fenced = None;
-    }
-
-    pub(in crate::core) fn fenced(&self) -> Option<NodeId> {
-        self.fenced
-    }
-
-    /// Records the missing voters that must be fenced again. Returns `true` if they have changed.
-    pub(in crate::core) fn note_returned(&mut self, nodes: &BTreeSet<NodeId>) -> bool {
-        std::mem::replace(&mut self.returned, nodes.clone()) != *nodes
     }
 
     /// Records whether this node is the only voter. Returns `true` if it has just become the only

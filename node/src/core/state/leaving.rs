@@ -124,14 +124,21 @@ impl Leaving {
         }
     }
 
-    /// Records the end of a leadership transfer. A node that refused or timed out is not tried
-    /// again.
+    /// Records the end of a leadership transfer. A node that refused or timed out is no longer a
+    /// candidate.
     pub(in crate::core) fn hand_over_ended(&mut self, refused: bool) {
         if let Some(shutdown) = &mut self.mine
             && let Some(successor) = shutdown.handing_over.take()
             && refused
         {
             shutdown.unfit.insert(successor);
+        }
+    }
+
+    /// Makes the nodes to which a leadership transfer has failed candidates again.
+    pub(in crate::core) fn retry_successors(&mut self) {
+        if let Some(shutdown) = &mut self.mine {
+            shutdown.unfit.clear();
         }
     }
 

@@ -10,6 +10,9 @@ pub(in crate::core) struct Policy {
     pub(in crate::core) fencing: bool,
     /// `true` if a fence device or a watchdog is configured.
     pub(in crate::core) can_fence: bool,
+    pub(in crate::core) has_fence_device: bool,
+    pub(in crate::core) startup_fencing: bool,
+    pub(in crate::core) dc_deadtime_ms: u64,
     /// The limits on concurrently running agents.
     pub(in crate::core) executor_limits: ExecutorPolicy,
     /// `true` if a partition without quorum acts as if it had quorum.
@@ -24,6 +27,9 @@ impl Default for Policy {
         Self {
             fencing: true,
             can_fence: false,
+            has_fence_device: false,
+            startup_fencing: true,
+            dc_deadtime_ms: 0,
             executor_limits: ExecutorPolicy::default(),
             ignores_quorum: false,
             serves_without_quorum: false,
@@ -40,6 +46,9 @@ impl From<&Options> for Policy {
         Self {
             fencing: options.fencing,
             can_fence: options.can_fence,
+            has_fence_device: options.has_fence_device,
+            startup_fencing: options.startup_fencing,
+            dc_deadtime_ms: options.dc_deadtime_ms,
             executor_limits: ExecutorPolicy {
                 jobs_max: options.node_action_limit,
                 load_threshold: options.load_threshold,

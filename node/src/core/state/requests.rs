@@ -21,6 +21,8 @@ pub(in crate::core) enum Pending {
     },
     /// A log entry from the controller that records whether a node may run resources.
     Record,
+    /// A higher feature level.
+    FeatureLevel,
     /// A change of the members of a lockspace.
     Lockspace(dlm::core::table::Entry),
     /// A node's graceful departure.
@@ -43,8 +45,8 @@ pub(in crate::core) struct ContinueRequest {
     pub(in crate::core) caller: Caller,
     /// The nodes that are powered off, as confirmed by the operator.
     pub(in crate::core) lost: Vec<NodeId>,
-    /// `true` if the lost nodes' votes are removed from the expected votes.
-    pub(in crate::core) is_permanent: bool,
+    /// The expected votes from then on, if they change.
+    pub(in crate::core) votes: Option<u32>,
 }
 
 /// The pending requests to the replicated log.
@@ -79,6 +81,7 @@ impl LogRequests {
         self.open.values_mut().rev().find_map(|pending| match pending {
             Pending::Change { also, .. } => Some(also),
             Pending::Record
+            | Pending::FeatureLevel
             | Pending::Lockspace(_)
             | Pending::Leave(_)
             | Pending::HandOver
@@ -95,6 +98,7 @@ impl LogRequests {
                 first == requester || also.iter().any(|(other, _)| other == requester)
             }
             Pending::Record
+            | Pending::FeatureLevel
             | Pending::Lockspace(_)
             | Pending::Leave(_)
             | Pending::HandOver
@@ -114,8 +118,8 @@ impl LogRequests {
         })
     }
 
-    /// Returns the pending `GoAlone` request, if there is one.
-    pub(in crate::core) fn going_alone(&mut self) -> Option<&mut Pending> {
-        self.open.values_mut().find(|pending| **pending == Pending::GoAlone)
+    /// Returns `true` if a node record is proposed and not applied yet.
+    pub(in crate::core) fn has_record(&self) -> bool {
+        self.open.values().any(|pending| matches!(pending, Pending::Record))
     }
 }

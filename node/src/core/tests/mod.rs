@@ -8,3 +8,4 @@ mod liveness;
 mod remote_links;
 mod returning;
 mod standstill;
+mod way_back;

@@ -13,3 +13,7 @@ mod recovery;
 mod rules;
 mod stories;
 mod world;
+
+/// The licence that an operator gives.
+const PROMOTED: crate::raft::Licence =
+    crate::raft::Licence::Promoted { at: model::WallTime(1_000_000), are_off: true };

@@ -5,8 +5,8 @@ use prost::Message as _;
 use raft::eraftpb;
 
 use crate::raft::consensus::Consensus;
+use crate::raft::consensus::peers::{Body, Packet};
 use crate::raft::lineage::{self, Relation};
-use crate::raft::peers::{Body, Packet};
 
 /// Returns the indexes of the entries in a packet.
 pub(super) fn entries_in(bytes: &[u8]) -> Vec<u64> {

@@ -274,7 +274,7 @@ impl Model {
     /// been applied yet.
     pub(super) fn has_unapplied_record(&self, me: usize) -> bool {
         let core = self.world.core(me);
-        let Some(raw) = &core.raw else { return false };
+        let Some(raw) = core.phase.raw() else { return false };
         raw.store().after(core.applied_index()).any(|entry| {
             let number = <[u8; 8]>::try_from(entry.data.as_slice()).map(u64::from_be_bytes);
             number.is_ok_and(|number| number & RECORD != 0)

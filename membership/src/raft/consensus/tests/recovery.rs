@@ -6,7 +6,7 @@ use model::NodeId;
 use super::faults::Faults;
 use super::world::World;
 use crate::raft::consensus::CommitBlocker;
-use crate::raft::event::{Event, Licence, Objection, Rejection, RequestId};
+use crate::raft::event::{Event, Objection, Rejection, RequestId};
 
 /// Returns a five-node cluster in which only nodes 3 and 4 remain. Node 4 lacks the last
 /// acknowledged write.
@@ -27,7 +27,7 @@ fn two_of_five(seed: u64) -> (World, u64) {
 
 fn recover(world: &mut World, index: usize) -> RequestId {
     let id = world.request();
-    world.handle_event(index, Event::GoAlone { id, licence: Licence::Recovered });
+    world.handle_event(index, Event::GoAlone { id, licence: super::PROMOTED });
     id
 }
 

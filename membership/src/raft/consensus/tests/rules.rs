@@ -8,7 +8,7 @@ use raft::eraftpb;
 
 use super::packets;
 use super::world::World;
-use crate::raft::consensus::Replacement;
+use crate::raft::consensus::phase::Replacement;
 use crate::raft::lineage;
 use crate::raft::record::Base;
 
@@ -95,7 +95,7 @@ impl World {
             Some(Rule::HasMet) => core.peers.entry(other).or_default().met = true,
             Some(Rule::Marker) => core.own.marker = lineage::generation(core.lineage()),
             Some(Rule::WholeLog) => {
-                let Some(raw) = &mut core.raw else { return };
+                let Some(raw) = core.phase.raw_mut() else { return };
                 let log = raw.mut_store();
                 let void = |entry: &eraftpb::Entry| eraftpb::Entry {
                     index: entry.index,
@@ -111,7 +111,7 @@ impl World {
 
     /// Returns the sequence number of the pending batch that makes a node the only voter.
     pub(super) fn batch_of_going_alone(&self, index: usize) -> Option<u64> {
-        let replacing = self.nodes[index].core.as_ref()?.replacing.as_ref()?;
+        let replacing = self.nodes[index].core.as_ref()?.phase.replacing()?;
         matches!(replacing.kind, Replacement::Forced { .. }).then_some(replacing.seq)
     }
 

@@ -211,15 +211,15 @@ fn an_operator_may_let_a_node_go_on_that_has_not_met_the_other() {
     world.boot(0);
     world.run(500);
     assert!(world.core(0).why_not_alone(Licence::Unlicensed).is_some());
-    assert_eq!(world.core(0).why_not_alone(Licence::Confirmed), None);
+    assert_eq!(world.core(0).why_not_alone(super::PROMOTED), None);
     let id = world.request();
-    world.handle_event(0, Event::GoAlone { id, licence: Licence::Confirmed });
+    world.handle_event(0, Event::GoAlone { id, licence: super::PROMOTED });
     world.run(500);
     assert!(world.nodes[0].done.contains(&id));
     assert!(world.core(0).is_sole_voter());
     world.boot(1);
     world.until_whole(20_000).expect("a pair again");
-    assert!(world.core(0).why_not_alone(Licence::Confirmed).is_some(), "the other is here");
+    assert!(world.core(0).why_not_alone(super::PROMOTED).is_some(), "the other is here");
 }
 
 #[test]

@@ -1,0 +1,144 @@
+//! Decides whether an absent node is off, by the rules of [`membership::core::rules`].
+//!
+//! A node's record says what the log knew when it was last written. While all members were off, the
+//! node may have been made to continue without them. The first DC after that therefore marks the
+//! record as doubted, before it records any member. The doubt ends when the node joins, is confirmed
+//! off, or reports that it has never continued.
+
+use std::collections::BTreeSet;
+
+use crmd::core::Now;
+use crmd::core::entry::{Entry, NodeRecord, RecordState};
+use crmd::core::interface::Duty;
+use membership::core::rules::{Continuity, Evidence, Fate, Recorded};
+use membership::raft;
+use model::{BootId, Member, NodeId};
+
+use super::node_core::NodeCore;
+use super::state::Pending;
+use super::store;
+
+impl NodeCore {
+    /// Returns whether an absent node is off.
+    pub(super) fn fate(&self, node: NodeId) -> Fate {
+        let record = self.store.records().get(&node);
+        Evidence {
+            has_proof: self.fencing_proof(node).is_some(),
+            is_arbitrator: self.controller.is_arbitrator(node),
+            recorded: record.map_or(Recorded::MayRun, |record| self.recorded(record)),
+            is_doubted: record.is_some_and(|record| self.is_doubted(record)),
+        }
+        .fate()
+    }
+
+    fn recorded(&self, record: &NodeRecord) -> Recorded {
+        let daemons = record.incarnation.zip(self.sightings.incarnation(record.node));
+        let has_returned = record.boot != self.controller.boot_to_fence(record.node)
+            || daemons.is_some_and(|(left, seen)| seen > left);
+        match record.state {
+            RecordState::Active | RecordState::Condemned => Recorded::MayRun,
+            // A node that starts alone may have missed the return of its peer.
+            RecordState::Clean if !has_returned && !self.starts_alone() => Recorded::Left,
+            RecordState::Clean | RecordState::Fenced => Recorded::Empty,
+        }
+    }
+
+    fn shares_log(&self, node: NodeId) -> bool {
+        node == self.settings.me || self.consensus.has_met(node)
+    }
+
+    fn continuity(&self, member: &Member) -> Continuity {
+        let record = self.store.records().get(&member.id).filter(|one| one.boot == member.boot);
+        match record.filter(|_| self.shares_log(member.id)) {
+            Some(record) if record.may_run() => Continuity::Active,
+            Some(_) => Continuity::Stopped,
+            None => Continuity::Booted,
+        }
+    }
+
+    fn starts_without_log(&self) -> bool {
+        self.policy.ignores_quorum && !self.view.quorate
+    }
+
+    fn trusts_records(&self) -> bool {
+        let mut members = self.view.members.values();
+        members.any(|member| self.continuity(member).trusts_records(self.starts_without_log()))
+    }
+
+    /// Returns `true` if a node may have started resources that its record does not show.
+    fn is_doubted(&self, record: &NodeRecord) -> bool {
+        let (node, policy) = (record.node, &self.policy);
+        if !record.doubted && self.trusts_records() {
+            return false;
+        }
+        let is_member = self.view.members.contains_key(&node);
+        let is_cleared = if self.starts_without_log() {
+            is_member
+        } else {
+            let was_never_started = record.state == RecordState::Clean && record.boot == BootId(0);
+            // A node that has just given up its own log may still be stopping its resources.
+            let is_back =
+                self.shares_log(node) && (!record.doubted || self.view.has_boot(node, record.boot));
+            let is_trusted = !policy.startup_fencing
+                && !policy.ignores_quorum
+                && !self.going_alone.may_start_alone();
+            is_back || was_never_started || is_trusted || self.sightings.never_continued(node)
+        };
+        // A watchdog does not end a node that has quorum, so only a device can resolve a doubt.
+        !is_cleared
+            && policy.fencing
+            && policy.has_fence_device
+            && node != self.settings.me
+            && self.settings.nodelist.contains_key(&node)
+            && !self.controller.is_arbitrator(node)
+            && self.fencing_proof(node).is_none()
+    }
+
+    /// Returns the absent nodes that [`super::Input::NeverContinued`] would spare a fencing.
+    pub fn doubted_nodes(&self) -> Vec<NodeId> {
+        let records = self.store.records().values().filter(|_| self.view.quorate);
+        let doubted = records.filter(|record| !record.may_run() && self.is_doubted(record));
+        doubted
+            .map(|record| record.node)
+            .filter(|node| !self.view.members.contains_key(node))
+            .collect()
+    }
+
+    /// Tells the controller which nodes must join or be fenced, whatever their records say.
+    pub(super) fn publish_unproven(&mut self, now: Now) {
+        let voters = self.lost_voters().filter(|_| self.is_survivor()).unwrap_or_default();
+        let acts = self.view.quorate || self.policy.ignores_quorum;
+        let is_unproven = |record: &&NodeRecord| {
+            let is_lost = record.may_run() && !self.view.members.contains_key(&record.node);
+            let blocks_licence =
+                voters.contains(&record.node) && self.fate(record.node) != Fate::Ended;
+            acts && !is_lost && (blocks_licence || self.is_doubted(record))
+        };
+        let nodes: BTreeSet<NodeId> =
+            self.store.records().values().filter(is_unproven).map(|record| record.node).collect();
+        if self.sightings.note_unproven(&nodes) {
+            self.notify_controller(now, crmd::core::Event::Unproven(nodes));
+        }
+    }
+
+    /// Writes new and ended doubts to the log, unless that could overwrite a newer record.
+    pub(super) fn record_doubts(&mut self, now: Now) {
+        if self.duty() != Duty::Dc || self.requests.has_record() {
+            return;
+        }
+        let outdated = self
+            .store
+            .records()
+            .values()
+            .filter(|record| record.doubted != self.is_doubted(record));
+        for record in outdated.cloned().collect::<Vec<_>>() {
+            self.propose_record(now, NodeRecord { doubted: !record.doubted, ..record });
+        }
+    }
+
+    pub(super) fn propose_record(&mut self, now: Now, record: NodeRecord) {
+        let id = self.requests.open(Pending::Record);
+        let data = store::encode(&Entry::Node(record));
+        self.notify_consensus(now, raft::Event::Propose { id, data });
+    }
+}

@@ -1,0 +1,62 @@
+//! What this node has itself seen of the other nodes.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::{BootId, Incarnation, NodeId, View};
+use serde::{Deserialize, Serialize};
+
+/// The voters that a node has met, as it saves them for its next daemon.
+#[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(in crate::core) struct Met {
+    pub(in crate::core) boot: BootId,
+    pub(in crate::core) generation: u64,
+    pub(in crate::core) nodes: BTreeSet<NodeId>,
+}
+
+/// First-hand knowledge about other nodes, and what the other components were last told of it.
+#[derive(Debug, Default)]
+pub(in crate::core) struct Sightings {
+    incarnations: BTreeMap<NodeId, Incarnation>,
+    never_continued: BTreeSet<NodeId>,
+    unproven: BTreeSet<NodeId>,
+    saved: Option<Met>,
+    is_unfencing: bool,
+}
+
+impl Sightings {
+    pub(in crate::core) fn note_view(&mut self, view: &View) {
+        self.incarnations.extend(view.members.values().map(|one| (one.id, one.incarnation)));
+    }
+
+    /// Returns the last daemon of `node` that was a member.
+    pub(in crate::core) fn incarnation(&self, node: NodeId) -> Option<Incarnation> {
+        self.incarnations.get(&node).copied()
+    }
+
+    /// Records that an absent node has not run the cluster without this one.
+    pub(in crate::core) fn note_never_continued(&mut self, node: NodeId) {
+        self.never_continued.insert(node);
+    }
+
+    pub(in crate::core) fn never_continued(&self, node: NodeId) -> bool {
+        self.never_continued.contains(&node)
+    }
+
+    /// Records the nodes that must join or be fenced. Returns `true` if they have changed.
+    pub(in crate::core) fn note_unproven(&mut self, nodes: &BTreeSet<NodeId>) -> bool {
+        std::mem::replace(&mut self.unproven, nodes.clone()) != *nodes
+    }
+
+    /// Records whether this node is being unfenced. Returns `true` if that has changed.
+    pub(in crate::core) fn note_unfencing(&mut self, is_under_way: bool) -> bool {
+        std::mem::replace(&mut self.is_unfencing, is_under_way) != is_under_way
+    }
+
+    /// Returns `met` as text, unless it is saved already.
+    pub(in crate::core) fn save(&mut self, met: Met) -> Option<String> {
+        if self.saved.as_ref() == Some(&met) {
+            return None;
+        }
+        serde_json::to_string(self.saved.insert(met)).ok()
+    }
+}

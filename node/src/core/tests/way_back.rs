@@ -1,0 +1,246 @@
+//! Clusters that have lost their voters, and the commands and rules that bring them back.
+
+use model::{ExitCode, NodeId};
+use status::live::WayBack;
+
+use crate::core::Input;
+use crate::core::message::Action;
+use crate::core::testing::{Cluster, FENCED};
+
+const ONE: NodeId = NodeId(1);
+const TWO: NodeId = NodeId(2);
+const THREE: NodeId = NodeId(3);
+/// Longer than `dc-deadtime`.
+const DEADTIME_MS: u64 = 22_000;
+
+fn pair() -> Cluster {
+    Cluster::with(2, FENCED, &["a"])
+}
+
+fn start_alone(cluster: &mut Cluster, node: NodeId, quorate: bool) {
+    cluster.start(node, false);
+    cluster.view(&[node], quorate);
+    cluster.run(500);
+}
+
+/// Removes `lost` from a pair, and lets the other node continue.
+fn remove(cluster: &mut Cluster, lost: NodeId, is_orderly: bool) {
+    if is_orderly {
+        cluster.act(lost, Action::Leave { all: false });
+        cluster.run(3_000);
+    }
+    cluster.power_off(lost);
+    cluster.view(&[NodeId(3 - lost.0)], true);
+    cluster.run(3_000);
+    cluster.fenced.clear();
+}
+
+fn unblock(cluster: &mut Cluster, node: NodeId) {
+    assert_eq!(cluster.core(node).way_back(), Some(WayBack::Unblock));
+    let id = cluster.act(node, Action::Unblock);
+    cluster.run(100);
+    assert_eq!(cluster.code(id), None, "there is no DC yet");
+    assert!(cluster.host(node).is_sole_voter);
+    cluster.view(&[node], true);
+    cluster.run(2_000);
+    assert_eq!(cluster.code(id), Some(ExitCode::Ok));
+}
+
+fn write(cluster: &mut Cluster, node: NodeId, name: &str) {
+    let xml = format!(r#"<crm_config><cluster_property_set id="{name}"/></crm_config>"#);
+    let id = cluster.change(node, &xml);
+    cluster.run(300);
+    assert_eq!(cluster.code(id), Some(ExitCode::Ok), "{name}");
+}
+
+fn has(cluster: &Cluster, node: NodeId, name: &str) -> bool {
+    cluster.core(node).store().committed().find_id(name).is_some()
+}
+
+/// Returns a pair whose first node has continued alone, has failed, and was given up.
+fn given_up(is_orderly: bool) -> Cluster {
+    let mut cluster = pair();
+    remove(&mut cluster, TWO, is_orderly);
+    for name in ["old", "older", "oldest"] {
+        write(&mut cluster, ONE, name);
+    }
+    cluster.power_off(ONE);
+    start_alone(&mut cluster, TWO, false);
+    unblock(&mut cluster, TWO);
+    assert_eq!(cluster.active_nodes("a"), [TWO]);
+    write(&mut cluster, TWO, "new");
+    cluster
+}
+
+#[test]
+fn any_copy_can_be_promoted_and_wins_later() {
+    for is_orderly in [false, true] {
+        let mut cluster = given_up(is_orderly);
+        start_alone(&mut cluster, ONE, true);
+        cluster.view(&[ONE, TWO], true);
+        cluster.run(3_000);
+        assert!(has(&cluster, ONE, "new") && !has(&cluster, ONE, "old"));
+        assert_eq!(cluster.core(ONE).consensus().voters().len(), 2);
+        assert_eq!(cluster.fenced, [""; 0]);
+        assert!(cluster.host(ONE).warnings.iter().any(|text| text.contains("cib-diverged")));
+    }
+}
+
+#[test]
+fn the_later_of_two_promotions_wins() {
+    let mut cluster = given_up(false);
+    for name in ["x", "y", "z"] {
+        write(&mut cluster, TWO, name);
+    }
+    cluster.power_off(TWO);
+    start_alone(&mut cluster, ONE, false);
+    unblock(&mut cluster, ONE);
+    cluster.start(TWO, false);
+    cluster.view(&[ONE, TWO], true);
+    cluster.run(3_000);
+    assert!(has(&cluster, TWO, "old") && !has(&cluster, TWO, "new"));
+}
+
+#[test]
+fn a_given_up_node_that_boots_apart_starts_nothing_before_it_has_fenced() {
+    for is_orderly in [false, true] {
+        let mut cluster = given_up(is_orderly);
+        cluster.held.extend([(ONE, TWO), (TWO, ONE)]);
+        cluster.devices_work = false;
+        // The second daemon finds its own boot in the log.
+        for _ in 0..2 {
+            start_alone(&mut cluster, ONE, true);
+            cluster.run(DEADTIME_MS);
+            assert_eq!(cluster.active_nodes("a"), [TWO]);
+        }
+        cluster.devices_work = true;
+        cluster.run(2 * DEADTIME_MS);
+        assert_eq!(cluster.active_nodes("a"), [ONE]);
+    }
+}
+
+#[test]
+fn a_stopped_node_that_has_never_continued_is_not_fenced() {
+    let mut cluster = pair();
+    remove(&mut cluster, TWO, true);
+    cluster.power_off(ONE);
+    start_alone(&mut cluster, ONE, true);
+    assert_eq!(cluster.core(ONE).doubted_nodes(), [TWO]);
+    cluster.input(ONE, Input::NeverContinued(TWO));
+    cluster.run(DEADTIME_MS);
+    assert_eq!(cluster.active_nodes("a"), [ONE]);
+    start_alone(&mut cluster, ONE, true);
+    cluster.run(DEADTIME_MS);
+    assert_eq!(cluster.fenced, [""; 0]);
+}
+
+#[test]
+fn a_node_that_ignores_quorum_trusts_no_record_of_an_earlier_boot() {
+    let properties =
+        [("stonith-enabled", "true"), ("no-quorum-policy", "ignore"), ("startup-fencing", "false")];
+    let mut cluster = Cluster::with(2, &properties, &["a"]);
+    remove(&mut cluster, TWO, false);
+    cluster.held.extend([(ONE, TWO), (TWO, ONE)]);
+    for (node, quorate) in [(TWO, false), (ONE, true), (TWO, false)] {
+        start_alone(&mut cluster, node, quorate);
+        cluster.run(DEADTIME_MS);
+        assert_eq!(cluster.active_nodes("a"), [node]);
+    }
+}
+
+#[test]
+fn without_wait_for_all_a_node_fences_and_serves() {
+    for has_left in [false, true] {
+        let mut cluster = pair();
+        if has_left {
+            remove(&mut cluster, TWO, true);
+        }
+        cluster.power_off(ONE);
+        cluster.power_off(TWO);
+        start_alone(&mut cluster, TWO, true);
+        cluster.input(TWO, Input::StartsAlone(true));
+        cluster.run(5_000);
+        assert_eq!(cluster.fenced, [""; 0], "the peer may be booting");
+        cluster.run(DEADTIME_MS);
+        assert_eq!(cluster.fenced, ["reboot n1"]);
+        assert_eq!(cluster.active_nodes("a"), [TWO]);
+    }
+}
+
+#[test]
+fn a_survivor_continues_after_a_crash_of_its_daemon_but_not_after_a_boot() {
+    for has_booted in [false, true] {
+        let mut cluster = pair();
+        cluster.devices_work = false;
+        remove(&mut cluster, TWO, false);
+        if has_booted {
+            cluster.power_off(ONE);
+        }
+        cluster.devices_work = true;
+        start_alone(&mut cluster, ONE, true);
+        cluster.run(3_000);
+        assert_eq!(cluster.core(ONE).way_back(), has_booted.then_some(WayBack::Unblock));
+        assert_eq!(cluster.fenced.is_empty(), has_booted);
+    }
+}
+
+#[test]
+fn a_node_with_an_older_disk_copies_the_log_again() {
+    let mut cluster = Cluster::with(3, FENCED, &["a"]);
+    let older = cluster.host(THREE).disk.clone();
+    write(&mut cluster, ONE, "later");
+    cluster.power_off(THREE);
+    cluster.host(THREE).disk = older;
+    cluster.start(THREE, false);
+    cluster.view(&[ONE, TWO, THREE], true);
+    cluster.run(3_000);
+    assert!(has(&cluster, THREE, "later"));
+    assert_eq!(cluster.core(ONE).consensus().voters().len(), 3);
+}
+
+#[test]
+fn an_older_disk_of_a_former_sole_voter_gives_way() {
+    let mut cluster = pair();
+    remove(&mut cluster, TWO, false);
+    let older = cluster.host(ONE).disk.clone();
+    cluster.start(TWO, false);
+    cluster.view(&[ONE, TWO], true);
+    cluster.run(3_000);
+    write(&mut cluster, ONE, "later");
+    cluster.power_off(ONE);
+    cluster.host(ONE).disk = older;
+    start_alone(&mut cluster, ONE, true);
+    cluster.view(&[ONE, TWO], true);
+    cluster.run(5_000);
+    assert!(has(&cluster, ONE, "later") && has(&cluster, TWO, "later"));
+}
+
+#[test]
+fn a_voter_without_its_log_counts_neither_for_quorum_nor_for_elections() {
+    let mut cluster = Cluster::with(3, FENCED, &["a"]);
+    cluster.power_off(TWO);
+    cluster.power_off(THREE);
+    cluster.host(TWO).disk = None;
+    cluster.start(TWO, false);
+    cluster.view(&[ONE, TWO], false);
+    cluster.run(1_000);
+    let claim = cluster.host(ONE).log_claim.clone().unwrap();
+    assert_eq!(claim.judge(&[ONE, TWO]).share, membership::core::log_claim::Share::Minority);
+    assert_eq!(cluster.core(ONE).way_back(), Some(WayBack::Recover));
+    assert_eq!(cluster.core(TWO).way_back(), Some(WayBack::Elsewhere { node: "n1".to_owned() }));
+}
+
+#[test]
+fn a_leaving_dc_retries_a_failed_handover() {
+    let mut cluster = pair();
+    let (dc, other) = (cluster.dc(), cluster.follower());
+    cluster.held.insert((dc, other));
+    cluster.act(dc, Action::Leave { all: false });
+    cluster.run(1_900);
+    cluster.break_link(dc, other);
+    cluster.run(8_000);
+    assert!(cluster.host(dc).left_in_order);
+    assert_eq!(cluster.active_nodes("a"), [other]);
+    write(&mut cluster, other, "later");
+    assert_eq!(cluster.fenced, [""; 0]);
+}
