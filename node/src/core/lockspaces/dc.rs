@@ -16,7 +16,7 @@ use crate::core::state::Pending;
 use crate::core::store;
 
 impl NodeCore {
-    /// Returns `true` if this node is the DC and has applied all committed entries.
+    /// Returns `true` if this node is the DC and no background job holds back its store.
     fn decides_lockspaces(&self) -> bool {
         self.duty() == Duty::Dc && !self.jobs.is_behind() && !self.is_dc_unconfirmed()
     }
@@ -37,10 +37,13 @@ impl NodeCore {
         }
         let known = self.store.lockspaces().instance(&request.lockspace, node, boot);
         let is_member = known == Some(request.instance);
+        // The other nodes can commit and apply a join while the DC's disk is still writing it.
+        let is_current = self.consensus.applied_index() >= self.consensus.last_index();
         let may_propose = match request.action {
             Action::Join { address } => !is_member && self.may_join((node, boot), address)?,
-            Action::Restart { .. } if !is_member => return Err(Refusal::NotMember),
-            Action::Restart { .. } | Action::Leave => true,
+            Action::Restart { .. } if !is_member && is_current => return Err(Refusal::NotMember),
+            Action::Restart { .. } => is_member,
+            Action::Leave => true,
         };
         if may_propose {
             self.propose_lockspace(now, Entry::Request { node, boot, request: request.clone() });

@@ -139,3 +139,15 @@ fn the_log_ignores_the_request_of_a_boot_that_is_not_active() {
     assert_eq!(join(model::BootId(1)), Applied::Lockspace(None));
     assert!(matches!(join(cluster.host(node).boot), Applied::Lockspace(Some(_))));
 }
+
+#[test]
+fn a_dc_with_a_slow_disk_does_not_refuse_a_member_whose_join_it_has_yet_to_apply() {
+    let mut cluster = Cluster::with(3, FENCED, &[]);
+    let (dc, node) = (cluster.dc(), cluster.follower());
+    assert_eq!(ask(&mut cluster, dc, JOIN), None);
+    cluster.host(dc).pending_writes = Some(Vec::new());
+    assert_eq!(ask(&mut cluster, node, JOIN), None);
+    assert!(members(&cluster, node).contains(&node.0));
+    assert_eq!(members(&cluster, dc), [dc.0]);
+    assert_eq!(ask(&mut cluster, node, Action::Restart { after: 2 }), None);
+}
