@@ -1,8 +1,9 @@
 //! The history of fencings from before a restart of the node daemons.
 //!
-//! Archived fencings are only displayed. They never affect decisions, so a stale copy on disk
-//! cannot confirm that a node is off.
+//! Archived fencings are displayed, and show which power supplies were left off. They are no proof,
+//! so a stale copy on disk cannot confirm that a node is off.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use model::WallTime;
@@ -45,9 +46,10 @@ impl Archive {
         all.extend(records);
         all.retain(|record| record.has_ended() && !self.is_deleted(record));
         // If there are two copies of a record, keep the one that is marked as proven wrong, or else
-        // the successful one.
+        // the successful one, or else the later one.
         all.sort_by_key(|record| {
-            (record.began, record.id, !record.refuted, record.state != State::Done)
+            let progress = Reverse((record.ended, record.interrupted.len()));
+            (record.began, record.id, !record.refuted, record.state != State::Done, progress)
         });
         all.dedup_by_key(|record| (record.began, record.id));
         self.records = all.split_off(all.len().saturating_sub(RECORDS_MAX));

@@ -171,10 +171,10 @@ impl Fencer {
         sort_for_display(archived.chain(history.all()))
     }
 
-    /// Returns all finished fencings, for the caller to persist.
+    /// Returns the fencings for the caller to persist.
     pub fn archive(&self) -> Archive {
         let mut archive = self.context.history.archive().clone();
-        archive.extend(self.context.history.all().cloned());
+        archive.extend(self.context.history.all().filter_map(Record::for_archive));
         archive
     }
 

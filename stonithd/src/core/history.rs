@@ -109,6 +109,21 @@ impl Record {
         self.state == State::Pending && self.request.action.ends_boot()
     }
 
+    /// Returns the record to save on disk. An unfinished fencing is saved only if a power supply may
+    /// be off, and in the state that it has if its coordinator stops now.
+    pub(super) fn for_archive(&self) -> Option<Self> {
+        if self.has_ended() {
+            return Some(self.clone());
+        }
+        let supplies = if self.completes.is_some() { &self.devices } else { &self.interrupted };
+        (!supplies.is_empty()).then(|| Self {
+            state: State::Failed("the node daemon that coordinated it was stopped".to_owned()),
+            ended: Some(self.began),
+            interrupted: supplies.clone(),
+            ..self.clone()
+        })
+    }
+
     /// Returns a warning if the target was confirmed off but turned out to be running. The warning
     /// persists until an operator deletes the record.
     pub fn alarm(&self) -> Option<String> {
@@ -142,7 +157,9 @@ pub(super) struct History {
     /// have rejoined. The targets are still cut off from storage.
     returned: BTreeSet<FencingId>,
     archive: Archive,
-    /// A counter of changes to the archive and to finished records.
+    /// The records that left a power supply off, and that only the archive has.
+    archived_interrupted: Vec<Record>,
+    /// A counter of changes to the archive and to the records that belong in it.
     revision: u64,
 }
 
@@ -171,6 +188,17 @@ impl History {
         let before = self.archive.clone();
         self.archive.merge(archive);
         self.revision += u64::from(self.archive != before);
+        self.index_archive();
+    }
+
+    fn index_archive(&mut self) {
+        let archived = self.archive.records();
+        let is_unrestored = |record: &&Record| {
+            !record.interrupted.is_empty()
+                && self.get(record.id).is_none()
+                && !self.all().chain(archived).any(|other| other.completes == Some(record.id))
+        };
+        self.archived_interrupted = archived.iter().filter(is_unrestored).cloned().collect();
     }
 
     pub(super) fn get(&self, id: FencingId) -> Option<&Record> {
@@ -185,7 +213,7 @@ impl History {
     /// Returns the records of fencings that left a power supply off, where no attempt has been made
     /// since to switch it back on.
     pub(super) fn unrestored(&self) -> impl Iterator<Item = &Record> {
-        self.interrupted.iter().filter_map(|id| self.get(*id))
+        self.interrupted.iter().filter_map(|id| self.get(*id)).chain(&self.archived_interrupted)
     }
 
     /// Returns the number of times that a target was given resources again after it was confirmed
@@ -245,8 +273,10 @@ impl History {
             return false;
         }
         let ends = record.has_ended() && (is_done || !had_ended);
+        self.revision += u64::from(record.for_archive().is_some());
+        self.archived_interrupted
+            .retain(|old| old.id != record.id && Some(old.id) != record.completes);
         if record.has_ended() {
-            self.revision += 1;
             self.open.remove(&record.id);
         } else {
             self.open.insert(record.id);
@@ -313,6 +343,7 @@ impl History {
     pub(super) fn forget(&mut self, target: Option<&str>) {
         self.archive.delete(target, self.records.values().map(|known| &known.record));
         self.revision += 1;
+        self.index_archive();
         self.records.retain(|_, HistoryEntry { record, .. }| {
             !record.has_ended() || target.is_some_and(|name| record.request.target.name != name)
         });

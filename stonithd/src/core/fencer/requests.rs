@@ -223,17 +223,23 @@ impl Fencer {
     }
 
     /// Switches on the power supplies that an aborted fencing left off, once its target is a member
-    /// again. Only the member with the lowest ID does this. Returns `true` if it started the
-    /// operation.
+    /// again. Only one member does this. Returns `true` if it started the operation.
     pub(super) fn restore_power(&mut self, out: &mut Outbox<'_>) -> bool {
         let context = &self.context;
         let cluster = &context.cluster;
         let is_due = |record: &&Record| {
             let target = &record.request.target;
-            cluster.is_member(target) && !context.is_being_fenced(&target.name)
+            // Only its coordinator knows that a fencing from the archive is no longer running.
+            let is_archived = context.history.get(record.id).is_none();
+            let coordinator =
+                Some(record.id.by).filter(|by| is_archived && cluster.is_present(*by));
+            coordinator.or(cluster.view().lowest()) == Some(cluster.me())
+                && cluster.is_member(target)
+                && !context.is_being_fenced(&target.name)
+                && record.interrupted.iter().any(|id| context.catalog.device(id).is_some())
         };
         let Some(record) = context.history.unrestored().find(is_due) else { return false };
-        if !cluster.view().quorate || cluster.view().lowest() != Some(cluster.me()) {
+        if !cluster.view().quorate {
             return false;
         }
         let Record { id, request, interrupted, .. } = record.clone();

@@ -390,3 +390,32 @@ fn the_record_of_a_recent_fencing_is_refuted_only_if_its_target_stays_a_member()
         assert_eq!(record.refuted, is_refuted, "{age_ms} ms old, stays: {stays}");
     }
 }
+
+/// Restarts all node daemons with the history that each has saved.
+fn restart_all(world: &mut TestCluster) {
+    let devices = config(&[("a", "pcmk_host_check=none"), ("b", "pcmk_host_check=none")], "");
+    world.running.clear();
+    world.used.clear();
+    let saved: Vec<_> = world.fencers.values().map(crate::core::Fencer::archive).collect();
+    (1..=4).for_each(|node| world.restart(node, &devices));
+    world.fencers.values_mut().zip(saved).for_each(|(fencer, saved)| fencer.merge_archive(saved));
+}
+
+#[test]
+fn supplies_that_were_off_when_all_daemons_stopped_are_switched_on_once() {
+    let both = ["a on n3 on n1", "b on n3 on n1"];
+    for (agents, expected) in [(1, &both[..1]), (2, &both[..]), (3, &both[..])] {
+        let mut world = two_supplies("pcmk_host_check=none");
+        world.fence(1, request(3, Action::Reboot, true));
+        world.run_until_used(agents);
+        restart_all(&mut world);
+        world.run(5_000);
+        assert_eq!(world.used, [""; 0], "an absent node may have to stay off");
+        members(&mut world, &[1, 2, 3, 4]);
+        world.run(5_000);
+        assert_eq!(world.used, expected, "after {agents} agents");
+        restart_all(&mut world);
+        world.run(5_000);
+        assert_eq!(world.used, [""; 0]);
+    }
+}
