@@ -170,6 +170,8 @@ pub enum Effect {
     SmallestQuorum(Option<usize>),
     /// Whether a node of a pair has quorum without having seen its peer. It is `false` at first.
     StartsAlone(bool),
+    /// The rule for an even split has changed.
+    EvenSplit(super::quorum::EvenSplit),
     /// A member's node daemon restarted within the token timeout, without a reboot. Its resources
     /// are unaffected.
     MemberRestarted {

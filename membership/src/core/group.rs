@@ -68,6 +68,8 @@ pub struct Group {
     smallest_quorum: Option<usize>,
     /// The value of the last `Effect::StartsAlone`.
     starts_alone: bool,
+    /// The value of the last `Effect::EvenSplit`.
+    even_split: super::quorum::EvenSplit,
     random: fastrand::Rng,
     budget: SendBudget,
     sequence: u64,
@@ -120,6 +122,7 @@ impl Group {
             log: None,
             smallest_quorum: None,
             starts_alone: false,
+            even_split: super::quorum::EvenSplit::Neither,
             random: fastrand::Rng::with_seed(me.seed),
             budget: SendBudget::new(now),
             sequence: 0,

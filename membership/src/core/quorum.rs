@@ -38,6 +38,18 @@ pub struct DeviceRules {
     pub sync_timeout_ms: u64,
 }
 
+/// Which half of the nodes keeps quorum when the other half falls silent.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum EvenSplit {
+    #[default]
+    Neither,
+    /// Each node of a `two_node` pair.
+    Both,
+    /// The half that the quorum device chooses.
+    ByDevice,
+    ByTieBreaker(TieBreaker),
+}
+
 impl VoteRules {
     /// Reads the rules. `two_node` enables `wait_for_all` by default, and is overridden by
     /// `auto_tie_breaker`. A quorum device overrides those two and the options that lower the
@@ -69,6 +81,16 @@ impl VoteRules {
     /// Returns `true` if a node of a pair has quorum without having seen its peer.
     pub fn starts_alone(&self) -> bool {
         self.two_node && !self.wait_for_all
+    }
+
+    /// Returns which half keeps quorum after an even split.
+    pub fn even_split(&self) -> EvenSplit {
+        match &self.auto_tie_breaker {
+            Some(breaker) => EvenSplit::ByTieBreaker(breaker.clone()),
+            None if self.device.is_some() => EvenSplit::ByDevice,
+            None if self.two_node => EvenSplit::Both,
+            None => EvenSplit::Neither,
+        }
     }
 
     /// Returns the votes of the quorum device, or 0 if there is none.
@@ -272,7 +294,7 @@ pub fn compute_quorum(
 }
 
 /// Returns the node whose partition keeps quorum after an even split of `before`.
-fn tie_winner(breaker: &TieBreaker, before: &BTreeSet<NodeId>) -> Option<NodeId> {
+pub fn tie_winner(breaker: &TieBreaker, before: &BTreeSet<NodeId>) -> Option<NodeId> {
     match breaker {
         TieBreaker::Lowest => before.first().copied(),
         TieBreaker::Highest => before.last().copied(),

@@ -85,6 +85,8 @@ pub enum Notice {
     SmallestQuorum(Option<usize>),
     /// See [`crate::core::Effect::StartsAlone`].
     StartsAlone(bool),
+    /// See [`crate::core::Effect::EvenSplit`].
+    EvenSplit(crate::core::quorum::EvenSplit),
     /// The heartbeats have stopped because the controller's loop reports no progress (`true`), or
     /// they resume.
     Stuck(bool),

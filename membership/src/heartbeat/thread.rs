@@ -290,6 +290,7 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
                 Effect::AskDevice(question) => Notice::AskDevice(question),
                 Effect::SmallestQuorum(nodes) => Notice::SmallestQuorum(nodes),
                 Effect::StartsAlone(value) => Notice::StartsAlone(value),
+                Effect::EvenSplit(rule) => Notice::EvenSplit(rule),
                 Effect::Listen { ms } => Notice::Listen { ms },
                 Effect::Warning(warning) => Notice::Warning(warning),
                 Effect::Left => {

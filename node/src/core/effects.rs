@@ -478,7 +478,9 @@ impl NodeCore {
             } else if (self.first_survivor() == Some(self.settings.me)
                 && may_judge
                 && self.withdrawal == Withdrawal::None)
-                || (!self.view.quorate && self.view.lowest() == Some(self.settings.me))
+                || (!self.view.quorate
+                    && self.view.lowest() == Some(self.settings.me)
+                    && (self.withdrawal == Withdrawal::None || !self.policy.ignores_quorum))
                 || self.ticket_stand_in() == Some(self.settings.me)
             {
                 (Duty::Coordinator, None)

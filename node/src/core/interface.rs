@@ -130,6 +130,8 @@ pub enum Input {
     SmallestQuorum(Option<usize>),
     /// Whether `wait_for_all=0` lets a node of a pair start without its peer.
     StartsAlone(bool),
+    /// The rule for an even split has changed.
+    EvenSplit(membership::core::quorum::EvenSplit),
     /// The cluster does not run on an absent node, and its copy of the log was not promoted.
     NeverContinued(NodeId),
     /// This node was paused, or its peers dropped it from the membership. For `ms` milliseconds, it

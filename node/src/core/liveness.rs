@@ -5,25 +5,17 @@
 //! DC also fences a member that it cannot reach, but only while it reaches a majority, because
 //! otherwise the fault may be its own.
 //!
-//! A two-node cluster without a connection has no majority and no DC. A node that cannot even
-//! connect to its own port is the faulty one, and stops its heartbeats so that the other node
-//! fences it. If both nodes reach their own ports, the faulty one cannot be identified and neither
-//! is fenced.
-//!
-//! A node with sbd tests its own port in a cluster of any size, because watchdog fencing of a
-//! member requires a connection to deliver the request.
+//! If the broken connections leave no DC, one side gives way; see [`super::stalemate`].
 //!
 //! A ping is a request that every released version responds to.
 
 use crmd::core::interface::{Duty, Fault};
 use crmd::core::{self as controller, Now};
-use model::{ExitCode, Monotonic, NodeId, Safeguard};
-use stonithd::core::WatchdogGuarantee;
+use model::{ExitCode, NodeId, Safeguard};
 
 use super::interface::Output;
 use super::message::{Outcome, PING_ID, PeerMessage};
 use super::node_core::NodeCore;
-use super::state::{FAILURE_TIMEOUT_MS, Withdrawal};
 
 impl NodeCore {
     /// Sends the pings that are due, and acts on missing responses.
@@ -65,13 +57,6 @@ impl NodeCore {
         }
     }
 
-    fn has_lost_connection(&self) -> bool {
-        let me = self.settings.me;
-        let record = self.store.records().get(&me);
-        let has_joined = record.is_some_and(|r| r.may_run() && self.view.has_boot(me, r.boot));
-        self.pings.has_lost_connection(has_joined)
-    }
-
     fn check_peers(&mut self, now: Now, out: &mut Vec<Output>) {
         for node in self.others() {
             if !self.pings.is_unreachable(node) {
@@ -87,18 +72,7 @@ impl NodeCore {
                 self.give_up_requests(now, node, out);
             }
         }
-        let must_judge_itself =
-            (self.is_pair() || self.fencer.is_guarded()) && self.is_replaceable();
-        let is_cut_off = must_judge_itself
-            && (self.pings.late_peers().next().is_some() || self.has_lost_connection());
-        if is_cut_off || self.withdrawal == Withdrawal::Withdrawn {
-            out.push(Output::TestOwnPort);
-        }
-        if let Withdrawal::Returning { until } = self.withdrawal
-            && (now.monotonic >= until || !self.others().is_empty())
-        {
-            self.withdrawal = Withdrawal::None;
-        }
+        self.check_stalemate(now.monotonic, out);
     }
 
     fn report_fault(&mut self, now: Now, node: NodeId, fault: Fault) {
@@ -116,38 +90,6 @@ impl NodeCore {
         for id in self.pending_requests.dc_changed(now.monotonic) {
             let outcome = Outcome::refused(ExitCode::Indeterminate, text.clone());
             out.push(Output::Reply { id, outcome });
-        }
-    }
-
-    /// Returns `false` if the other nodes could not continue without this one. That is the case if
-    /// it is the only voter, or holds the tie breaker of a two-node cluster with watchdog-only
-    /// fencing.
-    fn is_replaceable(&self) -> bool {
-        let me = self.settings.me;
-        let has_only_watchdog = |guard: &WatchdogGuarantee| {
-            guard.node == me && guard.ends_after_ms != WatchdogGuarantee::NEVER
-        };
-        let breaks_tie = self.is_pair()
-            && self.settings.nodelist.keys().next() == Some(&me)
-            && self.fencer.guards().iter().any(has_only_watchdog);
-        !self.consensus.is_sole_voter() && !breaks_tie
-    }
-
-    fn is_pair(&self) -> bool {
-        self.settings.nodelist.len() == 2 && self.consensus.voters().len() == 2
-    }
-
-    /// Handles the result of a test connection to this node's own port. Suspends heartbeats if this
-    /// node can reach neither its peers nor that port, and resumes them once the port is reachable.
-    pub(super) fn own_port_tested(&mut self, now: Monotonic, is_open: bool, out: &mut Vec<Output>) {
-        let is_withdrawn = self.withdrawal == Withdrawal::Withdrawn;
-        let is_cut_off = self.has_lost_connection();
-        if is_open && is_withdrawn {
-            self.withdrawal = Withdrawal::Returning { until: now + FAILURE_TIMEOUT_MS };
-            out.push(Output::SuspendHeartbeats(false));
-        } else if !is_open && !is_withdrawn && is_cut_off && self.policy.fencing {
-            self.withdrawal = Withdrawal::Withdrawn;
-            out.push(Output::SuspendHeartbeats(true));
         }
     }
 

@@ -53,6 +53,7 @@ mod remote_io;
 mod remotes;
 pub mod sbd_report;
 mod size;
+mod stalemate;
 mod state;
 pub mod store;
 mod store_use;

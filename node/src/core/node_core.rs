@@ -13,6 +13,7 @@ use crmd::core::attributes::{self, Attributes};
 
 use crmd::core::interface::{Duty, Identity};
 use crmd::core::{Controller, Now};
+use membership::core::quorum::EvenSplit;
 use membership::raft::record::Base;
 use membership::raft::{self, Consensus, Leadership};
 use model::{BootId, NodeId, NodeName, View};
@@ -59,6 +60,7 @@ pub struct NodeCore {
     pub(super) pings: Pings,
     pub(super) succession: Succession,
     pub(super) withdrawal: Withdrawal,
+    pub(super) even_split: EvenSplit,
     pub(super) view: View,
     /// The peers to which this node has a working connection.
     pub(super) links: BTreeSet<NodeId>,
@@ -163,6 +165,7 @@ impl NodeCore {
             pings: Pings::default(),
             succession: Succession::default(),
             withdrawal: Withdrawal::default(),
+            even_split: EvenSplit::Neither,
             view: View::default(),
             links: BTreeSet::new(),
             leadership: Leadership::default(),
@@ -229,6 +232,7 @@ impl NodeCore {
             Input::View(view) => self.handle_view(now, view, out),
             Input::SmallestQuorum(size) => self.small_quorum.set_size(size),
             Input::StartsAlone(starts_alone) => self.going_alone.set_starts_alone(starts_alone),
+            Input::EvenSplit(rule) => self.even_split = rule,
             Input::NeverContinued(node) => self.sightings.note_never_continued(node),
             Input::Listen { ms } => self.listening.begin(now.monotonic, ms),
             Input::Token(token_ms) => {

@@ -290,6 +290,9 @@ impl Cluster {
         host.executor.quorate = false;
         self.carry_out(id, out);
         self.input(id, Input::ExecutorUp);
+        if self.hosts.len() == 2 {
+            self.input(id, Input::EvenSplit(membership::core::quorum::EvenSplit::Both));
+        }
         for other in self.ids() {
             if other != id && self.host(other).core.is_some() {
                 self.input(id, Input::PeerUp(other));

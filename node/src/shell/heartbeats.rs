@@ -39,6 +39,7 @@ pub(super) enum GroupInput {
     /// The fewest nodes that can have quorum, if they are no majority.
     SmallestQuorum(Option<usize>),
     StartsAlone(bool),
+    EvenSplit(membership::core::quorum::EvenSplit),
     /// A warning for the administrator.
     Warning(Warning),
     /// A message about a change in connectivity to a peer. It is logged and sent to the tools that
@@ -225,6 +226,7 @@ fn input(notice: Notice, name: &impl Fn(&NodeId) -> String) -> Option<GroupInput
         Notice::AskDevice(question) => GroupInput::AskDevice(question),
         Notice::SmallestQuorum(nodes) => GroupInput::SmallestQuorum(nodes),
         Notice::StartsAlone(value) => GroupInput::StartsAlone(value),
+        Notice::EvenSplit(rule) => GroupInput::EvenSplit(rule),
         Notice::Left => GroupInput::Left,
     })
 }

@@ -258,6 +258,7 @@ impl Daemon {
             }
             GroupInput::SmallestQuorum(nodes) => self.step(Input::SmallestQuorum(nodes)),
             GroupInput::StartsAlone(value) => self.step(Input::StartsAlone(value)),
+            GroupInput::EvenSplit(rule) => self.step(Input::EvenSplit(rule)),
             GroupInput::AskDevice(question) => self.io.network.ask_device(question),
             GroupInput::Listen { ms } => self.step(Input::Listen { ms }),
             GroupInput::Warning(warning) => {
@@ -458,11 +459,11 @@ impl Daemon {
                 Output::SuspendHeartbeats(suspend) => {
                     if suspend {
                         tracing::warn!(
-                            "this node's own cluster port accepts no connections; it stops its heartbeats, so that the others take over"
+                            "this node cannot exchange messages with the others; it stops its heartbeats, so that the others take over"
                         );
                     } else {
                         tracing::info!(
-                            "this node's own cluster port accepts connections again; its heartbeats resume"
+                            "this node was not fenced and can connect to its own cluster port; its heartbeats resume"
                         );
                     }
                     self.io.network.suspend_heartbeats(suspend);

@@ -82,6 +82,10 @@ impl World {
                     let input = Box::new(Input::StartsAlone(value));
                     self.after(1, SimEvent::Input { node, life, input });
                 }
+                Effect::EvenSplit(rule) => {
+                    let input = Box::new(Input::EvenSplit(rule));
+                    self.after(1, SimEvent::Input { node, life, input });
+                }
                 Effect::Listen { ms } => {
                     let input = Box::new(Input::Listen { ms });
                     self.after(1, SimEvent::Input { node, life, input });

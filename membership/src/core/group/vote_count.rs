@@ -176,7 +176,7 @@ impl Group {
         Some(self.log.as_ref().filter(|_| !is_pair)?.judge(members))
     }
 
-    /// Emits `Effect::SmallestQuorum` and `Effect::StartsAlone` if corosync.conf has changed them.
+    /// Emits the effects that describe the quorum rules, if corosync.conf has changed them.
     pub(super) fn announce_smallest_quorum(&mut self, out: &mut Vec<Effect>) {
         let nodes = self.conf.rules.smallest_quorum(&self.conf.votes());
         if std::mem::replace(&mut self.smallest_quorum, nodes) != nodes {
@@ -185,6 +185,11 @@ impl Group {
         let starts_alone = self.conf.rules.starts_alone() && self.conf.nodes.len() == 2;
         if std::mem::replace(&mut self.starts_alone, starts_alone) != starts_alone {
             out.push(Effect::StartsAlone(starts_alone));
+        }
+        let even_split = self.conf.rules.even_split();
+        if self.even_split != even_split {
+            self.even_split = even_split.clone();
+            out.push(Effect::EvenSplit(even_split));
         }
     }
 

@@ -8,7 +8,7 @@ use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 use super::wording::{critical, list, node_warning};
 use crate::core::host_facts::{HostFacts, LinkFault, Links};
 use crate::core::node_core::NodeCore;
-use crate::core::state::{Condition, Withdrawal};
+use crate::core::state::Condition;
 
 /// The time for which a member must be unreachable before a problem is shown, in milliseconds. A
 /// restarting member is reachable within a second.
@@ -27,8 +27,8 @@ impl NodeCore {
         // Omit a corosync.conf mismatch here. It is reported once for the whole partition, with
         // more details.
         all.retain(|problem| problem.kind != ProblemKind::CorosyncConfMismatch);
-        if self.withdrawal == Withdrawal::Withdrawn {
-            let message = "this node cannot connect to the other node or to itself, and sends no \
+        if self.withdrawal.is_withdrawn() {
+            let message = "this node cannot exchange messages with the others, and sends no \
                            heartbeats so that it is fenced";
             let me = self.name_of(self.settings.me);
             all.push(critical(blocked(&me, message, "Look for a firewall that drops TCP")));

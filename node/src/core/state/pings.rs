@@ -133,21 +133,30 @@ impl Pings {
 
     /// Returns `true` if a member has not responded for the failure timeout. Either side may be at fault.
     pub(in crate::core) fn is_unreachable(&self, node: NodeId) -> bool {
-        self.peers.get(&node).is_some_and(|peer| {
-            let startup_ms = if peer.has_started { 0 } else { STARTUP_MS };
-            self.since(peer.responded_at) >= FAILURE_TIMEOUT_MS + startup_ms
-        })
+        self.unreachable_ms(node).is_some()
     }
 
-    /// Returns `true` if a member is unreachable although this node has had a working connection
-    /// since it booted.
+    /// Returns for how long a member has counted as unreachable.
+    pub(in crate::core) fn unreachable_ms(&self, node: NodeId) -> Option<u64> {
+        let peer = self.peers.get(&node)?;
+        let startup_ms = if peer.has_started { 0 } else { STARTUP_MS };
+        self.since(peer.responded_at).checked_sub(FAILURE_TIMEOUT_MS + startup_ms)
+    }
+
+    /// Returns the members that do not respond, including those that never did.
+    pub(in crate::core) fn silent_peers(&self) -> impl Iterator<Item = NodeId> {
+        self.peers.iter().filter(|(_, peer)| self.is_late(peer)).map(|(node, _)| *node)
+    }
+
+    /// Returns for how long a member has counted as unreachable although this node has had a working
+    /// connection since it booted.
     ///
-    /// Returns `false` if this node never had one, because it could have the same fault after every
+    /// Returns `None` if this node never had one, because it could have the same fault after every
     /// reboot. `has_joined` is `true` if an earlier run of the daemon had a connection.
-    pub(in crate::core) fn has_lost_connection(&self, has_joined: bool) -> bool {
-        let is_silent = !self.peers.is_empty() && self.without_message_ms >= FAILURE_TIMEOUT_MS;
-        (has_joined || self.has_had_message)
-            && (is_silent || self.peers.keys().any(|node| self.is_unreachable(*node)))
+    pub(in crate::core) fn disconnected_ms(&self, has_joined: bool) -> Option<u64> {
+        let silent_ms = self.without_message_ms.checked_sub(FAILURE_TIMEOUT_MS);
+        let times = self.peers.keys().filter_map(|node| self.unreachable_ms(*node).max(silent_ms));
+        times.max().filter(|_| has_joined || self.has_had_message)
     }
 
     /// Tracks the members whose operation history the DC is waiting for. Returns those that have

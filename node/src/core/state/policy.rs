@@ -10,6 +10,8 @@ pub(in crate::core) struct Policy {
     pub(in crate::core) fencing: bool,
     /// `true` if a fence device or a watchdog is configured.
     pub(in crate::core) can_fence: bool,
+    /// The value of `maintenance-mode`.
+    pub(in crate::core) is_in_maintenance: bool,
     pub(in crate::core) has_fence_device: bool,
     pub(in crate::core) startup_fencing: bool,
     pub(in crate::core) dc_deadtime_ms: u64,
@@ -27,6 +29,7 @@ impl Default for Policy {
         Self {
             fencing: true,
             can_fence: false,
+            is_in_maintenance: false,
             has_fence_device: false,
             startup_fencing: true,
             dc_deadtime_ms: 0,
@@ -39,6 +42,7 @@ impl Default for Policy {
 
 impl From<&Options> for Policy {
     fn from(options: &Options) -> Self {
+        let is_set = |name| options.properties.get(name).is_some_and(|value| model::is_true(value));
         let ignores_quorum = options.ignores_quorum();
         // With `no-quorum-policy=freeze`, a partition without quorum keeps its resources running.
         // Without fencing, the other nodes start them as well.
@@ -46,6 +50,7 @@ impl From<&Options> for Policy {
         Self {
             fencing: options.fencing,
             can_fence: options.can_fence,
+            is_in_maintenance: is_set("maintenance-mode"),
             has_fence_device: options.has_fence_device,
             startup_fencing: options.startup_fencing,
             dc_deadtime_ms: options.dc_deadtime_ms,

@@ -1,4 +1,4 @@
-//! The state of a node that has found its own network faulty.
+//! The state of a node that gives way to members that it cannot reach.
 
 use model::Monotonic;
 
@@ -10,10 +10,19 @@ pub(in crate::core) enum Withdrawal {
     #[default]
     None,
     /// The node sends no heartbeats.
-    Withdrawn,
+    Withdrawn {
+        /// The time from which the node returns if its own port is open.
+        until: Monotonic,
+    },
     /// The node sends heartbeats again, and waits until its peer is a member.
     Returning {
         /// The time after which the peer counts as lost.
         until: Monotonic,
     },
+}
+
+impl Withdrawal {
+    pub(in crate::core) fn is_withdrawn(self) -> bool {
+        matches!(self, Self::Withdrawn { .. })
+    }
 }

@@ -1,5 +1,7 @@
 //! Tests for hung executors and for members whose messages do not arrive.
 
+use corosync_conf::TieBreaker;
+use membership::core::quorum::EvenSplit;
 use model::NodeId;
 
 use crate::core::Input;
@@ -104,7 +106,7 @@ fn return_without_connection(mut cluster: Cluster) {
 }
 
 #[test]
-fn of_a_pair_only_a_node_that_cannot_reach_itself_withdraws() {
+fn of_a_pair_a_node_that_cannot_reach_itself_withdraws_first() {
     let mut cluster = formed(2, FENCED);
     let (healthy, faulty) = (NodeId(1), NodeId(2));
     cut(&mut cluster, faulty, true);
@@ -116,7 +118,8 @@ fn of_a_pair_only_a_node_that_cannot_reach_itself_withdraws() {
         cluster.host(faulty).heartbeats_suspended && !cluster.host(healthy).heartbeats_suspended
     );
     cluster.view(&[faulty], true);
-    assert!(first_fencing(&mut cluster).is_empty(), "the faulty node must not fence");
+    cluster.run(15_000);
+    assert!(cluster.fenced.is_empty(), "the faulty node must not fence");
     cluster.view(&[healthy], true);
     assert_eq!(first_fencing(&mut cluster), ["reboot n2"]);
 }
@@ -176,4 +179,73 @@ fn a_member_that_has_sent_any_message_gets_no_time_to_start() {
     let message = crate::core::message::PeerMessage::StatusWanted;
     cluster.input(dc, Input::Peer { from: node, message });
     assert_eq!(first_fencing(&mut cluster), [format!("reboot n{node}")]);
+}
+
+/// Returns the nodes that withdraw first, or so soon afterwards that they cannot have noticed.
+fn first_withdrawn(cluster: &mut Cluster) -> Vec<u32> {
+    for _ in 0..28 {
+        if cluster.hosts.values().all(|host| !host.heartbeats_suspended) {
+            cluster.run(5_000);
+        }
+    }
+    cluster.run(8_000);
+    cluster.hosts.iter().filter(|(_, host)| host.heartbeats_suspended).map(|(id, _)| id.0).collect()
+}
+
+fn formed_with(nodes: u32, rule: &EvenSplit) -> Cluster {
+    let mut cluster = formed(nodes, FENCED);
+    (1..=nodes).for_each(|node| cluster.input(NodeId(node), Input::EvenSplit(rule.clone())));
+    cluster
+}
+
+#[test]
+fn a_pair_without_messages_keeps_one_node_and_fences_once() {
+    for (rule, closed_ports, loser) in [
+        (EvenSplit::Both, &[][..], 2),
+        (EvenSplit::Both, &[1, 2], 2),
+        (EvenSplit::ByDevice, &[], 2),
+        (EvenSplit::ByDevice, &[1], 1),
+        (EvenSplit::ByTieBreaker(TieBreaker::Lowest), &[1], 2),
+        (EvenSplit::ByTieBreaker(TieBreaker::Highest), &[], 1),
+    ] {
+        let mut cluster = formed_with(2, &rule);
+        cut(&mut cluster, NodeId(1), true);
+        closed_ports.iter().for_each(|node| cluster.host(NodeId(*node)).port_is_closed = true);
+        assert_eq!(first_withdrawn(&mut cluster), [loser], "{rule:?} {closed_ports:?}");
+        let (winner, loser) = (NodeId(3 - loser), NodeId(loser));
+        cluster.view(&[loser], rule == EvenSplit::Both);
+        cluster.view(&[winner], true);
+        cluster.run(5_000);
+        cluster.host(loser).heartbeats_suspended = false;
+        cluster.start(loser, false);
+        cluster.view(&[NodeId(1), NodeId(2)], true);
+        assert_eq!(first_withdrawn(&mut cluster), [0; 0]);
+        assert_eq!(cluster.fenced, [format!("reboot n{loser}")]);
+        assert!(["a", "b", "c"].iter().all(|id| cluster.active_nodes(id) == [winner]));
+    }
+}
+
+#[test]
+fn a_dc_without_messages_withdraws_if_the_remaining_half_would_have_quorum() {
+    for rule in [EvenSplit::ByDevice, EvenSplit::Neither] {
+        let mut cluster = formed_with(4, &rule);
+        let (dc, absent) = (cluster.dc(), cluster.follower());
+        let rest: Vec<NodeId> = (1..=4).map(NodeId).filter(|node| *node != absent).collect();
+        cluster.power_off(absent);
+        cut(&mut cluster, dc, true);
+        cluster.view(&rest, true);
+        let expected = Vec::from_iter((rule == EvenSplit::ByDevice).then_some(dc.0));
+        assert_eq!(first_withdrawn(&mut cluster), expected);
+    }
+}
+
+#[test]
+fn a_withdrawn_node_that_nobody_fences_returns() {
+    let mut cluster = formed(2, FENCED);
+    cut(&mut cluster, NodeId(1), true);
+    assert_eq!(first_withdrawn(&mut cluster), [2]);
+    cluster.power_off(NodeId(1));
+    cluster.view(&[NodeId(2)], true);
+    cluster.run(3 * DEADLINES_MS);
+    assert_eq!(first_fencing(&mut cluster), ["reboot n1"]);
 }

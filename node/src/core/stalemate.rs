@@ -1,0 +1,112 @@
+//! Ends a stalemate: the members hear each other's heartbeats, but too few voters can exchange
+//! messages to elect a DC.
+//!
+//! A voter withdraws if the voters that it cannot reach could continue without it. It suspends its
+//! heartbeats, and they treat it as any lost node. Both sides may qualify and cannot talk, so they
+//! take turns: first a node that cannot even connect to its own port, and among equals the side
+//! without the lowest node ID. Once one side has left the view, the other has no reason to follow.
+//!
+//! A node that has had no connection since it booted never withdraws, so a lasting fault causes one
+//! fencing.
+//!
+//! A node with sbd and a closed port also withdraws if the others have a DC, because its watchdog
+//! cannot act on a fencing request that does not arrive.
+
+use std::collections::BTreeSet;
+
+use membership::core::quorum::{EvenSplit, tie_winner};
+use model::{Monotonic, NodeId};
+
+use super::interface::Output;
+use super::node_core::NodeCore;
+use super::state::{FAILURE_TIMEOUT_MS, Withdrawal};
+
+/// The length of a turn, without two tokens for the new view. It covers the offset between the
+/// pings of two nodes, the test of the port, and the time until the heartbeats stop.
+const TURN_MS: u64 = 16_000;
+
+impl NodeCore {
+    /// Tests this node's own port if the result could make it withdraw or return.
+    pub(super) fn check_stalemate(&mut self, now: Monotonic, out: &mut Vec<Output>) {
+        if self.withdrawal.is_withdrawn() || self.pings.silent_peers().next().is_some() {
+            out.push(Output::TestOwnPort);
+        }
+        if let Withdrawal::Returning { until } = self.withdrawal
+            && (now >= until || !self.others().is_empty())
+        {
+            self.withdrawal = Withdrawal::None;
+        }
+    }
+
+    /// Handles the result of a test connection to this node's own port.
+    pub(super) fn own_port_tested(&mut self, now: Monotonic, is_open: bool, out: &mut Vec<Output>) {
+        if let Withdrawal::Withdrawn { until } = self.withdrawal {
+            if is_open && now >= until {
+                self.withdrawal = Withdrawal::Returning { until: now + FAILURE_TIMEOUT_MS };
+                out.push(Output::SuspendHeartbeats(false));
+            }
+        } else if self.policy.fencing && self.must_withdraw(is_open) {
+            // With an open port nothing shows a repair, so return when a fencing is overdue.
+            let fencing_ms = FAILURE_TIMEOUT_MS + 2 * self.fencer.timeout_ms();
+            let until = if is_open { now + fencing_ms } else { now };
+            self.withdrawal = Withdrawal::Withdrawn { until };
+            out.push(Output::SuspendHeartbeats(true));
+        }
+    }
+
+    fn must_withdraw(&self, is_port_open: bool) -> bool {
+        let (me, voters) = (self.settings.me, self.consensus.voters());
+        let silent: BTreeSet<NodeId> = self.pings.silent_peers().collect();
+        let present = voters.iter().copied().filter(|node| self.view.members.contains_key(node));
+        let (theirs, ours): (BTreeSet<NodeId>, _) = present.partition(|node| silent.contains(node));
+        let disconnected_ms = self.pings.disconnected_ms(self.is_active_member(me));
+        if 2 * theirs.len() > voters.len() {
+            return !is_port_open && self.fencer.is_guarded() && disconnected_ms.is_some();
+        }
+        let has_dc = self.leadership.leader.is_some_and(|node| !silent.contains(&node));
+        let is_stalemate = 2 * theirs.len() == voters.len() && ours.contains(&me) && !has_dc;
+        if !is_stalemate || !self.could_continue(&theirs, &ours) {
+            return false;
+        }
+        let goes_second = ours.first() < theirs.first() && self.has_quorum_without(&theirs);
+        let turn = 2 * u64::from(is_port_open) + u64::from(goes_second);
+        let due_ms = Some(turn * (TURN_MS + 2 * self.settings.token_ms));
+        if !is_port_open {
+            return disconnected_ms >= due_ms;
+        }
+        // This node may be healthy, so it gives way only if the others would then recover.
+        self.policy.can_fence
+            && !self.policy.is_in_maintenance
+            && self.is_active_member(me)
+            && theirs.iter().all(|node| self.pings.unreachable_ms(*node) >= due_ms)
+    }
+
+    /// Returns `true` if the log lets a member run resources in its current boot.
+    pub(super) fn is_active_member(&self, node: NodeId) -> bool {
+        let record = self.store.records().get(&node);
+        record.is_some_and(|record| record.may_run() && self.view.has_boot(node, record.boot))
+    }
+
+    /// Returns `true` if the voters `staying` could continue once `leaving` are fenced.
+    fn could_continue(&self, staying: &BTreeSet<NodeId>, leaving: &BTreeSet<NodeId>) -> bool {
+        let has_met_us = |node: &NodeId| {
+            !self.controller.is_arbitrator(*node)
+                && (self.is_active_member(*node) || self.pings.late_peers().any(|one| one == *node))
+        };
+        self.has_quorum_without(leaving) && staying.iter().any(has_met_us)
+    }
+
+    fn has_quorum_without(&self, leaving: &BTreeSet<NodeId>) -> bool {
+        let members: BTreeSet<NodeId> = self.view.members.keys().copied().collect();
+        let (rest, nodes) = (&members - leaving, self.settings.nodelist.len());
+        let wins_tie = match &self.even_split {
+            EvenSplit::Neither => false,
+            EvenSplit::Both | EvenSplit::ByDevice => true,
+            EvenSplit::ByTieBreaker(breaker) => {
+                tie_winner(breaker, &members).is_some_and(|node| rest.contains(&node))
+            }
+        };
+        let fewest = self.small_quorum.size().unwrap_or(nodes.div_ceil(2));
+        self.view.quorate && (2 * rest.len() > nodes || (wins_tie && rest.len() >= fewest))
+    }
+}
