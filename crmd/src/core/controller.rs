@@ -46,6 +46,7 @@ pub struct Controller {
     pub(super) arbitrators: BTreeSet<NodeId>,
     /// The watchdogs that members have reported. Each resets its host if the host becomes isolated.
     pub(super) watchdogs: BTreeMap<NodeId, Watchdog>,
+    pub(super) watchdog_waits: BTreeMap<NodeId, super::watchdog_wait::WatchdogWait>,
     /// The end of the wait for this node's own watchdog. See [`Event::WatchdogExpected`].
     watchdog_due: Option<Monotonic>,
     pub(super) lock_holders: LockHolders,
@@ -90,6 +91,7 @@ impl Controller {
             nodelist: BTreeMap::new(),
             arbitrators: BTreeSet::new(),
             watchdogs: BTreeMap::new(),
+            watchdog_waits: BTreeMap::new(),
             watchdog_due: None,
             lock_holders: LockHolders::default(),
             unproven: BTreeSet::new(),
@@ -193,6 +195,7 @@ impl Controller {
         self.forget_removed(now, out);
         self.check_operations(now, out);
         self.retry_fencing(now);
+        self.end_watchdog_waits(now, out);
         self.advance_quarantines(now, out);
         self.repeat_proposals(now, out);
         self.note_added(now, out);
@@ -218,6 +221,7 @@ impl Controller {
             .chain(self.records.deadline())
             .chain(self.config.deadline())
             .chain(self.watchdog_due)
+            .chain(self.watchdog_waits.values().map(|wait| wait.until))
             .chain(self.fencings.deadline())
             .chain(self.members_deadline())
             .chain(self.remotes_deadline())
@@ -489,7 +493,7 @@ impl Controller {
         }
     }
 
-    fn has_watchdog_property(&self) -> bool {
+    pub(super) fn has_watchdog_property(&self) -> bool {
         let property = self.config.options().properties.get("have-watchdog");
         property.is_some_and(|value| model::is_true(value))
     }

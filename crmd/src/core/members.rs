@@ -79,6 +79,7 @@ impl Controller {
         self.quarantines = Quarantines::default();
         self.reunion = Reunion::None;
         self.returning.clear();
+        self.watchdog_waits.clear();
         self.remotes.end_watch();
         self.lock_holders.forget_drained();
         // Rebuild the set of leaving nodes from the replicated `shutdown` attribute.
@@ -270,6 +271,7 @@ impl Controller {
     /// Stops tracking a node that has left the view, and its operations.
     pub(super) fn forget_member(&mut self, node: NodeId) {
         self.lock_holders.stay(node);
+        self.watchdog_waits.remove(&node);
         self.members.remove(node);
         let operations: Vec<_> =
             self.in_flight.keys().filter(|key| key.node == node).cloned().collect();
@@ -521,7 +523,7 @@ impl Controller {
     }
 
     /// Returns the watchdog that a member has reported since its daemon last started.
-    fn watchdog_of(&self, node: NodeId) -> Option<Watchdog> {
+    pub(super) fn watchdog_of(&self, node: NodeId) -> Option<Watchdog> {
         if self.remotes.contains(node) {
             return self.remote_watchdog(node);
         }
@@ -575,7 +577,8 @@ impl Controller {
             record.boot == boot && !gives_way
         });
         let is_due = !is_recorded && !goes && !is_on_its_way && !self.awaits_admission(node);
-        if self.duty() == Duty::Dc && is_due {
+        if self.duty() == Duty::Dc && is_due && !self.awaits_watchdog(now, (node, boot), has_joined)
+        {
             let record = NodeRecord::new(node, boot, RecordState::Active);
             let left_running = self.unprobed(node, boot);
             self.propose(now, NodeRecord { watchdog, left_running, ..record }, out);

@@ -58,6 +58,7 @@ mod tickets;
 mod transitions;
 mod unresponsive;
 pub mod waiting;
+mod watchdog_wait;
 
 pub use controller::Controller;
 pub use interface::{Effect, Event, Now};

@@ -662,6 +662,12 @@ impl Consensus {
         self.phase.raw().map_or(0, |raw| raw.raft.raft_log.committed)
     }
 
+    /// Returns the data of the entries that are not applied yet. They may be committed elsewhere.
+    pub fn unapplied(&self) -> impl Iterator<Item = &[u8]> {
+        let entries = self.phase.raw().into_iter().flat_map(|raw| raw.store().after(self.applied));
+        entries.map(|entry| entry.data.as_slice())
+    }
+
     /// Returns the index of the last entry in the log.
     pub fn last_index(&self) -> u64 {
         self.phase.raw().map_or(0, |raw| raw.raft.raft_log.last_index())

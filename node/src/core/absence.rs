@@ -66,7 +66,7 @@ impl NodeCore {
     }
 
     /// Returns `true` if a node may have started resources that its record does not show.
-    fn is_doubted(&self, record: &NodeRecord) -> bool {
+    pub(super) fn is_doubted(&self, record: &NodeRecord) -> bool {
         let (node, policy) = (record.node, &self.policy);
         if !record.doubted && self.trusts_records() {
             return false;

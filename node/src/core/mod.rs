@@ -65,6 +65,7 @@ pub(crate) mod testing;
 mod tests;
 pub mod tickets;
 mod tool_requests;
+mod unjoined_boots;
 mod votes;
 mod without_quorum;
 pub mod work;

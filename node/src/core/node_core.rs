@@ -370,6 +370,7 @@ impl NodeCore {
             self.update_remote_links(now, out);
             self.publish_remote_boots(now);
             self.publish_guarded_remotes(now);
+            self.watch_unjoined_boots(now);
 
             self.update_dispensable(now);
             self.resume_postponed(now, out);

@@ -20,6 +20,9 @@ pub(super) struct PeerReport {
     pub(super) has_log: bool,
     /// `true` if the node knows of the end of a grant that is not in its log.
     pub(super) has_unlogged_loss: bool,
+    /// The number of the node's view, if its log lets no absent node run resources without a
+    /// watchdog.
+    pub(super) guarded_view: Option<u64>,
 }
 
 /// The last report of each other node.

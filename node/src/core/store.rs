@@ -484,7 +484,7 @@ pub fn encode(entry: &Entry) -> Vec<u8> {
     serde_json::to_vec(entry).unwrap_or_default()
 }
 
-fn decode(data: &[u8]) -> Result<Entry, StoreError> {
+pub(super) fn decode(data: &[u8]) -> Result<Entry, StoreError> {
     serde_json::from_slice(data).map_err(|e| StoreError::Unreadable(e.to_string()))
 }
 

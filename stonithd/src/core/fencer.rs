@@ -90,6 +90,7 @@ impl Fencer {
             Event::WatchdogGuarantees(promises) => {
                 self.context.self_fencing.set_logged_guarantees(promises)
             }
+            Event::UnjoinedBoots(boots) => self.context.self_fencing.unjoined = boots,
             Event::Readmissions(counts) => self.context.history.set_readmissions(counts),
             Event::Wanted(nodes) => self.cancel_unwanted(&nodes, out),
             Event::Confirm { target, client, user } => {
@@ -238,6 +239,11 @@ impl Fencer {
         let remote = |node| self_fencing.remotes().get(&node).map(|one| one.name.to_string());
         let name = |node| remote(node).unwrap_or_else(|| cluster.name_of(node));
         self_fencing.guaranteed(cluster.view()).map(name).collect()
+    }
+
+    /// Returns what [`Event::UnjoinedBoots`] has last set.
+    pub fn unjoined_boots(&self) -> &BTreeSet<(NodeId, model::BootId)> {
+        &self.context.self_fencing.unjoined
     }
 
     /// Returns what [`Event::GuardedRemotes`] has last set.

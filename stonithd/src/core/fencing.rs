@@ -145,6 +145,8 @@ struct Evidence {
     disproved: Vec<String>,
     /// The digest of the parameters with which each device was used.
     digests: Vec<(String, String)>,
+    /// See [`Record::was_stopped`].
+    was_stopped: bool,
 }
 
 pub(super) struct FencingOutcome {
@@ -359,8 +361,9 @@ impl Fencing {
         ending: FencingOutcome,
         record: Record,
     ) -> (Record, Vec<String>) {
-        let Evidence { devices, proof, delegate, disproved, digests } = self.evidence;
+        let Evidence { devices, proof, delegate, disproved, digests, was_stopped } = self.evidence;
         let record = Record {
+            was_stopped,
             delegate: delegate.map(|node| context.cluster.name_of(node)),
             devices,
             disproved,
@@ -417,12 +420,16 @@ impl Fencing {
         let Request { target, action, timeout_ms, .. } = &self.request;
         let verdict = context.watchdog_verdict(target);
         let is_late = now.monotonic.since(self.offers.since()) >= *timeout_ms;
+        let is_empty = matches!(verdict, Verdict::Empty(_));
         let remark = match verdict {
             _ if !action.ends_boot() => None,
-            Verdict::Off(_) if context.is_view_stale() => {
+            // An operator who asks for a fencing wants the host to be off.
+            Verdict::Empty(why) if !self.request.by_cluster => Some(why),
+            Verdict::Off(_) | Verdict::Empty(_) if context.is_view_stale() => {
                 return Transition::Wait(Phase::Selecting);
             }
-            Verdict::Off(proof) => {
+            Verdict::Off(proof) | Verdict::Empty(proof) => {
+                self.evidence.was_stopped = is_empty;
                 self.evidence.proof.push(proof);
                 self.evidence.devices.push(self_fencing::DEVICE.to_owned());
                 return FencingOutcome::with(State::Done);

@@ -2,10 +2,10 @@
 //!
 //! Each member announces how soon that happens, and the replicated log stores this guarantee for
 //! the member's current boot. If the member is lost and no device fences it, it is considered off
-//! after that time, even by nodes that start later. A node without a guarantee in the log is never
-//! considered off in this way.
+//! after that time, even by nodes that start later. A node without a guarantee in the log is
+//! considered off in this way only if it was lost before it could start anything.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::{BootId, Incarnation, Interval, Monotonic, NodeId, NodeName, View};
 use serde::{Deserialize, Serialize};
@@ -57,6 +57,8 @@ pub(super) enum Verdict {
     Wait,
     /// The node is off. Contains the evidence for the fencing record.
     Off(String),
+    /// The node runs nothing, but may still be up. Contains the evidence.
+    Empty(String),
 }
 
 /// The watchdogs of all nodes, and the time since each node was lost.
@@ -70,6 +72,8 @@ pub(super) struct SelfFencing {
     /// The watchdog guarantees that are recorded in the replicated log. These nodes have started
     /// resources only while their watchdog was armed.
     logged: BTreeMap<(NodeId, BootId), WatchdogGuarantee>,
+    /// See [`super::Event::UnjoinedBoots`].
+    pub(super) unjoined: BTreeSet<(NodeId, BootId)>,
     /// The boot ID and node daemon run with which each node was last a member.
     seen: BTreeMap<NodeId, (BootId, Incarnation)>,
     /// The time at which this node last gained quorum, or `None` if it has no quorum. Nodes outside
@@ -188,10 +192,20 @@ impl SelfFencing {
         self.remotes = remotes;
     }
 
+    /// Returns the slowest known watchdog if a boot was seen as a member, but has not joined.
+    fn guarantee_for_unjoined(&self, key: (NodeId, BootId)) -> Option<&WatchdogGuarantee> {
+        self.seen.get(&key.0).filter(|seen| seen.0 == key.1 && self.unjoined.contains(&key))?;
+        let all = self.logged.values().chain(self.guards.values());
+        all.filter(|one| one.ends_after_ms != WatchdogGuarantee::NEVER)
+            .max_by_key(|one| one.ends_after_ms)
+    }
+
     /// Checks whether the target must have fenced itself by now.
     pub(super) fn verdict(&self, now: Monotonic, view: &View, target: &Target) -> Verdict {
         let name = &target.name;
-        let guard = target.node.zip(target.boot).and_then(|key| self.logged.get(&key));
+        let key = target.node.zip(target.boot);
+        let logged = key.and_then(|key| self.logged.get(&key));
+        let guard = logged.or_else(|| self.guarantee_for_unjoined(key?));
         let (Some(guard), Some(node)) = (guard, target.node) else {
             return Verdict::Unknown(format!("{name} has no watchdog that would have reset it"));
         };
@@ -217,6 +231,12 @@ impl SelfFencing {
         let passed_ms = now.since(since);
         if passed_ms < wanted_ms.max(guard.ends_after_ms) {
             return Verdict::Wait;
+        }
+        if logged.is_none() {
+            return Verdict::Empty(format!(
+                "{name} was lost {} s ago, before it had joined the DC",
+                passed_ms / 1_000
+            ));
         }
         Verdict::Off(format!(
             "{name} has been lost for {} s, and its watchdog resets it after {} s",

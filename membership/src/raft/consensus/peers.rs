@@ -244,6 +244,13 @@ impl Consensus {
         self.undelivered.clear();
     }
 
+    /// Forgets that the absent peers were met, because they may have continued without a fencing.
+    pub fn forget_absent_peers(&mut self) {
+        for (node, peer) in &mut self.peers {
+            peer.met &= self.view.members.contains_key(node);
+        }
+    }
+
     /// Takes over the peers that an earlier daemon has met in this boot and in this generation.
     pub fn restore_met(&mut self, nodes: impl IntoIterator<Item = NodeId>) {
         for node in nodes {

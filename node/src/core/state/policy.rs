@@ -10,6 +10,8 @@ pub(in crate::core) struct Policy {
     pub(in crate::core) fencing: bool,
     /// `true` if a fence device or a watchdog is configured.
     pub(in crate::core) can_fence: bool,
+    /// The value of `have-watchdog`.
+    pub(in crate::core) has_watchdog: bool,
     /// The value of `maintenance-mode`.
     pub(in crate::core) is_in_maintenance: bool,
     pub(in crate::core) has_fence_device: bool,
@@ -29,6 +31,7 @@ impl Default for Policy {
         Self {
             fencing: true,
             can_fence: false,
+            has_watchdog: false,
             is_in_maintenance: false,
             has_fence_device: false,
             startup_fencing: true,
@@ -50,7 +53,8 @@ impl From<&Options> for Policy {
         Self {
             fencing: options.fencing,
             can_fence: options.can_fence,
-            is_in_maintenance: is_set("maintenance-mode"),
+            has_watchdog: is_set("have-watchdog"),
+            is_in_maintenance: options.maintenance,
             has_fence_device: options.has_fence_device,
             startup_fencing: options.startup_fencing,
             dc_deadtime_ms: options.dc_deadtime_ms,

@@ -8,4 +8,5 @@ mod liveness;
 mod remote_links;
 mod returning;
 mod standstill;
+mod watchdogs;
 mod way_back;

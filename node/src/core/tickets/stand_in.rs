@@ -22,6 +22,7 @@ impl NodeCore {
                 && !(has_log && self.leadership.leader.is_some()),
             has_log,
             has_unlogged_loss: self.tickets.has_unlogged_loss(),
+            guarded_view: self.guarded_view(),
         }
     }
 

@@ -115,7 +115,7 @@ impl Forecaster {
         context.self_fencing.set_logged_guarantees(guarantees);
         context.self_fencing.view_changed(Monotonic(0), &View::default(), &view);
         match context.watchdog_verdict(&request.target) {
-            Verdict::Wait | Verdict::Off(_) => Method::Watchdog,
+            Verdict::Wait | Verdict::Off(_) | Verdict::Empty(_) => Method::Watchdog,
             Verdict::Unknown(remark) => {
                 let reason = selection.explain(&context, &request, &offers);
                 let remark = loss.has_watchdog.then_some(remark);

@@ -1,0 +1,78 @@
+//! Tests for clusters that have only watchdogs and lose a node just after its boot.
+
+use membership::core::quorum::EvenSplit;
+use model::NodeId;
+
+use crate::core::Input;
+use crate::core::testing::{Cluster, UNFENCED};
+
+/// Returns a cluster in which a node has just rebooted and has no watchdog yet, that node, and all
+/// nodes.
+fn with_rebooted_node(nodes: u32, rule: &EvenSplit) -> (Cluster, NodeId, Vec<NodeId>) {
+    let mut cluster = Cluster::with(nodes, UNFENCED, &["a", "b", "c"]);
+    let all: Vec<NodeId> = (1..=nodes).map(NodeId).collect();
+    for node in &all {
+        cluster.input(*node, Input::EvenSplit(rule.clone()));
+        cluster.input(*node, Input::Guarded { watchdog_ms: 2_000, ends_after_ms: 5_000 });
+    }
+    cluster.change(cluster.dc(), r#"<nvpair id="p-stonith-enabled" value="true"/>"#);
+    cluster.run(4_000);
+    let node = cluster.follower();
+    cluster.power_off(node);
+    cluster.start(node, false);
+    cluster.view(&all, true);
+    cluster.run(500);
+    (cluster, node, all)
+}
+
+/// Returns `true` if the DC and as many other nodes as make `size` take over from `lost`.
+fn continues_without(cluster: &mut Cluster, lost: NodeId, size: usize) -> bool {
+    let dc = cluster.dc();
+    let others = cluster.hosts.keys().copied().filter(|node| ![lost, dc].contains(node));
+    let mut rest: Vec<NodeId> = [dc].into_iter().chain(others).collect();
+    rest.split_off(size).into_iter().for_each(|node| cluster.power_off(node));
+    cluster.view(&[lost], false);
+    cluster.view(&rest, true);
+    cluster.run(20_000);
+    let runs = |id: &&str| cluster.active_nodes(id).iter().any(|node| rest.contains(node));
+    cluster.core(dc).fencing_proof(lost).is_some() && ["a", "b", "c"].iter().all(runs)
+}
+
+#[test]
+fn a_node_that_is_lost_before_it_joins_counts_as_off_and_may_return() {
+    for (nodes, size) in [(2, 1), (3, 2), (4, 2)] {
+        let (mut cluster, node, all) = with_rebooted_node(nodes, &EvenSplit::ByDevice);
+        assert!(continues_without(&mut cluster, node, size), "{nodes} nodes");
+        let up: Vec<_> = all.into_iter().filter(|id| cluster.hosts[id].core.is_some()).collect();
+        cluster.view(&up, true);
+        cluster.run(10_000);
+        let dc = cluster.core(cluster.dc());
+        assert!(dc.is_active_member(node), "{nodes} nodes");
+        assert!(dc.fencer().records().iter().all(|record| record.alarm().is_none()));
+    }
+}
+
+#[test]
+fn a_node_that_has_joined_without_a_watchdog_never_counts_as_off() {
+    let (mut cluster, node, _) = with_rebooted_node(3, &EvenSplit::Neither);
+    cluster.run(5_000);
+    assert!(!continues_without(&mut cluster, node, 2));
+}
+
+#[test]
+fn a_node_that_has_quorum_alone_does_not_count_as_off() {
+    let (mut cluster, node, _) = with_rebooted_node(2, &EvenSplit::Both);
+    assert!(!continues_without(&mut cluster, node, 1));
+}
+
+#[test]
+fn a_node_that_was_lost_before_it_joined_does_not_continue_alone_later() {
+    let (mut cluster, node, _) = with_rebooted_node(2, &EvenSplit::ByDevice);
+    let other = cluster.dc();
+    assert!(cluster.core(node).consensus().has_met(other));
+    assert!(continues_without(&mut cluster, node, 1));
+    cluster.power_off(other);
+    cluster.view(&[node], true);
+    cluster.run(20_000);
+    assert!(!cluster.core(node).consensus().is_sole_voter());
+}
