@@ -51,6 +51,9 @@ pub struct Fencing {
     /// `true` if the target reappeared without having rebooted, which proves that it was never off.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub refuted: bool,
+    /// `true` if a reboot has left the target off, because no device switches it on again.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub stays_off: bool,
     /// The reason why the fencing was requested. Older versions record none.
     #[serde(default)]
     pub cause: Option<String>,

@@ -125,6 +125,7 @@ fn fencing(record: &stonithd::core::Record) -> Fencing {
         began: record.began.secs(),
         ended: record.ended.map(model::WallTime::secs),
         refuted: record.refuted,
+        stays_off: record.stays_off,
         cause: Some(record.request.reason.clone()).filter(|cause| !cause.is_empty()),
         user: record.request.user.clone(),
         start_time: Some(Time::from_unix_ms(record.began.0)),

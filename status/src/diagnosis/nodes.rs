@@ -210,7 +210,7 @@ fn describe(
             (kind, text, start("If the cluster does not run there, start it"))
         }
         (Presence::HostDown | Presence::Unknown, Exit::Fenced(fencing))
-            if fencing.action == "off" =>
+            if fencing.action == "off" || fencing.stays_off =>
         {
             (
                 kind,
@@ -262,6 +262,7 @@ fn describe_exit(exit: Exit<'_>) -> (ProblemKind, Option<i64>, String) {
             let verb = match fencing.action.as_str() {
                 "off" => "switched off",
                 "on" => "switched on",
+                _ if fencing.stays_off => "switched off and left off",
                 _ => "rebooted",
             };
             let text = format!("{verb} by its fencing ({}) at", fencing.devices.join(", "));
@@ -309,6 +310,8 @@ mod tests {
     fn only_a_device_that_switched_a_node_off_can_switch_it_on() {
         let text = |fencing| problem(&absent(false, false, vec![fencing]), None).to_string();
         assert!(text(fencing("off", &["power"], 1_002)).ends_with("stonith_admin --unfence n2"));
+        let left_off = text(Fencing { stays_off: true, ..fencing("reboot", &["power"], 1_002) });
+        assert!(left_off.contains("left off") && left_off.ends_with("--unfence n2"), "{left_off}");
         let confirmed = text(fencing("off", &[], 1_002));
         assert!(
             confirmed.contains("confirmed off by an operator") && !confirmed.contains("unfence")

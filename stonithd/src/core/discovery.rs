@@ -215,6 +215,11 @@ impl DeviceQuery {
             patience_ms: delay + timeout,
             tells_begin: true,
             stays_off: device::stays_off(device, traits),
+            reboots_as_off: device::is_off(&device::agent_action(
+                device,
+                traits,
+                Action::Reboot.as_str(),
+            )),
         }
     }
 }

@@ -147,6 +147,8 @@ struct Evidence {
     digests: Vec<(String, String)>,
     /// See [`Record::was_stopped`].
     was_stopped: bool,
+    /// The devices that have cut the power and do not restore it.
+    left_off: Vec<String>,
 }
 
 pub(super) struct FencingOutcome {
@@ -361,8 +363,14 @@ impl Fencing {
         ending: FencingOutcome,
         record: Record,
     ) -> (Record, Vec<String>) {
-        let Evidence { devices, proof, delegate, disproved, digests, was_stopped } = self.evidence;
+        let Evidence { devices, proof, delegate, disproved, digests, was_stopped, left_off } =
+            self.evidence;
+        let stays_off = self.request.action == Action::Reboot
+            && ending.state == State::Done
+            && !devices.is_empty()
+            && devices.iter().all(|device| left_off.contains(device));
         let record = Record {
+            stays_off,
             was_stopped,
             delegate: delegate.map(|node| context.cluster.name_of(node)),
             devices,
@@ -662,7 +670,12 @@ impl Fencing {
             Ok(output) => {
                 let output = if output.is_empty() { output } else { format!(": {output}") };
                 let digest = context.catalog.device(&device).map(device::digest);
+                let stays_off = effect == StepEffect::CutsPower
+                    && (action == Action::Off
+                        || self.offers.any(&device, |offer| offer.reboots_as_off));
+                let action = if stays_off { Action::Off } else { action };
                 let evidence = &mut self.evidence;
+                evidence.left_off.extend(stays_off.then(|| device.clone()));
                 evidence.proof.push(format!("{device} on {member} confirms '{action}'{output}"));
                 evidence.digests.extend(digest.map(|digest| (device.clone(), digest)));
                 evidence.devices.push(device);

@@ -65,6 +65,9 @@ pub struct Record {
     /// returns without having rebooted.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub was_stopped: bool,
+    /// `true` if a reboot has left the target off, because no device switches it on again.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub stays_off: bool,
     /// The number of times that the target had been given resources again after a fencing when this
     /// fencing began; see [`Readmissions`].
     #[serde(default, skip_serializing_if = "model::is_default")]

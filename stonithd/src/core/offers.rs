@@ -24,6 +24,9 @@ pub struct Offer {
     /// `true` if a reboot with this device leaves the target off.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub stays_off: bool,
+    /// `true` if the agent runs `off` when it is asked for `reboot`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub reboots_as_off: bool,
 }
 
 /// The fence devices that one member can use to fence a target.

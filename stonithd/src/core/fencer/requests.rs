@@ -279,6 +279,7 @@ impl Fencer {
             refuted: false,
             lifted: false,
             was_stopped: false,
+            stays_off: false,
             readmissions: history.readmissions(&request.target),
             completes: None,
             interrupted: Vec::new(),

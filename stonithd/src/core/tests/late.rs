@@ -419,3 +419,21 @@ fn supplies_that_were_off_when_all_daemons_stopped_are_switched_on_once() {
         assert_eq!(world.used, [""; 0]);
     }
 }
+
+#[test]
+fn a_reboot_is_recorded_as_such_only_if_the_power_returns() {
+    for (parameter, stays_off) in
+        [("", false), ("pcmk_reboot_action=off", true), ("action=off", true)]
+    {
+        let parameters = format!("pcmk_host_check=none|{parameter}");
+        let mut single = TestCluster::new(3, &config(&[("f", &parameters)], ""));
+        let mut level = two_supplies(&parameters);
+        for world in [&mut single, &mut level] {
+            world.fence(1, request(3, Action::Reboot, true));
+            world.run(1_000);
+        }
+        let record = &single.ended[&NodeId(2)][0];
+        assert_eq!((record.stays_off, record.proof.contains("'off'")), (stays_off, stays_off));
+        assert!(!level.ended[&NodeId(2)][0].stays_off, "the other supply is switched on");
+    }
+}
