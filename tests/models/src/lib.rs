@@ -1,1 +1,3 @@
 //! Exhaustive checks of small clusters with the model checker stateright.
+
+pub mod voters;

@@ -161,6 +161,7 @@ fn a_node_leaves_only_after_the_log_says_that_it_runs_nothing() {
     let may_leave = |world: &World| world.effects.contains(&Effect::MayLeave { node: NodeId(2) });
     assert!(!may_leave(&world));
     let clean = NodeRecord::new(NodeId(2), BootId(2), RecordState::Clean);
+    let clean = NodeRecord { incarnation: Some(model::Incarnation(1)), ..clean };
     assert!(world.effects.contains(&Effect::Record(clean.clone())));
     world.records.insert(NodeId(2), clean);
     world.handle(Event::NodeRecords(world.records.clone()));
@@ -507,7 +508,10 @@ fn all_leave_together_and_the_dc_last() {
     for n in 1..=3 {
         assert_eq!(leavers(&world), [0; 0], "a quorum is needed for the records of the others");
         let (node, boot) = (NodeId(n), BootId(n.into()));
-        world.records.insert(node, NodeRecord::new(node, boot, RecordState::Clean));
+        let clean = NodeRecord::new(node, boot, RecordState::Clean);
+        world
+            .records
+            .insert(node, NodeRecord { incarnation: Some(model::Incarnation(1)), ..clean });
         world.handle(Event::NodeRecords(world.records.clone()));
     }
     assert_eq!(leavers(&world), [2, 3, 1]);

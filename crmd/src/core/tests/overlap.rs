@@ -494,8 +494,7 @@ fn the_other_instances_are_told_of_a_fencing_whose_plan_was_aborted() {
 #[test]
 fn an_instance_is_told_once_of_two_fencings_whose_plan_was_aborted() {
     let mut cluster = Cluster::new(&[&clone_of_a(&[("notify", "true")])], &[]);
-    cluster.lose("ser2");
-    cluster.lose("ser3");
+    cluster.world.set_view(&[1], true);
     cluster.next_calls();
     cluster.confirm_off("ser2");
     cluster.world.handle(Event::Replan { reason: "a test".to_owned() });

@@ -305,8 +305,9 @@ fn a_node_confirmed_off_by_an_operator_is_not_awaited() {
     cluster.run(2_000);
     let asked = cluster.act(left, Action::Unblock);
     cluster.run(500);
-    assert_eq!(cluster.code(asked), Some(ExitCode::Ok));
     cluster.view(&[left], true);
+    cluster.run(200);
+    assert_eq!(cluster.code(asked), Some(ExitCode::Ok));
     cluster.run(2_000);
     assert_eq!(cluster.active_nodes("a"), [left], "long before dc-deadtime");
 }
@@ -334,8 +335,9 @@ fn recovery_on_an_outdated_survivor_names_the_newer_survivor() {
     assert!(response.message.starts_with("n1 has newer changes than this node"), "{response:?}");
     let done = cluster.act(newer, recover(&["n3", "n4"]));
     cluster.run(500);
-    assert_eq!(cluster.code(done), Some(ExitCode::Ok));
     cluster.view(&[newer, older], true);
+    cluster.run(200);
+    assert_eq!(cluster.code(done), Some(ExitCode::Ok));
     cluster.run(3_000);
     assert!(cluster.core(older).store().committed().find_id("last").is_some());
 }
@@ -353,14 +355,15 @@ fn the_last_of_three_nodes_continues_after_an_operator_recovery() {
         (&["n2"][..], ExitCode::Usage),
         (&["n1", "n2", "n3"], ExitCode::Unsafe),
         (&["n2", "n3", "n4"], ExitCode::NoSuch),
-        (&["n2", "n3"], ExitCode::Ok),
     ] {
         let asked = cluster.act(left, recover(lost));
         assert_eq!(cluster.code(asked), Some(code), "{lost:?}: {:?}", cluster.replies[&asked]);
     }
+    let asked = cluster.act(left, recover(&["n2", "n3"]));
     // The remaining node now has quorum, because the expected votes were reduced.
     cluster.view(&[left], true);
     cluster.run(2_000);
+    assert_eq!(cluster.code(asked), Some(ExitCode::Ok));
     assert!(cluster.core(left).consensus().is_sole_voter());
     assert_eq!(cluster.active_nodes("a"), [left]);
     // A node that was wrongly declared lost rejoins as a new member.
@@ -402,17 +405,16 @@ fn the_survivor_of_a_pair_does_not_rely_on_the_fencing_of_an_earlier_boot() {
 }
 
 #[test]
-fn a_fenced_node_is_taken_back_by_a_survivor_that_may_not_go_on_alone() {
+fn a_survivor_that_may_not_go_on_alone_fences_nobody_and_takes_its_peer_back() {
     let mut cluster = Cluster::with(2, FENCED, &["a"]);
     let both = [NodeId(1), NodeId(2)];
-    // The first daemon restarts, and loses its peer before the two have exchanged any raft
-    // messages.
-    cluster.kill_daemon(NodeId(1));
+    // The first node boots, and loses its peer before the two have exchanged any raft messages.
+    cluster.power_off(NodeId(1));
     cluster.start(NodeId(1), false);
     cluster.power_off(NodeId(2));
     cluster.view(&[NodeId(1)], true);
     cluster.run(3_000);
-    assert_eq!(cluster.fenced, ["reboot n2"]);
+    assert_eq!(cluster.fenced, [""; 0]);
     assert!(!cluster.core(NodeId(1)).consensus().is_sole_voter());
     cluster.start(NodeId(2), false);
     cluster.view(&both, true);
@@ -427,7 +429,8 @@ fn the_only_voter_does_not_fence_a_node_that_left_in_order_when_it_starts_again(
     cluster.act(leaves, Action::Leave { all: false });
     cluster.run(10_000);
     assert!(cluster.host(leaves).left && cluster.core(stays).consensus().is_sole_voter());
-    cluster.power_off(stays);
+    cluster.act(stays, Action::Leave { all: false });
+    cluster.run(3_000);
     cluster.start(stays, false);
     cluster.view(&[stays], true);
     cluster.run(30_000);

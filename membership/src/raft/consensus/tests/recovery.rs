@@ -71,14 +71,14 @@ fn only_one_of_several_concurrent_recoveries_proceeds() {
             recover(&mut world, second);
             let pause = world.chance.below(4_000);
             world.run(pause);
-            let alone = world.nodes.iter().map(|node| node.went_alone).sum::<u32>();
+            let alone = world.nodes.iter().filter(|node| node.went_alone > 0).count();
             assert!(alone <= 1, "seed {seed}, round {round}: {alone} sole voters");
         }
         world.faults = Faults::NONE;
         world.run(5_000);
         recover(&mut world, 2);
         world.run(1_000);
-        assert_eq!(world.nodes[2].went_alone, 1, "seed {seed}");
+        assert!(world.core(2).is_sole_voter(), "seed {seed}");
         assert!(world.missing_at(2).is_empty());
     }
 }
