@@ -121,6 +121,15 @@ impl NodeCore {
         }
     }
 
+    /// Tells a new DC's controller if absent nodes may have used its remote nodes meanwhile.
+    pub(super) fn doubt_remotes(&mut self, now: Now) {
+        let all = self.policy.fencing && self.consensus.is_newly_promoted();
+        let mut records = self.store.records().values();
+        if all || (!self.trusts_records() && records.any(|record| self.is_doubted(record))) {
+            self.notify_controller(now, crmd::core::Event::DoubtRemotes { all });
+        }
+    }
+
     /// Writes new and ended doubts to the log, unless that could overwrite a newer record.
     pub(super) fn record_doubts(&mut self, now: Now) {
         if self.duty() != Duty::Dc || self.requests.has_record() {

@@ -41,7 +41,21 @@ impl NodeCore {
         }
         let (nodes, has_voters) = (self.settings.nodelist.len(), consensus.has_voter_majority());
         let is_unblocked = nodes <= 2 || members >= nodes || (has_voters && 2 * members > nodes);
-        Some(match if has_voters { NewestCopy::Here } else { consensus.newest_copy() } {
+        let copy = match consensus.newest_copy() {
+            // A newer log knows the voters better.
+            NewestCopy::On(node) if consensus.is_stuck(node) => NewestCopy::On(node),
+            copy @ (NewestCopy::Here
+            | NewestCopy::On(_)
+            | NewestCopy::Unknown(_)
+            | NewestCopy::Nowhere) => {
+                if has_voters {
+                    NewestCopy::Here
+                } else {
+                    copy
+                }
+            }
+        };
+        Some(match copy {
             NewestCopy::Here if is_unblocked => WayBack::Unblock,
             NewestCopy::Here => WayBack::Recover,
             // That member is about to admit this node.
@@ -210,6 +224,9 @@ impl NodeCore {
                 false
             }
             Some(WayBack::Fencing) => false,
+            Some(WayBack::Elsewhere { node }) => {
+                return Some(Outcome::refused(ExitCode::Quorum, is_newer(&node)));
+            }
             // Several voters that are a majority keep their copies.
             Some(_) if self.consensus.has_voter_majority() => {
                 self.consensus.is_sole_voter()
@@ -273,9 +290,7 @@ impl NodeCore {
         };
         let name = self.name_of(*node);
         let text = match objection {
-            Objection::Newer => format!(
-                "{name} has newer changes than this node: type the same command there; nothing was done"
-            ),
+            Objection::Newer => is_newer(&name),
             Objection::Rival => {
                 format!("the same was typed on {name}, which goes on; nothing was done here")
             }
@@ -286,4 +301,10 @@ impl NodeCore {
         };
         Outcome::refused(ExitCode::Quorum, text)
     }
+}
+
+fn is_newer(node: &str) -> String {
+    format!(
+        "{node} has newer changes than this node: type the same command there; nothing was done"
+    )
 }

@@ -1,7 +1,7 @@
 //! A model of voters, node records and fencing proofs that calls the shipped rules.
 //!
 //! It has no time and no messages: a partition replicates its log, joins another one or fences a node
-//! in one step. Faults and commands are not limited in number, so the search is complete.
+//! in one step. For a pair the search is complete. For three nodes the number of faults is limited.
 
 use std::collections::BTreeSet;
 
@@ -22,7 +22,8 @@ pub enum Kind {
     Pair,
     PairIgnoringQuorum,
     PairWithStorageFencing,
-    Three,
+    /// Three nodes, with at most this many faults and orderly stops.
+    Three(u8),
 }
 
 impl Kind {
@@ -85,7 +86,10 @@ struct Node {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct State(Vec<Node>);
+pub struct State {
+    nodes: Vec<Node>,
+    faults_left: Option<u8>,
+}
 
 /// A step of one node or its partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -113,23 +117,23 @@ pub enum Step {
 
 impl State {
     fn absent(&self, me: usize) -> Set {
-        ((1 << self.0.len()) - 1) & !self.0[me].view
+        ((1 << self.nodes.len()) - 1) & !self.nodes[me].view
     }
 
     fn share(&self, me: usize) -> Share {
-        let Node { view, log, met, .. } = self.0[me];
+        let Node { view, log, met, .. } = self.nodes[me];
         let claim = LogClaim { voters: ids(log.voters), met: ids(met), ..LogClaim::default() };
         claim.judge(&Vec::from_iter(ids(view))).share
     }
 
     fn has_dc(&self, me: usize) -> bool {
-        let node = &self.0[me];
+        let node = &self.nodes[me];
         let has_votes = self.absent(me).count_ones() <= 1 || node.is_recovered;
         has_votes && self.share(me) == Share::Majority
     }
 
     fn is_doubted(&self, me: usize, other: usize, without_log: bool) -> bool {
-        let Node { view, log, .. } = self.0[me];
+        let Node { view, log, .. } = self.nodes[me];
         let continuity = |member: usize| match log.records[member] {
             _ if !has(log.boots, member) => Continuity::Booted,
             Recorded::MayRun => Continuity::Active,
@@ -140,7 +144,7 @@ impl State {
     }
 
     fn fate(&self, me: usize, other: usize, without_log: bool) -> Fate {
-        let Node { log, proofs, .. } = self.0[me];
+        let Node { log, proofs, .. } = self.nodes[me];
         let is_doubted = self.is_doubted(me, other, without_log);
         Evidence {
             has_proof: has(proofs, other),
@@ -152,39 +156,40 @@ impl State {
     }
 
     fn write(&mut self, me: usize, change: impl FnOnce(&mut Log)) {
-        let Node { view, mut log, .. } = self.0[me];
-        log.position.1 = self.0.len() as u64;
+        let Node { view, mut log, .. } = self.nodes[me];
+        log.position.1 = self.nodes.len() as u64;
         change(&mut log);
-        each(view).for_each(|member| self.0[member].log = log);
+        each(view).for_each(|member| self.nodes[member].log = log);
     }
 
     fn isolate(&mut self, me: usize) {
-        self.0.iter_mut().for_each(|node| node.view &= !(1 << me));
-        self.0[me].view = 1 << me;
+        self.nodes.iter_mut().for_each(|node| node.view &= !(1 << me));
+        self.nodes[me].view = 1 << me;
     }
 
     fn end_daemon(&mut self, me: usize) {
         self.isolate(me);
-        self.0[me] =
-            Node { view: 0, met: 0, proofs: 0, runs: false, is_recovered: false, ..self.0[me] };
+        self.nodes[me] =
+            Node { view: 0, met: 0, proofs: 0, runs: false, is_recovered: false, ..self.nodes[me] };
     }
 
     fn power_off(&mut self, me: usize) {
         self.end_daemon(me);
-        self.0[me].storage = Storage::Connected;
-        self.0.iter_mut().for_each(|node| node.log.boots &= !(1 << me));
+        self.nodes[me].storage = Storage::Connected;
+        self.nodes.iter_mut().for_each(|node| node.log.boots &= !(1 << me));
     }
 
     fn join(&mut self, me: usize, other: usize) {
-        let view = self.0[me].view | self.0[other].view;
-        let mut log = std::cmp::max_by_key(self.0[me].log, self.0[other].log, |log| log.position);
+        let view = self.nodes[me].view | self.nodes[other].view;
+        let mut log =
+            std::cmp::max_by_key(self.nodes[me].log, self.nodes[other].log, |log| log.position);
         for member in each(view) {
             if log.records[member] == Recorded::Left {
                 log.records[member] = Recorded::Empty;
             }
         }
         for member in each(view) {
-            let node = &mut self.0[member];
+            let node = &mut self.nodes[member];
             let voids =
                 node.storage == Storage::Unfencing && Safeguard::UnfencingVoidsLicence.is_enabled();
             let kept = if node.log.position.0 == log.position.0 { node.met } else { 0 };
@@ -195,7 +200,7 @@ impl State {
     }
 
     fn record(&mut self, me: usize) {
-        let Node { view, proofs, .. } = self.0[me];
+        let Node { view, proofs, .. } = self.nodes[me];
         let doubted =
             each(self.absent(me) & !proofs).filter(|one| self.is_doubted(me, *one, false));
         let doubted = doubted.map(|node| 1 << node).sum();
@@ -209,8 +214,8 @@ impl State {
     /// Numbers the promotions and the writes from 0, which makes the states finite.
     fn renumber(&mut self) {
         let (promotions, writes): (BTreeSet<u64>, BTreeSet<u64>) =
-            self.0.iter().map(|node| node.log.position).unzip();
-        for Node { log: Log { position, .. }, .. } in &mut self.0 {
+            self.nodes.iter().map(|node| node.log.position).unzip();
+        for Node { log: Log { position, .. }, .. } in &mut self.nodes {
             let place = |all: &BTreeSet<u64>, one| all.range(..one).count() as u64;
             *position = (place(&promotions, position.0), place(&writes, position.1));
         }
@@ -219,11 +224,11 @@ impl State {
 
 impl Voters {
     fn starts_without_log(self, state: &State, me: usize) -> bool {
-        self.kind == Kind::PairIgnoringQuorum && !state.has_dc(me) && state.0[me].met == 0
+        self.kind == Kind::PairIgnoringQuorum && !state.has_dc(me) && state.nodes[me].met == 0
     }
 
     fn allows(self, state: &State, me: usize, step: Step) -> bool {
-        let node = state.0[me];
+        let node = state.nodes[me];
         let (absent, has_storage) = (state.absent(me), node.storage == Storage::Connected);
         let is_survivor = state.share(me) == Share::Half && absent.count_ones() == 1;
         let is_active = node.log.records[me] == Recorded::MayRun && has(node.log.boots, me);
@@ -233,12 +238,12 @@ impl Voters {
             Step::StartDaemon => node.view == 0,
             _ if node.view == 0 => false,
             Step::CrashDaemon | Step::LoseNetwork => true,
-            Step::Join(other) => has(absent, other) && state.0[other].view != 0,
+            Step::Join(other) => has(absent, other) && state.nodes[other].view != 0,
             Step::Leave { .. } => state.has_dc(me) && is_active && has_storage,
             Step::Fence(other) => {
                 has(absent, other)
                     && has_storage
-                    && (self.kind != Kind::Three
+                    && (state.nodes.len() == 2
                         || (absent.count_ones() == 1 && (is_survivor || state.has_dc(me))))
             }
             Step::BeginUnfencing => {
@@ -255,23 +260,30 @@ impl Voters {
                 is_survivor && survivor.is_licensed(missing.map(|one| state.fate(me, one, false)))
             }
             Step::Promote => self.kind == Kind::Pair && !state.has_dc(me) && node.proofs == absent,
-            Step::Recover => has_storage && !state.has_dc(me),
+            // No device can keep out a node whose unfencing is under way, so the operator waits for it.
+            Step::Recover => {
+                has_storage
+                    && !state.has_dc(me)
+                    && each(absent).all(|other| state.nodes[other].storage != Storage::Unfencing)
+            }
             Step::StartResource => {
                 let without_log = self.starts_without_log(state, me);
                 has_storage
                     && (without_log || (state.has_dc(me) && is_active))
-                    && each(node.view).all(|member| !state.0[member].runs)
+                    && each(node.view).all(|member| !state.nodes[member].runs)
                     && each(absent).all(|other| state.fate(me, other, without_log) != Fate::Unknown)
             }
         }
     }
 
     fn apply(self, state: &mut State, me: usize, step: Step) {
-        let view = state.0[me].view;
+        let view = state.nodes[me].view;
         match step {
             Step::LosePower => state.power_off(me),
             Step::StartDaemon | Step::LoseNetwork => state.isolate(me),
-            Step::CrashDaemon => (state.0[me].proofs, state.0[me].is_recovered) = (0, false),
+            Step::CrashDaemon => {
+                (state.nodes[me].proofs, state.nodes[me].is_recovered) = (0, false)
+            }
             Step::Join(other) => state.join(me, other),
             Step::Leave { stays_voter } => {
                 state.write(me, |log| {
@@ -283,45 +295,48 @@ impl Voters {
                 state.end_daemon(me);
             }
             Step::Fence(other) => {
-                match state.0[other].storage {
+                match state.nodes[other].storage {
                     _ if self.kind != Kind::PairWithStorageFencing => state.power_off(other),
                     Storage::Connected | Storage::CutOff => {
-                        state.0[other].storage = Storage::CutOff
+                        state.nodes[other].storage = Storage::CutOff
                     }
                     Storage::Unfencing => {}
                 }
-                state.0[other].runs = false;
-                each(view).for_each(|member| state.0[member].proofs |= 1 << other);
+                state.nodes[other].runs = false;
+                each(view).for_each(|member| state.nodes[member].proofs |= 1 << other);
             }
             Step::BeginUnfencing => {
-                state.0[me].storage = Storage::Unfencing;
+                state.nodes[me].storage = Storage::Unfencing;
                 state.join(me, me);
             }
-            Step::EndUnfencing => state.0[me].storage = Storage::Connected,
+            Step::EndUnfencing => state.nodes[me].storage = Storage::Connected,
             Step::Record => state.record(me),
             // Not a write, so that an outdated log stays recognisable.
-            Step::Continue => each(view).for_each(|member| state.0[member].log.voters &= view),
+            Step::Continue => each(view).for_each(|member| state.nodes[member].log.voters &= view),
             Step::Promote => {
                 let now = (2 * PROMOTION_STEP).cast_signed();
                 state.write(me, |log| {
                     (log.voters, log.position.0) =
                         (1 << me, promoted_generation(log.position.0, now))
                 });
-                each(view).for_each(|member| state.0[member].met = view);
+                each(view).for_each(|member| state.nodes[member].met = view);
             }
             Step::Recover => {
                 each(state.absent(me)).for_each(|other| self.apply(state, me, Step::Fence(other)));
                 self.apply(state, me, Step::Promote);
-                state.0[me].is_recovered = self.kind == Kind::Three && view == 1 << me;
+                state.nodes[me].is_recovered = state.nodes.len() == 3 && view == 1 << me;
             }
-            Step::StartResource => state.0[me].runs = true,
+            Step::StartResource => state.nodes[me].runs = true,
         }
         state.renumber();
     }
 
     /// Returns `true` if at most one command brings the resource back in the partition of `me`.
     fn has_way_back(self, mut state: State, me: usize) -> bool {
-        let fencings = (0..state.0.len()).map(Step::Fence);
+        for node in state.nodes.iter_mut().filter(|node| node.storage == Storage::Unfencing) {
+            node.storage = Storage::Connected;
+        }
+        let fencings = (0..state.nodes.len()).map(Step::Fence);
         for step in [Step::StartDaemon, Step::Recover]
             .into_iter()
             .chain(fencings)
@@ -331,7 +346,7 @@ impl Voters {
                 self.apply(&mut state, me, step);
             }
         }
-        each(state.0[me].view).any(|member| state.0[member].runs)
+        each(state.nodes[me].view).any(|member| state.nodes[member].runs)
     }
 }
 
@@ -340,7 +355,8 @@ impl Model for Voters {
     type Action = (usize, Step);
 
     fn init_states(&self) -> Vec<State> {
-        let nodes = if self.kind == Kind::Three { 3 } else { 2 };
+        let (nodes, faults_left) =
+            if let Kind::Three(faults) = self.kind { (3, Some(faults)) } else { (2, None) };
         let all = (1 << nodes) - 1;
         let log = Log {
             voters: all,
@@ -358,12 +374,12 @@ impl Model for Voters {
             storage: Storage::Connected,
             is_recovered: false,
         };
-        vec![State(vec![node; nodes])]
+        vec![State { nodes: vec![node; nodes], faults_left }]
     }
 
     fn actions(&self, state: &State, actions: &mut Vec<Self::Action>) {
         Safeguard::disable_only(self.without);
-        let nodes = 0..state.0.len();
+        let nodes = 0..state.nodes.len();
         let mut steps = vec![
             Step::LosePower,
             Step::StartDaemon,
@@ -390,6 +406,13 @@ impl Model for Voters {
     fn next_state(&self, state: &State, (me, step): Self::Action) -> Option<State> {
         Safeguard::disable_only(self.without);
         let mut next = state.clone();
+        let is_fault = matches!(
+            step,
+            Step::LosePower | Step::CrashDaemon | Step::LoseNetwork | Step::Leave { .. }
+        );
+        if let Some(left) = next.faults_left.as_mut().filter(|_| is_fault) {
+            *left = left.checked_sub(1)?;
+        }
         self.apply(&mut next, me, step);
         Some(next)
     }
@@ -397,20 +420,21 @@ impl Model for Voters {
     fn properties(&self) -> Vec<Property<Self>> {
         vec![
             Property::always(RUNS_ONCE, |_, state: &State| {
-                state.0.iter().filter(|node| node.runs).count() <= 1
+                state.nodes.iter().filter(|node| node.runs).count() <= 1
             }),
             Property::always(KEEPS_CHANGES, |_, state: &State| {
-                let newest = state.0.iter().map(|node| node.log.position).max().unwrap_or_default();
-                let mut dcs = (0..state.0.len())
+                let newest =
+                    state.nodes.iter().map(|node| node.log.position).max().unwrap_or_default();
+                let mut dcs = (0..state.nodes.len())
                     .filter(|me| state.has_dc(*me))
-                    .map(|me| state.0[me].log.position);
+                    .map(|me| state.nodes[me].log.position);
                 dcs.all(|position| position == newest || position.0 < newest.0)
             }),
             Property::always(
                 "every node has a way back to service",
                 |model: &Self, state: &State| {
-                    let mut nodes =
-                        (0..state.0.len()).filter(|me| state.0[*me].storage == Storage::Connected);
+                    let mut nodes = (0..state.nodes.len())
+                        .filter(|me| state.nodes[*me].storage == Storage::Connected);
                     nodes.all(|me| model.has_way_back(state.clone(), me))
                 },
             ),

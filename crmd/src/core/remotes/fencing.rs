@@ -44,6 +44,28 @@ impl Controller {
         Some(StartOutcome::Done)
     }
 
+    /// Records that absent remote nodes may run resources, so that they must connect or be fenced.
+    /// A guest has ended with its host.
+    pub(in crate::core) fn doubt_remotes(&mut self, now: Now, all: bool, out: &mut Vec<Effect>) {
+        let is_doubted = |(node, remote): &(NodeId, &Remote)| {
+            let was_fenced =
+                self.records.get(*node).is_some_and(|one| one.state == RecordState::Fenced);
+            remote.container.is_none()
+                && !self.view.members.contains_key(node)
+                && self.is_empty(*node)
+                && (all || was_fenced)
+        };
+        for node in self.remotes.listed().filter(is_doubted).map(|one| one.0).collect::<Vec<_>>() {
+            self.propose(
+                now,
+                NodeRecord::new(node, self.boot_to_fence(node), RecordState::Active),
+                out,
+            );
+            self.emit(StatusChange::ForgetNode { node }, out);
+        }
+        self.update_remote_states(now, out);
+    }
+
     /// Records which remote nodes a new plan fences, and which need no more probes.
     pub(in crate::core) fn note_unclean_remotes(&mut self, graph: &TransitionGraph) {
         let fencings = graph.actions.values().filter(|action| {

@@ -102,7 +102,7 @@ pub(super) struct Greeting {
     /// here on.
     #[prost(bool, tag = "11")]
     is_voter: bool,
-    /// `true` if the sender's partition cannot elect a leader. It then repeats this message.
+    /// `true` if the members are no majority of the sender's voters. It then repeats this message.
     #[prost(bool, tag = "12")]
     pub(super) is_stuck: bool,
     #[prost(uint64, tag = "13")]
@@ -320,7 +320,7 @@ impl Consensus {
             view: self.view.number,
             offer: self.config.offer,
             is_voter: self.voters().contains(&self.config.node),
-            is_stuck: !self.has_voter_quorum(),
+            is_stuck: !self.has_voter_majority(),
             last_term,
             last_index,
         };

@@ -53,6 +53,12 @@ impl Consensus {
         Some(why.to_owned())
     }
 
+    /// Returns `true` if the log was promoted and has had no entry of the caller since.
+    pub fn is_newly_promoted(&self) -> bool {
+        crate::raft::lineage::promotion(&self.own.lineage)
+            .is_some_and(|promotion| promotion.writes == self.own.writes)
+    }
+
     /// Returns `true` if this node has a complete copy of the log, and can write to it.
     pub fn has_copy(&self) -> bool {
         !self.blank && self.phase.raw().is_some()
@@ -88,7 +94,7 @@ impl Consensus {
         newest.map_or(NewestCopy::Nowhere, |(_, copy)| copy)
     }
 
-    /// Returns `true` if another member reports that it cannot elect a leader in this view.
+    /// Returns `true` if another member reports that this view lacks a majority of its voters.
     pub fn is_stuck(&self, node: NodeId) -> bool {
         self.current_greeting(node).is_some_and(|greeting| greeting.is_stuck)
     }
