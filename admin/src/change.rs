@@ -9,6 +9,7 @@ use client::cib_source::{self, SourceError};
 use model::ExitCode;
 use pcs::Environment;
 use pcs::without_quorum::Decision;
+use stonithd::core::repair;
 use wire::tools::action::{Decide, Kind, decide};
 
 use crate::plan::DryRun;
@@ -152,6 +153,13 @@ impl Session {
                 ExitCode::Old => {}
                 ExitCode::Config => return Err(Error::Invalid { violations: vec![error.chain()] }),
                 ExitCode::Unsafe => return Err(Error::Unsafe(error)),
+                ExitCode::Quorum | ExitCode::NoDc if repair::is_repair(&before, &after) => {
+                    // Without quorum, other nodes may be changing the configuration.
+                    if error.code() == ExitCode::Quorum && !self.is_forced() {
+                        return Err(Error::NoQuorum(error));
+                    }
+                    return self.repair_fencing(&before, &after);
+                }
                 ExitCode::Quorum | ExitCode::NoDc => {
                     return match pcs::without_quorum::decisions(&before, &after) {
                         Some(decisions) if self.is_forced() => self.apply_without_quorum(decisions),
@@ -190,7 +198,24 @@ impl Session {
         let to_wire = |Decision { node, name, value }| decide::Decision { node, name, value };
         let request = Decide { decisions: decisions.into_iter().map(to_wire).collect() };
         let outcome = self.cluster()?.act(Kind::Decide(request))?;
+        self.report_unwritten(outcome)
+    }
+
+    /// Changes the fence devices on the nodes of this partition, which has no DC.
+    fn repair_fencing(&mut self, before: &Element, after: &Element) -> Result {
+        let outcome = self.cluster()?.change(wire::tools::Change {
+            action: repair::ACTION.to_owned(),
+            xml: cib::patch::diff_unversioned(before, after).to_xml(),
+            base: ConfigVersion::of(before).to_string(),
+            ..Default::default()
+        })?;
+        self.report_unwritten(outcome)
+    }
+
+    fn report_unwritten(&self, outcome: wire::tools::Outcome) -> Result {
         match ExitCode::from_code(outcome.code) {
+            // A DC was elected meanwhile, and has written the change.
+            ExitCode::Ok if outcome.message.is_empty() => Ok(()),
             ExitCode::Ok => {
                 self.warn(Progress::AppliedWithoutQuorum { notice: outcome.message });
                 Ok(())

@@ -189,8 +189,13 @@ impl Planner {
         let reason =
             "The cluster cannot store a change at present, because too few nodes are here.";
         let configuration = |cib: &Element| client::live::with_empty_status(cib.clone());
-        match pcs::without_quorum::decisions(&configuration(before), &configuration(&after)) {
-            Some(_) if !self.force => {
+        let is_repair = stonithd::core::repair::is_repair(before, &after);
+        let is_allowed =
+            self.force || (is_repair && session.cluster()?.info()?.membership.quorum.quorate);
+        let decisions =
+            pcs::without_quorum::decisions(&configuration(before), &configuration(&after));
+        match is_repair || decisions.is_some() {
+            true if !is_allowed => {
                 let text =
                     format!("{reason} You can still apply this one to the nodes that are here.");
                 Err(ActionError {
@@ -200,13 +205,13 @@ impl Planner {
                 }
                 .into())
             }
-            Some(_) => {
+            true => {
                 session.warn(Progress::Action(format!(
                     "Warning: {reason} This one holds only on the nodes that are here."
                 )));
                 Ok(())
             }
-            None => {
+            false => {
                 session.warn(Progress::Action(format!(
                     "Warning: {reason} Applying this one will probably fail."
                 )));

@@ -74,7 +74,7 @@ fn request(change: &Change) -> Result<Request, Outcome> {
         "replace" => Request::Replace { target, xml: parse()? },
         "delete" => Request::Delete { target, xml: optional()? },
         "delete-all" => Request::DeleteAll { target, xml: optional()? },
-        "patch" => Request::Patch(parse()?),
+        "patch" | stonithd::core::repair::ACTION => Request::Patch(parse()?),
         "upgrade" => Request::Upgrade,
         "erase" => Request::Erase,
         "bump" => Request::Bump,

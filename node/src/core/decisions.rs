@@ -1,5 +1,5 @@
 //! Standby and maintenance settings that an operator makes while the configuration is read-only for
-//! lack of quorum.
+//! lack of quorum, and [repairs of fence devices](super::device_repair).
 //!
 //! Such a setting is called a *decision*. The reachable nodes store it outside the CIB and overlay
 //! it on the configuration. A decision applies to one configuration version. The next DC writes it
@@ -13,6 +13,7 @@ use cib::versions::Version;
 use serde::{Deserialize, Serialize};
 
 use super::controller_updates;
+use super::device_repair::Repair;
 
 /// The node attributes that can be set without quorum.
 pub(super) const NODE_ATTRIBUTES: [&str; 2] = ["standby", "maintenance"];
@@ -38,10 +39,16 @@ pub struct Decision {
     /// The timestamp in milliseconds. If an attribute or property was set several times, the latest
     /// setting wins.
     pub(super) at: i64,
+    /// The change, if the subject is [`Repair::subject`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) repair: Option<Repair>,
 }
 
 impl std::fmt::Display for Decision {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        if self.repair.is_some() {
+            return f.write_str("a change of the fence devices");
+        }
         let Self { subject: Subject { node, name }, value, .. } = self;
         write!(f, "{name}={}", value.as_deref().unwrap_or("off"))?;
         node.as_ref().map_or(Ok(()), |node| write!(f, " of {node}"))
@@ -62,7 +69,9 @@ impl Decisions {
     /// Parses the output of [`Decisions::text`]. Returns an empty set if the text is corrupt.
     pub(super) fn read(text: &str) -> Self {
         let all: Vec<Decision> = serde_json::from_str(text).unwrap_or_default();
-        Self(all.into_iter().map(|one| (one.subject.clone(), one)).collect())
+        let mut decisions = Self::default();
+        decisions.merge(all);
+        decisions
     }
 
     /// Returns a timestamp later than that of every stored setting, even if the nodes' clocks
@@ -94,7 +103,9 @@ impl Decisions {
         let mut changed = false;
         for new in decisions {
             let known = self.0.get(&new.subject);
-            if known.is_none_or(|known| known.at < new.at) {
+            // An earlier version passes a repair on without its content.
+            let is_whole = new.repair.is_some() || new.subject != Repair::subject();
+            if is_whole && known.is_none_or(|known| known.at < new.at) {
                 self.0.insert(new.subject.clone(), new);
                 changed = true;
             }
@@ -112,7 +123,10 @@ impl Decisions {
     pub(super) fn overlay(&self, document: &mut Element) {
         let base = base_of(document);
         for decision in self.0.values().filter(|decision| decision.base == base) {
-            write(document, &decision.subject, decision.value.as_deref());
+            match decision.repair.as_ref().and_then(|repair| repair.applied_to(document)) {
+                Some(repaired) => *document = repaired,
+                None => write(document, &decision.subject, decision.value.as_deref()),
+            }
         }
     }
 
@@ -137,7 +151,11 @@ impl Decisions {
         let mut ended = Vec::new();
         self.0.retain(|subject, decision| {
             let is_current = decision.base == base;
-            if !is_current && value_of(document, subject) != decision.value.as_deref() {
+            let is_written = || match &decision.repair {
+                Some(repair) => repair.is_in(document),
+                None => value_of(document, subject) == decision.value.as_deref(),
+            };
+            if !is_current && !is_written() {
                 ended.push(decision.clone());
             }
             is_current
@@ -211,7 +229,7 @@ mod tests {
         let subject = Subject { node: None, name: "maintenance-mode".to_owned() };
         let decision = |value: &str, at| {
             let (subject, value) = (subject.clone(), Some(value.to_owned()));
-            Decision { subject, value, base: (0, 7), at }
+            Decision { subject, value, base: (0, 7), at, repair: None }
         };
         let mut decisions = Decisions::default();
         assert!(decisions.merge(vec![decision("true", 9_000)]));

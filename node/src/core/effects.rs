@@ -249,7 +249,6 @@ impl NodeCore {
             self.view = self.with_effective_names(view);
             self.admit_members(now);
         }
-        self.notify_fencer(now, stonithd::core::Event::Config(config));
         self.expire_decisions(now, out);
         self.update_controller_config(now);
     }

@@ -30,6 +30,7 @@ mod changes;
 mod controller_updates;
 mod dc_confirmation;
 pub mod decisions;
+mod device_repair;
 mod effects;
 mod events;
 #[cfg(test)]

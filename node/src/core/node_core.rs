@@ -321,7 +321,6 @@ impl NodeCore {
                 self.record_doubts(now);
                 self.check_leader(now, out);
                 self.check_liveness(now, out);
-                self.write_decisions(now, out);
                 self.raise_feature_level(now);
                 self.watch_for_standstill(now);
                 if !self.is_leaving() {
@@ -365,6 +364,8 @@ impl NodeCore {
             self.offer_leadership(now);
             self.update_tickets(now, out);
             self.update_duty(now, out);
+            // A new DC must write them first, because any other change would discard them.
+            self.write_decisions(now, out);
             self.update_lockspaces(now, out);
             self.watch_lockspaces(now, out);
             self.update_remote_links(now, out);

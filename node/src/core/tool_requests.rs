@@ -106,7 +106,10 @@ impl NodeCore {
                     self.send(dc, PeerMessage::Ask { id, what }, out);
                 }
                 Some(_) | None => {
-                    let outcome = self.no_dc_outcome();
+                    let outcome = match &what {
+                        Ask::Change(change) => self.change_without_dc(now, change, out),
+                        Ask::Act(_) => self.no_dc_outcome(),
+                    };
                     out.push(Output::Reply { id, outcome });
                 }
             },
@@ -213,7 +216,7 @@ impl NodeCore {
         out: &mut Vec<Output>,
     ) {
         if self.duty() != Duty::Dc {
-            let outcome = self.no_dc_outcome();
+            let outcome = self.change_without_dc(now, &change, out);
             return self.respond(requester, outcome, out);
         }
         if change.action == model::ticket::CHANGE_ACTION {

@@ -57,20 +57,33 @@ impl NodeCore {
         }
         let (base, at) =
             (base_of(self.store.committed()), self.unwritten.decisions.time_after(now.wall.0));
-        let decision = |(subject, value)| Decision { subject, value, base, at };
+        let decision = |(subject, value)| Decision { subject, value, base, at, repair: None };
         let decisions: Vec<Decision> = wanted.into_iter().map(decision).collect();
+        let outcome = self.share_decisions(now, decisions, out);
+        self.respond(requester, outcome, out);
+    }
+
+    /// Applies new decisions on all members, and returns the response for the operator.
+    pub(super) fn share_decisions(
+        &mut self,
+        now: Now,
+        decisions: Vec<Decision>,
+        out: &mut Vec<Output>,
+    ) -> Outcome {
         self.merge_decisions(now, decisions, out);
         for node in self.others() {
             self.send_decisions(node, out);
         }
         let here: Vec<String> =
             self.view.members.keys().map(|member| self.name_of(*member)).collect();
+        let (missing, awaited) =
+            if self.view.quorate { ("DC", "a DC") } else { ("quorum", "quorum") };
         let message = format!(
-            "There is no quorum: the change applies to these nodes only ({}). It is written when there is quorum, \
+            "There is no {missing}: the change applies to these nodes only ({}). It is written when there is {awaited}, \
              unless the configuration was changed elsewhere",
             here.join(", ")
         );
-        self.respond(requester, Outcome { message, ..Outcome::done() }, out);
+        Outcome { message, ..Outcome::done() }
     }
 
     /// Sends another node the standby and maintenance changes that were made without quorum and are
@@ -138,10 +151,11 @@ impl NodeCore {
         }
     }
 
-    /// Sends the configuration to the controller, with the changes made without quorum applied.
+    /// Sends the configuration to the fencer and the controller, with the decisions applied.
     pub(super) fn update_controller_config(&mut self, now: Now) {
         self.unwritten.overlay(self.store.committed());
         let config = self.configuration();
+        self.notify_fencer(now, stonithd::core::Event::Config(Arc::clone(&config)));
         self.notify_controller(now, crmd::core::Event::Config(config));
     }
 

@@ -38,6 +38,7 @@ mod limit;
 mod offers;
 mod outbox;
 mod recent_returns;
+pub mod repair;
 mod request;
 mod self_fencing;
 #[cfg(test)]

@@ -83,7 +83,8 @@ impl NodeCore {
                 "{decision} was decided without quorum: it holds on the nodes that were here, and is \
                  written when there is a quorum, unless the configuration was changed elsewhere"
             );
-            let subject = decision.subject.node.clone().map_or(Subject::Cluster, Subject::Node);
+            let node = decision.subject.node.clone().filter(|_| decision.repair.is_none());
+            let subject = node.map_or(Subject::Cluster, Subject::Node);
             Problem::new(ProblemKind::ChangeWithoutQuorum, Severity::Notice, subject, message)
         };
         self.unwritten.decisions.all().map(problem).collect()
