@@ -82,6 +82,7 @@ impl Session {
                 return Err(Error::Invalid { violations });
             }
             self.warn_of_arbitrators(before, after);
+            self.warn_of_ambiguous_devices(before, after);
             for option in IgnoredOption::set_between(before, after) {
                 self.warn(Progress::Configuration(ConfigWarning::Ignored(option)));
             }

@@ -74,6 +74,7 @@ impl Session {
             Some(info) => FenceFacts {
                 fencer: info.fencer.clone(),
                 history: info.fencings.clone(),
+                ambiguous: super::ambiguous::find(&self.host().agents, &cib),
                 ..FenceFacts::default()
             },
             None => FenceFacts::default(),

@@ -29,6 +29,7 @@ pub(crate) struct FenceFacts {
     pub(crate) missing_agents: BTreeSet<(String, String)>,
     pub(crate) fencer: Option<FencerInfo>,
     pub(crate) history: Vec<Fencing>,
+    pub(crate) ambiguous: Vec<super::AmbiguousDevice>,
 }
 
 impl FenceFacts {
@@ -46,6 +47,7 @@ impl FenceFacts {
             local_node: info.local_node.clone(),
             fencer: info.fencer.clone(),
             history: info.fencings.clone(),
+            ambiguous: super::ambiguous::find(&host.agents, cib),
             ..Self::default()
         };
         let forecaster = Forecaster::new(cib, clock::scheduler().0);
@@ -94,6 +96,7 @@ impl FenceFacts {
             })
         });
         let kept: BTreeSet<&String> = kept.map(|device| &device.id).collect();
+        self.ambiguous.retain(|one| kept.contains(&one.device));
         self.checks.retain(|(device, _), _| kept.contains(device));
         self.probes.retain(|(device, _), _| kept.contains(device));
         if let Some(fencer) = &mut self.fencer {

@@ -99,7 +99,8 @@ impl<'a> Forecasts<'a> {
             Method::Devices(ids) => {
                 let devices = self.devices().iter().filter(|device| ids.contains(&device.id));
                 let doubts = devices.filter_map(|device| self.doubt(device, target, &others));
-                let doubts = doubts.chain(self.last_failure(target));
+                let doubts =
+                    doubts.chain(self.last_failure(target)).chain(self.wrong_machine(target));
                 let (severity, doubt, remedy) = doubts.max_by_key(|(severity, ..)| *severity)?;
                 let message = format!("the fencing of {target} may fail: {doubt}");
                 let kind = ProblemKind::FencingUnverified;
@@ -249,6 +250,15 @@ impl<'a> Forecasts<'a> {
                 (Severity::Notice, text, Remedy::run("Test the device", query))
             }
         })
+    }
+
+    /// Returns a warning if a device for `target` may switch another machine.
+    fn wrong_machine(&self, target: &str) -> Option<(Severity, String, Remedy)> {
+        let found =
+            self.facts.ambiguous.iter().find(|one| one.nodes.iter().any(|node| node == target))?;
+        let advice =
+            format!("Name its node: pcs stonith update {} pcmk_host_list=NODE", found.device);
+        Some((Severity::Warning, found.to_string(), Remedy::manual(advice)))
     }
 
     /// Returns a warning if the last attempt to fence `target` failed. Manual confirmations are

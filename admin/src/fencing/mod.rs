@@ -4,6 +4,7 @@
 //! and `pcs resource explain` all use it, so none of them promises a recovery that would wait for
 //! an impossible fencing.
 
+mod ambiguous;
 mod coverage;
 mod facts;
 mod forecast;
@@ -16,6 +17,7 @@ use status::facts::seen;
 use status::fencings::{self, Fencing, Outcome};
 use status::problem::Problem;
 
+pub use ambiguous::{AmbiguousDevice, is_board_agent};
 pub(crate) use coverage::unfenceable_remote_nodes;
 pub use coverage::{FenceMethod, LossForecast, NodeCoverage};
 pub(crate) use facts::FenceFacts;

@@ -23,6 +23,7 @@ pub enum ConfigWarning {
         node: String,
     },
     AddressConflict(AddressConflict),
+    AmbiguousDevice(crate::fencing::AmbiguousDevice),
     Ignored(cib::ignored::IgnoredOption),
     /// A constraint, a standby or a maintenance mode names an arbitrator.
     Arbitrator {
@@ -68,6 +69,7 @@ impl fmt::Display for ConfigWarning {
                  moves: choose an address that no host has"
             ),
             Self::AddressConflict(conflict) => conflict.fmt(f),
+            Self::AmbiguousDevice(device) => write!(f, "{device}; name its node in pcmk_host_list"),
             Self::Ignored(option) => option.fmt(f),
             Self::Arbitrator { node, setting } => write!(
                 f,

@@ -54,6 +54,12 @@ fn view(context: &mut Context) -> Result<FormView> {
             let mut targets: Vec<Field> = targets.map(field).collect();
             if let Some(list) = targets.first_mut() {
                 list.kind = FieldKind::Suggestions(pcs::node::all_names(&cib));
+                if admin::fencing::is_board_agent(&metadata) {
+                    *list = list
+                        .clone()
+                        .help("The one node that this management board belongs to.")
+                        .required();
+                }
             }
             FormView::new(Section::Fencing, "Add a fence device", "/agents?fencing=true", first)
                 .group(Group::open("Nodes that it fences", targets))
