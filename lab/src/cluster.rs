@@ -42,6 +42,8 @@ pub struct Cluster {
     pub lab: Lab,
     plan: ClusterPlan,
     tools: PathBuf,
+    /// The same for every second host, if those run another program.
+    other_tools: Option<PathBuf>,
     daemons: Mutex<Vec<Child>>,
 }
 
@@ -73,23 +75,47 @@ impl CommandOutput {
     }
 }
 
+fn install_links(program: &Path, tools: &Path) -> Result<(), LabError> {
+    let made = Command::new(program).arg("install-links").arg(tools).output();
+    let made = made.map_err(|source| LabError::Io {
+        what: format!("run {} install-links", program.display()),
+        source,
+    })?;
+    if !made.status.success() {
+        return Err(LabError::Command {
+            command: format!("{} install-links {}", program.display(), tools.display()),
+            reason: String::from_utf8_lossy(&made.stderr).trim().to_owned(),
+        });
+    }
+    Ok(())
+}
+
 impl Cluster {
     /// Boots the hosts and starts pcsd on each. Does not create a cluster yet.
     pub fn boot(plan: ClusterPlan, program: &Path, directory: &Path) -> Result<Self, LabError> {
+        Self::boot_mixed(plan, program, None, directory)
+    }
+
+    /// Like [`Self::boot`], but every second host runs the program `other`, if there is one.
+    pub fn boot_mixed(
+        plan: ClusterPlan,
+        program: &Path,
+        other: Option<&Path>,
+        directory: &Path,
+    ) -> Result<Self, LabError> {
         let tools = directory.join("bin");
-        let made = Command::new(program).arg("install-links").arg(&tools).output();
-        let made = made.map_err(|source| LabError::Io {
-            what: format!("run {} install-links", program.display()),
-            source,
-        })?;
-        if !made.status.success() {
-            return Err(LabError::Command {
-                command: format!("{} install-links {}", program.display(), tools.display()),
-                reason: String::from_utf8_lossy(&made.stderr).trim().to_owned(),
-            });
+        install_links(program, &tools)?;
+        let mut other_tools = None;
+        if let Some(other) = other {
+            // The hosts see the lab's directory, but not every other one.
+            let (copy, links) = (directory.join("systole"), directory.join("other-bin"));
+            fs::copy(other, &copy)
+                .map_err(crate::error::io_error(format!("copy {}", other.display())))?;
+            install_links(&copy, &links)?;
+            other_tools = Some(links);
         }
         let lab = Lab::new(&HostPlan::numbered(plan.nodes, plan.links), program, directory)?;
-        let mut cluster = Self { lab, plan, tools, daemons: Mutex::default() };
+        let mut cluster = Self { lab, plan, tools, other_tools, daemons: Mutex::default() };
         for number in 0..cluster.lab.hosts().len() {
             cluster.start_daemon(number)?;
             cluster.set_password(&cluster.lab.hosts()[number])?;
@@ -114,7 +140,7 @@ impl Cluster {
             expect(&CommandOutput::of(&output, Duration::ZERO), "hide the installed agents")?;
         }
         let mut words: Vec<&OsStr> = vec![OsStr::new("env")];
-        let path = self.path();
+        let path = self.path(host);
         words.push(OsStr::new(&path));
         words.push(OsStr::new("pcsd"));
         let child = host.start(&words, "pcsd.out")?;
@@ -128,9 +154,12 @@ impl Cluster {
         )
     }
 
-    fn path(&self) -> String {
+    fn path(&self, host: &Host) -> String {
+        let is_second =
+            self.lab.hosts().iter().skip(1).step_by(2).any(|one| one.name() == host.name());
+        let tools = self.other_tools.as_ref().filter(|_| is_second).unwrap_or(&self.tools);
         let inherited = std::env::var("PATH").unwrap_or_default();
-        format!("PATH={}:{inherited}", self.tools.display())
+        format!("PATH={}:{inherited}", tools.display())
     }
 
     /// Runs a shell command line on a host.
@@ -143,7 +172,7 @@ impl Cluster {
     }
 
     fn run_on(&self, host: &Host, line: &str) -> Result<CommandOutput, LabError> {
-        let path = self.path();
+        let path = self.path(host);
         let began = Instant::now();
         let output = host.run(&["env", &path, "sh", "-c", line])?;
         Ok(CommandOutput::of(&output, began.elapsed()))
@@ -154,7 +183,7 @@ impl Cluster {
     /// # Errors
     /// Returns an error if the host is down.
     pub fn command(&self, number: usize, line: &str) -> Result<Command, LabError> {
-        let path = self.path();
+        let path = self.path(&self.lab.hosts()[number]);
         self.lab.hosts()[number].command(&["env", &path, "sh", "-c", line])
     }
 

@@ -83,6 +83,9 @@ pub struct Options {
     /// Run this build of systole on the hosts [default: the one of this checkout]
     #[arg(long, value_name = "PATH", value_parser = |path: &str| std::fs::canonicalize(path))]
     program: Option<PathBuf>,
+    /// Run this build on every second host, for example the last release
+    #[arg(long, value_name = "PATH", value_parser = |path: &str| std::fs::canonicalize(path))]
+    mixed_with: Option<PathBuf>,
 }
 
 /// Runs the chaos test, on a new set of simulated hosts for each cluster.
@@ -140,7 +143,7 @@ fn parse_fault(name: &str) -> Result<Fault, String> {
 }
 
 fn run(options: &Options, layout: Layout, program: &Path) -> Result<bool, LabError> {
-    let bed = Testbed::build(layout, program)?;
+    let bed = Testbed::build(layout, program, options.mixed_with.as_deref())?;
     let mut runner = Runner::new(bed, START_TIMEOUT).map_err(|abort| match abort {
         Abort::Violation(violation) => LabError::Journal(format!("before round 1: {violation}")),
         Abort::Lab(error) => error,
@@ -200,10 +203,13 @@ impl Options {
         let fault = FAULTS.iter().find(|(fault, ..)| Some(*fault) == self.fault);
         let fault = fault.map(|(_, name, _)| format!(" --fault {name}")).unwrap_or_default();
         let program = self.program.as_ref().map(|path| format!(" --program {}", path.display()));
+        let other =
+            self.mixed_with.as_ref().map(|path| format!(" --mixed-with {}", path.display()));
         format!(
-            "cargo run --release --bin chaos -- --cluster {kind} --nodes {nodes} --seed {} --from {round} --rounds 1{fault}{}",
+            "cargo run --release --bin chaos -- --cluster {kind} --nodes {nodes} --seed {} --from {round} --rounds 1{fault}{}{}",
             self.seed,
-            program.unwrap_or_default()
+            program.unwrap_or_default(),
+            other.unwrap_or_default()
         )
     }
 }

@@ -43,8 +43,12 @@ pub(super) struct Testbed {
 }
 
 impl Testbed {
-    /// Boots the hosts with `program` and configures the cluster.
-    pub(super) fn build(full: Layout, program: &Path) -> Result<Self, LabError> {
+    /// Boots the hosts with `program`, or every second one with `other`, and configures the cluster.
+    pub(super) fn build(
+        full: Layout,
+        program: &Path,
+        other: Option<&Path>,
+    ) -> Result<Self, LabError> {
         let layout = full.in_round(0);
         let directory = enter::directory();
         let journal = Journal::install(&directory)?;
@@ -61,7 +65,7 @@ impl Testbed {
         }
         let nodes = u8::try_from(full.machines().count()).unwrap_or(u8::MAX);
         let plan = ClusterPlan { nodes, links: 1, token_ms: Some(TOKEN_MS), own_agents: false };
-        let mut cluster = Cluster::boot(plan, program, &directory)?;
+        let mut cluster = Cluster::boot_mixed(plan, program, other, &directory)?;
         let options =
             if layout.kind == Kind::TieBreaker { "quorum auto_tie_breaker=1" } else { "" };
         cluster.set_up_with("chaos", layout.workers(), options)?;
