@@ -1,5 +1,5 @@
 //! Compares the files that must be equal on all hosts. A running node keeps using the contents that
-//! it read at startup, so a difference on disk causes trouble only when the node restarts.
+//! it read at startup, so a difference on disk may cause trouble only when the node restarts.
 
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 
@@ -11,8 +11,8 @@ pub(super) fn check(facts: &Facts) -> Vec<Problem> {
 
 /// The result of comparing the hosts' copies of a file with the most common copy.
 struct Comparison<'a, T> {
-    /// A host with the most common copy of the file, and that copy. On a tie, the local host's copy
-    /// is preferred.
+    /// A host with the most common copy of the file's newest version, and that copy. On a tie, the
+    /// local host's copy is preferred.
     reference: (&'a str, T),
     different: Vec<(&'a str, T)>,
 }
@@ -20,12 +20,13 @@ struct Comparison<'a, T> {
 fn compare<'a, T: Clone + PartialEq>(
     facts: &'a Facts,
     content: impl Fn(&'a HostReport) -> Option<T>,
+    version: impl Fn(&T) -> u64,
 ) -> Option<Comparison<'a, T>> {
     let copies = facts.reports().filter_map(|(name, host)| Some((name, content(host)?)));
     let mut copies: Vec<(&str, T)> = copies.collect();
     let rank = |(name, own): &&(&str, T)| {
         let count = copies.iter().filter(|(_, other)| other == own).count();
-        (count, *name == facts.info.local_node)
+        (version(own), count, *name == facts.info.local_node)
     };
     let reference = copies.iter().rev().max_by_key(rank)?.clone();
     copies.retain(|(_, own)| *own != reference.1);
@@ -39,7 +40,7 @@ fn warning(kind: ProblemKind, node: &str, message: String, remedy: Remedy) -> Pr
 
 fn keys(facts: &Facts) -> Vec<Problem> {
     let readable =
-        compare(facts, |host| host.facts.key_digest.as_deref().filter(|d| !d.is_empty()));
+        compare(facts, |host| host.facts.key_digest.as_deref().filter(|d| !d.is_empty()), |_| 0);
     let Some(Comparison { reference: (good, _), different }) = readable else { return Vec::new() };
     let missing = facts.reports().filter(|(_, host)| host.facts.key_digest.as_deref() == Some(""));
     let missing = missing.map(|(name, _)| (name, "is missing".to_owned()));
@@ -59,9 +60,20 @@ fn keys(facts: &Facts) -> Vec<Problem> {
 }
 
 fn corosync_confs(facts: &Facts) -> Vec<Problem> {
-    let comparison = compare(facts, |host| host.corosync_conf.as_deref().map(settings));
+    let comparison = compare(
+        facts,
+        |host| host.corosync_conf.as_deref().map(settings),
+        |lines| config_version(lines),
+    );
     let Some(Comparison { reference: (good, expected), different }) = comparison else {
         return Vec::new();
+    };
+    let is_in_effect =
+        facts.current.iter().any(|problem| problem.kind == ProblemKind::CorosyncConfMismatch);
+    let effect = if is_in_effect {
+        "and the nodes already run with different settings"
+    } else {
+        "which takes effect by its next start"
     };
     let problem = |(name, own): (&str, Vec<String>)| {
         let only = |one: &[String], other: &[String]| {
@@ -70,7 +82,7 @@ fn corosync_confs(facts: &Facts) -> Vec<Problem> {
         };
         let (theirs, ours) = (only(&own, &expected), only(&expected, &own));
         let message = format!(
-            "corosync.conf on the disk of {name} differs, which takes effect at its next start: \
+            "corosync.conf on the disk of {name} differs, {effect}: \
              {name} has {theirs} where {good} has {ours}"
         );
         let advice = format!("If the file of {good} is right, send it to all nodes");
@@ -78,6 +90,11 @@ fn corosync_confs(facts: &Facts) -> Vec<Problem> {
         warning(ProblemKind::CorosyncConfDiffers, name, message, remedy)
     };
     different.into_iter().map(problem).collect()
+}
+
+fn config_version(settings: &[String]) -> u64 {
+    let value = settings.iter().find_map(|line| line.strip_prefix("totem.config_version: "));
+    value.and_then(|value| value.parse().ok()).unwrap_or(0)
 }
 
 /// Returns the settings of a corosync.conf as sorted lines such as `totem.token: 3000`, so that

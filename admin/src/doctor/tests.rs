@@ -192,6 +192,8 @@ fn corosync_conf_is_compared_by_its_settings_and_hides_a_key() {
         token.contains("ser2 has 'totem.token: 1' where ser1 has 'totem.token: 3000'"),
         "{token}"
     );
+    let newer = with("totem {\nkey: secret\ntoken: 3000\nconfig_version: 2\n}").concat();
+    assert!(newer.contains("on the disk of ser1 differs"), "{newer}");
     let key = with("totem {\nkey: other\ntoken: 3000\n}").concat();
     assert!(
         key.contains("totem.key") && !key.contains("secret") && !key.contains("other"),
