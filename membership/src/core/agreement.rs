@@ -1,9 +1,9 @@
 //! Chooses the members of the next membership view: the best set of nodes that are all connected to
 //! each other.
 //!
-//! The ranking of sets depends only on the sets and on their members' heartbeats, not on the node
-//! that computes it. So all members of the best set choose that set, the remaining nodes choose the
-//! next best, and all nodes eventually agree.
+//! All nodes rank sets by the same rule. So all members of the best set choose that set, and the
+//! remaining nodes choose the next best. The scores can differ while only some members have
+//! installed a view; `group::deadline` resolves that.
 
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
@@ -60,7 +60,28 @@ impl Candidates {
         search.best
     }
 
-    fn score_set(&self, mut members: Vec<NodeId>) -> Choice {
+    /// Returns the best of `own` and the fully connected `proposals`, by their announced scores.
+    ///
+    /// The result has the local score, so that two nodes cannot keep an outdated score alive.
+    pub(super) fn best_announced<'a>(
+        &self,
+        own: Choice,
+        proposals: impl Iterator<Item = &'a Proposal>,
+    ) -> Choice {
+        let mut best = own;
+        for proposal in proposals {
+            let members = &proposal.members;
+            let reaches_all = |one: &NodeId| {
+                members.iter().all(|two| one == two || self.pairs.contains(&(*one, *two)))
+            };
+            if best.is_beaten_by(proposal) && members.iter().all(reaches_all) {
+                (best.members, best.score) = (members.clone(), proposal.score);
+            }
+        }
+        self.score_set(best.members)
+    }
+
+    pub(super) fn score_set(&self, mut members: Vec<NodeId>) -> Choice {
         members.sort_unstable();
         let mut views: BTreeMap<(u64, u64), usize> = BTreeMap::new();
         for view in members.iter().filter_map(|node| self.views.get(node)) {
@@ -150,18 +171,17 @@ impl Search<'_> {
 /// Returns an FNV-1a hash of the members, including the IDs of each member's host boot and daemon
 /// run. The hash is the same on all nodes.
 pub(super) fn digest(members: impl Iterator<Item = (NodeId, BootId, Incarnation)>) -> u64 {
-    let mut hash = 0xcbf2_9ce4_8422_2325_u64;
-    let mut mix = |bytes: &[u8]| {
-        for byte in bytes {
-            hash = (hash ^ u64::from(*byte)).wrapping_mul(0x0000_0100_0000_01b3);
-        }
-    };
-    for (node, boot, incarnation) in members {
-        mix(&node.0.to_be_bytes());
-        mix(&boot.0.to_be_bytes());
-        mix(&incarnation.0.to_be_bytes());
-    }
-    hash
+    fnv(members.flat_map(|(node, boot, incarnation)| {
+        let node = node.0.to_be_bytes().into_iter();
+        node.chain(boot.0.to_be_bytes()).chain(incarnation.0.to_be_bytes())
+    }))
+}
+
+/// Returns the FNV-1a hash of `bytes`, which is the same in every build.
+pub(super) fn fnv(bytes: impl Iterator<Item = u8>) -> u64 {
+    bytes.fold(0xcbf2_9ce4_8422_2325, |hash, byte| {
+        (hash ^ u64::from(byte)).wrapping_mul(0x0000_0100_0000_01b3)
+    })
 }
 
 #[cfg(test)]

@@ -34,11 +34,6 @@ impl Ballot {
         self.reports.entry(node).and_modify(|report| report.verdict = verdict);
     }
 
-    /// Returns what the device has told `node`.
-    pub(super) fn vote_of(&self, node: NodeId) -> Option<DeviceVote> {
-        self.reports.get(&node)?.vote
-    }
-
     /// Returns the device's vote for the whole view, or `None` while an answer is outstanding.
     ///
     /// The device decides for partitions, so one member that has its vote is enough.

@@ -1,6 +1,8 @@
 //! The heartbeat message and its wire format. A heartbeat carries the sender's state and the peers
 //! that it receives from.
 
+use std::hash::Hasher;
+
 use corosync_conf::NODES_MAX;
 use model::quorum_device::DeviceVote;
 use model::{BootId, Incarnation, NodeId, NodeName};
@@ -51,6 +53,8 @@ pub struct Heartbeat {
     pub conf_version: u64,
     /// A digest of the corosync.conf settings that must match on all nodes.
     pub conf_digest: u64,
+    /// A digest of the quorum settings, including the device. Older versions send none.
+    pub quorum_digest: Option<u64>,
     /// The sender's votes.
     pub votes: u32,
     /// The total number of votes that the sender expects in the cluster.
@@ -160,6 +164,7 @@ const HAS_NAME: u8 = 1;
 const TO_UNLISTED: u8 = 2;
 const HAS_INTERVAL: u8 = 4;
 const HAS_LOG: u8 = 8;
+const HAS_QUORUM_DIGEST: u8 = 64;
 
 /// The device's vote is an index into this list, in two bits of the second flags byte.
 const DEVICE_VOTES: [Option<DeviceVote>; 4] =
@@ -197,6 +202,13 @@ impl Heartbeat {
     /// `node` are not overdue.
     pub fn hears_on_time(&self, node: NodeId) -> bool {
         self.contacts.iter().any(|c| c.node == node && c.mutual && !c.overdue)
+    }
+
+    /// Hashes everything but the sequence number.
+    pub fn fingerprint(&self, hasher: &mut impl Hasher) {
+        let mut bytes = Vec::with_capacity(HEARTBEAT_BYTES_MAX);
+        Self { sequence: 0, ..self.clone() }.encode(&mut bytes);
+        hasher.write(&bytes);
     }
 
     /// Appends the heartbeat's bytes to `out`.
@@ -258,8 +270,13 @@ impl Heartbeat {
         let interval = if has_interval { HAS_INTERVAL } else { 0 };
         let log = if self.log.is_some() { HAS_LOG } else { 0 };
         let device = index_of(&DEVICE_VOTES, &self.device) << DEVICE_SHIFT;
-        let flags =
-            named | interval | log | device | if self.to_unlisted { TO_UNLISTED } else { 0 };
+        let quorum = if self.quorum_digest.is_some() { HAS_QUORUM_DIGEST } else { 0 };
+        let flags = named
+            | interval
+            | log
+            | quorum
+            | device
+            | if self.to_unlisted { TO_UNLISTED } else { 0 };
         if flags != 0 {
             out.push(flags);
         }
@@ -274,6 +291,9 @@ impl Heartbeat {
             put_var(out, position.0);
             put_var(out, position.1);
             out.push(index_of(&SHARES, share));
+        }
+        if let Some(digest) = self.quorum_digest {
+            out.extend_from_slice(&digest.to_be_bytes());
         }
     }
 
@@ -296,6 +316,7 @@ impl Heartbeat {
             token_ms: from.var32()?,
             conf_version: from.var()?,
             conf_digest: from.fixed()?,
+            quorum_digest: None,
             votes: from.var32()?,
             expected_votes: from.var32()?,
             tie: if flags & HAS_TIE == 0 { None } else { Some((from.var()?, from.node()?)) },
@@ -348,6 +369,9 @@ impl Heartbeat {
             let position = (from.var()?, from.var()?);
             let share = SHARES.get(usize::from(from.byte()?));
             heartbeat.log = share.map(|share| LogVerdict { position, share: *share });
+        }
+        if more & HAS_QUORUM_DIGEST != 0 {
+            heartbeat.quorum_digest = Some(from.fixed()?);
         }
         Ok(heartbeat)
     }
@@ -453,6 +477,7 @@ mod tests {
             leaving: true,
             conf_version: 7,
             conf_digest: 9,
+            quorum_digest: None,
             votes: 1,
             expected_votes: nodes,
             quorate: false,
@@ -487,7 +512,7 @@ mod tests {
     fn each_vote_of_a_device_and_each_share_of_the_log_survives_the_wire() {
         for (device, share) in DEVICE_VOTES.into_iter().flat_map(|vote| SHARES.map(|s| (vote, s))) {
             let log = Some(LogVerdict { position: (3, 1 << 40), share });
-            let beat = Heartbeat { device, log, ..heartbeat(32) };
+            let beat = Heartbeat { device, log, quorum_digest: Some(11), ..heartbeat(32) };
             assert_eq!(Heartbeat::decode(&bytes(&beat)), Ok(beat.clone()));
             assert!(bytes(&beat).len() <= HEARTBEAT_BYTES_MAX);
         }
@@ -517,7 +542,8 @@ mod tests {
     fn the_largest_cluster_fits_one_packet() {
         let size = |nodes| {
             let name = Some("n".repeat(NAME_BYTES_MAX).into());
-            bytes(&Heartbeat { name, interval_ms: 15, ..heartbeat(nodes) }).len()
+            bytes(&Heartbeat { name, interval_ms: 15, quorum_digest: Some(11), ..heartbeat(nodes) })
+                .len()
         };
         assert!(size(16) <= 760, "{}", size(16));
         assert!(size(32) <= HEARTBEAT_BYTES_MAX, "{}", size(32));

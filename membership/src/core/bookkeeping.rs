@@ -48,10 +48,15 @@ impl SendBudget {
         Self { left: BUDGET_MAX, filled_at: now }
     }
 
+    /// Returns the number of heartbeats that may be sent now.
+    pub(super) fn available(&self, now: Monotonic) -> u64 {
+        (self.left + now.since(self.filled_at) / BUDGET_REFILL_MS).min(BUDGET_MAX)
+    }
+
     /// Consumes one unit of the budget. Returns `false` if the budget is exhausted.
     pub(super) fn take(&mut self, now: Monotonic) -> bool {
         let refills = now.since(self.filled_at) / BUDGET_REFILL_MS;
-        self.left = (self.left + refills).min(BUDGET_MAX);
+        self.left = self.available(now);
         self.filled_at = self.filled_at + refills * BUDGET_REFILL_MS;
         let some = self.left > 0;
         self.left = self.left.saturating_sub(1);
@@ -81,6 +86,7 @@ impl RecentWarning {
             Warning::SelfNotInNodelist => return true,
             Warning::Unreadable { .. }
             | Warning::ConfDiffers { .. }
+            | Warning::QuorumOutdated { .. }
             | Warning::NotInNodelist { .. }
             | Warning::SameNodeId { .. } => PACKET_WARNING_MS,
             Warning::OwnPause { .. }

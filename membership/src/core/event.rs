@@ -41,6 +41,8 @@ pub struct GroupConf {
     pub version: u64,
     /// A digest of the settings that must match on all nodes.
     pub digest: u64,
+    /// A digest of the settings that decide which partition has quorum.
+    pub quorum_digest: u64,
 }
 
 /// One node of the nodelist.
@@ -81,6 +83,7 @@ impl GroupConf {
             token_ms: conf.token_ms(token_default_ms),
             version: conf.totem.config_version,
             digest: conf.digest(),
+            quorum_digest: super::quorum_settings::digest(&conf.quorum),
         }
     }
 
@@ -199,6 +202,9 @@ pub enum Effect {
         /// The duration in milliseconds.
         ms: u64,
     },
+    /// The next view lacks a node that is still heard and may return. For at least `ms`
+    /// milliseconds from now, this node must not fence. Emitted before that view.
+    HoldFencing { ms: u64 },
     /// Report a warning to the administrator.
     Warning(Warning),
     /// This node has finished leaving the cluster, so the heartbeat thread may exit.
@@ -257,6 +263,11 @@ pub enum Warning {
         theirs: u64,
         /// The local `config_version`.
         ours: u64,
+    },
+    /// A peer's newer corosync.conf has other quorum settings, so the local ones break no tie.
+    QuorumOutdated {
+        /// The peer's name.
+        by: String,
     },
     /// A node that is not in corosync.conf sends heartbeats with this cluster's key.
     NotInNodelist { node: NodeId },

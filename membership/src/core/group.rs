@@ -17,12 +17,13 @@
 
 use model::group::LinkId;
 use model::group::Quorum;
-use model::quorum_device::DeviceQuestion;
+use model::quorum_device::{DeviceQuestion, DeviceVote};
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::{Member, Monotonic, NodeId, Safeguard, View};
 
+use self::outdated::NewerSettings;
 use super::agreement::{self, Choice};
 use super::ballot::Ballot;
 use super::beat::{Heartbeat, Proposal, ViewStamp, heartbeat_interval_ms};
@@ -59,6 +60,9 @@ pub struct Group {
     /// The number of times that each node has joined the membership.
     pub(super) joins: BTreeMap<NodeId, u32>,
     proposal: Proposal,
+    /// The time since which a proposed member proposes something else.
+    disputed_since: Option<Monotonic>,
+    newer: NewerSettings,
     /// The highest view number that this node has installed or proposed.
     highest: u64,
     history: VoteHistory,
@@ -100,6 +104,8 @@ pub(super) struct InstalledView {
     /// The time at which the view was installed.
     at: Monotonic,
     ballot: Ballot,
+    /// The quorum device's answer to this node.
+    device_vote: Option<DeviceVote>,
     /// Set while the view is not emitted yet. It waits for the quorum device until this time.
     held_until: Option<Monotonic>,
 }
@@ -117,6 +123,8 @@ impl Group {
             warned: RecentWarnings::default(),
             joins: BTreeMap::new(),
             proposal: Proposal::default(),
+            disputed_since: None,
+            newer: NewerSettings::default(),
             highest: me.last_view,
             history: VoteHistory::new(expected),
             log: None,
@@ -175,6 +183,7 @@ impl Group {
             Event::Stuck(stuck) => self.stuck = stuck,
             Event::WaitForAllSatisfied => {
                 self.history.wait_for_all_satisfied = true;
+                self.newer = NewerSettings::default();
                 self.has_changes = true;
             }
             Event::Log(claim) => {
@@ -185,6 +194,7 @@ impl Group {
             Event::ExpectedVotes(votes) => {
                 self.history.set_expected(votes.saturating_sub(self.conf.rules.device_votes()));
                 self.history.is_set_by_operator = true;
+                self.newer = NewerSettings::default();
                 self.has_changes = true;
             }
             Event::ServesWithoutQuorum(serves) => self.serves_without_quorum = serves,
@@ -196,6 +206,7 @@ impl Group {
         self.has_changes |= self.wake_at.is_some_and(|at| now >= at);
         if self.has_changes {
             self.announce_smallest_quorum(out);
+            self.compare_quorum_settings();
             self.bar_lost_suspects(now);
             // Repeat the agreement step, because adopting one membership may make the next one
             // possible. This converges within a few rounds.
@@ -244,7 +255,9 @@ impl Group {
         });
         let alone = self.installed.is_none().then(|| self.search_ends());
         let held = self.installed.as_ref().and_then(|installed| installed.held_until);
-        peers.chain(alone).chain(held).chain(self.history.last_man_standing_at)
+        let settled = self.installed.as_ref().map(|installed| installed.at + timeout_ms);
+        let own = [alone, held, settled, self.follows_at(), self.withdraws_at()];
+        peers.chain(own.into_iter().flatten()).chain(self.history.last_man_standing_at)
     }
 
     /// Returns how long to wait before forming a membership without a peer that proposes a
@@ -291,7 +304,9 @@ impl Group {
             self.has_changes = true;
         }
         let (boot, incarnation) = (heartbeat.boot, heartbeat.incarnation);
-        let (theirs, digest) = (heartbeat.conf_version, heartbeat.conf_digest);
+        let theirs = heartbeat.conf_version;
+        let same_conf = heartbeat.conf_digest == self.conf.digest
+            && heartbeat.quorum_digest.is_none_or(|digest| digest == self.conf.quorum_digest);
         let random = &mut self.random;
         let token = self.conf.token_ms;
         let heard = peer.on_heartbeat(now, link, heartbeat, &self.me, token, || random.u64(..));
@@ -326,7 +341,6 @@ impl Group {
         }
         self.unreadable_peers.remove(&from);
         let name = self.conf.name_of(from);
-        let same_conf = digest == self.conf.digest;
         self.warned.remove_resolved(|known| {
             matches!(known, Warning::Unreadable { node, .. } if *node == name)
                 || matches!(known, Warning::ConfDiffers { node, .. } if same_conf && *node == name)
@@ -386,6 +400,7 @@ impl Group {
         for peer in self.peers.values_mut() {
             peer.extend_deadlines(late_ms);
         }
+        self.disputed_since = self.disputed_since.map(|since| now.min(since + late_ms));
         let token_ms = self.conf.token_ms;
         if late_ms >= token_ms / 2 {
             // Bypass deduplication so that every pause is logged.
@@ -537,6 +552,7 @@ impl Group {
         let was_agreed =
             is_awaited && installed.any(|view| (view.digest, view.number) == (digest, number));
         let Choice { members: ids, score: worth, .. } = choice;
+        self.track_agreement(now, all_want_it);
         self.highest = self.highest.max(number);
         self.proposal = Proposal { number, digest, members: ids.clone(), score: worth };
         let holds = self
@@ -546,7 +562,9 @@ impl Group {
         if holds || !(all_want_it || was_agreed) || self.is_waiting_for_peers(now, ids.len()) {
             return false;
         }
+        self.disputed_since = None;
         self.listen_if_given_up(now, &ids, out);
+        self.hold_fencing(now, &ids, out);
         self.install(now, ViewStamp { number, digest, members: ids }, members, out);
         true
     }
@@ -604,7 +622,8 @@ impl Group {
         out.push(Effect::AskDevice(question));
         let view = View { number: stamp.number, members, quorate: false };
         let (ballot, members) = (Ballot::new(&stamp.members), stamp.members.clone());
-        self.installed = Some(InstalledView { stamp, view, at: now, ballot, held_until });
+        self.installed =
+            Some(InstalledView { stamp, view, at: now, ballot, device_vote: None, held_until });
         self.update_quorum(now, &claims, out);
         if self.quorum.quorate && !had_quorum {
             // Reset the flap counts of the nodes that are still absent. This node has just regained
@@ -681,6 +700,7 @@ impl Group {
             leaving: self.leaving_since.is_some(),
             conf_version: self.conf.version,
             conf_digest: self.conf.digest,
+            quorum_digest: Some(self.conf.quorum_digest),
             votes: self.own_votes(),
             expected_votes: self.history.expected,
             quorate: self.quorum.quorate,
@@ -768,6 +788,9 @@ fn peers_of(conf: &GroupConf, me: NodeId) -> BTreeMap<NodeId, Peer> {
 
 mod blame;
 mod choice;
+mod deadline;
+mod fingerprint;
+mod outdated;
 #[cfg(test)]
 #[allow(clippy::wildcard_enum_match_arm, reason = "a story looks for one effect among many")]
 mod simulation;

@@ -20,7 +20,8 @@
 //! 4. **Agreement.** A set is installed once all its members propose it with the same number, which
 //!    is the highest that any of them proposed. A node that its peers have dropped first installs a
 //!    view without them. If a competing set excludes a node but is not installed, that node
-//!    continues after half a token timeout.
+//!    continues after half a token timeout. Other disagreements end at a deadline
+//!    (`group::deadline`).
 //! 5. **Restart.** A new incarnation in the same boot replaces the old one if it makes contact
 //!    within the token timeout. Meanwhile, its contacts with other nodes are presumed unchanged.
 //! 6. **Quorum.** Quorum is computed from the votes that the members announce, so all members get
@@ -38,6 +39,7 @@ mod group;
 pub mod log_claim;
 mod peer;
 pub mod quorum;
+pub mod quorum_settings;
 pub mod rules;
 mod status;
 

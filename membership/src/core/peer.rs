@@ -2,6 +2,7 @@
 
 use model::group::LinkId;
 use std::collections::BTreeMap;
+use std::hash::{Hash, Hasher};
 
 use model::{BootId, Incarnation, Monotonic};
 
@@ -81,6 +82,8 @@ pub(super) struct Contact {
     /// After the peer's daemon has restarted, the time until which the peer is presumed to reach
     /// the same nodes as before.
     pub(super) presumed_until: Option<Monotonic>,
+    /// The last time at which a view dropped the peer although its heartbeats arrived.
+    pub(super) dropped_at: Option<Monotonic>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -133,6 +136,11 @@ impl Contact {
     /// Returns `true` if the last three heartbeats are missing.
     pub(super) fn is_overdue(&self, now: Monotonic) -> bool {
         now >= self.heard_at + self.overdue_ms() + self.grace_ms
+    }
+
+    /// Returns `true` if the peer's heartbeats arrive and it is not leaving.
+    pub(super) fn is_alive(&self, now: Monotonic) -> bool {
+        !self.last.leaving && !self.is_overdue(now)
     }
 
     /// Returns `true` if the peer's heartbeats are overdue or were overdue recently.
@@ -313,6 +321,7 @@ impl Peer {
             hears_us_since: now,
             eligible_from: now + hold_ms,
             presumed_until: None,
+            dropped_at: None,
             last: heartbeat,
         };
         for known in self.links.values_mut() {
@@ -392,6 +401,22 @@ impl Peer {
             self.candidate = None;
         }
         silent
+    }
+
+    /// Hashes what the outgoing heartbeat does not show of this peer, with times relative to `now`.
+    pub(super) fn fingerprint(&self, now: Monotonic, token_ms: u64, hasher: &mut impl Hasher) {
+        let age = |at: Monotonic| now.since(at).min(token_ms);
+        (self.barred, self.outbid_since.map(age), self.candidate.map(|c| age(c.heard_at)))
+            .hash(hasher);
+        self.flaps
+            .map(|(_, at, times)| (now.since(at).min(FLAPS_FORGOTTEN_MS), times))
+            .hash(hasher);
+        let Some(contact) = &self.contact else { return };
+        contact.last.fingerprint(hasher);
+        (now.since(contact.heard_at), contact.grace_ms, contact.is_renewed).hash(hasher);
+        (age(contact.usable_since()), contact.eligible_from.since(now)).hash(hasher);
+        contact.last_missed(now, token_ms).map(|at| now.since(at)).hash(hasher);
+        contact.presumed_until.map(|until| until.since(now)).hash(hasher);
     }
 
     /// Returns the reports about this peer for an outgoing heartbeat. `taken` is `true` if this

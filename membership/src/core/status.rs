@@ -19,6 +19,10 @@ impl Group {
             view: view.map(|installed| installed.stamp.number),
             quorum: self.quorum.clone(),
             explanation: match view {
+                Some(_) if self.depends_on_outdated_settings() => {
+                    "not quorate: the quorum settings in this node's corosync.conf are outdated"
+                        .into()
+                }
                 Some(_) => self.quorum.explain(name),
                 None => "not quorate: this node has just started and looks for the others".into(),
             },
@@ -33,7 +37,9 @@ impl Group {
 
     /// Returns the warnings that currently apply.
     pub fn warnings(&self, now: Monotonic) -> Vec<Warning> {
-        self.warned.current(now).cloned().collect()
+        let outdated =
+            self.outdated_by().map(|node| Warning::QuorumOutdated { by: self.conf.name_of(node) });
+        self.warned.current(now).cloned().chain(outdated).collect()
     }
 
     fn node_status(&self, now: Monotonic, id: NodeId) -> Option<NodeStatus> {

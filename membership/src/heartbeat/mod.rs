@@ -79,6 +79,8 @@ pub enum Notice {
         /// The duration in milliseconds.
         ms: u64,
     },
+    /// See [`crate::core::Effect::HoldFencing`].
+    HoldFencing { ms: u64 },
     /// See [`crate::core::Effect::AskDevice`].
     AskDevice(DeviceQuestion),
     /// See [`crate::core::Effect::SmallestQuorum`].

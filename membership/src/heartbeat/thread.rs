@@ -292,6 +292,7 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
                 Effect::StartsAlone(value) => Notice::StartsAlone(value),
                 Effect::EvenSplit(rule) => Notice::EvenSplit(rule),
                 Effect::Listen { ms } => Notice::Listen { ms },
+                Effect::HoldFencing { ms } => Notice::HoldFencing { ms },
                 Effect::Warning(warning) => Notice::Warning(warning),
                 Effect::Left => {
                     self.left = true;

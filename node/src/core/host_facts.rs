@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use corosync_conf::{Conf, TieBreaker};
+use corosync_conf::Conf;
 use membership::core::Warning;
 use model::NodeId;
 use model::group::{ContactState, GroupStatus, LinkId};
@@ -116,27 +116,13 @@ impl Links {
 pub struct ConfSummary(BTreeMap<String, String>);
 
 impl ConfSummary {
-    /// Extracts the settings that [`Conf::digest`] covers. Those at their defaults are omitted.
+    /// Extracts the settings that heartbeats compare. Those at their defaults are omitted.
     pub fn of(conf: &Conf) -> Self {
-        let quorum = &conf.quorum;
-        let flag = |is_on: bool| is_on.then(|| "1".to_owned());
-        let tie_breaker = quorum.auto_tie_breaker.as_ref().map(|breaker| match breaker {
-            TieBreaker::Lowest => "lowest".to_owned(),
-            TieBreaker::Highest => "highest".to_owned(),
-            TieBreaker::Listed(nodes) => {
-                nodes.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")
-            }
-        });
-        let options = [
-            ("expected_votes", quorum.expected_votes.map(|votes| votes.to_string())),
-            ("two_node", flag(quorum.two_node)),
-            ("wait_for_all", quorum.wait_for_all.map(|is_on| u8::from(is_on).to_string())),
-            ("last_man_standing", flag(quorum.last_man_standing)),
-            ("auto_tie_breaker_node", tie_breaker),
-            ("allow_downscale", flag(quorum.allow_downscale)),
-        ];
+        let wait_for_all =
+            conf.quorum.wait_for_all.map(|is_on| ("wait_for_all", u8::from(is_on).to_string()));
+        let options = membership::core::quorum_settings::list(&conf.quorum).chain(wait_for_all);
         let mut settings: BTreeMap<String, String> =
-            options.into_iter().filter_map(|(key, value)| Some((key.to_owned(), value?))).collect();
+            options.map(|(key, value)| (key.to_owned(), value)).collect();
         for (id, node) in &conf.nodes {
             settings.insert(format!("node {id}"), node.name.to_string());
             if node.votes != 1 {

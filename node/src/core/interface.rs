@@ -137,6 +137,8 @@ pub enum Input {
     /// This node was paused, or its peers dropped it from the membership. For `ms` milliseconds, it
     /// must neither fence them nor continue without them.
     Listen { ms: u64 },
+    /// A node that is still heard has left the view. Fencing waits at least `ms` milliseconds.
+    HoldFencing { ms: u64 },
     /// The token timeout has changed to this many milliseconds.
     Token(u64),
     /// The node list in corosync.conf has changed.

@@ -235,6 +235,7 @@ impl NodeCore {
             Input::EvenSplit(rule) => self.even_split = rule,
             Input::NeverContinued(node) => self.sightings.note_never_continued(node),
             Input::Listen { ms } => self.listening.begin(now.monotonic, ms),
+            Input::HoldFencing { ms } => self.listening.extend(now.monotonic, ms),
             Input::Token(token_ms) => {
                 self.settings.token_ms = token_ms;
                 self.notify_consensus(now, raft::Event::Token(token_ms));

@@ -34,6 +34,10 @@ pub(super) enum GroupInput {
     Listen {
         ms: u64,
     },
+    /// A node that is still heard has left the view. Fencing waits at least `ms` milliseconds.
+    HoldFencing {
+        ms: u64,
+    },
     /// The quorum device, if there is one, must be asked for its vote on a new view.
     AskDevice(DeviceQuestion),
     /// The fewest nodes that can have quorum, if they are no majority.
@@ -223,6 +227,7 @@ fn input(notice: Notice, name: &impl Fn(&NodeId) -> String) -> Option<GroupInput
         }
         Notice::Warning(warning) => GroupInput::Warning(warning),
         Notice::Listen { ms } => GroupInput::Listen { ms },
+        Notice::HoldFencing { ms } => GroupInput::HoldFencing { ms },
         Notice::AskDevice(question) => GroupInput::AskDevice(question),
         Notice::SmallestQuorum(nodes) => GroupInput::SmallestQuorum(nodes),
         Notice::StartsAlone(value) => GroupInput::StartsAlone(value),

@@ -261,6 +261,7 @@ impl Daemon {
             GroupInput::EvenSplit(rule) => self.step(Input::EvenSplit(rule)),
             GroupInput::AskDevice(question) => self.io.network.ask_device(question),
             GroupInput::Listen { ms } => self.step(Input::Listen { ms }),
+            GroupInput::HoldFencing { ms } => self.step(Input::HoldFencing { ms }),
             GroupInput::Warning(warning) => {
                 self.step(Input::Incident(Incident::Membership(warning)))
             }

@@ -124,8 +124,20 @@ impl Group {
     ///
     /// The best candidate membership is then the one that keeps the reliable member, so all members
     /// choose it, whatever version they run.
+    ///
+    /// A member without contact to a reliable member is no witness. It may be on its way out,
+    /// and then gives up each node that installs a view without it.
     pub(super) fn bar_lost_suspects(&mut self, now: Monotonic) {
         let suspects = self.suspects(now);
+        let is_credible = |witness: NodeId, contact: &Contact| {
+            self.member_contacts().all(|(member, theirs)| {
+                member == witness
+                    || (contact.last.is_mutual_with(member) && theirs.last.is_mutual_with(witness))
+                    || suspects.missed_at.contains_key(&member)
+                    || theirs.is_presumed(now)
+                    || !self.is_eligible(now, member, &self.peers[&member])
+            })
+        };
         let is_lost_by_another = |suspect: &NodeId| {
             self.member_contacts().any(|(witness, contact)| {
                 suspects.is_steadier(witness, *suspect)
@@ -133,6 +145,7 @@ impl Group {
                     && self.is_eligible(now, witness, &self.peers[&witness])
                     && contact.last.is_mutual_with(self.me.node)
                     && !contact.last.is_mutual_with(*suspect)
+                    && is_credible(witness, contact)
             })
         };
         let lost = suspects.missed_at.keys().copied().filter(is_lost_by_another).collect();
@@ -160,26 +173,54 @@ impl Group {
         out: &mut Vec<Effect>,
     ) {
         let Some(view) = self.view() else { return };
-        let gave_up = self.member_contacts().filter(|(node, contact)| {
-            !next.contains(node)
-                && view.members[node].incarnation == contact.incarnation
-                && !contact.last.leaving
-                && !contact.is_overdue(now)
-        });
-        let (count, overdue_ms) = gave_up
-            .fold((0, 0), |(count, ms), (_, contact)| (count + 1, contact.overdue_ms().max(ms)));
-        let listen_ms = if 2 * next.len() <= view.members.len() {
-            Some(overdue_ms).filter(|_| count > 0)
-        } else {
-            // This node keeps a majority. Delay fencing only if more than one node that it still
-            // hears is missing, because one broken link removes only one member. The second one was
-            // dropped in a race between two proposed memberships and will return soon. Its return
-            // takes one more token timeout if the DC of the competing membership has meanwhile
-            // fenced a member of this one.
-            Some(2 * self.conf.token_ms).filter(|_| count > 1)
-        };
-        if let Some(ms) = listen_ms.filter(|_| Safeguard::PausedNodeListens.is_enabled()) {
+        let overdue_ms = self.dropped_but_heard(now, next).map(|(_, c)| c.overdue_ms()).max();
+        if let Some(ms) = overdue_ms
+            && 2 * next.len() <= view.members.len()
+            && Safeguard::PausedNodeListens.is_enabled()
+        {
             out.push(Effect::Listen { ms });
+        }
+    }
+
+    /// Returns the members that are missing from `next` although their heartbeats arrive.
+    fn dropped_but_heard(
+        &self,
+        now: Monotonic,
+        next: &[NodeId],
+    ) -> impl Iterator<Item = (NodeId, &Contact)> {
+        self.member_contacts().filter(move |(node, contact)| {
+            !next.contains(node)
+                && self
+                    .view()
+                    .is_some_and(|view| view.members[node].incarnation == contact.incarnation)
+                && contact.is_alive(now)
+        })
+    }
+
+    /// Emits `Effect::HoldFencing` if `next` lacks a node that is still heard and was a member
+    /// within the last token timeout. It may have lost a race between two views, and then returns.
+    ///
+    /// One broken link removes only one member. If more are missing, the hold lasts two token
+    /// timeouts, because the DC of a competing view may meanwhile have fenced a member of this one.
+    pub(super) fn hold_fencing(&mut self, now: Monotonic, next: &[NodeId], out: &mut Vec<Effect>) {
+        // Views of a pair cannot compete.
+        if self.peers.len() < 2 || !Safeguard::StableViewBeforeFencing.is_enabled() {
+            return;
+        }
+        let token_ms = self.conf.token_ms;
+        let dropped: Vec<NodeId> =
+            self.dropped_but_heard(now, next).map(|(node, _)| node).collect();
+        let mut awaited = 0;
+        for (node, peer) in &mut self.peers {
+            let Some(contact) = &mut peer.contact else { continue };
+            if dropped.contains(node) {
+                contact.dropped_at = Some(now);
+            }
+            let is_recent = contact.dropped_at.is_some_and(|at| now.since(at) < token_ms);
+            awaited += u64::from(is_recent && !next.contains(node) && contact.is_alive(now));
+        }
+        if awaited > 0 {
+            out.push(Effect::HoldFencing { ms: awaited.min(2) * token_ms });
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::{Monotonic, NodeId};
+use model::{Monotonic, NodeId, Safeguard};
 
 use super::super::agreement::{Candidates, Choice};
 use super::super::peer::Contact;
@@ -87,21 +87,27 @@ impl Group {
     /// Returns the newly arrived nodes that are not yet in contact with all members.
     ///
     /// A view that included such a node would exclude a healthy member, which would then be fenced.
+    ///
+    /// Right after an installation, every node outside the view counts as new. The members install
+    /// the view at different times, and meanwhile the set that has just lost can rank higher. A
+    /// return to that set would divide the members between two views.
     fn unready_newcomers(&self, now: Monotonic, all: &Candidates) -> BTreeSet<NodeId> {
-        let Some(view) = self.view() else { return BTreeSet::new() };
+        let Some(installed) = &self.installed else { return BTreeSet::new() };
+        let view = &installed.view;
+        let is_recent = |since: Monotonic| now < since + self.settle_timeout_ms();
+        let is_view_new =
+            is_recent(installed.at) && Safeguard::StableViewBeforeFencing.is_enabled();
         let stays = |member: &&NodeId| all.pairs.contains(&(self.me.node, **member));
         let is_unready = |node: NodeId, contact: &Contact| {
             !view.members.contains_key(&node)
-                && now < contact.usable_since() + self.settle_timeout_ms()
+                && (is_view_new || is_recent(contact.usable_since()))
                 && view
                     .members
                     .keys()
                     .filter(stays)
                     .any(|member| !all.pairs.contains(&(node, *member)))
         };
-        let contacts =
-            self.peers.iter().filter_map(|(node, peer)| Some((*node, peer.contact.as_ref()?)));
-        contacts
+        self.contacts()
             .filter(|(node, contact)| is_unready(*node, contact))
             .map(|(node, _)| node)
             .collect()
@@ -113,11 +119,23 @@ impl Group {
     /// timeout. After that, the peer is left out.
     pub(super) fn choose(&mut self, now: Monotonic) -> Choice {
         let all = self.candidates(now);
+        if self.must_withdraw(now, &all) {
+            return all.score_set(vec![self.me.node]);
+        }
+        let follows = self.follows_at().is_some_and(|at| now >= at);
         let timeout_ms = self.settle_timeout_ms();
         let mut without = self.unready_newcomers(now, &all);
         let mut outbid = BTreeSet::new();
         let choice = loop {
-            let choice = all.best(self.me.node, &without);
+            let mut choice = all.best(self.me.node, &without);
+            if follows {
+                let proposals = self.contacts().map(|(_, contact)| &contact.last.proposal);
+                let open = proposals.filter(|proposal| {
+                    proposal.members.contains(&self.me.node)
+                        && !proposal.members.iter().any(|node| without.contains(node))
+                });
+                choice = all.best_announced(choice, open);
+            }
             let before = without.len();
             for node in choice.members.iter().filter(|node| **node != self.me.node) {
                 let Some(peer) = self.peers.get_mut(node) else { continue };

@@ -33,6 +33,8 @@ pub(super) struct Net {
     pub(super) loss_percent: u64,
     pub(super) delay_ms_max: u64,
     pub(super) copies: bool,
+    /// A safeguard, and the nodes that lack it as an older version does.
+    pub(super) older: Option<(Safeguard, Vec<u32>)>,
     links: u8,
     wire: BTreeMap<(Monotonic, u64), (u32, u8, Heartbeat)>,
     posted: u64,
@@ -63,6 +65,7 @@ impl Net {
             token_ms: 1000,
             version: 1,
             digest: 1,
+            quorum_digest: 1,
         };
         Self {
             now: Monotonic(1_000),
@@ -72,6 +75,7 @@ impl Net {
             loss_percent: 0,
             delay_ms_max: 1,
             copies: false,
+            older: None,
             links,
             wire: BTreeMap::new(),
             posted: 0,
@@ -170,6 +174,9 @@ impl Net {
     }
 
     pub(super) fn handle_event(&mut self, id: u32, event: Event) {
+        if let Some((safeguard, nodes)) = &self.older {
+            Safeguard::disable_only(nodes.contains(&id).then_some(*safeguard));
+        }
         let now = self.now;
         let host = self.host(id);
         let mut out = Vec::new();
@@ -247,6 +254,15 @@ impl Net {
             }
         }
         self.now = end;
+    }
+
+    /// Delivers the next heartbeat that is on its way in one direction, if there is one.
+    pub(super) fn deliver_next(&mut self, from: u32, to: u32) {
+        let next = self.wire.iter().find(|(_, packet)| (packet.2.from.0, packet.0) == (from, to));
+        let key = next.map(|(key, _)| *key);
+        if let Some((_, link, heartbeat)) = key.and_then(|key| self.wire.remove(&key)) {
+            self.deliver(to, link, heartbeat);
+        }
     }
 
     fn deliver(&mut self, to: u32, link: u8, heartbeat: Heartbeat) {

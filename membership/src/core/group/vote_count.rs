@@ -88,13 +88,15 @@ impl Group {
         out: &mut Vec<Effect>,
     ) {
         self.collect_reports();
+        let is_outdated = self.depends_on_outdated_settings();
         let Some(installed) = &mut self.installed else { return };
         let (rules, votes, number) = (&self.conf.rules, self.conf.votes(), installed.stamp.number);
         let log = installed.ballot.share();
         let support = Support { device: installed.ballot.vote(), log };
         let quorum = compute_quorum(rules, &votes, number, claims, support, &mut self.history);
         let removed = !self.removed_by.is_empty();
-        self.quorum = Quorum { quorate: quorum.quorate && !removed, removed, ..quorum };
+        self.quorum =
+            Quorum { quorate: quorum.quorate && !removed && !is_outdated, removed, ..quorum };
 
         let may_wait = installed.held_until.is_some_and(|until| now < until);
         if may_wait && !self.quorum.quorate && support.device.is_none() {
@@ -140,8 +142,10 @@ impl Group {
     fn collect_reports(&mut self) {
         let Some(installed) = &self.installed else { return };
         let verdict = self.judge_by_log(&installed.stamp.members);
+        let vote = self.counted_device_vote();
         let Some(installed) = &mut self.installed else { return };
         installed.ballot.set_verdict(self.me.node, verdict);
+        installed.ballot.set_vote(self.me.node, vote);
         for (node, peer) in &self.peers {
             let Some(last) = peer.contact.as_ref().map(|contact| &contact.last) else { continue };
             if last.proposal.digest == installed.stamp.digest {
@@ -156,15 +160,24 @@ impl Group {
     /// Records the device's vote, unless it is about an earlier view.
     pub(super) fn device_answered(&mut self, answer: DeviceAnswer) {
         if let Some(installed) = self.installed.as_mut().filter(|i| i.stamp.number == answer.view) {
-            installed.ballot.set_vote(self.me.node, Some(answer.vote));
+            installed.device_vote = Some(answer.vote);
             self.has_changes = true;
+        }
+    }
+
+    /// Returns the device's answer to this node. With outdated settings, this node does not reach
+    /// the device that counts.
+    fn counted_device_vote(&self) -> Option<DeviceVote> {
+        match self.outdated_by() {
+            Some(_) => Some(DeviceVote::Unreachable),
+            None => self.installed.as_ref()?.device_vote,
         }
     }
 
     /// Returns the value for `Heartbeat::device`.
     pub(super) fn own_device_vote(&self) -> Option<DeviceVote> {
         match self.conf.rules.device {
-            Some(_) => self.installed.as_ref()?.ballot.vote_of(self.me.node),
+            Some(_) => self.counted_device_vote(),
             None => Some(DeviceVote::Unreachable),
         }
     }

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 
 use crmd::core::Now;
 use membership::core::Warning;
+use membership::core::quorum_settings::DEVICE_KEY;
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 
 use super::wording::list;
@@ -61,7 +62,10 @@ fn describe(files: &[(String, ConfSummary)]) -> Option<String> {
 
 fn difference(files: &[(String, ConfSummary)], key: &str) -> Option<String> {
     let mut groups: Vec<(Option<&str>, Vec<&str>)> = Vec::new();
-    for (node, file) in files {
+    // Earlier versions do not publish their quorum device.
+    for (node, file) in
+        files.iter().filter(|(_, file)| key != DEVICE_KEY || file.get(key).is_some())
+    {
         match groups.iter_mut().find(|(value, _)| *value == file.get(key)) {
             Some((_, nodes)) => nodes.push(node),
             None => groups.push((file.get(key), vec![node])),

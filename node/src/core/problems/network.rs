@@ -23,10 +23,11 @@ const OPEN_PORT: &str = "Open the cluster's port in the firewall, by default 540
 
 impl NodeCore {
     pub(super) fn network_conditions(&self, facts: &HostFacts) -> Vec<Condition> {
-        let mut all = self.membership_problems(&facts.membership_warnings);
         // Omit a corosync.conf mismatch here. It is reported once for the whole partition, with
         // more details.
-        all.retain(|problem| problem.kind != ProblemKind::CorosyncConfMismatch);
+        let mut warnings = facts.membership_warnings.clone();
+        warnings.retain(|warning| !matches!(warning, Warning::ConfDiffers { .. }));
+        let mut all = self.membership_problems(&warnings);
         if self.withdrawal.is_withdrawn() {
             let message = "this node cannot exchange messages with the others, and sends no \
                            heartbeats so that it is fenced";
@@ -112,6 +113,17 @@ impl NodeCore {
                     format!(
                         "corosync.conf differs between {node} (config_version {theirs}) and {me} \
                          (config_version {ours})"
+                    ),
+                )),
+                Warning::QuorumOutdated { by } => all.push(own(
+                    ProblemKind::CorosyncConfMismatch,
+                    format!(
+                        "{me} has older quorum settings than {by}, and does not use them: it has \
+                         no quorum by its own quorum device, tie breaker or two_node"
+                    ),
+                    &format!(
+                        "On {by}, run 'pcs cluster sync', then 'pcs cluster reload corosync'. If \
+                         {by} is lost, run 'pcs quorum unblock'"
                     ),
                 )),
                 Warning::NotInNodelist { node } => all.push(nodelist(

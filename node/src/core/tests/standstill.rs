@@ -48,6 +48,20 @@ fn a_peer_that_stays_away_after_a_standstill_is_recovered() {
 }
 
 #[test]
+fn each_hold_of_the_membership_postpones_the_fencing() {
+    let mut cluster = Cluster::with(2, FENCED, &["a"]);
+    cluster.power_off(PEER);
+    cluster.input(ME, Input::HoldFencing { ms: TOKEN_MS });
+    cluster.view(&[ME], true);
+    cluster.run(TOKEN_MS / 2);
+    cluster.input(ME, Input::HoldFencing { ms: 2 * TOKEN_MS });
+    cluster.run(2 * TOKEN_MS - 100);
+    assert_eq!(cluster.fenced, [""; 0]);
+    cluster.run(TOKEN_MS);
+    assert_eq!(cluster.fenced.len(), 1);
+}
+
+#[test]
 fn a_fencing_whose_delay_ends_during_a_standstill_waits_for_a_token() {
     for is_back in [true, false] {
         let mut cluster = Cluster::with(2, FENCED, &["a"]);

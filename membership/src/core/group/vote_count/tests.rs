@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use model::NodeId;
 use model::quorum_device::{DeviceAnswer, DeviceVote};
 
-use crate::core::event::Event;
+use crate::core::event::{Event, GroupConf, Warning};
 use crate::core::group::simulation::Net;
 use crate::core::log_claim::LogClaim;
 use crate::core::quorum::{DeviceRules, VoteRules};
@@ -105,4 +105,64 @@ fn a_half_that_has_not_seen_the_other_has_no_quorum_despite_the_device() {
     net.handle_event(2, Event::Log(Box::new(LogClaim { met: claim.voters.clone(), ..*claim })));
     net.run(20);
     assert!(net.full_view(1).quorate && net.full_view(2).quorate);
+}
+
+/// Gives a node a corosync.conf with other quorum settings.
+fn reload(net: &mut Net, id: u32, version: u64) {
+    let conf = GroupConf { version, quorum_digest: 2, ..net.conf.clone() };
+    net.handle_event(id, Event::ConfChanged(Box::new(conf)));
+    net.run(200);
+}
+
+#[test]
+fn the_vote_of_a_replaced_device_does_not_count() {
+    let mut net = with_device(2);
+    reload(&mut net, 1, 2);
+    let differs = Warning::ConfDiffers { node: "n2".into(), theirs: 1, ours: 2 };
+    assert_eq!(net.hosts[&1].group.warnings(net.now), [differs]);
+    net.cut_both(1, 2);
+    net.run(4_000);
+    (1..=2).for_each(|id| answer(&mut net, id, DeviceVote::Granted));
+    assert_eq!([emitted(&mut net, 1), emitted(&mut net, 2)], [[(1, true)], [(1, false)]]);
+    assert_eq!(
+        net.hosts[&2].group.warnings(net.now),
+        [Warning::QuorumOutdated { by: "n1".into() }]
+    );
+    reload(&mut net, 2, 2);
+    assert_eq!(net.hosts[&2].group.warnings(net.now), []);
+}
+
+#[test]
+fn an_outdated_member_shares_the_vote_of_the_new_device_only() {
+    let mut net = with_device(4);
+    reload(&mut net, 1, 2);
+    (3..=4).for_each(|id| net.crash(id));
+    net.run(1_500);
+    answer(&mut net, 2, DeviceVote::Granted);
+    assert!(!net.full_view(1).quorate);
+    answer(&mut net, 1, DeviceVote::Granted);
+    assert_eq!([emitted(&mut net, 1), emitted(&mut net, 2)], [[(2, true)], [(2, true)]]);
+}
+
+#[test]
+fn an_outdated_two_node_counts_only_after_a_leave_or_an_operators_command() {
+    let pair = || {
+        let mut net = Net::new(2, 1, VoteRules { two_node: true, ..VoteRules::default() }, 3);
+        net.start_all();
+        net.run(2_000);
+        reload(&mut net, 1, 2);
+        net.take_effects(2);
+        net
+    };
+    let mut net = pair();
+    net.crash(1);
+    net.run(1_500);
+    assert_eq!(emitted(&mut net, 2), [(1, false)]);
+    net.handle_event(2, Event::WaitForAllSatisfied);
+    assert_eq!(emitted(&mut net, 2), [(1, true)]);
+
+    let mut net = pair();
+    net.handle_event(1, Event::LeaveRequested);
+    net.run(1_500);
+    assert_eq!(emitted(&mut net, 2), [(1, true)]);
 }
