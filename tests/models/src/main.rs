@@ -1,0 +1,37 @@
+//! Runs the model checks whose bounds are too large for `cargo test`.
+#![allow(clippy::print_stdout, reason = "the report is this program's output")]
+
+use std::process::ExitCode;
+
+use models::views::{self, Bounds, Change};
+
+/// Each change, with the deviations for three, four and five nodes.
+const VIEWS: [(Change, [u8; 3]); 6] = [
+    (Change::OneWayCut, [4, 2, 2]),
+    (Change::Cut, [4, 2, 2]),
+    (Change::Join(1), [3, 2, 1]),
+    (Change::Join(2), [2, 1, 1]),
+    (Change::Join(3), [2, 1, 1]),
+    (Change::JoinBesideCut, [3, 2, 1]),
+];
+
+/// Prints the result of each check of views. Returns `true` if all pass.
+fn check_views() -> bool {
+    let mut passed = true;
+    for (change, deviations) in VIEWS {
+        for (nodes, deviations) in (3..).zip(deviations) {
+            let bounds = Bounds { nodes, change, deviations };
+            let outcome = views::check(bounds, None);
+            println!("views: {bounds}, states: {}", outcome.states);
+            if let Some(violation) = outcome.violation {
+                println!("{}\nFAILED: {}", violation.trace, violation.property);
+                passed = false;
+            }
+        }
+    }
+    passed
+}
+
+fn main() -> ExitCode {
+    if check_views() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+}
