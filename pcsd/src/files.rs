@@ -84,11 +84,13 @@ pub(crate) fn put(paths: &Paths, request: &FileRequest) -> FileOutcome {
     {
         return FileOutcome { code: FileCode::Unexpected, message: error.to_string() };
     }
-    if request.birth && request.kind == FileKind::CorosyncConf {
+    if (request.birth || !request.document.is_empty()) && request.kind == FileKind::CorosyncConf {
         if let Err(error) = check_document(&request.document) {
             return FileOutcome { code: FileCode::Unexpected, message: error.to_string() };
         }
-        if let Err(error) = store::write(&paths.birth_mark(), request.document.as_bytes(), SECRET) {
+        // The node daemon imports `cib.xml` only into a cluster that has no configuration.
+        let path = if request.birth { paths.birth_mark() } else { paths.cib_dir().join("cib.xml") };
+        if let Err(error) = store::write(&path, request.document.as_bytes(), SECRET) {
             return failed(&error);
         }
     }

@@ -89,6 +89,17 @@ impl Session {
         self.put(peers, vec![FileRequest { birth: true, document, ..conf }])
     }
 
+    /// Writes corosync.conf, and a CIB that the cluster imports if no node has a configuration.
+    pub(super) fn write_conf_with_fallback(
+        &self,
+        peers: &[RemoteHost],
+        conf: &str,
+        cib: &str,
+    ) -> Result<(), HostsError> {
+        let conf = file(FileKind::CorosyncConf, conf.as_bytes());
+        self.put(peers, vec![FileRequest { document: cib.to_owned(), ..conf }])
+    }
+
     /// Removes any earlier cluster from the hosts, then sends them the list of known hosts and the
     /// cluster's keys.
     pub(super) fn prepare_hosts(

@@ -15,9 +15,10 @@ pub struct RestoreRequest {
     /// The credentials for the quorum device. If they are `None`, each node keeps its own.
     pub device: Option<DeviceCredentials>,
     pub corosync_conf: String,
-    /// The initial CIB of the restored cluster. If it is `None`, the nodes get the CIB from the
-    /// other members of an existing cluster.
-    pub cib: Option<String>,
+    pub cib: String,
+    /// `true` if the nodes begin a new cluster with `cib`. Otherwise they join the other nodes, and
+    /// `cib` takes effect only if those have no configuration.
+    pub is_whole_cluster: bool,
 }
 
 impl std::fmt::Debug for RestoreRequest {
@@ -46,9 +47,10 @@ impl Session {
         self.write_files(&peers, &request.files)?;
         self.copy_credentials(&peers, request.device.as_ref())?;
         let conf = &request.corosync_conf;
-        match &request.cib {
-            Some(cib) => self.write_first_conf(&peers, conf, Some(cib))?,
-            None => self.write_files(&peers, &[(FileKind::CorosyncConf, conf.clone().into())])?,
+        if request.is_whole_cluster {
+            self.write_first_conf(&peers, conf, Some(&request.cib))?;
+        } else {
+            self.write_conf_with_fallback(&peers, conf, &request.cib)?;
         }
         Ok(())
     }

@@ -42,19 +42,22 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     if context.has("--local") {
         names = vec![this_host(&names)?];
     }
-    // Do not restore the CIB with `--local`. The other members have a newer one, which this host
-    // receives when it joins.
-    let cib = (!context.has("--local")).then_some(backup.document);
     let request = RestoreRequest {
         nodes: names,
         files: backup.keys,
         device: backup.device,
         corosync_conf: backup.conf,
-        cib,
+        cib: backup.document,
+        is_whole_cluster: !context.has("--local"),
     };
     context.call(|session| session.restore_cluster(&request))?;
-    if request.cib.is_some() {
+    if request.is_whole_cluster {
         progress("The cluster has been restored, start it with 'pcs cluster start --all'.");
+    } else {
+        progress(
+            "This node has been restored, start it with 'pcs cluster start'. It waits for the other \
+             nodes, and uses the backup's configuration only if none of them has one.",
+        );
     }
     Ok(())
 }
