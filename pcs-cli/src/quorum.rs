@@ -1,15 +1,17 @@
 //! `pcs quorum`: quorum options, the quorum device, and recovery from a loss of quorum.
 
 use admin::hosts::DeviceChange;
+use admin::quorum::{CheckedRecovery, RecoveryRequest};
 use pcs::cluster::config;
 use pcs::cluster::device::DeviceRequest;
-use wire::tools::action::{ExpectedVotes, Kind};
 
 use crate::cluster::config::{change, document, plain, section};
 use crate::context::{Cli, Context, Failure, fail};
 use crate::json;
 use crate::words::Sections;
 use crate::words::sorted_pairs as pairs;
+
+const CANCELED: &str = "Canceled; the cluster still waits for the missing nodes";
 
 fn usage<T>(command: &'static str) -> Cli<T> {
     Err(Failure::Usage { area: "quorum", command })
@@ -44,105 +46,57 @@ fn expected_votes(context: &mut Context, words: &[String]) -> Cli {
         ));
     }
     let votes: u32 = votes.parse().unwrap_or_default();
-    let quorum = context.live()?.info().or_else(|e| fail(e.to_string()))?.membership.quorum;
-    let needed = votes / 2 + 1;
-    // Refuse to expect fewer votes than are present, because two partitions could then be quorate
-    // at once.
-    if votes < quorum.total {
-        return fail(format!(
-            "Unable to set expected votes: the members of this partition have {} votes, fewer cannot \
-             be expected; nothing was done",
-            quorum.total
-        ));
-    }
-    if needed > quorum.total && !quorum.two_node {
-        return fail(format!(
-            "Unable to set expected votes: of {votes} votes {needed} would be needed, and the members \
-             of this partition have {}; nothing was done",
-            quorum.total
-        ));
-    }
-    act(context, Kind::ExpectedVotes(ExpectedVotes { votes }), "Unable to set expected votes")
+    Ok(context.session.set_expected_votes(votes).map_err(|error| error.to_string())?)
 }
 
-/// Sends a quorum request to the running cluster. `attempt` is the prefix of the error message.
-fn act(context: &mut Context, kind: Kind, attempt: &str) -> Cli {
-    let outcome = context.live()?.act(kind).or_else(|error| fail(error.to_string()))?;
-    if outcome.code == model::ExitCode::Ok.code() {
-        return Ok(());
-    }
-    fail(format!("{attempt}: {}", outcome.message))
-}
-
-/// Runs `pcs quorum unblock`. The cluster stops waiting for the missing nodes once they are fenced
-/// or the user confirms that they are off.
+/// Runs `pcs quorum unblock`.
 fn unblock(context: &mut Context) -> Cli {
-    context.supports(&["--force", "--yes"])?;
-    let missing = context.session.check_unblock().map_err(|error| error.to_string())?;
-    warn_of_config_age(context)?;
-    if !context.force() && !context.has("--yes") && fence(context, &missing)? {
-        return stop_waiting(context);
-    }
-    let names = pcs::text::quoted(&missing);
-    let node = pcs::text::plural(missing.len(), "node", "nodes");
-    context.warn(&format!(
-        "If {node} {names} {} not powered off or {} access to shared resources, data corruption \
-         and/or cluster failure may occur",
-        pcs::text::plural(missing.len(), "is", "are"),
-        pcs::text::plural(missing.len(), "does have", "do have"),
-    ));
-    if !confirm(context)? {
-        return Ok(());
-    }
-    stop_waiting(context)
+    let checked = check(context, RecoveryRequest::Unblock)?;
+    carry_out(context, checked, "Waiting for nodes canceled")
 }
 
-fn stop_waiting(context: &mut Context) -> Cli {
-    context.session.unblock_quorum().map_err(|error| error.to_string())?;
-    crate::hosts::progress("Waiting for nodes canceled");
-    Ok(())
-}
-
-/// Fences the missing nodes. Returns `false` if there is no fence device or fencing fails.
-fn fence(context: &mut Context, missing: &[String]) -> Cli<bool> {
-    if !admin::quorum::has_fence_device(&context.cib()?) {
-        return Ok(false);
-    }
-    for node in missing {
-        crate::hosts::progress(&format!("Fencing {node}..."));
-        if let Some(warning) = context.session.fence_missing(node).map_err(|e| e.to_string())? {
-            context.warn(&warning);
-            return Ok(false);
-        }
-    }
-    Ok(true)
-}
-
-/// Warns that the missing nodes may have a newer configuration, and shows when the local one last
-/// changed.
-fn warn_of_config_age(context: &mut Context) -> Cli {
-    let warning = admin::quorum::age_warning(&context.cib()?);
-    context.warn(&warning);
-    Ok(())
-}
-
-/// Runs `pcs quorum recover`, with which the user declares that a majority of nodes is permanently
-/// lost.
+/// Runs `pcs quorum recover`. It asks before it fences, because the missing nodes may be a healthy
+/// majority.
 fn recover(context: &mut Context, lost: &[String]) -> Cli {
-    context.supports(&["--force", "--yes"])?;
-    warn_of_config_age(context)?;
+    let checked = check(context, RecoveryRequest::Recover { lost: lost.to_vec() })?;
     context.warn(&format!(
-        "If one of {} still runs or comes back with access to shared resources, data corruption may occur",
+        "This gives up {}. Each is switched off if a fence device can do that",
         pcs::text::quoted(lost)
     ));
     if !confirm(context)? {
-        return Ok(());
+        return fail(CANCELED);
     }
-    context.session.recover_quorum(lost).map_err(|error| error.to_string())?;
-    crate::hosts::progress(&format!(
+    let done = format!(
         "The cluster goes on without {0}; remove what is lost: 'pcs cluster node remove {0} --skip-offline'",
         lost.join(" ")
-    ));
+    );
+    carry_out(context, checked, &done)
+}
+
+fn check(context: &mut Context, request: RecoveryRequest) -> Cli<CheckedRecovery> {
+    context.supports(&["--force", "--yes"])?;
+    Ok(context.session.check_recovery(request).map_err(|error| error.to_string())?)
+}
+
+/// Fences the missing nodes, asks about those that are not fenced, and continues without them.
+fn carry_out(context: &mut Context, checked: CheckedRecovery, done: &str) -> Cli {
+    let fenced = context.session.fence_missing(checked).map_err(|error| error.to_string())?;
+    let unfenced = fenced.unfenced();
+    if !unfenced.is_empty() {
+        context.warn(&format!(
+            "If {} {} {} not powered off or {} access to shared resources, data corruption and/or \
+             cluster failure may occur",
+            pcs::text::plural(unfenced.len(), "node", "nodes"),
+            pcs::text::quoted(unfenced),
+            pcs::text::plural(unfenced.len(), "is", "are"),
+            pcs::text::plural(unfenced.len(), "does have", "do have"),
+        ));
+        if !confirm(context)? {
+            return fail(CANCELED);
+        }
+    }
+    context.session.complete_recovery(fenced).map_err(|error| error.to_string())?;
+    crate::hosts::progress(done);
     Ok(())
 }
 
@@ -157,11 +111,7 @@ fn confirm(context: &Context) -> Cli<bool> {
     }
     let answer =
         crate::hosts::prompt_line("Type 'yes' or 'y' to proceed, anything else to cancel", false)?;
-    let yes = matches!(answer.trim(), "yes" | "y");
-    if !yes {
-        crate::hosts::progress("Canceled");
-    }
-    Ok(yes)
+    Ok(matches!(answer.trim(), "yes" | "y"))
 }
 
 fn show(context: &mut Context) -> Cli {

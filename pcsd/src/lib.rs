@@ -27,6 +27,7 @@ mod services;
 mod settings;
 mod storage_facts;
 mod store;
+mod stored_log;
 mod supervisor;
 mod systemd;
 mod users;

@@ -239,7 +239,7 @@ impl Remote {
                 }
                 json(&blocking(move || admin::director::local_servers(&ids)).await?)
             }
-            Request::Status => json(&HostStatus::from(self.host_state().await?)),
+            Request::Status => self.status(form).await,
             Request::ClusterStart => self.start().await,
             Request::ClusterStop => self.stop(form).await,
             Request::ClusterEnable => self.enable(true).await,
@@ -378,6 +378,15 @@ impl Remote {
             }
             Err(error) => Reply { status: 500, body: model::with_causes(&error) },
         }
+    }
+
+    async fn status(&self, form: &Form) -> Handled {
+        let mut status = HostStatus::from(self.host_state().await?);
+        if form.flag("log") {
+            let paths = self.paths.clone();
+            status.log = Some(blocking(move || crate::stored_log::state(&paths)).await?);
+        }
+        json(&status)
     }
 
     async fn host_state(&self) -> Result<HostState, RequestError> {

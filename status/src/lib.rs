@@ -51,3 +51,4 @@ pub mod tickets;
 pub mod time;
 pub mod typed_time;
 pub mod verdict;
+pub mod way_back;

@@ -223,6 +223,10 @@ pub struct LiveNode {
     /// For an absent node, `true` if its pcsd responds. `None` if that has not been checked.
     #[serde(default)]
     pub pcsd: Option<bool>,
+    /// For an absent node, `true` if its pcsd reports that the cluster runs there. `None` if there
+    /// is no such report.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub runs_cluster: Option<bool>,
     /// `true` if the node is absent, and a fencing has confirmed it off since it last booted, as
     /// far as the cluster knows.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]

@@ -279,7 +279,7 @@ const UNBLOCKED: &[Step] =
             "pcs quorum status",
             &["Quorate:          No", "Total votes:      1"],
         ),
-        fails(0, "pcs quorum expected-votes 1", &["are missing (ser2)", "Nothing was done"]),
+        fails(0, "pcs quorum expected-votes 1", &["pcs stonith confirm ser2", "were not changed"]),
         fails(0, "pcs quorum unblock", &["'ser2' is not powered off", "use --force to override"])
             .then(0, "pcs quorum status", &["Quorate:          No"]),
         succeeds(0, "pcs quorum unblock --force", &["Waiting for nodes canceled"]).then(

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use crate::needs::NFTABLES;
 use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure, pause};
 
@@ -24,6 +25,13 @@ pub(crate) const TESTS: &[Scenario] = &[
     scenario("what_is_left_of_three_can_be_put_into_maintenance_until_the_others_are_back", || {
         World::with_fencing(3, two_burnt)
     }),
+    scenario("no_command_gives_up_a_node_that_evidently_runs_the_cluster", || {
+        World::with_fencing(2, living_peer)
+    })
+    .needs(&[NFTABLES]),
+    scenario("a_local_restore_uses_the_backup_only_if_no_node_has_a_configuration", || {
+        World::with_cluster(2, 1, restored_locally)
+    }),
 ];
 
 const GIVEN_UP: &str = "changes that only the missing nodes have are given up";
@@ -41,14 +49,64 @@ fn both_off(world: &mut World) -> TestResult {
     ensure(refused.code != 0, || "it did not wait for the other one".to_owned())?;
     world.expect_output(
         0,
-        "pcs quorum unblock",
-        &[GIVEN_UP, "Fencing ser2", "Waiting for nodes canceled"],
+        "pcs quorum unblock --yes",
+        &[GIVEN_UP, "Node: ser2 fenced", "Waiting for nodes canceled"],
     )?;
     world.wait_started_on(0, "one", 0)?;
     world.run_ok(0, "pcs resource create two ocf:test:journal")?;
     world.cluster.reboot(1)?;
     world.wait_online(0, 2)?;
     world.check_never_active_twice()
+}
+
+fn living_peer(world: &mut World) -> TestResult {
+    world.run_ok(0, "pcs resource create one ocf:test:journal")?;
+    world.run_ok(1, "pcs cluster stop")?;
+    world.wait_started_on(0, "one", 0)?;
+    let chain = "chain in { type filter hook input priority 0; udp dport 5405 drop; }";
+    world.run_ok(1, &format!("echo 'table inet deaf {{ {chain}; }}' | nft -f -"))?;
+    world.run_ok(1, "pcs cluster start")?;
+    world.until_output(1, "pcs status", &["the cluster runs on ser1", "UDP and TCP on ser2"])?;
+    world.until_output(1, "pcs quorum status", &["Total votes:      1"])?;
+    world.until_absent(1, "pcs status", "pcs quorum")?;
+    let fence = "pcs stonith fence ser1 --off";
+    for line in [
+        "pcs quorum unblock --force",
+        "pcs quorum recover ser1 --force",
+        "pcs quorum expected-votes 1",
+        "corosync-quorumtool -e 1",
+        "pcs stonith confirm ser1 --force",
+        "stonith_admin --confirm 1",
+    ] {
+        world.expect_failure(1, line, &["ser1 is not off: its pcsd", fence])?;
+    }
+    world.expect_failure(0, "pcs stonith confirm ser2 --force", &["ser2 is not off"])?;
+    world.run_ok(1, fence)?;
+    world.run_ok(1, "pcs quorum expected-votes 1")?;
+    world.run_ok(1, "pcs resource create two ocf:test:journal")?;
+    world.wait_started_on(1, "one", 1)?;
+    world.check_never_active_twice()
+}
+
+fn restored_locally(world: &mut World) -> TestResult {
+    world.run_ok(0, "pcs resource create saved ocf:test:journal")?;
+    world.wait_started(1, "saved")?;
+    for node in [0, 1] {
+        world.run_ok(node, "pcs config backup /run/backup")?;
+    }
+    world.run_ok(0, "pcs resource create later ocf:test:journal")?;
+    for (restored, keeps_later) in [(&[1][..], true), (&[0, 1], false)] {
+        world.run_ok(0, "pcs cluster stop ser2")?;
+        world.run_ok(0, "pcs cluster stop --force")?;
+        for node in restored {
+            world.run_ok(*node, "pcs config restore --local /run/backup.tar.bz2")?;
+        }
+        world.run_ok(0, "pcs cluster start --all --wait=60")?;
+        world.wait_started(1, "saved")?;
+        let config = world.run_ok(1, "pcs resource config")?.stdout;
+        ensure(config.contains("later") == keeps_later, || config.clone())?;
+    }
+    Ok(())
 }
 
 fn nobody_to_ask(world: &mut World) -> TestResult {
@@ -64,7 +122,11 @@ fn nobody_to_ask(world: &mut World) -> TestResult {
     let why = [GIVEN_UP, "Unable to fence 'ser2'", "the power switch does not answer", "--force"];
     world.expect_failure(0, "pcs quorum unblock", &why)?;
     ensure(world.journal.count("one", "start end")? == 1, || "it was started again".to_owned())?;
-    world.expect_output(0, "pcs quorum unblock --force", &["Waiting for nodes canceled"])?;
+    world.expect_output(
+        0,
+        "pcs quorum unblock --force",
+        &["takes your word", "Waiting for nodes canceled"],
+    )?;
     world.wait_started_on(0, "one", 0)?;
     world.run_ok(0, "pcs resource create two ocf:test:journal")?;
     world.power.set_broken(false)?;
@@ -127,7 +189,7 @@ fn lost_for_ever(world: &mut World) -> TestResult {
     world.expect_output(
         0,
         "pcs quorum recover ser2 ser3 --force",
-        &["goes on without ser2 ser3"],
+        &["Node: ser2 fenced", "Node: ser3 fenced", "goes on without ser2 ser3"],
     )?;
     world.wait_started_on(0, "one", 0)?;
     world.run_ok(0, "pcs resource create two ocf:test:journal")?;

@@ -5,7 +5,6 @@ use std::time::Duration;
 use model::ExitCode;
 use model::group::GroupStatus;
 use status::corosync_text::{self, MemberStyle};
-use wire::tools::action::{ExpectedVotes, Kind};
 
 use client::live::{Live, LiveError};
 
@@ -88,12 +87,14 @@ fn set_expected_votes(votes: &str) -> Result<ToolOutput, ToolOutput> {
     let refuse = |why: String| ToolOutput::fail(ExitCode::Error, format!("{TOOL}: {why}"));
     let number = votes.parse().ok().filter(|number| *number > 0);
     let votes = number.ok_or_else(|| refuse(format!("`{votes}` is no number of votes")))?;
-    let mut live = Live::connect(TOOL).map_err(not_connected)?;
-    let kind = Kind::ExpectedVotes(ExpectedVotes { votes });
-    let outcome = live.act(kind).map_err(not_connected)?;
-    match ExitCode::from_code(outcome.code) {
-        ExitCode::Ok => Ok(ToolOutput::default()),
-        _ => Err(refuse(outcome.message)),
+    let print = |step: admin::Progress| {
+        ToolOutput { err: format!("{step}\n"), ..ToolOutput::default() }.print();
+    };
+    match frame::session(TOOL).with_observer(print).set_expected_votes(votes) {
+        Ok(()) => Ok(ToolOutput::default()),
+        Err(admin::Error::NotRunning { .. }) => Err(not_connected(LiveError::NotRunning)),
+        Err(admin::Error::Daemon(error)) => Err(not_connected(error)),
+        Err(error) => Err(refuse(error.to_string())),
     }
 }
 
@@ -179,7 +180,8 @@ usage: corosync-quorumtool <options>
   -H             show node ids in hexadecimal
   -i             show addresses instead of names
   -o <a|n|i>     order members by address, name or id (default)
-  -e <votes>     set the votes expected, until corosync.conf is read again
+  -e <votes>     set the votes expected, until corosync.conf is read again;
+                 without quorum, fence the missing nodes first
   -h             show this help text
   -V             show version and exit
 

@@ -121,3 +121,13 @@ fn framed(
 pub(crate) fn milliseconds(text: &str) -> Option<u64> {
     text.parse::<model::Interval>().ok().map(|interval| interval.0)
 }
+
+/// Returns a session of the `admin` library for the running cluster.
+pub(crate) fn session(tool: &str) -> admin::Session {
+    let host = admin::Host {
+        paths: client::hosts::paths(),
+        endpoint: client::live::Endpoint::from_environment(tool),
+        ..admin::Host::new(tool)
+    };
+    admin::Session::new(admin::Source::Cluster, host)
+}

@@ -10,10 +10,10 @@ use status::facts;
 use status::seen::ClusterSnapshot;
 
 use admin::progress::{InterruptGuard, TemporaryChange};
-use admin::{Host, Observer, Progress, Session, Source};
+use admin::{Observer, Progress, Session};
 use client::cib_source::{CibSource, SourceError};
 use client::interrupts::SignalGuard;
-use client::live::{Endpoint, Live, LiveError};
+use client::live::{Live, LiveError};
 
 use super::answer::ToolOutput;
 use super::frame;
@@ -241,12 +241,7 @@ impl Observer for Silent {
 
 /// Returns an `admin` library session for the running cluster.
 pub(super) fn session() -> Session {
-    let host = Host {
-        paths: client::hosts::paths(),
-        endpoint: Endpoint::from_environment(TOOL),
-        ..Host::new(TOOL)
-    };
-    Session::new(Source::Cluster, host).with_observer(Silent)
+    super::frame::session(TOOL).with_observer(Silent)
 }
 
 /// Converts an error of the `admin` library to the output and exit status of `crm_resource`.

@@ -15,7 +15,7 @@ use wire::tools::action::{ConfirmOff, Fence, ForgetFencings, Kind};
 
 use client::agent_files;
 use client::cib_source::CibSource;
-use client::live::Live;
+use client::live::{Live, LiveError};
 
 use super::answer::ToolOutput;
 use super::frame::{self, with_text};
@@ -133,7 +133,11 @@ fn execute(options: &Options) -> Result<CommandOutput, ToolOutput> {
         "last" => last(options.value("last").unwrap_or_default()),
         "confirm" => {
             let target = options.value("confirm").unwrap_or_default().to_owned();
-            act(Kind::ConfirmOff(ConfirmOff { target }))
+            match frame::session(TOOL).check_confirmation(&target) {
+                Ok(()) => act(Kind::ConfirmOff(ConfirmOff { target })),
+                Err(admin::Error::NotRunning { .. }) => Err(no_fencer(&LiveError::NotRunning)),
+                Err(error) => Err(fail(error.exit_code(), error.to_string())),
+            }
         }
         "fence" => fence(options, "fence", "off"),
         "reboot" => fence(options, "reboot", "reboot"),
@@ -167,8 +171,11 @@ fn fence(options: &Options, option: &str, action: &str) -> Result<CommandOutput,
 }
 
 fn live() -> Result<Live, ToolOutput> {
-    Live::connect(TOOL)
-        .map_err(|error| fail(error.code(), format!("Could not connect to fencer: {error}")))
+    Live::connect(TOOL).map_err(|error| no_fencer(&error))
+}
+
+fn no_fencer(error: &LiveError) -> ToolOutput {
+    fail(error.code(), format!("Could not connect to fencer: {error}"))
 }
 
 fn act(kind: Kind) -> Result<CommandOutput, ToolOutput> {

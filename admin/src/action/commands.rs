@@ -106,7 +106,6 @@ impl<'a> Commands<'a> {
             Action::NodeConfirmOff { node } => self.forceable("stonith confirm").name("node", node),
             Action::QuorumUnblock { nodes } => {
                 let command = self.pcs("quorum unblock");
-                let command = command.require(!nodes.is_empty(), "nodes", "A node is required.");
                 nodes.iter().fold(command, |all, one| all.check_name("nodes", one))
             }
             Action::QuorumRecover { nodes } => {

@@ -21,18 +21,14 @@ pub(super) fn of(action: &Action, force: bool) -> Vec<String> {
              while there is quorum. If {node} still runs, they run twice, and shared data can be \
              destroyed."
         ),
-        Action::QuorumUnblock { nodes } => format!(
-            "The cluster tries to switch {0} off, if it has a fence device. Even if it has none or \
-             that fails, it takes your word for it and starts the resources here. If they still \
-             run on {0}, they run twice, and shared data can be destroyed. Changes of the \
-             configuration that exist only there are lost.",
-            nodes.join(", ")
-        ),
-        Action::QuorumRecover { nodes } => format!(
-            "The cluster takes your word for the permanent loss of {}, fences nothing, and starts \
-             the resources here. If such a node still runs, or comes back with access to shared \
-             resources, data can be destroyed. Changes of the configuration that exist only there \
-             are lost. Remove the lost nodes afterwards.",
+        Action::QuorumUnblock { nodes } if nodes.is_empty() => {
+            "The cluster continues with the configuration of this node.".to_owned()
+        }
+        Action::QuorumUnblock { nodes } | Action::QuorumRecover { nodes } => format!(
+            "The cluster switches {} off, if a fence device can, and starts the resources here. \
+             Where no fencing succeeds, it takes your word that the node is off. If such a node \
+             still runs resources, they run twice, and shared data can be destroyed. Changes of \
+             the configuration that exist only there are lost.",
             nodes.join(", ")
         ),
         Action::NodeAdd { node, .. } => format!(

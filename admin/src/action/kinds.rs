@@ -40,15 +40,17 @@ pub enum Action {
         #[serde(default)]
         off: bool,
     },
-    /// Declares that a node is off. If it still runs, data can be damaged.
+    /// Declares that a node is off. If it still runs, data can be damaged. It is refused, also with
+    /// `force`, if the node evidently runs the cluster.
     #[serde(rename = "node.confirm_off")]
     NodeConfirmOff { node: String },
     /// Stops waiting for `nodes`, which must be all missing nodes. They are fenced first if that is
-    /// possible. If one still runs, data can be damaged.
+    /// possible. Otherwise the action declares them off; if one still runs, data can be damaged.
+    /// It is refused, also with `force`, if one evidently runs the cluster.
     #[serde(rename = "quorum.unblock")]
     QuorumUnblock { nodes: Vec<String> },
     /// Continues without a majority that is lost for ever. `nodes` must be all missing nodes. They
-    /// are not fenced. If one still runs, data can be damaged.
+    /// are fenced first, as by `quorum.unblock`.
     #[serde(rename = "quorum.recover")]
     QuorumRecover { nodes: Vec<String> },
     /// Adds an authenticated host to the cluster, and starts the cluster there.

@@ -6,6 +6,7 @@ use super::lookup;
 use super::settle::SETTLE_TIMEOUT;
 use crate::import::{ImportInput, ImportRequest};
 use crate::plan::FenceAction;
+use crate::quorum::RecoveryRequest;
 use crate::resource::{
     CleanupRequest, DeleteRequest, Kind, MoveRequest, RestartRequest, RestartScope, RestartTimeout,
 };
@@ -52,8 +53,12 @@ impl Session {
                 self.confirm_off(node)?;
                 self.announce(format!("{node} counts as off"));
             }
-            Action::QuorumUnblock { nodes } => self.stop_waiting(nodes)?,
-            Action::QuorumRecover { nodes } => self.give_up(nodes)?,
+            Action::QuorumUnblock { nodes } => {
+                self.continue_without(nodes, RecoveryRequest::Unblock)?
+            }
+            Action::QuorumRecover { nodes } => {
+                self.continue_without(nodes, RecoveryRequest::Recover { lost: nodes.clone() })?;
+            }
             Action::ClusterImport { files, addresses, password } => {
                 let outcome =
                     self.import(&import_request(files, addresses, password.as_ref(), force)?)?;

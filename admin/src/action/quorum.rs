@@ -1,74 +1,60 @@
 //! The actions that let a partition continue without its missing nodes.
 
-use status::live::LiveInfo;
+use status::live::{LiveInfo, WayBack};
 
 use super::error::ActionError;
 use super::kinds::Action;
-use super::titles::names;
 use crate::plan::simulate_lost;
-use crate::quorum::{self, Continuation};
-use crate::{Error, Progress, Result, Session};
+use crate::quorum::{self, RecoveryRequest};
+use crate::{Error, Result, Session};
 
 impl Action {
-    /// Returns the action that lets this partition act without its missing nodes, if it needs one.
+    /// Returns the action that lets this partition act without its missing nodes, if it needs one
+    /// and would accept it.
     pub fn of_missing_nodes(info: &LiveInfo) -> Option<Self> {
-        let nodes = quorum::missing(info);
-        Some(match Continuation::of(info)? {
-            Continuation::Unblock => Self::QuorumUnblock { nodes },
-            Continuation::Recover => Self::QuorumRecover { nodes },
-        })
+        let nodes = info.missing_nodes();
+        match info.way_back().filter(|_| info.living_nodes(quorum::now()).is_empty())? {
+            WayBack::Fencing if info.quorate => None,
+            WayBack::Fencing | WayBack::Unblock => Some(Self::QuorumUnblock { nodes }),
+            WayBack::Recover => Some(Self::QuorumRecover { nodes }),
+            WayBack::Elsewhere { .. }
+            | WayBack::SilentMember { .. }
+            | WayBack::NoCopy
+            | WayBack::Other => None,
+        }
     }
 }
 
 impl Session {
-    /// Performs `pcs quorum unblock` for a user who has confirmed that the nodes are off.
-    pub(super) fn stop_waiting(&mut self, nodes: &[String]) -> Result {
+    /// Performs a recovery for a user who has confirmed that `nodes` are off.
+    pub(super) fn continue_without(
+        &mut self,
+        nodes: &[String],
+        request: RecoveryRequest,
+    ) -> Result {
         self.check_missing(nodes)?;
-        self.check_unblock()?;
+        let checked = self.check_recovery(request)?;
         if self.is_dry_run() {
             return self.simulate_quorum(nodes);
         }
-        if quorum::has_fence_device(&self.cib()?) {
-            for node in nodes {
-                self.announce(format!("Fencing {node}"));
-                if let Some(warning) = self.fence_missing(node)? {
-                    self.warn(Progress::Action(format!("Warning: {warning}")));
-                }
-            }
-        }
-        self.unblock_quorum()?;
-        self.announce(format!("The cluster no longer waits for {}", names(nodes, "nodes")));
+        let fenced = self.fence_missing(checked)?;
+        self.complete_recovery(fenced)?;
+        self.announce("The cluster goes on without the missing nodes".to_owned());
         Ok(())
     }
 
-    /// Performs `pcs quorum recover`.
-    pub(super) fn give_up(&mut self, nodes: &[String]) -> Result {
-        let info = self.check_missing(nodes)?;
-        if !self.is_dry_run() {
-            self.recover_quorum(nodes)?;
-            self.announce(format!("The cluster goes on without {}", names(nodes, "nodes")));
-            return Ok(());
-        }
-        if info.dc_has_log {
-            let text = "The nodes that are here are enough to decide. Nothing has to be given up.";
-            return Err(ActionError::new(text).into());
-        }
-        self.simulate_quorum(nodes)
-    }
-
     /// Checks that the user's confirmation is about exactly the nodes that are missing now.
-    fn check_missing(&mut self, nodes: &[String]) -> Result<LiveInfo> {
+    fn check_missing(&mut self, nodes: &[String]) -> Result {
         if !self.is_live() {
             return Err(Error::NeedsCluster);
         }
-        let info = self.cluster()?.info()?;
-        let missing = quorum::missing(&info);
+        let missing = self.cluster()?.info()?.missing_nodes();
         let message = if let Some(node) = nodes.iter().find(|node| !missing.contains(node)) {
             format!("{node} is not a missing node of this cluster.")
         } else if let Some(node) = missing.iter().find(|node| !nodes.contains(node)) {
             format!("{node} is missing too. Start it, or name it as well.")
         } else {
-            return Ok(info);
+            return Ok(());
         };
         Err(ActionError::field("nodes", message).into())
     }
@@ -76,7 +62,9 @@ impl Session {
     /// Simulates that the nodes count as off, and that this partition has quorum.
     fn simulate_quorum(&mut self, nodes: &[String]) -> Result {
         let mut after = self.cib()?;
-        self.warn(Progress::Action(format!("Warning: {}.", quorum::age_warning(&after))));
+        if let Some(dry_run) = self.dry_run() {
+            dry_run.resume();
+        }
         simulate_lost(&mut after, nodes, |_| true)?;
         after.set("have-quorum", "1");
         self.simulate_event(|cib| *cib = after)
@@ -93,7 +81,7 @@ impl Session {
             self.simulate_event(|cib| {
                 cib.set("have-quorum", "0");
             })?;
-        } else if Continuation::of(&info) != Some(Continuation::Recover) {
+        } else if matches!(info.way_back(), None | Some(WayBack::Fencing)) {
             return Ok(None);
         }
         let alternative = Action::of_missing_nodes(&info)

@@ -83,6 +83,7 @@ impl Action {
             Self::NodeFence { node, off: false } => format!("Fence {node}"),
             Self::NodeFence { node, off: true } => format!("Switch {node} off"),
             Self::NodeConfirmOff { node } => format!("Confirm that {node} is off"),
+            Self::QuorumUnblock { nodes } if nodes.is_empty() => "Stop waiting".to_owned(),
             Self::QuorumUnblock { nodes: all } => format!("Stop waiting for {}", nodes(all)),
             Self::QuorumRecover { nodes: all } => format!("Recover quorum without {}", nodes(all)),
             Self::NodeAdd { node, arbitrator: true, .. } => format!("Add the arbitrator {node}"),

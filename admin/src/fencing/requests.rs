@@ -52,6 +52,9 @@ impl Session {
 
     /// Declares that a node is off, so that the cluster recovers its resources without fencing it.
     pub fn confirm_off(&mut self, node: &str) -> Result {
+        if self.is_live() {
+            self.check_confirmation(node)?;
+        }
         if self.is_dry_run() {
             let mut after = self.cib()?;
             simulate_lost(&mut after, &[node.to_owned()], |_| true)?;

@@ -41,6 +41,8 @@ pub struct DryRun {
     problems: Vec<Problem>,
     /// `true` if too few nodes remain in the current step for the cluster to act at all.
     is_stalled: bool,
+    /// `true` if the cluster could not act before the current step.
+    was_stalled: bool,
     /// The nodes that the current step shuts down.
     leaving: Vec<String>,
     /// The fencing that an operator requests in the current step.
@@ -102,6 +104,12 @@ impl DryRun {
     pub(super) fn stall(&mut self, problem: Problem) {
         self.is_stalled = true;
         self.report(problem);
+    }
+
+    /// Notes that the current step lets the cluster act again, and so causes all of its actions.
+    pub(crate) fn resume(&mut self) {
+        self.was_stalled = true;
+        self.step_start = self.step_start.take().or_else(|| self.cib.clone());
     }
 
     pub(super) fn expect_shutdowns(&mut self, nodes: Vec<String>) {
@@ -174,6 +182,10 @@ impl DryRun {
         }
         if let Some(node) = target {
             step.warnings.retain(|warning| !is_simulated_failure(warning, node));
+        }
+        if std::mem::take(&mut self.was_stalled) {
+            step.actions.append(&mut step.anyway);
+            step.prevented.clear();
         }
         if std::mem::take(&mut self.is_stalled) {
             fencing::block(&mut step, "too few nodes are left", |_| true);

@@ -19,6 +19,9 @@ const LOCAL_TIMEOUT: Duration = Duration::from_secs(3);
 /// host still accepts connections.
 const ABSENT_TIMEOUT: Duration = Duration::from_secs(1);
 
+/// The same timeout before a node is treated as off. A busy host must have time to respond.
+const EVIDENCE_TIMEOUT: Duration = Duration::from_secs(3);
+
 /// Returns the services of a host whose node daemon is running, or of a connected remote node.
 pub(super) fn services(host: &Host) -> Vec<Service> {
     if host.is_remote_node() {
@@ -44,10 +47,31 @@ fn unknown_at_boot(all: &[(&str, bool)]) -> Vec<Service> {
     all.iter().map(service).collect()
 }
 
-/// Asks each absent node whose pcsd accepts connections for the state of its node daemon.
-pub(super) fn absent(host: &Host, info: &LiveInfo) -> BTreeMap<String, HostReport> {
-    let reachable = info.nodes.iter().filter(|node| !node.member && node.pcsd == Some(true));
-    let names: Vec<&String> = reachable.map(|node| &node.name).collect();
+/// The absent nodes whose pcsd is asked.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Inquiry<'a> {
+    /// Those whose pcsd has recently accepted a connection, so that a dead host causes no delay.
+    Reachable,
+    /// These nodes, because the caller is about to treat them as off.
+    Nodes(&'a [String]),
+}
+
+/// Asks the pcsd of absent nodes for the state of their node daemons, and updates `info`. A user
+/// without tokens keeps the reports that the local node daemon has fetched some seconds ago.
+pub(crate) fn ask_absent(
+    host: &Host,
+    info: &mut LiveInfo,
+    inquiry: Inquiry<'_>,
+) -> BTreeMap<String, HostReport> {
+    let asked = info.nodes.iter().filter(|node| !node.member).filter(|node| match inquiry {
+        Inquiry::Reachable => node.pcsd == Some(true),
+        Inquiry::Nodes(names) => names.contains(&node.name),
+    });
+    let timeout = match inquiry {
+        Inquiry::Reachable => ABSENT_TIMEOUT,
+        Inquiry::Nodes(_) => EVIDENCE_TIMEOUT,
+    };
+    let names: Vec<&String> = asked.map(|node| &node.name).collect();
     if names.is_empty() {
         return BTreeMap::new();
     }
@@ -57,11 +81,16 @@ pub(super) fn absent(host: &Host, info: &LiveInfo) -> BTreeMap<String, HostRepor
         .filter(|(name, _)| names.contains(&name))
         .map(|(name, host)| RemoteHost { name, host })
         .collect();
-    let responses = host.request_all(&peers, Request::Status, &Vec::new(), ABSENT_TIMEOUT);
+    let responses = host.request_all(&peers, Request::Status, &Vec::new(), timeout);
     let report = |body: &str| {
         let daemon = serde_json::from_str::<HostState>(body).ok()?.services.remove("corosync")?;
         Some(HostReport { is_running: daemon.running, start_failure: daemon.start_failure })
     };
     let responses = responses.unwrap_or_default().into_iter();
-    responses.filter_map(|(name, response)| Some((name, report(&response.ok()?)?))).collect()
+    let reports: BTreeMap<String, HostReport> =
+        responses.filter_map(|(name, response)| Some((name, report(&response.ok()?)?))).collect();
+    for node in info.nodes.iter_mut().filter(|node| peers.iter().any(|one| one.name == node.name)) {
+        node.runs_cluster = reports.get(&node.name).map(|report| report.is_running);
+    }
+    reports
 }

@@ -21,6 +21,7 @@ use status::time::Time;
 use status::{clock, facts, last_known, summary};
 
 pub(crate) use devices::device_warnings;
+pub(crate) use hosts::{Inquiry, ask_absent};
 pub use json::{MemberView, StatusView, members, members_json};
 pub use query::{Condition, Quantifier, StateQuery};
 pub use resources::{ResourceFilter, ResourceList};
@@ -78,7 +79,7 @@ impl Session {
     pub fn status(&mut self, request: &StatusRequest) -> Result<ClusterStatus> {
         let host = (request.services && self.is_live()).then(|| self.host().clone());
         let services = host.map(|host| std::thread::spawn(move || hosts::services(&host)));
-        let state = self.state(request)?;
+        let mut state = self.state(request)?;
         let cluster_name = match &state.live {
             Some(info) => info.cluster_name.clone(),
             None if self.host().conf_file.is_detached() => {
@@ -86,7 +87,7 @@ impl Session {
             }
             None => summary::property(&state.cib, "cluster-name").unwrap_or_default().to_owned(),
         };
-        let mut diagnosis = self.diagnose(&state)?;
+        let mut diagnosis = self.diagnose(&mut state)?;
         let mut warnings = devices::warnings(&state);
         warnings.extend(diagnosis.warnings());
         let is_reported = diagnosis.problems().any(|one| one.kind == ProblemKind::NoFenceDevice);
@@ -102,10 +103,11 @@ impl Session {
         Ok(self.status(&StatusRequest::default())?.problems)
     }
 
-    fn diagnose(&mut self, state: &ClusterState) -> Result<Diagnosis> {
-        let ClusterState { cib, snapshot, time, .. } = state;
+    fn diagnose(&mut self, state: &mut ClusterState) -> Result<Diagnosis> {
+        let ask = |info| ask_absent(self.host(), info, Inquiry::Reachable);
+        let hosts = state.live.as_mut().map_or_else(BTreeMap::new, ask);
+        let ClusterState { cib, snapshot, time, .. } = &*state;
         let live = state.live.as_ref();
-        let hosts = live.map_or_else(BTreeMap::new, |info| hosts::absent(self.host(), info));
         let mut diagnosis =
             Diagnosis::of(&Observation { cib, snapshot, live, hosts: &hosts, now: *time });
         if live.is_some() {

@@ -38,6 +38,12 @@ impl ClusterState {
         status::remote_nodes::read(&self.cib, &self.snapshot.status, self.live.as_ref())
     }
 
+    /// Returns `true` if a node is missing here, but evidently runs the cluster.
+    pub fn runs_apart(&self, node: &str) -> bool {
+        let mut living = self.live.iter().flat_map(|info| info.living_nodes(self.time));
+        living.any(|(name, _)| name == node)
+    }
+
     /// Returns the lost nodes that must be fenced before their resources can start elsewhere.
     pub fn nodes_to_fence(&self) -> Vec<&str> {
         let lost = status::facts::lost_nodes(&self.snapshot.status).into_iter();

@@ -203,8 +203,21 @@ impl LogStore {
         Ok((store, recovered))
     }
 
+    /// Reads the log below `dir` without locking or changing it. Returns `None` if there is none.
+    pub fn peek(dir: &Path) -> io::Result<Option<Base>> {
+        let dir = dir.join("raft");
+        let numbers = if dir.try_exists()? { list(&dir)?.0 } else { Vec::new() };
+        let Some(newest) = numbers.last() else { return Ok(None) };
+        let bytes = std::fs::read(dir.join(Self::file_name(*newest)))?;
+        Ok(Some(replay(&bytes).map_err(|damage| io::Error::other(damage.what))?.state))
+    }
+
+    fn file_name(number: u64) -> String {
+        format!("log-{number:016}")
+    }
+
     fn path(&self, number: u64) -> PathBuf {
-        self.dir.join(format!("log-{number:016}"))
+        self.dir.join(Self::file_name(number))
     }
 
     fn recover(&mut self, number: u64) -> Result<Recovered, OpenError> {

@@ -1,5 +1,6 @@
 //! The daemon's communication with the other nodes: heartbeats, connections and probes of pcsd.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use corosync_conf::Conf;
@@ -11,7 +12,7 @@ use tokio::sync::mpsc;
 use crate::core::NodeCore;
 use crate::core::host_facts::{ConfSummary, HostFacts, Links};
 
-use super::absent::PcsdProbes;
+use super::absent::{AbsentNode, PcsdProbes, PcsdReport};
 use super::conf;
 use super::heartbeats::{GroupInput, Heartbeats};
 use super::peers::{PeerInput, Peers};
@@ -118,24 +119,27 @@ impl Network {
     }
 
     /// Refreshes the addresses of unconnected members, and checks whether pcsd is reachable on
-    /// offline nodes. `now` is the time since the daemon's start.
-    pub(super) fn probe(&mut self, now: Duration, core: &NodeCore) {
+    /// offline nodes. `now` is the time since the daemon's start. Returns the doubted nodes that
+    /// have never continued alone.
+    pub(super) fn probe(&mut self, now: Duration, core: &NodeCore) -> BTreeSet<NodeId> {
         self.update_addresses(core.view());
         self.device.follow_timeouts(&self.heartbeats);
+        let doubted = core.doubted_nodes();
         let nodes = core.settings().nodelist.iter();
         let absent = nodes.filter(|(node, _)| !core.view().members.contains_key(node));
         let absent = absent.map(|(node, name)| {
             let addresses = self.heartbeats.addresses(*node);
             let addresses = addresses.iter().map(|address| address.ip().to_string()).collect();
-            (*node, (name.to_string(), addresses))
+            let is_doubted = doubted.contains(node);
+            (*node, AbsentNode { name: name.to_string(), addresses, is_doubted })
         });
         let absent = absent.collect();
-        self.pcsd_probes.poll(now, &absent);
+        self.pcsd_probes.poll(now, absent, core.consensus().last_promotion())
     }
 
-    /// Returns whether an absent node's pcsd was reachable, or `None` if it has not been probed.
-    pub(super) fn is_pcsd_reachable(&self, node: NodeId) -> Option<bool> {
-        self.pcsd_probes.reachable(node)
+    /// Returns the last check of an absent node's pcsd, or `None` if it has not been probed.
+    pub(super) fn pcsd_report(&self, node: NodeId) -> Option<PcsdReport> {
+        self.pcsd_probes.report(node)
     }
 
     /// Applies a changed corosync.conf with its resolved addresses.

@@ -227,7 +227,9 @@ impl Daemon {
         }
         self.next_host_check = now + Duration::from_millis(FACTS_INTERVAL_MS);
         self.io.storage.save_quorum(&self.core);
-        self.io.network.probe(now, &self.core);
+        for node in self.io.network.probe(now, &self.core) {
+            self.step(Input::NeverContinued(node));
+        }
         self.report_facts();
     }
 

@@ -31,6 +31,7 @@ pub(super) fn confirm(context: &mut Context, words: &[String]) -> Cli {
         if !std::io::stdin().is_terminal() {
             return fail(format!("{risk}, use --force to override"));
         }
+        context.call(|session| session.check_confirmation(node))?;
         context.warn(&risk);
         let question = "Type 'yes' or 'y' to proceed, anything else to cancel";
         if !matches!(hosts::prompt_line(question, false)?.trim(), "yes" | "y") {

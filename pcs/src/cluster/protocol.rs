@@ -188,6 +188,23 @@ pub struct HostStatus {
     #[serde(flatten)]
     pub host: HostState,
     pub node: RunningDaemons,
+    /// The state of the replicated log, if the request has the flag `log`. Older versions omit it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub log: Option<StoredLog>,
+}
+
+/// The state of a host's copy of the replicated log.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "state", rename_all = "snake_case")]
+pub enum StoredLog {
+    /// No daemon of the cluster runs. `last_promotion` is the generation of the log's last
+    /// promotion, or 0 if there was none.
+    Idle { last_promotion: u64 },
+    /// The node daemon or the executor runs.
+    InUse,
+    /// The log cannot be read.
+    #[serde(other)]
+    Unknown,
 }
 
 /// The cluster daemons that are running on a host.
@@ -203,7 +220,7 @@ impl From<HostState> for HostStatus {
     fn from(host: HostState) -> Self {
         let runs = |name: &str| host.services.get(name).is_some_and(|service| service.running);
         let node = RunningDaemons { corosync: runs("corosync"), pacemaker: runs("pacemaker") };
-        Self { host, node }
+        Self { host, node, log: None }
     }
 }
 
@@ -448,8 +465,8 @@ pub struct FileRequest {
     /// start a new Raft log for the CIB instead of joining an existing one. Systole extension.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub birth: bool,
-    /// The initial CIB of a cluster that is restored from a backup. Used only if `birth` is set.
-    /// Systole extension.
+    /// The initial CIB of a cluster that is restored from a backup. Without `birth`, it takes
+    /// effect only if no other node has a configuration. Systole extension.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub document: String,
 }

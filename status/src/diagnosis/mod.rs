@@ -69,7 +69,7 @@ impl Diagnosis {
         let mut diagnosis = Self::default();
         if let Some(info) = live {
             let reported = info.all_problems();
-            let quorum = quorum::problems(cib, status, info, hosts);
+            let quorum = quorum::problems(cib, status, info, now);
             let waits = info.all_waits().into_iter().map(|wait| wait.problem);
             // Drop the daemons' reports of waiting for quorum if a quorum problem was derived
             // above, because that problem also names the cause.
@@ -78,7 +78,7 @@ impl Diagnosis {
                 .collect();
             let absent = nodes::problems(status, info, hosts, &reported);
             diagnosis.add(quorum, Listing::Plain);
-            diagnosis.add(quorum::log_obstacle(info, &reported), Listing::Plain);
+            diagnosis.add(quorum::log_obstacle(info, &reported, now), Listing::Plain);
             diagnosis.add(lockspaces::problems(&info.lockspaces, status.fencing), Listing::Plain);
             diagnosis.add(waits, Listing::Wait);
             diagnosis.add(absent, Listing::Plain);

@@ -7,7 +7,7 @@ use model::group::ContactState;
 use pengine::status::{NodeKind, Status};
 
 use crate::fencings::{Fencing, NOTICE_DELAY_SECS, Outcome};
-use crate::live::{LiveInfo, LiveNode};
+use crate::live::{LiveInfo, LiveNode, WayBack};
 use crate::names::abridged;
 use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 use crate::start_failure::StartFailure;
@@ -83,7 +83,17 @@ pub(super) fn problems(
         let presence = presence(node, info, hosts.get(name), reported);
         let problem = describe(name, exit(node, fencings), presence, &waiting)?;
         let may_be_off = matches!(presence, Presence::HostDown | Presence::Unknown);
-        if !(lost.is_some() && may_be_off && info.is_fencing_blocked(name, node.away)) {
+        // A confirmation helps only if the partition needs nothing else to continue.
+        let is_awaited = match info.log.way_back {
+            None => lost.is_some(),
+            Some(WayBack::Fencing) => lost.is_some() || !node.is_fenced,
+            Some(_) => false,
+        };
+        // If the other members hear this node, the fault is more likely at the absent node.
+        if matches!(presence, Presence::Blocked) && info.membership.members().count() <= 1 {
+            return Some(problem.with_remedy(open_own_port(info)));
+        }
+        if !(is_awaited && may_be_off && info.is_fencing_blocked(name, node.away)) {
             return Some(problem);
         }
         Some(problem.with_remedy(Remedy::confirm_off(name)))
@@ -114,20 +124,31 @@ fn exit<'a>(node: &LiveNode, fencings: &'a [Fencing]) -> Exit<'a> {
     }
 }
 
+/// Returns `true` if a reported problem is the reason why a node cannot join.
+pub(super) fn explains_absence(problem: &Problem, node: &str) -> bool {
+    use ProblemKind::{ClusterNameMismatch, KeyMismatch, TrafficBlocked, VersionMismatch};
+    matches!(&problem.subject, Subject::Node(name) if name == node)
+        && matches!(
+            problem.kind,
+            KeyMismatch | ClusterNameMismatch | VersionMismatch | TrafficBlocked
+        )
+}
+
+/// Returns the remedy for a node that receives no packets from nodes that run the cluster.
+pub(super) fn open_own_port(info: &LiveInfo) -> Remedy {
+    Remedy::manual(format!(
+        "Open the cluster's port, as a rule 5405, for UDP and TCP on {}, or else on the other nodes",
+        info.local_node
+    ))
+}
+
 fn presence<'a>(
     node: &LiveNode,
     info: &LiveInfo,
     host: Option<&'a HostReport>,
     reported: &[Problem],
 ) -> Presence<'a> {
-    use ProblemKind::{ClusterNameMismatch, KeyMismatch, TrafficBlocked, VersionMismatch};
-    let explains = |problem: &Problem| {
-        matches!(&problem.subject, Subject::Node(name) if *name == node.name)
-            && matches!(
-                problem.kind,
-                KeyMismatch | ClusterNameMismatch | VersionMismatch | TrafficBlocked
-            )
-    };
+    let explains = |problem: &Problem| explains_absence(problem, &node.name);
     let heard = info.membership.node(node.id);
     // Treat the absence as explained if a reported problem gives the cause. Older daemons report
     // unreadable packets in a warning without a kind, so any warning counts in that case.

@@ -1,27 +1,21 @@
 //! Diagnoses a lack of quorum, and other conditions that prevent changes to the configuration.
 
-use std::collections::BTreeMap;
-
 use cib::Element;
 use model::group::{ByLog, Quorum};
 use model::quorum_device::DeviceVote;
 use pengine::status::{ResourceStatus, Status};
 
-use super::nodes::HostReport;
+use super::nodes::{explains_absence, open_own_port};
 use crate::live::{LiveInfo, LiveNode, ObstacleKind};
 use crate::names::{abridged, joined};
 use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 use crate::summary::property;
 use crate::time::Time;
+use crate::way_back::SignOfLife;
 
 /// Returns the cause of a missing quorum, followed by its effect on the resources.
-pub(super) fn problems(
-    cib: &Element,
-    status: &Status,
-    info: &LiveInfo,
-    hosts: &BTreeMap<String, HostReport>,
-) -> Vec<Problem> {
-    let Some(mut cause) = no_quorum(info, hosts) else { return Vec::new() };
+pub(super) fn problems(cib: &Element, status: &Status, info: &LiveInfo, now: Time) -> Vec<Problem> {
+    let Some(mut cause) = no_quorum(info, now) else { return Vec::new() };
     let policy = property(cib, "no-quorum-policy").unwrap_or("stop");
     let effect = match policy {
         // Add no consequence for `ignore`. The controller already warns that this policy is unsafe.
@@ -51,7 +45,7 @@ fn is_held_back(resource: &ResourceStatus) -> bool {
     is_wanted && !resource.active && !resource.orphaned && !resource.agent.starts_with("stonith:")
 }
 
-fn no_quorum(info: &LiveInfo, hosts: &BTreeMap<String, HostReport>) -> Option<Problem> {
+fn no_quorum(info: &LiveInfo, now: Time) -> Option<Problem> {
     let quorum = &info.membership.quorum;
     if info.quorate || quorum.removed {
         return None;
@@ -60,15 +54,23 @@ fn no_quorum(info: &LiveInfo, hosts: &BTreeMap<String, HostReport>) -> Option<Pr
     let names = |matches: &dyn Fn(&LiveNode) -> bool| -> Vec<&str> {
         absent.iter().filter(|node| matches(node)).map(|node| &*node.name).collect()
     };
-    let is_running = |node: &LiveNode| hosts.get(&node.name).map(|host| host.is_running);
+    let living = info.living_nodes(now);
+    let is_running = |node: &LiveNode| match living.iter().any(|(name, _)| *name == node.name) {
+        true => Some(true),
+        false => node.runs_cluster,
+    };
     let is_stopped = |node: &LiveNode| {
         node.away.is_some_and(|away| away.orderly) && is_running(node) != Some(true)
     };
     let stopped = names(&is_stopped);
     let not_started = names(&|node| !is_stopped(node) && is_running(node) == Some(false));
-    let silent = names(&|node| !is_stopped(node) && is_running(node) != Some(false));
+    let silent = names(&|node| !is_stopped(node) && is_running(node).is_none());
+    let running = names(&|node| is_running(node) == Some(true));
     let is_alone = absent.len() + 1 >= info.nodes.len();
     let mut parts = Vec::new();
+    if !running.is_empty() {
+        parts.push(format!("the cluster runs on {} without this node", joined(&running)));
+    }
     if !stopped.is_empty() {
         let verb = if stopped.len() == 1 { "was" } else { "were" };
         parts.push(format!("{} {verb} stopped", joined(&stopped)));
@@ -84,22 +86,18 @@ fn no_quorum(info: &LiveInfo, hosts: &BTreeMap<String, HostReport>) -> Option<Pr
         parts.push(format!("{} {verb} missing{guess}", joined(&silent)));
     }
     let votes = shortfall(quorum);
-    let mut message = match parts.is_empty() {
+    let message = match parts.is_empty() {
         true => format!("no quorum: {votes}"),
         false => format!("no quorum: {} ({votes})", parts.join(", and ")),
     };
     let all = names(&|_| true);
-    let can_unblock = !quorum.waiting_for.is_empty() || info.log.voters.len() == 2;
-    if can_unblock && !all.is_empty() {
-        let verb = if all.len() == 1 { "is" } else { "are" };
-        let names = joined(&all);
-        message = format!("{message}; if {names} {verb} certainly off, type 'pcs quorum unblock'");
-    }
+    let message = with_advice(message, info, now);
     let startable = names(&|node| {
         is_running(node) != Some(true) && node.pcsd.unwrap_or_else(|| is_stopped(node))
     });
     let remedy = match startable.as_slice() {
         [] if all.is_empty() => Remedy::run("Check the votes", ["pcs", "quorum", "status"]),
+        [] if !living.is_empty() => reconnection(info, &living),
         [] => Remedy::manual(format!("Check the network and the power of {}", joined(&all))),
         [_, _, ..] if startable == all => {
             Remedy::run("Start the cluster there", ["pcs", "cluster", "start", "--all"])
@@ -113,6 +111,28 @@ fn no_quorum(info: &LiveInfo, hosts: &BTreeMap<String, HostReport>) -> Option<Pr
     let problem =
         Problem::new(ProblemKind::NoQuorum, Severity::Critical, Subject::Cluster, message);
     Some(Problem { time: since.map(Time::from_unix_secs), ..problem.with_remedy(remedy) })
+}
+
+/// Appends the command that continues without the missing nodes, unless one of them runs.
+fn with_advice(message: String, info: &LiveInfo, now: Time) -> String {
+    match info.way_back_advice().filter(|_| info.living_nodes(now).is_empty()) {
+        Some(advice) => format!("{message}; {advice}"),
+        None => message,
+    }
+}
+
+/// Returns the remedy for a node that is separated from nodes that run the cluster.
+fn reconnection(info: &LiveInfo, living: &[(&str, SignOfLife)]) -> Remedy {
+    let names: Vec<&str> = living.iter().map(|(name, _)| *name).collect();
+    let is_cause = |problem: &&Problem| {
+        let mut ends = names.iter().copied().chain([info.local_node.as_str()]);
+        ends.any(|name| explains_absence(problem, name))
+    };
+    match info.problems.iter().filter(is_cause).find_map(|problem| problem.remedy.clone()) {
+        Some(remedy) => remedy,
+        None if living.iter().all(|(_, sign)| *sign == SignOfLife::Pcsd) => open_own_port(info),
+        None => Remedy::manual(format!("Repair the network to {}", joined(&names))),
+    }
 }
 
 /// Describes why the votes of a partition give it no quorum.
@@ -134,8 +154,10 @@ fn shortfall(quorum: &Quorum) -> String {
 
 /// Returns the reason why the replicated log cannot commit configuration changes, unless another
 /// problem already states it.
-pub(super) fn log_obstacle(info: &LiveInfo, reported: &[Problem]) -> Option<Problem> {
-    let message = info.log.obstacle.as_ref()?;
+pub(super) fn log_obstacle(info: &LiveInfo, reported: &[Problem], now: Time) -> Option<Problem> {
+    let message = info.log.obstacle.clone()?;
+    // Without quorum, the problem about the quorum has the advice.
+    let message = if info.quorate { with_advice(message, info, now) } else { message };
     let has_stopped = || reported.iter().any(|problem| problem.kind == ProblemKind::LogStopped);
     let severity = match info.log.obstacle_kind {
         Some(ObstacleKind::VotersMissing | ObstacleKind::Election) if !info.quorate => return None,
@@ -160,12 +182,25 @@ mod tests {
             member: id == 1,
             away: (id != 1).then_some(Departure { since: id.into(), orderly }),
             pcsd: Some(pcsd),
+            runs_cluster: pcsd.then_some(false),
             ..LiveNode::default()
         };
         let info = LiveInfo { nodes: (1..=3).map(node).collect(), ..LiveInfo::default() };
-        let reports = ["n2", "n3"].into_iter().filter(|_| pcsd);
-        no_quorum(&info, &reports.map(|name| (name.to_owned(), HostReport::default())).collect())
-            .unwrap()
+        no_quorum(&info, Time::from_unix_secs(9)).unwrap()
+    }
+
+    #[test]
+    fn a_recovery_is_not_advised_beside_a_node_that_runs_the_cluster() {
+        let node =
+            |id| LiveNode { id, name: format!("n{id}"), member: id == 1, ..Default::default() };
+        let nodes = vec![node(1), node(2)];
+        let mut info = LiveInfo { local_node: "n1".into(), nodes, ..LiveInfo::default() };
+        info.log.way_back = Some(crate::live::WayBack::Unblock);
+        let text = |info: &LiveInfo| no_quorum(info, Time::from_unix_secs(9)).unwrap().to_string();
+        assert!(text(&info).contains("type 'pcs quorum unblock'"));
+        info.nodes[1].runs_cluster = Some(true);
+        let text = text(&info);
+        assert!(!text.contains("unblock") && text.contains("UDP and TCP on n1"), "{text}");
     }
 
     #[test]

@@ -16,7 +16,7 @@ use super::request::Target;
 pub(super) const PROPERTY: &str = "fencing-watchdog-timeout";
 
 /// The device name that is recorded for a watchdog fencing.
-pub(super) const DEVICE: &str = "watchdog";
+pub const DEVICE: &str = "watchdog";
 
 /// A host's guarantee to fence itself, valid for one boot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

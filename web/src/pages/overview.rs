@@ -1,7 +1,7 @@
 //! The first screen: the problems, what runs where, and the last events.
 
 use admin::explain::{ExplainRequest, ResourceReport};
-use admin::status::ClusterStatus;
+use admin::status::{ClusterState, ClusterStatus};
 use maud::{Markup, html};
 use status::problem::Severity;
 
@@ -23,8 +23,16 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
         result => result?,
     };
     let is_filtered = context.session.is_filtered();
-    let instances = resources::instances(&status.state.snapshot.status);
-    let inactive: Vec<&Instance<'_>> = instances.iter().filter(|one| one.is_inactive()).collect();
+    let mut instances = resources::instances(&status.state.snapshot.status);
+    if may_run_elsewhere(&status.state) {
+        for one in
+            instances.iter_mut().filter(|one| one.state == State::Warning && one.is_inactive())
+        {
+            (one.state, one.word) = (State::Unknown, "unknown");
+        }
+    }
+    let inactive: Vec<&Instance<'_>> =
+        instances.iter().filter(|one| one.is_inactive() && one.state != State::Unknown).collect();
     // A large cluster shows its stopped resources in the table, which needs no scheduler run.
     let lists_inactive = !inactive.is_empty() && placement::fits_cards(&status.state, &instances);
     let not_running = if lists_inactive {
@@ -47,6 +55,14 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
         (ui::section("events", "Last events", &html! { a href="/history" { "All events" } }, &events))
     };
     Ok(Page::new(Section::Overview, "Overview", content).into())
+}
+
+/// Returns `true` if another partition may run the resources that are stopped in this one.
+fn may_run_elsewhere(state: &ClusterState) -> bool {
+    state
+        .live
+        .as_ref()
+        .is_some_and(|info| !info.can_act() && !info.living_nodes(state.time).is_empty())
 }
 
 /// Renders the sentence that tells whether all is well. `is_filtered` is `true` if access lists

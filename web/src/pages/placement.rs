@@ -9,8 +9,8 @@ use status::time::Time;
 
 use super::remote_nodes;
 use crate::context::Context;
+use crate::ui;
 use crate::ui::resources::{self, Instance};
-use crate::ui::{self, State};
 use crate::url;
 
 /// The largest cluster that is shown as one card for each node.
@@ -55,7 +55,7 @@ pub(super) fn render(
     }
     let tiles = html! {
         ul.tiles { @for node in nodes.iter().filter(|node| node.kind.is_cluster_node()) {
-            @let (node_state, word) = State::of_node(node, state.live.as_ref());
+            @let (node_state, word) = remote_nodes::state_of_any(state, node, None);
             @let number = instances.iter().filter(|one| one.is_on(&node.name)).count();
             li class=(node_state.class()) {
                 strong { (ui::node_link(&node.name)) }
@@ -102,6 +102,7 @@ fn card(
                     } @else { @for one in run { (instance(state, one)) } }
                 }
                 @if node.kind == NodeKind::Arbitrator { li.secondary { "Arbitrator: it votes, and never runs resources." } }
+                @else if state.runs_apart(&node.name) { li.secondary { (ui::absent::RUNS_APART) } }
                 @else if here.is_empty() { li.secondary { "No resource runs here." } }
             }
             @if state.live.is_some() { div.buttons { (node_button(context, node, remote)) } }
@@ -138,10 +139,13 @@ fn node_button(context: &Context, status: &NodeStatus, remote: Option<&RemoteNod
     {
         return remote_nodes::remedy_button(context, remote);
     }
+    if let Some(link) = ui::absent::page_link(context, &node).filter(|_| !status.unclean) {
+        return link;
+    }
     match status {
         NodeStatus { unclean: true, .. } => html! {
             (ui::button(context, "Fence", &Action::NodeFence { node: node.clone(), off: false }))
-            (ui::button(context, "I made sure it is off", &Action::NodeConfirmOff { node }))
+            (ui::absent::confirm_button(context, &node))
         },
         NodeStatus { pending: true, .. } => html! {},
         NodeStatus { online: false, .. } => {

@@ -27,6 +27,9 @@ pub(super) fn state_of_any(
     node: &NodeStatus,
     remote: Option<&RemoteNode>,
 ) -> (State, &'static str) {
+    if !node.online && cluster.runs_apart(&node.name) {
+        return (State::Unknown, "unknown");
+    }
     remote.map_or_else(|| State::of_node(node, cluster.live.as_ref()), |one| state(one, node))
 }
 

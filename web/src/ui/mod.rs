@@ -1,5 +1,6 @@
 //! The components that pages share. `assets/style.css` describes the classes for everything else.
 
+pub(crate) mod absent;
 pub(crate) mod constraints;
 pub(crate) mod layout;
 pub(crate) mod notices;

@@ -257,3 +257,15 @@ fn a_full_disk_is_named_as_one() {
     let error = append_error("write to", PathBuf::from("/var/lib/pacemaker/cib/raft/log-1"), full);
     assert!(error.to_string().contains("no space"), "{error}");
 }
+
+#[test]
+fn peeking_needs_no_lock_and_changes_nothing() {
+    let dir = tempfile::tempdir().expect("a directory");
+    write_log(dir.path(), 3);
+    let bytes = || std::fs::read(file_of(dir.path())).expect("a file");
+    let before = bytes();
+    assert_eq!(last(&LogStore::peek(dir.path()).expect("readable")), 4);
+    assert_eq!(bytes(), before);
+    let (_locked, recovered) = open(dir.path());
+    assert_eq!(LogStore::peek(dir.path()).expect("readable"), recovered.state);
+}

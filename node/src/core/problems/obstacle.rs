@@ -1,4 +1,6 @@
 //! Explains why the replicated log cannot commit.
+//!
+//! The texts name no recovery command. The status adds it, unless a missing node runs the cluster.
 
 use std::collections::BTreeSet;
 
@@ -18,7 +20,7 @@ impl NodeCore {
                 ObstacleKind::NotCreated,
                 format!(
                     "this cluster has never run: waiting for {}, or start with `pcs cluster setup`",
-                    self.names(&waiting_for, ", ")
+                    self.names(&waiting_for)
                 ),
             ),
             CommitBlocker::NotAdmitted => {
@@ -48,11 +50,9 @@ impl NodeCore {
             missing.iter().partition(|node| self.view.members.contains_key(node));
         if !emptied.is_empty() && !away.is_empty() {
             let text = format!(
-                "{} came back without the log and cannot vote: start {}, or, if that is lost for \
-                 ever, type 'pcs quorum recover {}' here",
-                self.names(&emptied, ", "),
-                self.names(&away, ", "),
-                self.names(&away, " ")
+                "{} came back without the log and cannot vote: start {}",
+                self.names(&emptied),
+                self.names(&away)
             );
             return (ObstacleKind::ConfigurationMissing, text);
         }
@@ -69,7 +69,7 @@ impl NodeCore {
         } else {
             "start them, unless it is this part of the cluster that is cut off"
         };
-        let (names, count) = (self.names(missing, ", "), missing.len());
+        let (names, count) = (self.names(missing), missing.len());
         if count == voters {
             // All voters are missing, so this node is not one of them. The other nodes continued
             // without it while it was offline.
@@ -77,14 +77,11 @@ impl NodeCore {
                 format!("the newest configuration is missing, only {names} can have it; {advice}");
             return (ObstacleKind::ConfigurationMissing, text);
         }
-        let mut text = format!("{count} of {voters} voters missing ({names}); {advice}");
-        if voters == 2 && self.view.members.len() == 1 && !self.view.quorate {
-            text.push_str(&format!("; if {names} is certainly off, type 'pcs quorum unblock'"));
-        }
+        let text = format!("{count} of {voters} voters missing ({names}); {advice}");
         (ObstacleKind::VotersMissing, text)
     }
 
-    fn names(&self, nodes: &BTreeSet<NodeId>, separator: &str) -> String {
-        nodes.iter().map(|node| self.name_of(*node)).collect::<Vec<_>>().join(separator)
+    fn names(&self, nodes: &BTreeSet<NodeId>) -> String {
+        nodes.iter().map(|node| self.name_of(*node)).collect::<Vec<_>>().join(", ")
     }
 }

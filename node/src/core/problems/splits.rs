@@ -85,7 +85,7 @@ impl NodeCore {
         );
         let remedy = Remedy::run(
             format!("Make sure that {name} is off, then confirm it"),
-            ["pcs", "stonith", "confirm", &name, "--force"],
+            ["pcs", "stonith", "confirm", &name],
         );
         Some(node_warning(ProblemKind::StartedWithoutFencing, &name, message).with_remedy(remedy))
     }

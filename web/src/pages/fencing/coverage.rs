@@ -87,11 +87,10 @@ pub(super) fn render(
 
 fn lost_buttons(context: &Context, node: &str) -> Markup {
     let fence = Action::NodeFence { node: node.to_owned(), off: false };
-    let confirm = Action::NodeConfirmOff { node: node.to_owned() };
     html! {
         div.remedy {
             (ui::button(context, "Fence", &fence))
-            (ui::button(context, "I made sure it is off", &confirm))
+            (ui::absent::confirm_button(context, node))
         }
     }
 }

@@ -91,6 +91,7 @@ fn resource_list(context: &Context, state: &ClusterState, node: &NodeStatus) -> 
     if instances.is_empty() {
         let text = match node {
             NodeStatus { kind: NodeKind::Arbitrator, .. } => "An arbitrator never runs resources.",
+            _ if state.runs_apart(&node.name) => ui::absent::RUNS_APART,
             NodeStatus { online: false, .. } => {
                 "No resource runs here, because the node is not online."
             }
@@ -130,7 +131,7 @@ fn buttons(context: &Context, status: &NodeStatus, remote: Option<&RemoteNode>) 
         false => button("Maintenance", Action::NodeMaintenance { node: node() }),
     };
     let fence = button("Fence", Action::NodeFence { node: node(), off: false });
-    let confirm = button("I made sure it is off", Action::NodeConfirmOff { node: node() });
+    let confirm = ui::absent::confirm_button(context, &status.name);
     let start = html! {
         @if is_member && !is_running { (button("Start", Action::ClusterStart { nodes: nodes() })) }
         @if let Some(remote) = remote { (remote_nodes::remedy_button(context, remote)) }

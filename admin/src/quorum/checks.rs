@@ -1,0 +1,190 @@
+//! The requests of a recovery, and the reasons to refuse one.
+
+use std::fmt::Display;
+
+use model::ExitCode;
+use status::live::{LiveInfo, ObstacleKind, WayBack};
+use status::way_back::SignOfLife;
+
+use crate::Error;
+
+/// An operator's request to continue without the missing nodes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum RecoveryRequest {
+    /// Stop waiting for nodes that cannot be a majority.
+    Unblock,
+    /// Give up any number of nodes. `lost` must name all missing nodes.
+    Recover {
+        lost: Vec<String>,
+    },
+    ExpectedVotes(u32),
+}
+
+impl RecoveryRequest {
+    pub(super) fn error(&self, why: &dyn Display, code: ExitCode) -> Error {
+        let attempt = match self {
+            Self::Unblock => "cancel waiting for nodes",
+            Self::Recover { .. } => "recover the cluster",
+            Self::ExpectedVotes(_) => "set expected votes",
+        };
+        Error::Refused { message: format!("Unable to {attempt}: {why}"), code }
+    }
+
+    /// Builds the error for a refusal. `result` says what is unchanged.
+    pub(super) fn refused(&self, why: &Refusal, result: &str) -> Error {
+        match why {
+            // Scripts for the original pcs expect exactly this message.
+            Refusal::NotWaiting => Error::Refused { message: why.to_string(), code: why.code() },
+            _ => self.error(&format!("{why}. {result}"), why.code()),
+        }
+    }
+}
+
+/// The reason why a partition may not or cannot continue as requested.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+pub(super) enum Refusal {
+    #[error("this node has no membership yet, try again in a moment")]
+    NoMembership,
+    #[error("cluster is not waiting for nodes to establish quorum")]
+    NotWaiting,
+    #[error("{0} is no node of this cluster")]
+    UnknownNode(String),
+    #[error("{0} is not lost: its heartbeats arrive")]
+    Member(String),
+    #[error("{0} is not here, too: name every node that is lost for ever, and start the others")]
+    Unnamed(String),
+    #[error(
+        "{node} is not off: {sign}. Repair the connection to {node}, stop it with 'pcs cluster stop \
+         --force' on {node}, or fence it with 'pcs stonith fence {node} --off'"
+    )]
+    Alive { node: String, sign: SignOfLife },
+    #[error(
+        "{} of the {voters} nodes that hold the configuration are missing ({}), and may go on \
+         without this one. Start them, or repair the network. If they are lost for ever, type 'pcs \
+         quorum recover {}'",
+        absent.len(), absent.join(", "), missing.join(" ")
+    )]
+    NeedsRecover { voters: usize, absent: Vec<String>, missing: Vec<String> },
+    /// This node cannot do it. The text is the advice or the obstacle that `pcs status` shows.
+    #[error("{0}")]
+    Obstacle(String),
+    #[error("a node has joined or left meanwhile; look at 'pcs status' again")]
+    MembersChanged,
+    #[error(
+        "{node} may still run resources. Make sure that it is off, type 'pcs stonith confirm \
+         {node}', and repeat this command"
+    )]
+    Unconfirmed { node: String },
+    #[error(
+        "the members of this partition have {present} votes, fewer cannot be expected; nothing was done"
+    )]
+    TooFewVotes { present: u32 },
+    #[error(
+        "of {votes} votes {} would be needed, and the members of this partition have {present}; \
+         nothing was done",
+        votes / 2 + 1
+    )]
+    TooManyVotes { votes: u32, present: u32 },
+}
+
+impl Refusal {
+    pub(super) fn code(&self) -> ExitCode {
+        match self {
+            Self::Member(_) | Self::Alive { .. } => ExitCode::Unsafe,
+            _ => ExitCode::Error,
+        }
+    }
+}
+
+/// Checks that the partition waits for nodes, and that the request names exactly those.
+pub(super) fn names(request: &RecoveryRequest, info: &LiveInfo) -> Result<(), Refusal> {
+    let missing = info.missing_nodes();
+    if missing.contains(&info.local_node) {
+        return Err(Refusal::NoMembership);
+    }
+    if let RecoveryRequest::Recover { lost } = request {
+        if let Some(name) = lost.iter().find(|name| !missing.contains(name)).cloned() {
+            let is_known = info.nodes.iter().any(|node| node.name == name);
+            return Err(if is_known { Refusal::Member(name) } else { Refusal::UnknownNode(name) });
+        }
+        if let Some(name) = missing.iter().find(|name| !lost.contains(name)) {
+            return Err(Refusal::Unnamed(name.clone()));
+        }
+    }
+    if info.can_act() || (missing.is_empty() && info.way_back().is_none()) {
+        Err(Refusal::NotWaiting)
+    } else {
+        Ok(())
+    }
+}
+
+/// Checks that the node daemon will accept the request once the missing nodes are off.
+pub(super) fn way(request: &RecoveryRequest, info: &LiveInfo) -> Result<(), Refusal> {
+    let is_accepted = match (request, info.way_back()) {
+        // An older daemon sets the votes, but does not promote its log for that.
+        (RecoveryRequest::ExpectedVotes(_), _) if info.log.way_back.is_none() => {
+            info.has_most_voters() && !info.membership.quorum.removed
+        }
+        (RecoveryRequest::Unblock, Some(WayBack::Recover)) if info.has_most_voters() => {
+            info.log.obstacle_kind != Some(ObstacleKind::ConfigurationMissing)
+        }
+        (RecoveryRequest::Unblock, Some(WayBack::Recover)) if info.log.voters.len() > 2 => {
+            let (absent, missing) = (info.missing_voters(), info.missing_nodes());
+            return Err(Refusal::NeedsRecover { voters: info.log.voters.len(), absent, missing });
+        }
+        (_, way) => matches!(way, Some(WayBack::Fencing | WayBack::Unblock | WayBack::Recover)),
+    };
+    if is_accepted {
+        return Ok(());
+    }
+    let text = info.way_back_advice().or_else(|| info.log.obstacle.clone());
+    Err(Refusal::Obstacle(text.unwrap_or_else(|| info.membership.explanation.clone())))
+}
+
+/// Checks that this partition, and no second one, has quorum with `votes` expected votes.
+pub(super) fn votes(votes: u32, info: &LiveInfo) -> Result<(), Refusal> {
+    let quorum = &info.membership.quorum;
+    let present = match info.can_act() {
+        true => quorum.total,
+        false => info.membership.members().map(|node| node.votes).sum(),
+    };
+    if votes < present {
+        return Err(Refusal::TooFewVotes { present });
+    }
+    let is_pair = quorum.two_node && (votes <= 2 || info.can_act());
+    if votes / 2 >= quorum.total && !is_pair {
+        return Err(Refusal::TooManyVotes { votes, present: quorum.total });
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use status::live::LiveNode;
+
+    use super::*;
+
+    #[test]
+    fn a_request_that_the_daemon_would_refuse_is_refused_before_any_fencing() {
+        let node =
+            |id| LiveNode { id, name: format!("n{id}"), member: id == 1, ..Default::default() };
+        let nodes = vec![node(1), node(2)];
+        let mut info = LiveInfo { local_node: "n1".into(), nodes, ..LiveInfo::default() };
+        info.log.voters = vec!["n1".into(), "n2".into()];
+        let recover = RecoveryRequest::Recover { lost: vec!["n2".into()] };
+        let requests = [RecoveryRequest::Unblock, recover, RecoveryRequest::ExpectedVotes(1)];
+        for (sent, accepted) in [
+            (Some(WayBack::Unblock), [true; 3]),
+            (Some(WayBack::Elsewhere { node: "n3".into() }), [false; 3]),
+            (Some(WayBack::NoCopy), [false; 3]),
+            (None, [true, true, false]),
+        ] {
+            info.log.way_back = sent;
+            let results = requests.each_ref().map(|request| way(request, &info).is_ok());
+            assert_eq!(results, accepted, "{:?}", info.log.way_back);
+        }
+        info.log.voters.push("n3".into());
+        info.log.way_back = Some(WayBack::Recover);
+        assert_eq!(requests.map(|request| way(&request, &info).is_ok()), [false, true, true]);
+    }
+}

@@ -1,0 +1,226 @@
+//! The procedure that lets a partition continue without its missing nodes.
+//!
+//! `pcs quorum unblock`, `recover` and `expected-votes`, `corosync-quorumtool -e`, the web page and
+//! the API all take the same steps. Each step needs the result of the one before:
+//!
+//! 1. [`Session::check_recovery`] refuses everything that is unsafe or cannot work.
+//! 2. [`Session::fence_missing`] fences the missing nodes.
+//! 3. [`Session::complete_recovery`] continues without them, and waits for a DC. The caller must
+//!    first get the operator's word for [`FencedRecovery::unfenced`].
+
+mod checks;
+
+use std::time::{Duration, Instant};
+
+use cib::Element;
+use model::ExitCode;
+use pcs::text::{plural, quoted};
+use status::fencings::Fencing;
+use status::live::{LiveInfo, WayBack};
+use status::time::Time;
+use wire::tools::action::{ExpectedVotes, Fence, Kind, Recover, Unblock};
+
+pub use self::checks::RecoveryRequest;
+use self::checks::Refusal;
+use crate::status::{Inquiry, ask_absent};
+use crate::{Error, Progress, Result, Session};
+
+/// The time to wait for a DC after the node daemon has accepted a request.
+const DC_TIMEOUT: Duration = Duration::from_secs(60);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+
+/// A recovery that has passed all checks. Nothing has been changed yet.
+#[derive(Debug)]
+pub struct CheckedRecovery {
+    request: RecoveryRequest,
+    missing: Vec<String>,
+    has_device: bool,
+    /// `true` if the missing nodes cannot have quorum, so that their watchdogs reset them.
+    trusts_watchdogs: bool,
+}
+
+/// A recovery whose missing nodes are fenced, as far as that was possible.
+#[derive(Debug)]
+pub struct FencedRecovery {
+    checked: CheckedRecovery,
+    unfenced: Vec<String>,
+}
+
+impl FencedRecovery {
+    /// Returns the missing nodes that only the operator can confirm off.
+    pub fn unfenced(&self) -> &[String] {
+        &self.unfenced
+    }
+}
+
+/// Returns the warning that the missing nodes may have a newer configuration than `cib`.
+fn age_warning(cib: &Element) -> String {
+    let lost = "changes that only the missing nodes have are given up";
+    match cib.get("cib-last-written") {
+        Some(at) => {
+            format!("The configuration of this node was changed last on {at} (UTC); newer {lost}")
+        }
+        None => format!("Newer configuration {lost}"),
+    }
+}
+
+pub(crate) fn now() -> Time {
+    Time::from_unix_secs(status::clock::scheduler().0.secs())
+}
+
+impl Session {
+    /// Checks that a request can work and that no missing node evidently runs the cluster. `force`
+    /// overrides none of these checks.
+    pub fn check_recovery(&mut self, request: RecoveryRequest) -> Result<CheckedRecovery> {
+        self.host().refuse_remote_node()?;
+        let info = self.cluster()?.info()?;
+        let missing = info.missing_nodes();
+        let trusts_watchdogs = info.way_back() == Some(WayBack::Fencing);
+        let checked = checks::names(&request, &info).and_then(|()| {
+            // A living node comes first, because any other advice would lead to this refusal.
+            self.check_lifeless(info.clone(), &missing)?;
+            checks::way(&request, &info)
+        });
+        checked.map_err(|why| request.refused(&why, "Nothing was done"))?;
+        let cib = self.configuration()?;
+        self.warn(Progress::Action(format!("Warning: {}", age_warning(&cib))));
+        // Access lists may hide a device.
+        let has_device =
+            self.is_filtered() || pcs::resource::primitives(&cib).any(pcs::resource::is_stonith);
+        Ok(CheckedRecovery { request, missing, has_device, trusts_watchdogs })
+    }
+
+    /// Switches the missing nodes off. An earlier fencing does not count, because the node may have
+    /// booted since.
+    pub fn fence_missing(&mut self, checked: CheckedRecovery) -> Result<FencedRecovery> {
+        let mut unfenced = Vec::new();
+        for node in &checked.missing {
+            if let Some(reason) = self.switch_off(node, &checked)? {
+                self.warn(Progress::Action(format!("Warning: Unable to fence '{node}': {reason}")));
+                unfenced.push(node.clone());
+            }
+        }
+        Ok(FencedRecovery { checked, unfenced })
+    }
+
+    /// Fences one node. Returns the reason if that has not proved the node off.
+    fn switch_off(&mut self, node: &str, checked: &CheckedRecovery) -> Result<Option<String>> {
+        if !checked.has_device {
+            return Ok(Some("the cluster has no fence device".to_owned()));
+        }
+        self.report_step(Progress::Action(format!("Fencing {node}...")));
+        let fence = Fence { target: node.to_owned(), action: "off".to_owned(), ..Fence::default() };
+        let outcome = self.cluster()?.act(Kind::Fence(fence))?;
+        if outcome.code != ExitCode::Ok.code() {
+            return Ok(Some(outcome.message));
+        }
+        let info = self.cluster()?.info()?;
+        let by_watchdog =
+            |one: &Fencing| one.devices.iter().any(|id| id == stonithd::core::WATCHDOG_DEVICE);
+        if !checked.trusts_watchdogs && info.last_fencing(node).is_some_and(by_watchdog) {
+            return Ok(Some("it may have quorum, so its watchdog may still be fed".to_owned()));
+        }
+        self.report_step(Progress::Action(format!("Node: {node} fenced")));
+        Ok(None)
+    }
+
+    /// Continues without the missing nodes, and takes the operator's word for the unfenced ones.
+    /// Succeeds only if the cluster can act afterwards.
+    pub fn complete_recovery(&mut self, fenced: FencedRecovery) -> Result {
+        let FencedRecovery { checked: CheckedRecovery { request, missing, .. }, unfenced } = fenced;
+        // The fencing and the operator's answer can take minutes, so check again.
+        let info = self.cluster()?.info()?;
+        let checked = match info.missing_nodes() == missing {
+            true => self.check_lifeless(info, &unfenced),
+            false => Err(Refusal::MembersChanged),
+        };
+        checked.map_err(|why| request.refused(&why, "No node was given up"))?;
+        self.send_recovery(&request)?;
+        if !unfenced.is_empty() {
+            self.warn(Progress::Action(format!(
+                "Warning: {} {} not fenced; the cluster takes your word that {} off",
+                quoted(&unfenced),
+                plural(unfenced.len(), "was", "were"),
+                plural(unfenced.len(), "it is", "they are"),
+            )));
+        }
+        self.await_dc(&request)
+    }
+
+    /// Sets the expected votes. In a partition that waits for missing nodes this is a recovery, in
+    /// which only an earlier `pcs stonith confirm` counts as the operator's word.
+    pub fn set_expected_votes(&mut self, votes: u32) -> Result {
+        let request = RecoveryRequest::ExpectedVotes(votes);
+        let info = self.cluster()?.info()?;
+        checks::votes(votes, &info).map_err(|why| request.error(&why, ExitCode::Error))?;
+        if info.way_back().is_none() && (info.quorate || info.missing_nodes().is_empty()) {
+            self.send_recovery(&request)?;
+            return self.await_dc(&request);
+        }
+        let checked = self.check_recovery(request.clone())?;
+        let fenced = self.fence_missing(checked)?;
+        let is_confirmed = |node: &String| {
+            info.fenced_nodes().contains(node)
+                && info.last_fencing(node).is_some_and(Fencing::is_confirmation)
+        };
+        if let Some(node) = fenced.unfenced.iter().find(|node| !is_confirmed(node)) {
+            let why = Refusal::Unconfirmed { node: node.clone() };
+            return Err(request.refused(&why, "The votes were not changed"));
+        }
+        self.complete_recovery(fenced)
+    }
+
+    /// Refuses the operator's word that a node is off if the node evidently runs the cluster. `node`
+    /// is a name or a node ID.
+    pub fn check_confirmation(&mut self, node: &str) -> Result {
+        let info = self.cluster()?.info()?;
+        let by_id = || info.nodes.iter().find(|one| node.parse() == Ok(one.id));
+        let known = info.nodes.iter().find(|one| one.name == node).or_else(by_id);
+        let names = Vec::from_iter(known.map(|one| one.name.clone()));
+        self.check_lifeless(info, &names)
+            .map_err(|why| Error::Refused { message: why.to_string(), code: why.code() })
+    }
+
+    fn check_lifeless(&self, mut info: LiveInfo, nodes: &[String]) -> Result<(), Refusal> {
+        // The ages of the heartbeats in `info` refer to the time before the inquiry.
+        let now = now();
+        ask_absent(self.host(), &mut info, Inquiry::Nodes(nodes));
+        let mut living = info.living_nodes(now).into_iter();
+        match living.find(|(name, _)| nodes.iter().any(|node| node == name)) {
+            Some((node, sign)) => Err(Refusal::Alive { node: node.to_owned(), sign }),
+            None => Ok(()),
+        }
+    }
+
+    fn send_recovery(&mut self, request: &RecoveryRequest) -> Result {
+        let outcome = self.cluster()?.act(match request.clone() {
+            RecoveryRequest::Unblock => Kind::Unblock(Unblock {}),
+            RecoveryRequest::Recover { lost } => Kind::Recover(Recover { lost }),
+            RecoveryRequest::ExpectedVotes(votes) => Kind::ExpectedVotes(ExpectedVotes { votes }),
+        })?;
+        self.invalidate_cache();
+        let only_needs_dc = !matches!(request, RecoveryRequest::ExpectedVotes(_));
+        match ExitCode::from_code(outcome.code) {
+            ExitCode::Ok => Ok(()),
+            // An older daemon refuses the request if the fencing alone has brought a DC.
+            ExitCode::Quorum if only_needs_dc && self.cluster()?.info()?.can_act() => Ok(()),
+            code => Err(request.error(&outcome.message, code)),
+        }
+    }
+
+    fn await_dc(&mut self, request: &RecoveryRequest) -> Result {
+        let start = Instant::now();
+        loop {
+            let info = self.cluster()?.info()?;
+            if info.can_act() {
+                return Ok(());
+            }
+            if start.elapsed() > DC_TIMEOUT {
+                let why = info.log.obstacle.unwrap_or(info.membership.explanation);
+                let why = format!("the request was accepted, but there is still no DC: {why}");
+                return Err(request.error(&why, ExitCode::Quorum));
+            }
+            self.cluster()?.pause(POLL_INTERVAL);
+        }
+    }
+}

@@ -1,0 +1,43 @@
+//! Tells other nodes whether this stopped node has ever continued without them.
+
+use std::os::unix::net::UnixStream;
+
+use membership::raft::log_store::LogStore;
+use model::Paths;
+use pcs::cluster::protocol::StoredLog;
+
+/// Returns the state of this host's log. Blocks, but neither locks nor changes the log.
+pub(crate) fn state(paths: &Paths) -> StoredLog {
+    // An executor keeps its resources while the node daemon restarts.
+    let sockets = [paths.node_socket(), paths.lrmd_socket()];
+    if sockets.iter().any(|socket| UnixStream::connect(socket).is_ok()) {
+        return StoredLog::InUse;
+    }
+    match LogStore::peek(&paths.cib_dir()) {
+        Ok(log) => StoredLog::Idle {
+            last_promotion: log.as_ref().map_or(0, membership::raft::last_promotion),
+        },
+        Err(error) => {
+            tracing::debug!("cannot read the log: {error}");
+            StoredLog::Unknown
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_damaged_log_or_a_running_executor_is_not_idle() {
+        let root = tempfile::tempdir().unwrap();
+        let paths = Paths::under(Some(root.path().into()));
+        assert_eq!(state(&paths), StoredLog::Idle { last_promotion: 0 });
+        std::fs::create_dir_all(paths.cib_dir().join("raft")).unwrap();
+        std::fs::write(paths.cib_dir().join("raft/log-0000000000000001"), "damaged").unwrap();
+        assert_eq!(state(&paths), StoredLog::Unknown);
+        std::fs::create_dir_all(paths.lrmd_socket().parent().unwrap()).unwrap();
+        let _executor = std::os::unix::net::UnixListener::bind(paths.lrmd_socket()).unwrap();
+        assert_eq!(state(&paths), StoredLog::InUse);
+    }
+}

@@ -1,0 +1,26 @@
+//! The controls for a node that is not a member.
+
+use admin::action::Action;
+use maud::{Markup, html};
+
+use crate::context::Context;
+use crate::url;
+
+pub(crate) const RUNS_APART: &str =
+    "This node runs the cluster, but its resources are unknown here.";
+
+/// Renders a link to the page on a missing node, if that node evidently runs the cluster.
+pub(crate) fn page_link(context: &Context, name: &str) -> Option<Markup> {
+    let state = &context.known_status().filter(|status| status.state.runs_apart(name))?.state;
+    let node = state.live.as_ref()?.nodes.iter().find(|node| node.name == name)?;
+    let address = node.addresses.first().map(String::as_str);
+    let link = url::on_host(&context.request.host, node.id, name, address, "/");
+    Some(html! { a.button href=(link) { "Open the page on " (name) } })
+}
+
+/// Renders the button that confirms a node off. A node that runs the cluster gets a link instead.
+pub(crate) fn confirm_button(context: &Context, name: &str) -> Markup {
+    let action = Action::NodeConfirmOff { node: name.to_owned() };
+    page_link(context, name)
+        .unwrap_or_else(|| super::button(context, "I made sure it is off", &action))
+}
