@@ -50,6 +50,7 @@ mod migration;
 mod needs;
 mod on_disk;
 mod optimised;
+mod outages;
 mod own_agents;
 mod partition;
 mod plans;
@@ -141,6 +142,7 @@ fn scenarios() -> Vec<Scenario> {
         remote_watchdog::TESTS,
         remote_status::TESTS,
         half_alive::TESTS,
+        outages::TESTS,
         quorum::TESTS,
         quorum_device::TESTS,
         own_agents::TESTS,
@@ -323,7 +325,7 @@ fn inside(name: &str) -> ExitCode {
     };
     let rounds = u32::try_from(crashes::round_count()).unwrap_or(u32::MAX);
     let makes_screenshots = web::screenshot_tests().iter().any(|other| other.name == name);
-    let is_long = makes_screenshots || splits::is_complete();
+    let is_long = makes_screenshots || splits::is_complete() || outages::is_complete();
     let time = if is_long { LONG_TIME_MAX } else { TEST_TIME_MAX };
     world::start_test_timeout(time.saturating_add(ROUND_TIME_MAX.saturating_mul(rounds)), report);
     match (scenario.function)() {
