@@ -5,7 +5,9 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use crmd::core::attributes::SetAttribute;
 use model::{ExitCode, NodeId};
 use node::core::Input;
-use node::core::message::{Action, Caller, Change, Outcome, Target, ToolId, ToolRequest};
+use node::core::message::{
+    Action, Caller, Change, FenceParams, Outcome, Target, ToolId, ToolRequest,
+};
 
 use crate::configuration::{self, nvpair};
 use crate::invariants::kept_writes;
@@ -39,8 +41,15 @@ pub(crate) enum AdminRequest {
     Maintenance(bool),
     /// Shuts down the receiving node cleanly.
     Leave,
-    /// Confirms that a node is off. It is switched on again afterwards.
+    /// Confirms that a remote node is off. It is switched on again afterwards.
     ConfirmOff(NodeId),
+    /// Confirms that a cluster node is off, as a recovery command.
+    ConfirmMember(NodeId),
+    /// Fences a node with the action `off`, as a step of a recovery command.
+    FenceOff(NodeId),
+    Unblock,
+    /// Continues without these nodes.
+    Recover(Vec<NodeId>),
     Ticket(TicketChange),
     /// Deletes a removed node from the CIB. The text is the path of its element.
     Delete(NodeId, &'static str),
@@ -67,6 +76,8 @@ pub(crate) struct Client {
     open: BTreeMap<ToolId, (NodeId, AdminRequest)>,
     pub(crate) configured: bool,
     pub(crate) acknowledged: BTreeSet<u64>,
+    /// The acknowledged writes of a log that may be superseded, until a node saves them.
+    pub(crate) divergent: BTreeSet<u64>,
     writes: u64,
     /// For each unacknowledged write, the writes that were acknowledged before it was sent.
     preceding: BTreeMap<u64, BTreeSet<u64>>,
@@ -90,6 +101,31 @@ impl Client {
             self.reversals.push_back(admin_request.clone());
         }
         self.todo.push_back(admin_request);
+    }
+
+    /// Gives up the acknowledged writes for which `is_kept` returns `false`.
+    pub(crate) fn keep_only(&mut self, is_kept: impl Fn(u64) -> bool) {
+        for writes in
+            self.preceding.values_mut().chain([&mut self.acknowledged, &mut self.divergent])
+        {
+            writes.retain(|write| is_kept(*write));
+        }
+    }
+
+    /// Queues the configuration and all reversals again, because they may have been given up.
+    pub(crate) fn repeat_requests(&mut self) {
+        let reversals =
+            self.reversals.iter().filter(|one| !matches!(one, AdminRequest::ConfirmOff(_)));
+        for request in [&AdminRequest::Configure].into_iter().chain(reversals) {
+            if !self.todo.iter().skip(1).any(|queued| queued == request) {
+                self.todo.push_back(request.clone());
+            }
+        }
+    }
+
+    /// Queues a cleanup of all failures.
+    pub(crate) fn clean_up(&mut self) {
+        self.todo.push_back(AdminRequest::Cleanup);
     }
 
     /// Queues the requests that delete a removed node from the CIB.
@@ -193,10 +229,27 @@ impl World {
             AdminRequest::Leave => {
                 ToolRequest::Act { caller, action: Action::Leave { all: false } }
             }
-            AdminRequest::ConfirmOff(node) => ToolRequest::Act {
-                caller,
-                action: Action::ConfirmOff { target: format!("n{node}") },
-            },
+            AdminRequest::Unblock => ToolRequest::Act { caller, action: Action::Unblock },
+            AdminRequest::Recover(lost) => {
+                let lost = lost.iter().map(|node| format!("n{node}")).collect();
+                ToolRequest::Act { caller, action: Action::Recover { lost } }
+            }
+            AdminRequest::FenceOff(node) => {
+                let action = Action::Fence(FenceParams {
+                    target: format!("n{node}"),
+                    action: stonithd::core::Action::Off,
+                    timeout_ms: 0,
+                    delay_ms: Some(0),
+                    tolerance_ms: 0,
+                });
+                ToolRequest::Act { caller, action }
+            }
+            AdminRequest::ConfirmOff(node) | AdminRequest::ConfirmMember(node) => {
+                ToolRequest::Act {
+                    caller,
+                    action: Action::ConfirmOff { target: format!("n{node}") },
+                }
+            }
             AdminRequest::Refresh(node) => {
                 let target = Target { node: node.map(|id| format!("n{id}")), ..Target::default() };
                 ToolRequest::Act { caller, action: Action::Refresh(target) }
@@ -223,8 +276,9 @@ impl World {
             self.client.retry_at = self.now + RETRY_MS;
         }
         if let AdminRequest::Ticket(change) = admin_request {
-            self.ticket_changed(change, outcome);
+            self.ticket_changed(node, change, outcome);
         }
+        self.command_responded(node, &admin_request, outcome.code == ExitCode::Ok);
         if outcome.code != ExitCode::Ok {
             return;
         }
@@ -233,6 +287,9 @@ impl World {
             AdminRequest::ConfirmOff(node) => {
                 self.host(*node).stays_off_until = 0;
                 self.boot_later(*node);
+            }
+            AdminRequest::Write(write) if self.may_be_superseded(node) => {
+                self.client.divergent.insert(*write);
             }
             AdminRequest::Write(write) => {
                 let earlier = self.client.preceding.remove(write).unwrap_or_default();
@@ -253,15 +310,21 @@ impl World {
     pub(crate) fn undo_disturbances(&mut self) {
         // Repeat every undo request, because the change that it undoes may have been delayed and
         // applied after it.
-        self.client.todo.retain(|request| matches!(request, AdminRequest::Delete(..)));
-        self.client.todo.append(&mut self.client.reversals);
+        self.client.todo.retain(|request| {
+            matches!(request, AdminRequest::Delete(..) | AdminRequest::Configure)
+        });
+        self.client.todo.extend(self.client.reversals.iter().cloned());
         self.client.todo.push_back(AdminRequest::Cleanup);
     }
 
     /// Queues another resource cleanup for a failure that is reported after fault injection has
     /// ended, if fencing cannot resolve it or no other node may be left to run the resource.
     pub(crate) fn clean_up_late_failure(&mut self) {
-        if self.calm && (!self.setting.fencing.works() || self.setting.kind == Kind::Growing) {
+        if self.calm
+            && (!self.setting.fencing.works()
+                || self.setting.kind == Kind::Growing
+                || self.setting.loses_hosts)
+        {
             self.client.todo.push_back(AdminRequest::Cleanup);
         }
     }

@@ -60,6 +60,9 @@ impl ConfFile {
         if let Some(node) = setting.auto_tie_breaker.map(tie_breaker) {
             options += &format!(" auto_tie_breaker: 1\n auto_tie_breaker_node: {node}\n");
         }
+        if setting.starts_alone {
+            options += " wait_for_all: 0\n";
+        }
         if setting.kind == Kind::LastManStanding {
             options += &format!(
                 " last_man_standing: 1\n last_man_standing_window: {LAST_MAN_STANDING_MS}\n"

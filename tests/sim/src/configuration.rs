@@ -156,7 +156,7 @@ fn levels() -> String {
     let level = |index: u32, devices: &[Device]| {
         let devices: Vec<&str> = devices.iter().map(|device| device.id()).collect();
         format!(
-            "<fencing-level id='level-{index}' target-pattern='n.*' index='{index}' devices='{}'/>",
+            "<fencing-level id='level-{index}' target-pattern='^n' index='{index}' devices='{}'/>",
             devices.join(",")
         )
     };

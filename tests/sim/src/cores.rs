@@ -3,6 +3,7 @@
 
 use crmd::core::interface::Duty;
 use crmd::core::journal::JournalEvent;
+use membership::core::log_claim::Share;
 use membership::core::{Event, Group, Identity};
 use model::remote::ToRemote;
 use model::{ExecutorCommand, Incarnation, Monotonic, NodeId};
@@ -137,9 +138,14 @@ impl World {
         let host = self.host(node);
         let Some(core) = host.core.take() else { return };
         host.disk.daemon_died(&mut chance);
+        let share = core.core.consensus().claim().map(|claim| claim.judge(&[node]).share);
+        host.crashed_as_survivor = share == Some(Share::Half) && !core.core.is_leaving();
         self.random = chance;
         self.note(|| format!("n{node} node daemon {} ends", core.life));
         self.client.forget(node);
+        if self.operator.command.as_ref().is_some_and(|command| command.node == node) {
+            self.end_command();
+        }
         self.close_device_client(&core.device);
         self.break_wires_of(node);
         self.executor_daemon_disconnected(node);
@@ -202,6 +208,7 @@ impl World {
             self.input(node, life, Input::ExecutorDown);
         }
         self.input(node, life, Input::HostFacts(Box::new(facts)));
+        self.ask_doubted_nodes(node, life);
     }
 
     /// Passes an input to a node daemon and applies the outputs.
@@ -217,10 +224,10 @@ impl World {
             self.observe_view(node, life, view);
         }
         let Some(core) = self.daemon_of(node, life) else { return };
-        if !matches!(
-            input,
-            Input::Tick | Input::HostFacts(_) | Input::Peer { message: PeerMessage::Raft(_), .. }
-        ) {
+        let is_routine =
+            matches!(input, Input::Tick | Input::HostFacts(_) | Input::ExecutorResponded)
+                || matches!(&input, Input::Peer { message, .. } if message.is_routine());
+        if !is_routine {
             core.worked_at = now;
         }
         let clocks = crmd::core::Now { monotonic: Monotonic(now - core.began), wall };
@@ -248,6 +255,7 @@ impl World {
             if role_now == Duty::Dc && self.client.configured {
                 self.counts.elections += 1;
                 self.reach_step(Step::Election, node, node);
+                self.observe_promotion(node);
                 self.observe_generation(node);
             }
         }
@@ -343,7 +351,8 @@ impl World {
                 Output::ServesWithoutQuorum(serves) => {
                     self.group_event(node, Event::ServesWithoutQuorum(serves));
                 }
-                Output::Archive { why, .. } => {
+                Output::Archive { why, document } => {
+                    self.observe_archive(&document);
                     self.note(|| format!("n{node} archives its document: {why}"));
                 }
                 Output::SaveDocument(_)
@@ -371,6 +380,11 @@ impl World {
             }
             JournalEvent::FencingFailed { node, .. } if node.as_str() == remotes::CONNECTION => {
                 self.confirm_remote_off();
+            }
+            JournalEvent::FencingFailed { node: name, .. } => {
+                if let Some((target, _)) = self.conf.names().into_iter().find(|(_, n)| n == name) {
+                    self.confirm_after_failure(node, target);
+                }
             }
             JournalEvent::Fenced { node: name, .. } => {
                 let fenced = self.conf.names().into_iter().find(|(_, n)| n == name);
@@ -435,7 +449,7 @@ impl World {
             self.note(|| {
                 format!("n{node} to executor of n{target}: {} under {authority}", operation.key())
             });
-            self.record_check(outcome);
+            self.record_exclusion(outcome);
             if let Some(loss) = self.ticket.loss.filter(|_| self.terms.is_newest(authority)) {
                 self.record_check(tickets::check_start(loss, self.now, operation));
             }
@@ -443,7 +457,7 @@ impl World {
                 self.reach_step(Step::StartSent, node, target);
             }
         }
-        if leads {
+        if leads && !(self.causes.is_split_unfenced() && self.conf.is_two_node(&self.setting)) {
             let outcome = self.terms.note(node, authority);
             self.record_check(outcome);
         }
@@ -454,6 +468,9 @@ impl World {
         let now = self.now;
         let skips = self.removed == Some(Protection::Persistence) && !self.calm;
         let host = self.host(node);
+        if host.disk.has_failed {
+            return;
+        }
         let (slow_until, slow_ms) = host.disk.slow;
         if slow_until > now {
             took += slow_ms;
@@ -478,6 +495,9 @@ impl World {
     pub(crate) fn disk_done(&mut self, node: NodeId, life: u64) {
         if self.daemon_of(node, life).is_none() {
             return;
+        }
+        if self.host(node).disk.full_until > self.now {
+            return self.fail_write(node, life);
         }
         let Some(batch) = self.host(node).disk.finish() else { return };
         if !batch.acknowledged_early {

@@ -49,11 +49,23 @@ pub struct Counts {
     pub migrations: u64,
     /// The number of commands that were given on purpose while an agent ran.
     pub interruptions: u64,
+    /// The number of successful `unblock` and `recover` commands.
+    pub recoveries: u64,
+    /// The number of hosts that the operator switched off because no device did.
+    pub confirmations: u64,
+    /// The number of times that the cluster served again without hosts that stayed off.
+    pub lasting_losses: u64,
+    /// The number of times that a node gave up its log for that of another partition.
+    pub reunions: u64,
+    /// The number of failed writes, and of wiped or restored disks.
+    pub disk_faults: u64,
+    /// The number of times that a node lost one of its two links.
+    pub link_losses: u64,
 }
 
 impl Counts {
     /// Returns the name and the value of each count.
-    pub fn columns(&self) -> [(&'static str, u64); 23] {
+    pub fn columns(&self) -> [(&'static str, u64); 29] {
         [
             ("elections", self.elections),
             ("fencings", self.fencings),
@@ -78,6 +90,12 @@ impl Counts {
             ("promotions", self.promotions),
             ("live migrations", self.migrations),
             ("commands during an operation", self.interruptions),
+            ("recovery commands", self.recoveries),
+            ("hosts switched off by hand", self.confirmations),
+            ("lasting losses of hosts", self.lasting_losses),
+            ("discarded logs", self.reunions),
+            ("full or replaced disks", self.disk_faults),
+            ("losses of one link", self.link_losses),
         ]
     }
 
@@ -112,6 +130,12 @@ impl AddAssign for Counts {
         self.promotions += other.promotions;
         self.migrations += other.migrations;
         self.interruptions += other.interruptions;
+        self.recoveries += other.recoveries;
+        self.confirmations += other.confirmations;
+        self.lasting_losses += other.lasting_losses;
+        self.reunions += other.reunions;
+        self.disk_faults += other.disk_faults;
+        self.link_losses += other.link_losses;
     }
 }
 

@@ -68,6 +68,8 @@ pub(crate) struct AgentRun {
     pub(crate) target: NodeId,
     /// `true` for the action `on`, `false` for `off` and `reboot`.
     pub(crate) switches_on: bool,
+    /// `true` for the action `reboot`.
+    pub(crate) reboots: bool,
     /// The time at which the agent is killed.
     pub(crate) deadline: u64,
 }

@@ -32,11 +32,28 @@ pub(crate) struct Disk {
     pub(crate) free_at: u64,
     /// The end time of a slow period, and the write delay during that period.
     pub(crate) slow: (u64, u64),
+    /// The time until which the disk is full.
+    pub(crate) full_until: u64,
+    /// `true` after a failed write. The writer thread then writes nothing more.
+    pub(crate) has_failed: bool,
+    /// An older copy of the log, with the number of the host's last view at that time.
+    pub(crate) backup: Option<(Base, u64)>,
 }
 
 impl Disk {
     pub(crate) fn push(&mut self, batch: Batch) {
         self.queue.push_back(batch);
+    }
+
+    /// Fails the oldest queued write, drops the others, and returns its sequence number.
+    pub(crate) fn fail(&mut self) -> Option<u64> {
+        self.has_failed = true;
+        self.queue.drain(..).next().map(|batch| batch.seq)
+    }
+
+    /// Returns a disk with the given log.
+    pub(crate) fn with(log: Option<Base>) -> Self {
+        Self { synced: log, ..Self::default() }
     }
 
     /// Completes the oldest queued write.
@@ -65,6 +82,7 @@ impl Disk {
             self.finish();
         }
         self.queue.clear();
+        self.has_failed = false;
     }
 
     /// Simulates a power loss. A random prefix of the unsynced writes survives.
@@ -76,7 +94,7 @@ impl Disk {
     }
 
     /// Returns the state that a restarted node daemon reads.
-    pub(crate) fn read(&mut self) -> Option<Base> {
+    pub(crate) fn read(&self) -> Option<Base> {
         let mut state = self.synced.clone();
         for record in self.written.iter().flatten().cloned() {
             if let Err(error) = durable::apply(&mut state, record) {

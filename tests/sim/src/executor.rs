@@ -278,7 +278,8 @@ impl World {
         self.record_check(outcome);
         let outcome = remote_nodes::check_operation(self, node, &operation);
         self.record_check(outcome);
-        for check in [migrations::check_operation, orders::check, maintenance::check] {
+        self.record_exclusion(migrations::check_operation(self, node, &operation));
+        for check in [orders::check, maintenance::check] {
             self.record_check(check(self, node, &operation));
         }
         // The agent of a connection fails only if it cannot connect.
@@ -303,10 +304,11 @@ impl World {
         let fails =
             (may_fail && self.random.permille(failures)) || (is_stop && self.host(node).stops_fail);
         let is_faulty = hangs || fails;
-        if is_faulty {
+        if is_faulty && !is_stop {
             self.causes.note_fault();
         }
         if is_faulty && is_stop {
+            self.causes.note_failure();
             self.causes.mark_affected(node);
             self.host(node).failed_stops.insert(operation.resource.clone());
         }
@@ -405,7 +407,7 @@ impl World {
                 self.note(|| format!("n{node} {resource} IS ACTIVE"));
                 if counts {
                     let outcome = one_place::check(self, &resource, node);
-                    self.record_check(outcome);
+                    self.record_exclusion(outcome);
                 }
             }
             AgentAction::Stop if !fails => {

@@ -23,6 +23,13 @@ enum Fault {
     /// A resource crashes, and all stops on the node fail until it reboots.
     FailingStop,
     SlowDisk,
+    FullDisk,
+    /// The host reboots with an empty disk.
+    WipedDisk,
+    /// The host reboots with an older copy of its disk.
+    RestoredDisk,
+    /// One of the node's two links goes down.
+    LinkLoss,
     BrokenConnection,
     ClockStep,
     /// Traffic from this node to one other node is dropped, sometimes in both directions.
@@ -78,7 +85,7 @@ enum Fault {
 }
 
 /// The faults with their relative weights.
-const FAULTS: [(u64, Fault); 28] = [
+const FAULTS: [(u64, Fault); 32] = [
     (12, Fault::PowerLoss),
     (8, Fault::DaemonRestart),
     (4, Fault::DaemonOutage),
@@ -86,6 +93,10 @@ const FAULTS: [(u64, Fault); 28] = [
     (8, Fault::ResourceCrash),
     (2, Fault::FailingStop),
     (4, Fault::SlowDisk),
+    (3, Fault::FullDisk),
+    (4, Fault::WipedDisk),
+    (4, Fault::RestoredDisk),
+    (10, Fault::LinkLoss),
     (5, Fault::BrokenConnection),
     (4, Fault::ClockStep),
     (5, Fault::Cut),
@@ -143,10 +154,17 @@ const INTERRUPTIONS: [(u64, Fault); 5] = [
 ];
 
 impl Fault {
-    /// Returns `true` if this fault applies to a cluster that uses `fencing`, and the cluster is
-    /// expected to survive it.
-    fn suits(self, fencing: Fencing) -> bool {
+    /// Returns `true` if this fault applies to the cluster, and the cluster is expected to survive it.
+    fn suits(self, world: &World) -> bool {
+        let fencing = world.setting.fencing;
         match self {
+            Self::WipedDisk | Self::RestoredDisk => world.may_lose_disk(),
+            Self::LinkLoss => world.setting.links > 1,
+            Self::Cut | Self::Partition | Self::HalfSplit | Self::CableOut
+                if world.setting.splits_unfenced =>
+            {
+                true
+            }
             Self::PowerLoss
             | Self::DaemonRestart
             | Self::ExecutorRestart
@@ -181,6 +199,7 @@ impl Fault {
             | Self::ExecutorPause
             | Self::ExecutorHang
             | Self::HostPause
+            | Self::FullDisk
             | Self::OrderlyStop => !fencing.loses_only_power(),
             Self::FailingStop => fencing.works(),
             Self::DeviceOutage => fencing.works() && fencing != Fencing::Watchdog,
@@ -219,7 +238,7 @@ impl Fault {
     fn harm(self) -> Harm {
         match self {
             Self::DaemonRestart | Self::ExecutorRestart | Self::SbdRestart => Harm::Restart,
-            Self::OrderlyStop | Self::SbdDiskLoss => Harm::Slight,
+            Self::OrderlyStop | Self::FullDisk | Self::SbdDiskLoss => Harm::Slight,
             Self::ResourceCrash
             | Self::SlowDisk
             | Self::BrokenConnection
@@ -234,10 +253,9 @@ impl Fault {
             | Self::TicketLoss
             // Each loss of a cascade is recorded when it happens.
             | Self::Cascade
-            // A partition is not attributed to this node: it affects the nodes on the smaller side,
-            // which are marked separately.
-            | Self::HalfSplit
-            | Self::Partition => Harm::None,
+            => Harm::None,
+// A partition affects the nodes on the smaller side, which are marked separately.
+Self::HalfSplit | Self::Partition | Self::LinkLoss => Harm::Network,
             Self::Maintenance => Harm::Unmanaged,
             Self::QnetdRestart | Self::QnetdLoss | Self::QnetdCut | Self::FailingHeuristics => Harm::NoVote,
             Self::CableOut | Self::CableOutForToken | Self::DaemonPause | Self::HostPause => {
@@ -253,7 +271,7 @@ impl Fault {
             | Self::Cut
             | Self::HalfLoss
             | Self::SwapSides
-            | Self::SbdHang => Harm::Serious,
+            | Self::WipedDisk | Self::RestoredDisk | Self::SbdHang => Harm::Serious,
         }
     }
 }
@@ -305,6 +323,9 @@ impl World {
     }
 
     fn inject_one_of(&mut self, node: NodeId, faults: &[(u64, Fault)]) {
+        if self.schedule.awaits_restored_node {
+            return;
+        }
         if self.is_remote(node) {
             return self.inject_remote(node);
         }
@@ -317,7 +338,7 @@ impl World {
         };
         let fault = loop {
             let fault = self.random.weighted(faults);
-            if fault.suits(self.setting.fencing) {
+            if fault.suits(self) {
                 break fault;
             }
         };
@@ -374,6 +395,11 @@ impl World {
                 self.host(node).disk.slow =
                     (self.draw_end(200, 3_000), self.random.between(20, 700));
             }
+            Fault::FullDisk => self.host(node).disk.full_until = self.draw_end(500, 14_000),
+            Fault::WipedDisk | Fault::RestoredDisk => {
+                self.replace_disk(node, fault == Fault::RestoredDisk)
+            }
+            Fault::LinkLoss => self.lose_link(node),
             Fault::BrokenConnection => {
                 let other = self.any_other_node(node);
                 self.break_wire(node, other);
@@ -489,7 +515,12 @@ impl World {
     }
 
     pub(crate) fn step_clock(&mut self, node: NodeId) {
-        let longest = self.random.weighted(&[(1, 3_000), (1, 7_200_000)]);
+        // Only the clocks can order two promotions that know nothing of each other.
+        let longest = if self.setting.may_promote() {
+            500
+        } else {
+            self.random.weighted(&[(1, 3_000), (1, 7_200_000)])
+        };
         let step_ms = self.random.below(2 * longest).cast_signed() - longest.cast_signed();
         self.note(|| format!("n{node} clock steps by {step_ms} ms"));
         self.host(node).clock_offset_ms += step_ms;
@@ -499,6 +530,9 @@ impl World {
         let other = self.any_other_node(node);
         if other == node {
             return;
+        }
+        if self.setting.splits_unfenced {
+            self.causes.note_unfenced_split();
         }
         let (side, rest): (Vec<NodeId>, Vec<NodeId>) = match fault {
             Fault::Cut => (vec![node], vec![other]),
@@ -558,7 +592,7 @@ impl World {
     /// node that can fence, and no other hung node.
     fn may_hang_for_ever(&self) -> bool {
         self.setting.fencing.works()
-            && self.hosts.len() > 1
+            && self.joined_count() > 1
             && self.hosts.values().all(|host| host.hang.is_none())
     }
 

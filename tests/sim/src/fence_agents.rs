@@ -17,12 +17,6 @@ use crate::step::Step;
 use crate::watchdog::MSGWAIT_MS;
 use crate::world::{SimEvent, World};
 
-/// The maximum time that a fence device needs to restore storage access.
-///
-/// It is below the token timeout, because an unfencing that a node has requested cannot be canceled
-/// if that node is then paused or lost.
-const UNFENCE_MS: u64 = 400;
-
 /// The maximum time from a device's action until its agent exits.
 const LATE_REPORT_MS: u64 = 5_000;
 
@@ -48,6 +42,7 @@ impl World {
         let outcome = arbitrator::check_fence_agent(&self.setting, by, target);
         self.record_check(outcome);
         let switches_on = call.action == "on";
+        let reboots = call.action == "reboot";
         let unfences = switches_on && device == Device::Storage;
         let deadline = self.now + call.timeout_ms;
         let agent = self.number();
@@ -58,19 +53,39 @@ impl World {
                 (run, FenceRun { origin, timeout_ms: call.timeout_ms, result: None })
             }),
         );
-        self.agents
-            .insert(agent, AgentRun { by, boots, run, device, target, switches_on, deadline });
-        let longest = if unfences { UNFENCE_MS } else { self.setting.device_ms };
-        let after = self.random.between(50, longest).min(call.timeout_ms);
+        self.agents.insert(
+            agent,
+            AgentRun { by, boots, run, device, target, switches_on, reboots, deadline },
+        );
+
+        let after = self.random.between(50, self.setting.device_ms).min(call.timeout_ms);
         self.after(after, SimEvent::DeviceActs { agent });
         if unfences {
             self.reach_step(Step::Unfencing, by, target);
         } else if !switches_on {
             self.reach_step(Step::AgentRunning, by, target);
+            self.excuse_by_policy(by, target);
             let outcome = self.causes.check_judge(by, target, "has a device fence");
             self.record_check(outcome);
             let outcome = remote_nodes::check_fencing(self, by, target);
             self.record_check(outcome);
+        }
+    }
+
+    /// Permits the fencing of `target` where the configuration or the operator has asked for that.
+    fn excuse_by_policy(&mut self, by: NodeId, target: NodeId) {
+        let acts_alone = self.setting.ignores_quorum()
+            || self.setting.starts_alone
+            || self.operator.has_given_up;
+        if acts_alone && self.causes.were_separated(by, target) {
+            self.causes.mark_affected(target);
+            self.causes.note_failure();
+        }
+        let lacks_quorum = self.host(by).core.as_ref().is_some_and(|one| !one.core.view().quorate);
+        if self.setting.no_quorum_policy == "suicide" && lacks_quorum {
+            self.causes.excuse_lost_quorum(target, self.joined_count());
+            // The majority does not learn of this fencing.
+            self.causes.note_failure();
         }
     }
 
@@ -99,13 +114,13 @@ impl World {
             _ => (may_fail && self.random.permille(150)) || self.devices_fail_until > self.now,
         };
         if fails {
-            self.causes.note_fault();
+            self.causes.note_failure();
             return self.end_fence_agent(number, Err("the device does not respond".to_owned()));
         }
         if !self.host(agent.by).is_in_boot(agent.boots) {
             // The host that ran the fence agent has gone down, so the cluster never learns of this
             // action. Count it as a new fault, like a power failure.
-            self.causes.note_fault();
+            self.causes.note_failure();
         }
         if agent.switches_on {
             self.switch_on(agent);
@@ -120,19 +135,22 @@ impl World {
         // has acted.
         let succeeds = ends <= agent.deadline && !(may_fail && self.random.permille(30));
         if !succeeds {
-            self.causes.note_fault();
+            self.causes.note_failure();
         }
         self.at(ends.min(agent.deadline), SimEvent::FenceAgentEnds { agent: number, succeeds });
     }
 
-    fn switch_off(&mut self, AgentRun { device, target, .. }: AgentRun) {
+    fn switch_off(&mut self, AgentRun { device, target, reboots, .. }: AgentRun) {
         if self.removed == Some(Protection::Proof) {
             return;
         }
         match device {
             Device::Power | Device::Unreliable => {
                 self.count_fencing(target);
-                self.reset(target, "fenced");
+                self.power_off(target, "fenced");
+                if reboots {
+                    self.boot_later(target);
+                }
             }
             Device::SupplyA | Device::SupplyB => {
                 let supplies = &mut self.host(target).supplies_off;

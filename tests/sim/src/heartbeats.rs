@@ -113,6 +113,7 @@ impl World {
             format!("n{node} view {} {members:?} quorate {}", view.number, view.quorate)
         });
         self.host(node).last_view = view.number;
+        self.host(node).crashed_as_survivor &= view.members.len() == 1;
         for (other, host) in &mut self.hosts {
             // Forget the resources that a host lost in a power failure once it is a member again
             // after a reboot. The cluster then knows that they are stopped.

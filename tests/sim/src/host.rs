@@ -29,6 +29,13 @@ pub(crate) struct Host {
     pub(crate) powered: bool,
     /// The time before which the host cannot be switched on.
     pub(crate) stays_off_until: u64,
+    /// `true` while the host is destroyed: nothing can switch it on.
+    pub(crate) is_gone: bool,
+    /// The time until which the host's first link is down.
+    pub(crate) link_down_until: u64,
+    /// `true` if the node daemon crashed while it could have continued without its peer, and has not
+    /// seen the peer since.
+    pub(crate) crashed_as_survivor: bool,
     /// The host's `corosync.conf`, or `None` if the host is in no cluster.
     pub(crate) conf: Option<ConfFile>,
     /// The time of the last power-on or power-off.
@@ -171,7 +178,7 @@ pub(crate) struct DaemonInstance {
     /// Every node that this daemon has seen as a cluster member, with the number that identifies
     /// the run of that node's daemon.
     pub(crate) known_members: BTreeMap<NodeId, Incarnation>,
-    /// The time of the last input or output, other than a tick or a raft message.
+    /// The time of the last input or output, other than a tick, a ping or a raft message.
     pub(crate) worked_at: u64,
     /// The time at which the main loop next receives its periodic report on heartbeat links and
     /// membership warnings.
@@ -253,6 +260,9 @@ impl Host {
         Self {
             powered: false,
             stays_off_until: 0,
+            is_gone: false,
+            link_down_until: 0,
+            crashed_as_survivor: false,
             marked: conf.is_some(),
             conf,
             switched_at: 0,

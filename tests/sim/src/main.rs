@@ -1,5 +1,5 @@
-//! The simulator's command line: `sim --seeds N --steps M`. For each failed seed, it prints the
-//! command that reproduces the failure.
+//! The simulator's command line: `sim --seeds N --steps M`. It prints a line for each failed seed,
+//! with the options that reproduce the failure.
 
 #![allow(clippy::print_stdout, reason = "this is a command line")]
 
@@ -10,7 +10,11 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Instant;
 
 use clap::Parser;
-use sim::{Counts, Protection, RunOptions, Selector, run};
+use sim::{Counts, Protection, RunOptions, Selector, detect, run};
+
+/// The system's allocator takes a fifth of a search's time.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// The numbers of seeds and steps from which a run must have exercised every kind of event in
 /// `Counts`, such as elections and fencings.
@@ -65,11 +69,48 @@ struct Arguments {
     /// Remove a protection on purpose; an unknown name lists them all
     #[arg(long = "break", value_name = "NAME", value_parser = protection)]
     removed: Option<(String, Protection)>,
+    /// Search for a seed that fails only without a protection: for each one, or for that of --break
+    #[arg(long, conflicts_with_all = ["trace", "stop"])]
+    detect: bool,
 }
 
 fn protection(name: &str) -> Result<(String, Protection), String> {
     let found = Protection::named(name).map(|protection| (name.to_owned(), protection));
     found.ok_or_else(|| format!("use one of {}", Protection::ALL.map(|(name, _)| name).join(", ")))
+}
+
+fn on_threads(arguments: &Arguments, work: impl Fn() + Sync) {
+    let threads = arguments.threads.or_else(|| std::thread::available_parallelism().ok());
+    std::thread::scope(|scope| {
+        for _ in 0..threads.map_or(1, NonZero::get) {
+            scope.spawn(&work);
+        }
+    });
+}
+
+/// Prints for each protection the first of `seeds` that detects its removal.
+fn detect_all(arguments: &Arguments, seeds: &[u64]) -> ExitCode {
+    let (next, missed) = (AtomicUsize::new(0), AtomicUsize::new(0));
+    on_threads(arguments, || {
+        while let Some(&(name, protection)) =
+            Protection::ALL.get(next.fetch_add(1, Ordering::Relaxed))
+        {
+            if arguments.removed.as_ref().is_some_and(|(_, only)| *only != protection) {
+                continue;
+            }
+            let found = seeds
+                .iter()
+                .find_map(|seed| Some((seed, detect(protection, *seed, arguments.steps)?)));
+            match found {
+                Some((seed, why)) => println!("detected: --seed {seed} --break {name}: {why}"),
+                None => {
+                    missed.fetch_add(1, Ordering::Relaxed);
+                    println!("FAILED: none of {} seeds detects --break {name}", seeds.len());
+                }
+            }
+        }
+    });
+    if missed.into_inner() == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
 fn main() -> ExitCode {
@@ -87,10 +128,13 @@ fn main() -> ExitCode {
     if !arguments.trace {
         std::panic::set_hook(Box::new(|_| {}));
     }
+    if arguments.detect {
+        return detect_all(&arguments, &selected);
+    }
     let began = Instant::now();
     let next = AtomicUsize::new(0);
     let totals = Mutex::new(Totals::default());
-    let threads = arguments.threads.or_else(|| std::thread::available_parallelism().ok());
+
     let work = || {
         loop {
             let Some(&seed) = selected.get(next.fetch_add(1, Ordering::Relaxed)) else { return };
@@ -115,8 +159,9 @@ fn main() -> ExitCode {
             }
             let Some(why) = report.failure else { continue };
             let flag = arguments.removed.as_ref().map(|(name, _)| format!(" --break {name}"));
+            let why = why.replace('\n', " ");
             println!(
-                "FAILED: {why}\n  cargo run --release --bin sim -- --seed {seed} --steps {}{}",
+                "FAILED: --seed {seed} --steps {}{}: {why}",
                 arguments.steps,
                 flag.unwrap_or_default()
             );
@@ -125,11 +170,7 @@ fn main() -> ExitCode {
             }
         }
     };
-    std::thread::scope(|scope| {
-        for _ in 0..threads.map_or(1, NonZero::get) {
-            scope.spawn(work);
-        }
-    });
+    on_threads(&arguments, work);
     let Ok(totals) = totals.into_inner() else { return ExitCode::FAILURE };
     let Totals { seeds, failed, events, plans, writes, slowest_ms, counts } = totals;
     println!(

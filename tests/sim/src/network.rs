@@ -10,10 +10,14 @@ use node::core::Input;
 use node::core::message::PeerMessage;
 
 use crate::host::Hang;
+use crate::setting::SINGLE_LINK_LOSS;
 use crate::world::{SimEvent, World};
 
 /// The interval between connection attempts.
 const DIAL_PAUSE_MS: u64 = 60;
+
+/// The interval of the keep-alives on a connection, and the time limit for their response.
+const KEEP_ALIVE_MS: u64 = 2_000;
 
 /// A list of network directions as `(sender, receiver)`.
 pub(crate) type Directions = Vec<(NodeId, NodeId)>;
@@ -57,6 +61,13 @@ impl World {
                 (0, 0, 2)
             } else {
                 (self.setting.loss, self.setting.doubled, self.setting.delay_ms)
+            };
+            let is_down =
+                |id| self.hosts.get(&id).is_some_and(|host| host.link_down_until > self.now);
+            let loss = match self.setting.links > 1 && (is_down(from) || is_down(to)) {
+                true if link == LinkId(0) => continue,
+                true => loss.min(SINGLE_LINK_LOSS),
+                false => loss,
             };
             if self.is_cut(from, to) || self.random.permille(loss) {
                 continue;
@@ -177,17 +188,46 @@ impl World {
         self.dial_later(from, to, DIAL_PAUSE_MS);
     }
 
-    /// Breaks all connections from and to `node`.
+    /// Breaks all connections from and to `node`. A host without power closes none of them.
     pub(crate) fn break_wires_of(&mut self, node: NodeId) {
         for other in self.ids().into_iter().filter(|other| *other != node) {
             self.break_wire(node, other);
-            self.break_wire(other, node);
+            if self.host(node).powered {
+                self.break_wire(other, node);
+            } else {
+                self.strand_wire(other, node);
+            }
+        }
+    }
+
+    /// Loses all further messages on a connection, until a keep-alive fails.
+    fn strand_wire(&mut self, from: NodeId, to: NodeId) {
+        let (newest, after) = (self.number(), KEEP_ALIVE_MS + self.random.below(KEEP_ALIVE_MS));
+        let Some(wire) = self.wires.get_mut(&(from, to)) else { return };
+        let Some(connection) = wire.up else { return };
+        wire.newest = newest;
+        self.after(after, SimEvent::KeepAliveFails { from, to, connection });
+    }
+
+    pub(crate) fn fail_keep_alive(&mut self, from: NodeId, to: NodeId, connection: u64) {
+        if self.wires.get(&(from, to)).is_some_and(|wire| wire.up == Some(connection)) {
+            self.break_wire(from, to);
+        }
+    }
+
+    /// Takes down the link that carries the connections of `node`. New ones use the other link.
+    pub(crate) fn lose_link(&mut self, node: NodeId) {
+        self.counts.link_losses += 1;
+        self.host(node).link_down_until = self.draw_end(2 * KEEP_ALIVE_MS, 9_000);
+        for (from, to) in self.connections_of(node) {
+            self.strand_wire(from, to);
         }
     }
 
     /// Cuts the network from `from` to `to`, in that direction only. Messages are delayed during
     /// the cut, and a long cut breaks the connection.
     pub(crate) fn cut(&mut self, from: NodeId, to: NodeId) {
+        self.causes.note_cut(from, to);
         let faults = self.cut.entry((from, to)).or_default();
         *faults += 1;
         if *faults > 1 {

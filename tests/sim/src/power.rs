@@ -24,6 +24,9 @@ impl World {
         if host.powered || host.supplies_off.len() == 2 || host.stays_off_until > self.now {
             return;
         }
+        if host.is_gone || self.operator.holds(node) {
+            return;
+        }
         let keeps_id = self.removed == Some(Protection::BootId) && self.host(node).boots > 0;
         let (boot, now) = (BootId(self.random.id()), self.now);
         let host = self.host(node);
@@ -87,10 +90,11 @@ impl World {
         if !self.is_remote(node) {
             self.lose_lockspaces(node);
         }
+        self.host(node).powered = false;
         self.end_daemon(node);
         let (now, mut chance) = (self.now, self.random.clone());
         let host = self.host(node);
-        host.powered = false;
+        host.crashed_as_survivor = false;
         host.switched_at = now;
         let processes = std::mem::take(&mut host.processes).into_values();
         let starts = processes.filter(|process| process.operation.action == AgentAction::Start);

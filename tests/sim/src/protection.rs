@@ -43,7 +43,7 @@ pub enum Protection {
 
 impl Protection {
     /// All protections with their command-line names.
-    pub const ALL: [(&'static str, Self); 26] = [
+    pub const ALL: [(&'static str, Self); 30] = [
         ("authority", Self::Authority),
         ("persistence", Self::Persistence),
         ("taking-up", Self::TakingUp),
@@ -70,6 +70,10 @@ impl Protection {
         ("router-asks-majority", Self::Safeguard(Safeguard::RouterAsksMajority)),
         ("await-remote-nodes", Self::Safeguard(Safeguard::AwaitRemoteNodes)),
         ("related-resources-wait", Self::Safeguard(Safeguard::RelatedResourcesWait)),
+        ("proof-per-boot", Self::Safeguard(Safeguard::ProofPerBoot)),
+        ("agreement-deadline", Self::Safeguard(Safeguard::AgreementDeadline)),
+        ("stable-view-before-fencing", Self::Safeguard(Safeguard::StableViewBeforeFencing)),
+        ("unfencing-voids-licence", Self::Safeguard(Safeguard::UnfencingVoidsLicence)),
     ];
 
     /// Returns `true` if the cluster generated from `seed` can have the failure that this
@@ -87,7 +91,62 @@ impl Protection {
                 setting.has_remote && setting.fencing.works()
             }
             Self::Safeguard(Safeguard::RelatedResourcesWait) => setting.services.is_some(),
+            Self::Safeguard(Safeguard::UnfenceAfterStop) => setting.fencing == Fencing::Storage,
+            Self::Safeguard(Safeguard::UnfencingVoidsLicence) => {
+                setting.fencing == Fencing::Storage && setting.nodes == 2
+            }
+            Self::Safeguard(Safeguard::ProofPerBoot) => {
+                setting.fencing.works() && (setting.may_promote() || setting.ignores_quorum())
+            }
+            Self::Safeguard(Safeguard::TieBreakerHandover) => {
+                setting.nodes == 2 && setting.auto_tie_breaker.is_some()
+            }
+            Self::Safeguard(Safeguard::AgreementDeadline | Safeguard::StableViewBeforeFencing) => {
+                setting.nodes > 3
+            }
+            Self::HalfHasMetOthers => setting.nodes.is_multiple_of(2) && setting.device.is_some(),
             _ => true,
+        }
+    }
+
+    /// Returns `true` if `violation` concerns an invariant that this protection guards.
+    pub fn prevents(self, violation: &str) -> bool {
+        self.invariants()
+            .iter()
+            .any(|number| violation.starts_with(&format!("invariant {number}:")))
+    }
+
+    fn invariants(self) -> &'static [u32] {
+        let safeguard = match self {
+            Self::Authority => return &[4],
+            Self::Persistence | Self::HalfHasMetOthers => return &[3, 4],
+            Self::TakingUp | Self::Adoption | Self::Proof | Self::Silence => {
+                return &[1, 2, 19, 20];
+            }
+            Self::BootId => return &[1, 2, 6, 17],
+            Self::Safeguard(safeguard) => safeguard,
+        };
+        match safeguard {
+            Safeguard::UnfenceAfterStop
+            | Safeguard::LeftRunning
+            | Safeguard::AwaitRemoteNodes
+            | Safeguard::ProofPerBoot => &[1, 2],
+            Safeguard::HoldWhileFencing
+            | Safeguard::RouterAsksMajority
+            | Safeguard::TieBreakerHandover
+            | Safeguard::StableViewBeforeFencing => &[9],
+            Safeguard::SpareHeardNode | Safeguard::PausedNodeListens => &[9, 11],
+            Safeguard::ExecutorDeadline | Safeguard::ConnectionDeadline => &[10],
+            Safeguard::IsolatedNodeAbstains => &[11],
+            Safeguard::StoredAuthority => &[4],
+            Safeguard::ProblemWithdrawal => &[12],
+            Safeguard::QuorumNeedsLog => &[13],
+            Safeguard::HalfHasMetOthers | Safeguard::UnfencingVoidsLicence => &[3, 4],
+            Safeguard::LockspaceAwaitsFencing
+            | Safeguard::LockspaceBarrier
+            | Safeguard::LockHolderNeverClean => &[17],
+            Safeguard::RelatedResourcesWait => &[1, 2, 19, 20, 21],
+            Safeguard::AgreementDeadline => &[6],
         }
     }
 

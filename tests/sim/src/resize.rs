@@ -39,6 +39,7 @@ impl World {
             self.note(|| format!("the operator adds n{node}"));
             self.causes.note(self.now, node, Harm::Slight);
             self.conf.nodes.insert(node);
+            self.resizing.newcomer = Some(node);
             self.resizing.current = Some((node, self.distribute_conf()));
             let mut host = Host::new(None, self.setting.fencing != Fencing::Storage);
             if let Some(former) = self.removed_hosts.remove(&node) {

@@ -6,7 +6,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use model::Safeguard;
 
 use crate::counts::Counts;
-use crate::invariants::{convergence, kept_writes, lockspaces, monitors, problems_end};
+use crate::invariants::{convergence, kept_writes, lockspaces, monitors, problems_end, way_back};
 use crate::protection::Protection;
 use crate::world::World;
 
@@ -82,6 +82,14 @@ pub fn run(order: RunOptions) -> Report {
     }
 }
 
+/// Returns the violation that the removal of `protection` causes in a seed. A violation counts only
+/// if the protection guards that invariant, and if the same seed passes with the protection.
+pub fn detect(protection: Protection, seed: u64, steps: u64) -> Option<String> {
+    let failure = |removed| run(RunOptions { seed, steps, removed, trace: false }).failure;
+    let violation = protection.matters_to(seed).then(|| failure(Some(protection)))??;
+    (protection.prevents(&violation) && failure(None).is_none()).then_some(violation)
+}
+
 /// Injects faults for `steps` steps, then runs without faults until the cluster is healthy. Returns
 /// the duration of that recovery in simulated milliseconds. A growing cluster then completes its way
 /// back to one node.
@@ -99,8 +107,11 @@ fn run_phases(world: &mut World, steps: u64) -> u64 {
         world.supervise();
         world.disturb();
     }
-    let calm_at = world.now;
     world.end_faults();
+    if world.setting.loses_hosts && world.destroy_hosts() {
+        run_without_destroyed_hosts(world);
+    }
+    let calm_at = world.now;
     run_until_healthy(world);
     let recovery_ms = world.now - calm_at;
     while world.failure.is_none() && world.must_resize() {
@@ -111,7 +122,24 @@ fn run_phases(world: &mut World, steps: u64) -> u64 {
     recovery_ms
 }
 
+fn run_without_destroyed_hosts(world: &mut World) {
+    if let Err(why) = run_until_steady(world, way_back::check) {
+        let status = way_back::describe(world);
+        return world.record_check(Err(format!(
+            "invariant 24: the remaining nodes do not serve: {why}; {status}"
+        )));
+    }
+    for node in world.ids() {
+        world.write(node);
+    }
+    world.return_hosts();
+}
+
 fn run_until_problems_end(world: &mut World) {
+    if world.setting.splits_unfenced || world.setting.ignores_quorum() {
+        // The warning of a split brain lasts until the operator has checked the data.
+        world.client.clean_up();
+    }
     let end = world.now + problems_end::TIMEOUT_MS;
     while world.failure.is_none() {
         let outcome = problems_end::check(&world.hosts, |node| world.daemon_clocks(node));
@@ -123,32 +151,29 @@ fn run_until_problems_end(world: &mut World) {
     }
 }
 
-fn run_until_healthy(world: &mut World) {
+/// Runs until `check` has passed for [`STEADY_MS`]. Returns its last result.
+fn run_until_steady(
+    world: &mut World,
+    check: fn(&World) -> Result<(), String>,
+) -> Result<(), String> {
     let end = world.now + RECOVERY_TIMEOUT_MS;
-    let mut healthy_since = None;
-    let mut why = "nothing was looked at".to_owned();
-    while world.now < end {
-        let next = world.now + CHECK_INTERVAL_MS;
-        world.run_until(next);
-        if world.failure.is_some() {
-            return;
+    let mut steady_since = None;
+    loop {
+        world.run_until(world.now + CHECK_INTERVAL_MS);
+        if let Some(failure) = &world.failure {
+            return Err(failure.clone());
         }
         world.supervise();
-        let look = whole(world);
-        match look {
-            Ok(()) => {
-                let since = *healthy_since.get_or_insert(world.now);
-                if world.now - since >= STEADY_MS {
-                    break;
-                }
-            }
-            Err(reason) => {
-                healthy_since = None;
-                why = reason;
-            }
+        let outcome = check(world);
+        steady_since = outcome.is_ok().then(|| steady_since.unwrap_or(world.now));
+        if world.now >= end || steady_since.is_some_and(|since| world.now - since >= STEADY_MS) {
+            return outcome;
         }
     }
-    if healthy_since.is_none() {
+}
+
+fn run_until_healthy(world: &mut World) {
+    if let Err(why) = run_until_steady(world, whole) {
         let plan = world.plan_failure.as_ref().map(|reason| format!(" (last plan: {reason})"));
         let plan = plan.unwrap_or_default();
         world.record_check(Err(format!(
@@ -163,7 +188,11 @@ fn run_until_healthy(world: &mut World) {
     for (node, host) in &world.hosts {
         let Some(life) = &host.core else { continue };
         let document = life.core.store().committed();
-        let kept = kept_writes::check(&world.client.acknowledged, *node, document);
+        let kept = kept_writes::check(
+            &(&world.client.acknowledged | &world.client.divergent),
+            *node,
+            document,
+        );
         if let Err(why) = kept {
             world.failure.get_or_insert(why);
         }
@@ -171,7 +200,10 @@ fn run_until_healthy(world: &mut World) {
 }
 
 fn whole(world: &World) -> Result<(), String> {
-    if !world.client.is_done() || world.resizing.is_in_progress() {
+    if !world.client.is_done()
+        || world.resizing.is_in_progress()
+        || world.operator.command.is_some()
+    {
         return Err("what was asked of the cluster is not done".to_owned());
     }
     if world.schedule.faults_end_at > world.now || !world.agents.is_empty() {

@@ -5,7 +5,8 @@ use model::NodeId;
 
 use crate::host::Hang;
 use crate::invariants::{
-    can_act, convergence, deadlines, lockspaces, maintenance, no_quorum, one_side, remote_nodes,
+    can_act, convergence, deadlines, lockspaces, maintenance, no_quorum, one_place, one_side,
+    remote_nodes,
 };
 use crate::setting::{Fencing, Kind, Pace, TieBreaker};
 use crate::state::remotes::REMOTE;
@@ -27,6 +28,9 @@ impl World {
         let node = self.any_node();
         let has_settled = self.update_settled();
         self.interrupt_operation(node);
+        if self.random.permille(8) {
+            self.back_up_disk(node);
+        }
         if self.random.permille(if self.setting.kind == Kind::Plain { 8 } else { 20 }) {
             self.write(node);
         }
@@ -109,6 +113,7 @@ impl World {
         let is_idle = self.schedule.faults_end_at <= self.now
             && self.client.is_done()
             && !self.resizing.is_in_progress()
+            && self.operator.command.is_none()
             && self.agents.is_empty()
             && self.are_watchdogs_fed()
             && self.have_all_device_vote()
@@ -121,6 +126,11 @@ impl World {
         }
         if self.now - *self.schedule.idle_since.get_or_insert(self.now) < SETTLED_MS {
             return false;
+        }
+        self.schedule.awaits_restored_node = false;
+        self.resizing.newcomer = None;
+        if self.causes.is_split_unfenced() {
+            self.record_check(one_place::check_all(self));
         }
         self.schedule.trigger = None;
         let all_run = convergence::check_resources(self).is_ok();
@@ -146,6 +156,7 @@ impl World {
         self.send_next_request();
         self.continue_resize();
         self.tend_ticket();
+        self.follow_advice();
         remote_nodes::excuse_long_absence(self);
         let outcome = can_act::check(self).and_then(|()| one_side::check(self));
         self.record_check(outcome);
@@ -153,7 +164,7 @@ impl World {
         self.record_check(outcome);
         let outcome = deadlines::check(&self.hosts, self.now, self.schedule.faults_end_at);
         self.record_check(outcome);
-        if self.setting.no_quorum_policy == "stop" && self.causes.lets_resources_stop() {
+        if self.causes.lets_resources_stop() {
             let outcome = no_quorum::check(self);
             self.record_check(outcome);
         }
@@ -183,6 +194,11 @@ impl World {
             .any(|(_, peer)| peer.core.as_ref().is_some_and(|daemon| daemon.began > hangs_since));
         let pair_waits = self.hosts.len() == 2
             && (breaks_tie || peer_is_new || !self.causes.lets_resources_stop());
+        // A level switches the supplies off one after the other.
+        let is_being_fenced = !self.host(node).supplies_off.is_empty()
+            && self.hosts.values().filter_map(|host| host.core.as_ref()).any(|daemon| {
+                daemon.core.fencer().targets().any(|target| target.node == Some(node))
+            });
         let host = self.host(node);
         let is_sole_dc = host.core.as_ref().is_some_and(|daemon| {
             daemon.core.consensus().is_sole_voter() && daemon.core.dc() == Some(node)
@@ -201,8 +217,9 @@ impl World {
             && host.hang.is_some_and(|(_, since)| now - since >= deadlines::EMPTY_NODE_MS);
         if hangs_empty || (host.powered && host.cut_off_at.is_some_and(is_overdue)) {
             self.causes.mark_affected(node);
+            self.causes.note_failure();
             self.reset(node, "the operator reboots it");
-        } else if !host.powered && is_overdue(0) {
+        } else if !host.powered && is_overdue(0) && !host.is_gone && !is_being_fenced {
             host.supplies_off.clear();
             self.power_on(node);
         }

@@ -3,7 +3,7 @@
 use std::str::FromStr;
 
 use crate::random::Random;
-use crate::setting::{FENCINGS, Fencing, KINDS, Kind, Setting};
+use crate::setting::{FENCINGS, Fencing, KINDS, Kind, POLICIES, Setting};
 
 /// A property of a simulated cluster, as named by `sim --only`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -20,6 +20,11 @@ enum Property {
     Remote,
     Guest,
     Services,
+    Policy(&'static str),
+    StartsAlone,
+    Operator,
+    LostHosts,
+    UnfencedSplits,
 }
 
 impl Selector {
@@ -35,6 +40,11 @@ impl Selector {
             Property::Remote => setting.has_remote,
             Property::Guest => setting.has_guest,
             Property::Services => setting.services.is_some(),
+            Property::Policy(policy) => setting.no_quorum_policy == policy,
+            Property::StartsAlone => setting.starts_alone,
+            Property::Operator => setting.advice_after_ms.is_some(),
+            Property::LostHosts => setting.loses_hosts,
+            Property::UnfencedSplits => setting.splits_unfenced,
         }
     }
 }
@@ -46,14 +56,23 @@ impl FromStr for Selector {
         let kinds = KINDS.map(|(name, _, kind)| (name.to_owned(), Property::Kind(kind)));
         let fencings = FENCINGS.map(|(name, _, one)| (name.to_owned(), Property::Fencing(one)));
         let sizes = (2..=5).map(|nodes| (format!("{nodes}-nodes"), Property::Nodes(nodes)));
+        let features = [
+            ("ticket", Property::Ticket),
+            ("lockspaces", Property::Lockspaces),
+            ("remote", Property::Remote),
+            ("guest", Property::Guest),
+            ("services", Property::Services),
+            ("starts-alone", Property::StartsAlone),
+            ("operator", Property::Operator),
+            ("lost-hosts", Property::LostHosts),
+            ("unfenced-splits", Property::UnfencedSplits),
+        ];
         let (names, properties): (Vec<_>, Vec<_>) = kinds
             .into_iter()
             .chain(fencings)
             .chain(sizes)
-            .chain([("ticket".to_owned(), Property::Ticket)])
-            .chain([("lockspaces".to_owned(), Property::Lockspaces)])
-            .chain([("remote".to_owned(), Property::Remote), ("guest".to_owned(), Property::Guest)])
-            .chain([("services".to_owned(), Property::Services)])
+            .chain(POLICIES.map(|(_, name)| (name.to_owned(), Property::Policy(name))))
+            .chain(features.map(|(name, one)| (name.to_owned(), one)))
             .unzip();
         let found = names.iter().zip(properties).find(|(known, _)| *known == name);
         found.map(|(_, one)| Self(one)).ok_or_else(|| format!("use one of {}", names.join(", ")))

@@ -27,7 +27,7 @@ impl World {
             (DB, Promote) => {
                 host.was_promoted = true;
                 self.counts.promotions += 1;
-                self.record_check(promotions::check(self));
+                self.record_exclusion(promotions::check(self));
             }
             (DB, Start | Monitor) if is_active => {
                 let is_promoted = host.is_promoted() && operation.action == Monitor;
@@ -58,7 +58,7 @@ impl World {
         self.host(source).active.remove(MACHINE);
         self.note(|| format!("n{target} {MACHINE} ARRIVES from n{source}"));
         self.counts.migrations += 1;
-        self.record_check(migrations::check_arrival(self, target));
+        self.record_exclusion(migrations::check_arrival(self, target));
         None
     }
 }

@@ -46,11 +46,18 @@ impl Services {
     }
 }
 
+/// The values of `no-quorum-policy` with their relative weights.
+pub const POLICIES: [(u64, &str); 5] =
+    [(10, "stop"), (4, "freeze"), (2, "demote"), (2, "ignore"), (2, "suicide")];
+
 /// The resource whose stop takes up to [`Setting::slow_stop_ms`].
 pub const SLOW_RESOURCE: &str = "b";
 
 /// The token timeout, after which a silent peer counts as lost.
 pub const TOKEN_MS: u64 = 1_000;
+
+/// The highest loss of heartbeats on a node's only link, in thousandths.
+pub const SINGLE_LINK_LOSS: u64 = 30;
 
 /// The quorum rules of a cluster, and whether its size changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -93,8 +100,8 @@ pub enum TieBreaker {
 /// The fencing setup of a cluster. It determines which faults the cluster can survive safely.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fencing {
-    /// `stonith-enabled=false`. Nodes fail only by power loss, because no other node failure is
-    /// safe without fencing.
+    /// `stonith-enabled=false`. Only a power loss is safe, so nodes fail in no other way unless
+    /// [`Setting::splits_unfenced`] is set.
     Disabled,
     /// Every attempt fails, so the resources of a lost node start nowhere else.
     Failing,
@@ -190,6 +197,15 @@ pub struct Setting {
     pub fencing: Fencing,
     pub pace: Pace,
     pub no_quorum_policy: &'static str,
+    /// `true` for a `two_node` pair with `wait_for_all: 0`.
+    pub starts_alone: bool,
+    /// The time after which the operator types what the status advises, even though the missing nodes
+    /// may return. With `None`, the operator waits for them.
+    pub advice_after_ms: Option<u64>,
+    /// `true` if some hosts stay off after the faults, until the others serve without them.
+    pub loses_hosts: bool,
+    /// `true` if the network splits although fencing is disabled.
+    pub splits_unfenced: bool,
     /// The probability that a heartbeat is lost, in thousandths.
     pub loss: u64,
     /// The probability that a heartbeat is duplicated, in thousandths.
@@ -263,6 +279,7 @@ impl Setting {
             (2, (true, true)),
         ]);
         let is_fixed = kind != Kind::Growing && fencing != Fencing::WrongOutlet;
+        let is_two_node = nodes == 2 && auto_tie_breaker.is_none() && !has_device;
         Self {
             kind,
             nodes,
@@ -272,9 +289,18 @@ impl Setting {
             links,
             fencing,
             pace,
-            no_quorum_policy: chance.weighted(&[(7, "stop"), (3, "freeze")]),
+            no_quorum_policy: chance.weighted(&POLICIES),
+            starts_alone: is_two_node && chance.permille(250),
+            advice_after_ms: (kind != Kind::Growing && chance.permille(300))
+                .then(|| chance.between(1_000, 6_000)),
+            loses_hosts: kind != Kind::Growing && chance.permille(250),
+            splits_unfenced: fencing == Fencing::Disabled
+                && is_fixed
+                && !remote
+                && !guest
+                && chance.permille(500),
             // Keep the loss low enough that it never causes a token timeout by itself.
-            loss: chance.below(if links == 1 { 30 } else { 120 }),
+            loss: chance.below(if links == 1 { SINGLE_LINK_LOSS } else { 120 }),
             doubled: chance.below(60),
             delay_ms: chance.between(1, 150),
             write_ms: chance.between(1, 30),
@@ -305,6 +331,15 @@ impl Setting {
             _ => true,
         };
         RESOURCES.into_iter().filter(exists).collect()
+    }
+
+    pub fn ignores_quorum(&self) -> bool {
+        self.no_quorum_policy == "ignore"
+    }
+
+    /// Returns `true` if a copy of the log may be promoted during the faults.
+    pub fn may_promote(&self) -> bool {
+        self.starts_alone || self.advice_after_ms.is_some()
     }
 
     /// Returns `true` if sbd runs on `node`.

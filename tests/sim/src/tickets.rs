@@ -37,7 +37,7 @@ impl World {
     }
 
     /// Handles the response to a change of the ticket.
-    pub(crate) fn ticket_changed(&mut self, change: TicketChange, outcome: &Outcome) {
+    pub(crate) fn ticket_changed(&mut self, node: NodeId, change: TicketChange, outcome: &Outcome) {
         if !matches!(outcome.code, ExitCode::Ok | ExitCode::Quorum | ExitCode::NoDc) {
             return;
         }
@@ -48,7 +48,10 @@ impl World {
             TicketChange::Revoke if outcome.message.is_empty() => Loss::Revocation,
             TicketChange::Revoke => Loss::UnloggedRevocation,
         };
-        if outcome.code == ExitCode::Ok && self.ticket.unresolved == 0 {
+        if outcome.code == ExitCode::Ok
+            && self.ticket.unresolved == 0
+            && !self.may_be_superseded(node)
+        {
             self.counts.ticket_losses += 1;
             self.ticket.loss = Some(loss);
         }
@@ -62,6 +65,8 @@ impl World {
         }
         let is_idle = self.schedule.faults_end_at <= self.now
             && self.client.is_done()
+            && self.muted.is_empty()
+            && self.cut.is_empty()
             && !self.client.awaits_ticket_change()
             && convergence::is_idle(&self.hosts, |node| self.daemon_clocks(node));
         let since = self.ticket.idle_since.unwrap_or(self.now);
@@ -75,7 +80,7 @@ impl World {
             let outcome = tickets::check_kept(&self.hosts, loss);
             self.record_check(outcome);
         }
-        if !self.hosts.values().all(tickets::is_granted) {
+        if !self.hosts.values().all(|host| host.is_gone || tickets::is_granted(host)) {
             let node = self.any_node();
             self.causes.note_fault();
             self.record_fault_duration(0);

@@ -165,7 +165,7 @@ impl World {
     fn reset_by_sbd(&mut self, node: NodeId, why: &str) {
         self.note(|| format!("n{node} is reset by sbd: {why}"));
         if self.setting.fencing == Fencing::Watchdog {
-            self.causes.excuse_lost_quorum(node, self.hosts.len());
+            self.causes.excuse_lost_quorum(node, self.joined_count());
         }
         let is_member = !self.is_remote(node);
         let outcome = self
@@ -178,7 +178,7 @@ impl World {
         if self.setting.fencing == Fencing::SbdDisk && !self.host(node).sbd.has_mail {
             // Count the reset as a further fault, because the other nodes are unaware of it and
             // must still fence the node.
-            self.causes.note_fault();
+            self.causes.note_failure();
         }
         self.reset(node, "sbd");
     }

@@ -26,6 +26,7 @@ use crate::setting::{Fencing, Setting};
 use crate::state::device::{DeviceEvent, DeviceHost};
 use crate::state::dlm::{DlmEvent, LockspaceHistory};
 use crate::state::partitions::Leaderless;
+use crate::state::recovery::Operator;
 use crate::state::remotes::{GUEST, REMOTE, RemoteEvent, Remotes};
 use crate::state::resizing::{LARGEST, Resizing};
 use crate::state::ticket::TicketManager;
@@ -94,6 +95,17 @@ pub(crate) enum SimEvent {
     DiskDone {
         node: NodeId,
         life: u64,
+    },
+    /// The writer thread finds room on a disk that was full.
+    DiskHasRoom {
+        node: NodeId,
+        life: u64,
+    },
+    /// The sender notices that its connection leads nowhere.
+    KeepAliveFails {
+        from: NodeId,
+        to: NodeId,
+        connection: u64,
     },
     /// A node daemon tries to connect to a peer.
     Dial {
@@ -218,6 +230,9 @@ pub(crate) struct Schedule {
     pub(crate) faults_end_at: u64,
     /// The time since which the cluster has been idle with all nodes online.
     pub(crate) idle_since: Option<u64>,
+    /// `true` from the restore of a disk until the cluster has settled. No further fault begins,
+    /// because only the other nodes can tell that the disk has forgotten what it acknowledged.
+    pub(crate) awaits_restored_node: bool,
 }
 
 /// The complete state of a simulation.
@@ -255,6 +270,7 @@ pub struct World {
     pub(crate) causes: Causes,
     pub(crate) counts: Counts,
     pub(crate) client: Client,
+    pub(crate) operator: Operator,
     pub(crate) ticket: TicketManager,
     pub(crate) lockspaces: LockspaceHistory,
     pub(crate) terms: Terms,
@@ -303,9 +319,10 @@ impl World {
             devices_fail_until: 0,
             qnetd: DeviceHost::default(),
             schedule: Schedule::default(),
-            causes: Causes::at_first_start(&ids),
+            causes: Causes::at_first_start(),
             counts: Counts::default(),
             client: Client::default(),
+            operator: Operator::default(),
             ticket: TicketManager::default(),
             lockspaces: LockspaceHistory::default(),
             terms: Terms::default(),
@@ -349,9 +366,17 @@ impl World {
 
     /// Records the result of an invariant check. Only the first violation is kept.
     pub(crate) fn record_check(&mut self, outcome: Result<(), String>) {
-        if let Err(why) = outcome {
+        if let (Err(why), None) = (outcome, &self.failure) {
             self.note(|| format!("VIOLATED {why}"));
-            self.failure.get_or_insert(why);
+            self.failure = Some(why);
+        }
+    }
+
+    /// Like [`Self::record_check`], for a check that something is in one place. Nothing can ensure
+    /// that from a split without fencing until the cluster has settled.
+    pub(crate) fn record_exclusion(&mut self, outcome: Result<(), String>) {
+        if !self.causes.is_split_unfenced() {
+            self.record_check(outcome);
         }
     }
 
@@ -411,6 +436,11 @@ impl World {
         self.hosts.keys().copied().collect()
     }
 
+    /// Returns the number of nodes, without an added one that may not have joined yet.
+    pub(crate) fn joined_count(&self) -> usize {
+        self.hosts.keys().filter(|node| Some(**node) != self.resizing.newcomer).count()
+    }
+
     /// Processes events until the time `end` or the first violation.
     pub fn run_until(&mut self, end: u64) {
         while self.failure.is_none() {
@@ -451,6 +481,10 @@ impl World {
             SimEvent::DaemonTick { node, life } => self.daemon_ticks(node, life),
             SimEvent::Input { node, life, input } => self.input(node, life, *input),
             SimEvent::DiskDone { node, life } => self.disk_done(node, life),
+            SimEvent::DiskHasRoom { node, life } => self.disk_has_room(node, life),
+            SimEvent::KeepAliveFails { from, to, connection } => {
+                self.fail_keep_alive(from, to, connection)
+            }
             SimEvent::Dial { from, to } => self.dial(from, to),
             SimEvent::MessageArrives { from, to, connection, incarnation, message } => {
                 self.deliver_message(from, to, connection, incarnation, *message);
@@ -509,6 +543,7 @@ impl World {
             SimEvent::DaemonTick { node, .. }
             | SimEvent::Input { node, .. }
             | SimEvent::Reload { node }
+            | SimEvent::DiskHasRoom { node, .. }
             | SimEvent::Dlm(DlmEvent::AtNode { node, .. })
             | SimEvent::MessageArrives { to: node, .. }
             | SimEvent::FromExecutor { node, .. } => {

@@ -4,7 +4,7 @@
 //! invariants detect a deliberately disabled safety mechanism. For more seeds, use
 //! `cargo run --release --bin sim -- --seeds 2000 --steps 1000`.
 
-use sim::{Counts, Protection, RunOptions, Selector, run};
+use sim::{Counts, Protection, RunOptions, Selector, detect, run};
 
 fn order(seed: u64, steps: u64) -> RunOptions {
     RunOptions { seed, steps, removed: None, trace: false }
@@ -19,7 +19,12 @@ fn seeds_with(names: &str, count: usize) -> impl Iterator<Item = u64> {
 #[test]
 fn random_clusters_stay_safe_under_faults_and_recover() {
     let mut counts = Counts::default();
-    let chosen = [("ffsplit,4-nodes", 6), ("ticket", 6), ("remote,guest,power", 2)];
+    let chosen = [
+        ("ffsplit,4-nodes", 6),
+        ("ticket", 6),
+        ("remote,guest,power", 2),
+        ("lost-hosts,failing,2-nodes", 4),
+    ];
     for seed in (1..=30).chain(chosen.into_iter().flat_map(|(names, n)| seeds_with(names, n))) {
         let report = run(order(seed, 400));
         assert_eq!(
@@ -44,14 +49,11 @@ fn a_seed_is_the_same_run_every_time() {
 }
 
 /// The number of seeds within which the simulator must detect a deliberately disabled safety
-/// mechanism. `.ci/run` uses an optimized build for those that need more seeds.
+/// mechanism. `.ci/long` uses an optimized build for those that need more seeds.
 const NOTICED_WITHIN: u64 = 400;
 
 fn is_noticed(removed: Protection) -> bool {
-    (1..=NOTICED_WITHIN).filter(|seed| removed.matters_to(*seed)).any(|seed| {
-        let report = run(RunOptions { removed: Some(removed), ..order(seed, 500) });
-        report.failure.is_some()
-    })
+    (1..=NOTICED_WITHIN).any(|seed| detect(removed, seed, 500).is_some())
 }
 
 #[test]
@@ -71,10 +73,7 @@ fn a_fence_device_that_lies_is_noticed() {
 
 #[test]
 fn a_problem_that_is_never_withdrawn_is_noticed() {
-    let removed = Protection::named("problem-withdrawal");
-    let mut failures = (1..=NOTICED_WITHIN)
-        .filter_map(|seed| run(RunOptions { removed, ..order(seed, 500) }).failure);
-    assert!(failures.next().is_some_and(|failure| failure.contains("invariant 12")));
+    assert!(Protection::named("problem-withdrawal").is_some_and(is_noticed));
 }
 
 /// Asserts that a seed with lockspaces passes, but violates invariant 17 with `words` in the message

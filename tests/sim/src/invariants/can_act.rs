@@ -7,14 +7,16 @@
 //!
 //! Exemptions, because the partition cannot confirm that the missing nodes are off:
 //! - The fence devices always fail, or no fence device is configured yet.
-//! - The cluster has only watchdogs, and `have-watchdog` is not set or the log has no watchdog for the
-//!   last boot of a missing node. That is so for a moment after a node has booted.
+//! - The cluster has only watchdogs, and `have-watchdog` is not set or the log has no watchdog for a
+//!   missing node. That is so for a moment after its first start.
 //! - Maintenance mode prevents fencing.
 //! - A member is cut off from the storage or from sbd's disk, through which it would fence.
 //!
-//! One more exemption is for `two_node`, which gives a node quorum whatever its log says. If that
-//! node is not one of two voters, or has not met the other voter since it started, it may lack
-//! acknowledged changes. It then keeps its resources and waits for its peer or for the operator.
+//! A member with a full disk cannot store the entries of an election.
+//!
+//! `two_node` gives a node quorum as soon as it hears its peer. If the peer is lost before they have
+//! compared their logs, the node may lack acknowledged changes. Unless `wait_for_all=0` gives those
+//! up, it must then advise `pcs quorum unblock`. A crash of its daemon is no such reason.
 
 use std::collections::BTreeMap;
 
@@ -22,6 +24,7 @@ use crmd::core::interface::Duty;
 use membership::core::log_claim::Share;
 use model::{NodeId, View};
 use node::core::NodeCore;
+use status::live::WayBack;
 
 use crate::setting::Fencing;
 use crate::state::partitions::Leaderless;
@@ -60,15 +63,20 @@ pub(crate) fn check(world: &mut World) -> Result<(), String> {
 fn must_elect(world: &World, view: &View) -> bool {
     let fencing = world.setting.fencing;
     let can_fence = fencing.works() && world.devices_fail_until <= world.now;
+    let ends_boot = fencing.works() && fencing != Fencing::Storage;
     let is_ready = |node: &NodeId| {
         let Some(host) = world.hosts.get(node) else { return false };
         let Some(daemon) = &host.core else { return false };
         let may_be_outdated = daemon.conf.is_two_node(&world.setting)
             && view.members.len() == 1
-            && daemon.core.consensus().claim().is_some_and(|claim| {
-                let share = claim.judge(&[*node]).share;
-                matches!(share, Share::NoLog | Share::Minority | Share::DoubtfulHalf)
-            });
+            && match daemon.core.way_back() {
+                Some(WayBack::Unblock) => {
+                    !world.setting.starts_alone
+                        && !(host.crashed_as_survivor && ends_boot)
+                        && !has_half(&daemon.core)
+                }
+                _ => daemon.core.consensus().voters().is_empty(),
+            };
         daemon.core.view() == view
             && !may_be_outdated
             && daemon.core.controller().duty() != Duty::Dc
@@ -76,6 +84,7 @@ fn must_elect(world: &World, view: &View) -> bool {
             && daemon.frozen_until.max(daemon.stalled_until) <= world.now
             && (fencing != Fencing::Watchdog || knows_watchdogs(&daemon.core))
             && host.hang.is_none()
+            && !host.disk.has_failed
             && host.cut_off_at.is_none()
             && host.sbd.disk_lost_until <= world.now
             && view.members.keys().all(|other| !world.is_blocked(*node, *other))
@@ -86,6 +95,13 @@ fn must_elect(world: &World, view: &View) -> bool {
         && view.members.keys().all(is_ready)
 }
 
+/// Returns `true` if `core` is one of two voters, and has met the other one.
+fn has_half(core: &NodeCore) -> bool {
+    core.consensus()
+        .claim()
+        .is_some_and(|claim| claim.judge(&[core.settings().me]).share == Share::Half)
+}
+
 /// Returns `true` if `core` may rely on the watchdogs of all missing nodes.
 fn knows_watchdogs(core: &NodeCore) -> bool {
     let is_set =
@@ -93,14 +109,11 @@ fn knows_watchdogs(core: &NodeCore) -> bool {
             pair.get("name") == Some("have-watchdog") && pair.get("value") == Some("true")
         });
     let (guaranteed, settings) = (core.fencer().self_fencing_nodes(), core.settings());
-    let is_of_last_boot = |node: &NodeId| {
-        let record = core.store().records().get(node);
-        record.is_some_and(|record| record.boot == core.controller().boot_to_fence(*node))
-    };
+
     let is_covered = |node: &NodeId| {
         core.view().members.contains_key(node)
             || settings.arbitrators.contains(node)
-            || (guaranteed.contains(&core.name_of(*node)) && is_of_last_boot(node))
+            || guaranteed.contains(&core.name_of(*node))
     };
     is_set && settings.nodelist.keys().all(is_covered)
 }

@@ -13,10 +13,12 @@ use crate::host::Host;
 use crate::setting::RESOURCES;
 use crate::world::World;
 
-/// Returns `true` if all nodes agree on the membership and on the DC, and the DC is idle.
+/// Returns `true` if all remaining nodes agree on the membership and on the DC, and the DC is idle.
 pub(crate) fn is_idle(hosts: &BTreeMap<NodeId, Host>, now: impl Fn(NodeId) -> Now) -> bool {
     let daemon = |node: &NodeId| hosts.get(node)?.core.as_ref().map(|life| &life.core);
-    let Some(dc) = hosts.keys().next().and_then(daemon).and_then(NodeCore::dc) else {
+    let remaining = || hosts.iter().filter(|(_, host)| !host.is_gone);
+    let Some(dc) = remaining().next().and_then(|(node, _)| daemon(node)).and_then(NodeCore::dc)
+    else {
         return false;
     };
     let Some(leader) = daemon(&dc) else { return false };
@@ -26,8 +28,8 @@ pub(crate) fn is_idle(hosts: &BTreeMap<NodeId, Host>, now: impl Fn(NodeId) -> No
     leader.controller().duty() == Duty::Dc
         && leader.controller().is_idle()
         && leader.fencer().targets().next().is_none()
-        && hosts.iter().all(|(node, host)| leader.view().has_boot(*node, host.boot))
-        && hosts.keys().all(|node| daemon(node).is_some_and(follows))
+        && remaining().all(|(node, host)| leader.view().has_boot(*node, host.boot))
+        && remaining().all(|(node, _)| daemon(node).is_some_and(follows))
         && !leader.controller().waiting(now(dc)).iter().any(is_fencing)
 }
 
@@ -84,6 +86,7 @@ pub(crate) fn check(
     {
         return Err("the last plan has failed".to_owned());
     }
+    let document = leader.document();
     for (id, core) in &cores {
         if core.dc() != Some(*dc) {
             return Err(format!("n{id} takes {:?} for the DC", core.dc()));
@@ -93,11 +96,11 @@ pub(crate) fn check(
         {
             return Err(format!("n{id} has another document than the DC"));
         }
-        if core.document() != leader.document() {
+        if id != dc && core.document() != document {
             return Err(format!(
                 "n{id} has another document than the DC: {}, not {}",
                 core.document().to_xml_compact(),
-                leader.document().to_xml_compact()
+                document.to_xml_compact()
             ));
         }
     }

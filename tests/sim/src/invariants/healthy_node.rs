@@ -6,19 +6,20 @@
 //! resets it or revokes its storage access.
 //!
 //! Exemptions:
-//! - Until the cluster first settles, all nodes count as affected. A node that is late for the
-//!   first start is fenced by design.
 //! - A node that cannot leave in order is affected, such as one that stops its cluster services
 //!   while it has a lockspace.
 //! - A split into two equal sides affects both, because neither can be identified as the faulty
 //!   one.
 //! - Network cuts affect every node that they separate from the majority, because such a node
 //!   appears lost.
-//! - With watchdog-only fencing, a node without quorum must reset itself. Faults that affect half
-//!   of the nodes, or one node and the quorum device, therefore affect all. Invariant 14 is
-//!   stricter for a single split of a cluster with a device.
-//! - Each further fault, on any node, permits one more fencing of an affected node, because the
-//!   confirmation of the first fencing may have been lost.
+//! - With watchdog-only fencing or `no-quorum-policy=suicide`, a node without quorum must end. Faults
+//!   that affect half of the nodes, or one node and the quorum device, therefore affect all.
+//!   Invariant 14 is stricter for a single split of a cluster with a device.
+//! - A node that may act without the others fences those that a cut hides from it, after each boot.
+//!   That applies to `no-quorum-policy=ignore`, `wait_for_all=0` and nodes that were given up.
+//! - Each further failure of a node, the network or a device permits one more fencing of an affected
+//!   node, because the confirmation of the first fencing may have been lost. A command, a clock step
+//!   or a failed resource permits none.
 //! - A reset that no running node is waiting for counts as a further fault. This applies to a
 //!   watchdog reset in a cluster with shared disks, and to a device that acts after its agent's
 //!   host has failed.
@@ -39,6 +40,8 @@ pub(crate) enum Harm {
     Unmanaged,
     /// Like `None`, but a partition may not get the vote of the quorum device.
     NoVote,
+    /// Like `None`, but messages are lost or late.
+    Network,
     /// The fault justifies fencing only in combination with another fault.
     Slight,
     /// Like `Slight`, but the fault must not affect any resource if it is the only fault.
@@ -54,9 +57,15 @@ pub(crate) enum Harm {
 #[derive(Debug, Default)]
 pub(crate) struct Causes {
     faults: u64,
+    /// The number of faults that hit a node, the network or a device.
+    failures: u64,
+    /// `true` if the network has split in a cluster without fencing.
+    is_split_unfenced: bool,
     last_fault_at: u64,
     harms: Vec<(NodeId, Harm)>,
     affected: BTreeSet<NodeId>,
+    /// The directions in which the network was cut.
+    cuts: BTreeSet<(NodeId, NodeId)>,
     fencings: BTreeMap<NodeId, u64>,
     /// `true` if all resources were running when the cluster was last idle, and agents do not fail
     /// at random. Only an injected fault can then change a resource.
@@ -72,10 +81,9 @@ pub(crate) struct Causes {
 }
 
 impl Causes {
-    /// Returns the initial state for a new cluster, in which fencing any of `nodes` once is
-    /// justified.
-    pub(crate) fn at_first_start(nodes: &[NodeId]) -> Self {
-        Self { faults: 1, affected: nodes.iter().copied().collect(), ..Self::default() }
+    /// Returns the state of a new cluster. Its start moves resources, but justifies no fencing.
+    pub(crate) fn at_first_start() -> Self {
+        Self { faults: 1, ..Self::default() }
     }
 
     /// Clears all recorded faults and returns `true` if there were any.
@@ -87,6 +95,7 @@ impl Causes {
     /// Records an injected fault.
     pub(crate) fn note(&mut self, now: u64, node: NodeId, harm: Harm) {
         self.note_fault();
+        self.failures += u64::from(!matches!(harm, Harm::None | Harm::Unmanaged));
         self.last_fault_at = now;
         self.harms.push((node, harm));
         self.spared.clear();
@@ -123,7 +132,29 @@ impl Causes {
         self.split.as_mut().filter(|_| self.has_settled && self.harms.len() == 1)
     }
 
-    /// Records a failure of an agent or a device.
+    /// Records a fault that can make another fencing necessary.
+    pub(crate) fn note_failure(&mut self) {
+        self.faults += 1;
+        self.failures += 1;
+    }
+
+    pub(crate) fn note_cut(&mut self, from: NodeId, to: NodeId) {
+        self.cuts.insert((from, to));
+    }
+
+    pub(crate) fn were_separated(&self, one: NodeId, other: NodeId) -> bool {
+        self.cuts.contains(&(one, other)) || self.cuts.contains(&(other, one))
+    }
+
+    pub(crate) fn note_unfenced_split(&mut self) {
+        self.is_split_unfenced = true;
+    }
+
+    pub(crate) fn is_split_unfenced(&self) -> bool {
+        self.is_split_unfenced
+    }
+
+    /// Records an event that may move resources, such as the failure of an agent.
     pub(crate) fn note_fault(&mut self) {
         self.faults += 1;
     }
@@ -185,17 +216,17 @@ impl Causes {
     }
 
     /// Records a fencing of `node`. Returns an error if no fault has affected the node, or if it
-    /// was fenced more often than there were faults.
+    /// was fenced more often than there were failures.
     pub(crate) fn check_fencing(&mut self, node: NodeId) -> Result<(), String> {
         if !self.is_affected(node) {
             return Err(format!("invariant 9: n{node} is fenced, but no fault has touched it"));
         }
         let fencings = self.fencings.entry(node).or_default();
         *fencings += 1;
-        if *fencings > self.faults {
+        if *fencings > self.failures {
             return Err(format!(
-                "invariant 9: n{node} is fenced {fencings} times after {} faults",
-                self.faults
+                "invariant 9: n{node} is fenced {fencings} times after {} failures",
+                self.failures
             ));
         }
         Ok(())

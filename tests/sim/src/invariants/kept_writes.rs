@@ -3,8 +3,11 @@
 //! A node that has a write must also have all writes that were acknowledged before that one was
 //! sent. After the recovery, every node must have all acknowledged writes.
 //!
-//! This also holds without fencing, because the nodes of such a cluster fail only by losing power.
-//! Two halves therefore never continue at the same time.
+//! Exemptions:
+//! - A promotion of a log, by the operator or by `wait_for_all=0`, gives up the writes that only the
+//!   missing nodes have. Later writes must survive the return of those nodes.
+//! - Nodes that were given up may acknowledge writes until they learn of it, and so may both nodes of
+//!   a split pair without fencing. Each such write must survive, or be saved for the operator.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,8 +22,7 @@ pub(crate) fn check(
     node: NodeId,
     document: &Element,
 ) -> Result<(), String> {
-    let missing: Vec<&u64> =
-        acknowledged.iter().filter(|write| document.find_id(&id(**write)).is_none()).collect();
+    let missing: Vec<&u64> = acknowledged.iter().filter(|write| !has(document, **write)).collect();
     if missing.is_empty() {
         return Ok(());
     }
@@ -35,11 +37,15 @@ pub(crate) fn check_order(
 ) -> Result<(), String> {
     for (node, host) in hosts {
         let document = host.core.as_ref().map(|daemon| daemon.core.store().committed());
-        if let Some(document) = document.filter(|document| document.find_id(&id(write)).is_some()) {
+        if let Some(document) = document.filter(|document| has(document, write)) {
             check(earlier, *node, document)?;
         }
     }
     Ok(())
+}
+
+pub(crate) fn has(document: &Element, write: u64) -> bool {
+    document.find_id(&id(write)).is_some()
 }
 
 /// Returns the ID of the CIB element that the simulated administrator's numbered change `write`

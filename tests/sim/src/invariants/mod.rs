@@ -25,3 +25,4 @@ pub(crate) mod restarts;
 pub(crate) mod safe_start;
 pub(crate) mod tickets;
 pub(crate) mod unfencing;
+pub(crate) mod way_back;

@@ -1,4 +1,5 @@
-//! Invariant 5: with `no-quorum-policy=stop`, a node without quorum stops its resources.
+//! Invariant 5: with `no-quorum-policy=stop`, a node without quorum stops its resources. With
+//! `demote`, only unpromoted instances of the database may remain. `suicide` without fencing is `stop`.
 //!
 //! Such a node may have active resources only while its partition is busy, that is, shortly after
 //! an operation or a fault began or ended.
@@ -6,10 +7,8 @@
 //! Exemptions: maintenance mode prevents the stop, and a resource whose stop failed stays active.
 //! Hung processes are covered by invariant 10.
 
-use model::ResourceId;
-
 use crate::host::Host;
-use crate::setting::RESOURCES;
+use crate::setting::{DB, Fencing, RESOURCES};
 use crate::world::World;
 
 /// The maximum time for which a node without quorum may be idle and still have active resources. It
@@ -22,6 +21,12 @@ const TAKEOVER_MS: u64 = 3_000;
 /// Returns an error if a node without quorum, or a remote node that it is connected to, still runs a
 /// resource after its partition has been idle for `IDLE_MS`.
 pub(crate) fn check(world: &World) -> Result<(), String> {
+    let demotes = match world.setting.no_quorum_policy {
+        "stop" => false,
+        "suicide" if world.setting.fencing == Fencing::Disabled => false,
+        "demote" => true,
+        _ => return Ok(()),
+    };
     let limit_ms = IDLE_MS + if world.remote_hosts.is_empty() { 0 } else { TAKEOVER_MS };
     for (node, host) in world.all_hosts() {
         let member = world.hosts.get(&world.router_of(*node).unwrap_or(*node));
@@ -35,7 +40,9 @@ pub(crate) fn check(world: &World) -> Result<(), String> {
         if world.now < since.saturating_add(limit_ms) {
             continue;
         }
-        if let Some(id) = RESOURCES.iter().find(|id| host.active.contains(&ResourceId::from(**id)))
+        let may_remain = |id| demotes && id == DB && !host.is_promoted();
+        if let Some(id) =
+            RESOURCES.into_iter().find(|id| host.active.contains(*id) && !may_remain(*id))
         {
             return Err(format!("invariant 5: n{node} has no quorum and does not stop {id}"));
         }

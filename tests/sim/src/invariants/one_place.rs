@@ -1,8 +1,8 @@
 //! Invariant 1: a resource is never active on two nodes at once, according to the agents' actual
 //! effects.
 //!
-//! Without fencing, this cannot be guaranteed for hung or isolated nodes. `setting::Fencing`
-//! determines which faults a cluster must survive.
+//! Without fencing, nothing can guarantee this during a split. The check then resumes when the
+//! cluster has settled, and by that time each second copy must have stopped.
 //!
 //! Exemption: a node without storage access does not count, because storage fencing leaves the node
 //! running by design. [`unfencing`](super::unfencing) checks that access is not restored too early.
@@ -21,4 +21,14 @@ pub(crate) fn check(world: &World, resource: &ResourceId, here: NodeId) -> Resul
         )),
         Some(_) | None => Ok(()),
     }
+}
+
+/// Checks that no resource of a settled cluster is active twice.
+pub(crate) fn check_all(world: &World) -> Result<(), String> {
+    world.setting.resources().into_iter().try_for_each(|id| {
+        match world.all_hosts().filter(|(_, host)| host.active.contains(id)).count() {
+            0 | 1 => Ok(()),
+            copies => Err(format!("invariant 1: {id} is active on {copies} nodes after a reunion")),
+        }
+    })
 }

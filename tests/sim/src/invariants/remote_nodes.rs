@@ -1,6 +1,6 @@
 //! Invariant 18: a remote node does not suffer from the faults of other nodes.
 //!
-//! - A partition without quorum fences no remote node.
+//! - A partition without quorum fences no remote node, unless `no-quorum-policy` demands it.
 //! - Nothing starts or stops on a remote node when its connection moves, or when only its router
 //!   fails. The same holds for a guest when a node other than its host fails.
 //!
@@ -36,7 +36,8 @@ pub(crate) fn check_operation(
 /// Checks that the node `by` may ask for the fencing of `target`.
 pub(crate) fn check_fencing(world: &World, by: NodeId, target: NodeId) -> Result<(), String> {
     let daemon = world.hosts.get(&by).and_then(|host| host.core.as_ref());
-    if target == REMOTE && daemon.is_some_and(|daemon| !daemon.core.view().quorate) {
+    let may_fence = matches!(world.setting.no_quorum_policy, "ignore" | "suicide");
+    if target == REMOTE && !may_fence && daemon.is_some_and(|daemon| !daemon.core.view().quorate) {
         return Err(format!(
             "invariant 18: n{by} has no quorum and fences the remote node n{target}"
         ));

@@ -4,6 +4,7 @@
 pub(crate) mod device;
 pub(crate) mod dlm;
 pub(crate) mod partitions;
+pub(crate) mod recovery;
 pub(crate) mod remotes;
 pub(crate) mod resizing;
 pub(crate) mod ticket;

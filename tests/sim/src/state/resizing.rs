@@ -11,6 +11,8 @@ pub(crate) const LARGEST: u32 = 5;
 #[derive(Debug, Default)]
 pub(crate) struct Resizing {
     pub(crate) has_been_largest: bool,
+    /// The node that was added since the cluster last settled.
+    pub(crate) newcomer: Option<NodeId>,
     /// The node that is being added or removed, and the next step.
     pub(crate) current: Option<(NodeId, Phase)>,
     /// The time before which the next step does not begin.

@@ -1,0 +1,49 @@
+//! Destroys hosts at the end of the faults, so that their return cannot help the others.
+
+use model::NodeId;
+
+use crate::invariants::healthy_node::Harm;
+use crate::world::World;
+
+impl World {
+    /// Destroys some hosts, and sometimes reboots the others. One node that has a copy of the log and
+    /// can run resources is left. Returns `false` if there is no such node.
+    pub(crate) fn destroy_hosts(&mut self) -> bool {
+        let can_serve = |node: &NodeId| {
+            let log = self.hosts.get(node).and_then(|host| host.disk.read());
+            self.setting.arbitrator != Some(*node) && log.is_some_and(|log| !log.blank)
+        };
+        let candidates: Vec<NodeId> = self.ids().into_iter().filter(can_serve).collect();
+        let is_ready = self.client.configured && !self.schedule.awaits_restored_node;
+        let Some(survivor) = self.random.pick(&candidates).copied().filter(|_| is_ready) else {
+            return false;
+        };
+        let (victim, reboots) = (self.any_other_node(survivor), self.random.permille(400));
+        for node in self.ids() {
+            if node == victim || (node != survivor && self.random.permille(600)) {
+                self.note(|| format!("FAULT n{node} is destroyed"));
+                self.causes.note(self.now, node, Harm::Serious);
+                self.power_off(node, "it is destroyed");
+                self.host(node).is_gone = true;
+            } else if reboots || self.host(node).hang.is_some() {
+                self.causes.note(self.now, node, Harm::Serious);
+                self.reset(node, "its power went");
+            }
+        }
+        // A revocation outside the log may have been known only to these hosts.
+        self.ticket.loss.take_if(|loss| *loss == crate::state::ticket::Loss::UnloggedRevocation);
+        true
+    }
+
+    /// Boots the destroyed hosts with their old disks.
+    pub(crate) fn return_hosts(&mut self) {
+        self.note(|| "the destroyed hosts return".to_owned());
+        self.counts.lasting_losses += 1;
+        for node in self.ids() {
+            if std::mem::take(&mut self.host(node).is_gone) {
+                self.host(node).supplies_off.clear();
+                self.boot_later(node);
+            }
+        }
+    }
+}

@@ -1,0 +1,196 @@
+//! The operator who types what the status advises: `pcs quorum unblock`, `pcs quorum recover` and
+//! `pcs stonith confirm`.
+//!
+//! The steps are those of the real commands. They refuse while a missing node shows that it runs
+//! the cluster, and fence each missing node. If that fails, the operator switches the host off.
+
+use std::collections::BTreeSet;
+
+use membership::raft::last_promotion;
+use model::group::ContactState;
+use model::quorum_device::DeviceVote;
+use model::{Monotonic, NodeId};
+use node::core::Input;
+use status::live::WayBack;
+
+use crate::client::AdminRequest;
+use crate::invariants::healthy_node::Harm;
+use crate::invariants::kept_writes;
+use crate::state::recovery::{Command, CommandKind};
+use crate::world::World;
+
+/// The time after which the operator follows the advice if hosts are known to be destroyed.
+const REACTION_MS: u64 = 3_000;
+
+/// The further time that the operator gives a partition that is fencing the missing nodes.
+const FENCING_MS: u64 = 12_000;
+
+impl World {
+    /// Returns the time after which the operator follows advice, or `None` if the operator waits.
+    fn reaction_ms(&self) -> Option<u64> {
+        if !self.client.configured
+            || self.schedule.awaits_restored_node
+            || self.operator.command.is_some()
+        {
+            return None;
+        }
+        match self.calm {
+            // With all hosts back, the cluster must recover by itself.
+            true => self.hosts.values().any(|host| host.is_gone).then_some(REACTION_MS),
+            false => self.setting.advice_after_ms,
+        }
+    }
+
+    /// Reads the status on each node, and types the command that one has advised for long enough.
+    pub(crate) fn follow_advice(&mut self) {
+        let earlier = std::mem::take(&mut self.operator.advised_since);
+        let Some(reaction_ms) = self.reaction_ms() else { return };
+        for node in self.ids() {
+            let Some(daemon) = self.hosts.get(&node).and_then(|host| host.core.as_ref()) else {
+                continue;
+            };
+            let (kind, wait_ms) = match daemon.core.way_back() {
+                Some(WayBack::Unblock) => (CommandKind::Unblock, reaction_ms),
+                Some(WayBack::Recover) => (CommandKind::Recover, reaction_ms),
+                // The command must not hide a violation of invariant 13.
+                Some(WayBack::Fencing) if self.leaderless.is_empty() => {
+                    (CommandKind::Unblock, reaction_ms + FENCING_MS)
+                }
+                _ => continue,
+            };
+            let since = earlier.get(&node).copied().unwrap_or(self.now);
+            self.operator.advised_since.insert(node, since);
+            if self.now >= since + wait_ms {
+                let mut missing = self.ids();
+                missing.retain(|other| !daemon.core.view().members.contains_key(other));
+                self.begin_command(kind, node, missing);
+            }
+        }
+    }
+
+    /// Lets the operator switch off and confirm a `target` that `node` has failed to fence.
+    pub(crate) fn confirm_after_failure(&mut self, node: NodeId, target: NodeId) {
+        if self.reaction_ms().is_some() && (self.calm || self.random.permille(300)) {
+            self.begin_command(CommandKind::Confirm, node, vec![target]);
+        }
+    }
+
+    /// Returns `true` if `node` hears `other`, learns from its pcsd that it runs the cluster, or
+    /// learns that it has the vote of the quorum device.
+    fn sees_running(&self, node: NodeId, other: NodeId) -> bool {
+        let daemon = |id| self.hosts.get(&id).and_then(|host| host.core.as_ref());
+        let is_heard = daemon(node).is_some_and(|own| {
+            let status = own.group.status(Monotonic(self.now - own.began));
+            status
+                .node(other.0)
+                .is_some_and(|one| one.member || one.contact != ContactState::Silent)
+        });
+        is_heard
+            || daemon(other).is_some_and(|theirs| {
+                self.reaches_pcsd(node, other) || theirs.device.vote == Some(DeviceVote::Granted)
+            })
+    }
+
+    fn reaches_pcsd(&self, node: NodeId, other: NodeId) -> bool {
+        self.hosts.get(&other).is_some_and(|host| host.powered)
+            && !self.is_blocked(node, other)
+            && !self.is_blocked(other, node)
+    }
+
+    /// Asks the pcsd of each doubted node whether it has continued alone, as the I/O layer does.
+    pub(crate) fn ask_doubted_nodes(&mut self, node: NodeId, life: u64) {
+        let Some(daemon) = self.daemon_of(node, life) else { return };
+        for other in daemon.core.doubted_nodes() {
+            let promotion = |id| self.hosts.get(&id)?.disk.read().as_ref().map(last_promotion);
+            if self.reaches_pcsd(node, other)
+                && promotion(other) <= promotion(node)
+                && self.host(other).core.is_none()
+            {
+                self.note(|| format!("n{node} learns that n{other} has never continued"));
+                self.input(node, life, Input::NeverContinued(other));
+            }
+        }
+    }
+
+    fn begin_command(&mut self, kind: CommandKind, node: NodeId, missing: Vec<NodeId>) {
+        if self.operator.command.is_some()
+            || missing.iter().any(|other| self.sees_running(node, *other))
+        {
+            return;
+        }
+        self.note(|| format!("the operator types {kind:?} on n{node}"));
+        let members = self.hosts.iter().filter(|(id, _)| !missing.contains(id));
+        let daemons: Vec<_> = members.filter_map(|(_, host)| host.core.as_ref()).collect();
+        let mut kept = self.client.acknowledged.clone();
+        kept.retain(|write| {
+            kind != CommandKind::Confirm
+                && daemons.iter().any(|one| kept_writes::has(one.core.store().committed(), *write))
+        });
+        for other in &missing {
+            self.causes.note(self.now, *other, Harm::Serious);
+        }
+        self.operator.command =
+            Some(Command { kind, node, missing, switched_off: BTreeSet::new(), kept });
+        self.continue_command(None);
+    }
+
+    /// Fences the missing node that follows `done`, or sends the command's last request.
+    fn continue_command(&mut self, done: Option<NodeId>) {
+        let Some(command) = &self.operator.command else { return };
+        let (kind, node, missing) = (command.kind, command.node, command.missing.clone());
+        let next = missing
+            .iter()
+            .copied()
+            .find(|id| Some(*id) > done && self.setting.arbitrator != Some(*id));
+        let request = match (kind, next) {
+            (CommandKind::Confirm, None) => return self.end_command(),
+            (CommandKind::Confirm, Some(target)) => {
+                self.switch_off_by_hand(target);
+                AdminRequest::ConfirmMember(target)
+            }
+            (_, Some(target)) => AdminRequest::FenceOff(target),
+            (CommandKind::Unblock, None) => AdminRequest::Unblock,
+            (CommandKind::Recover, None) => AdminRequest::Recover(missing),
+        };
+        self.operator.has_given_up |= next.is_none();
+        self.send_request(node, request);
+    }
+
+    /// Handles the response to a request of the running command.
+    pub(crate) fn command_responded(&mut self, node: NodeId, request: &AdminRequest, is_ok: bool) {
+        match *request {
+            AdminRequest::FenceOff(target) => {
+                if !is_ok {
+                    self.switch_off_by_hand(target);
+                }
+                self.continue_command(Some(target));
+            }
+            AdminRequest::Unblock | AdminRequest::Recover(_) if is_ok => {
+                self.counts.recoveries += 1;
+                self.write(node);
+                self.end_command();
+            }
+            AdminRequest::Unblock | AdminRequest::Recover(_) | AdminRequest::ConfirmMember(_) => {
+                self.end_command()
+            }
+            _ => {}
+        }
+    }
+
+    fn switch_off_by_hand(&mut self, node: NodeId) {
+        self.counts.confirmations += 1;
+        self.causes.note(self.now, node, Harm::Serious);
+        self.power_off(node, "the operator switches it off");
+        self.host(node).lost_with.clear();
+        if let Some(command) = &mut self.operator.command {
+            command.switched_off.insert(node);
+        }
+    }
+
+    /// Ends the running command. The operator then boots the hosts that were switched off by hand.
+    pub(crate) fn end_command(&mut self) {
+        for node in self.operator.command.take().into_iter().flat_map(|one| one.switched_off) {
+            self.boot_later(node);
+        }
+    }
+}
