@@ -579,7 +579,10 @@ impl Consensus {
         // for every input of the node daemon.
         match &self.phase {
             Phase::Running(raw) => {
-                raw.raft.prs().conf().voters().ids().iter().filter_map(node_id).collect()
+                // `collect` would first sort them in a vector.
+                let mut voters = BTreeSet::new();
+                voters.extend(raw.raft.prs().conf().voters().ids().iter().filter_map(node_id));
+                voters
             }
             Phase::Stopped(Stopped { voters, .. }) => {
                 node_ids(voters.voters.iter().chain(&voters.outgoing))
@@ -597,7 +600,8 @@ impl Consensus {
     /// Returns `true` if this node is the only voter, in which case it satisfies `wait_for_all`
     /// alone.
     pub fn is_sole_voter(&self) -> bool {
-        self.voters() == BTreeSet::from([self.config.node])
+        let voters = self.voters();
+        voters.len() == 1 && voters.contains(&self.config.node)
     }
 
     /// Returns `true` if one node of a two-node cluster continued alone without fencing the other,

@@ -10,6 +10,7 @@ use model::{ExecutorCommand, Incarnation, Monotonic, NodeId};
 use node::core::host_facts::{FACTS_INTERVAL_MS, HostFacts, Links};
 use node::core::message::{PeerMessage, RemoteMessage};
 use node::core::sbd_report::SbdReporter;
+use node::core::store::FEATURE_LEVEL;
 use node::core::tickets::{SavedTickets, TicketFile};
 use node::core::work::AT_ONCE_BYTES;
 use node::core::{Input, NodeCore, Output, RemoteOutput, Settings};
@@ -199,6 +200,7 @@ impl World {
         };
         daemon.facts_due = now + FACTS_INTERVAL_MS;
         let at = Monotonic(now - daemon.began);
+        let has_feature_level = daemon.core.store().feature_level() >= FEATURE_LEVEL;
         let facts = HostFacts {
             membership_warnings: daemon.group.warnings(at),
             links: Links::of(&daemon.group.status(at)),
@@ -208,6 +210,7 @@ impl World {
             self.input(node, life, Input::ExecutorDown);
         }
         self.input(node, life, Input::HostFacts(Box::new(facts)));
+        self.host(node).has_feature_level = has_feature_level;
         self.ask_doubted_nodes(node, life);
     }
 

@@ -600,6 +600,11 @@ impl World {
         let cuts = self.mute(node);
         if self.may_hang_for_ever() && self.host(node).powered && self.random.permille(400) {
             self.host(node).hang = Some((Hang::Messages, self.now));
+            if self.hosts.len() == 2 && self.setting.auto_tie_breaker.is_some() {
+                // The sides are equal, and only that of the tie breaker can continue.
+                let peer = self.any_other_node(node);
+                self.causes.mark_affected(peer);
+            }
         } else {
             let end = self.draw_end(500, 9_000);
             self.at(end, SimEvent::Unmute(cuts));
@@ -630,7 +635,7 @@ impl World {
         let longest = self.random.weighted(&[(2, 2_500), (1, 10_000)]);
         let (shortest, longest) = if outlasts_vote { (17_000, 20_000) } else { (50, longest) };
         let (now, end) = (self.now, self.draw_end(shortest, longest));
-        if outlasts_vote && self.hosts.len() == 2 {
+        if outlasts_vote && self.hosts.len() == 2 && !self.setting.ignores_quorum() {
             self.causes.note_split(Split::new(&[node], now + STUCK_MS));
         }
         let Some(daemon) = &mut self.host(node).core else { return };

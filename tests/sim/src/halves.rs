@@ -105,7 +105,7 @@ impl World {
     pub(crate) fn note_even_split(&mut self, side: &[NodeId]) {
         if 2 * side.len() == self.hosts.len() {
             self.counts.even_splits += 1;
-            if self.setting.device.is_some() {
+            if self.setting.device.is_some() && !self.setting.ignores_quorum() {
                 self.causes.note_split(Split::new(side, self.now));
             }
         }

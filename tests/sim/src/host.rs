@@ -31,6 +31,8 @@ pub(crate) struct Host {
     pub(crate) stays_off_until: u64,
     /// `true` while the host is destroyed: nothing can switch it on.
     pub(crate) is_gone: bool,
+    /// `true` if the log had the current feature level when the node daemon last ran.
+    pub(crate) has_feature_level: bool,
     /// The time until which the host's first link is down.
     pub(crate) link_down_until: u64,
     /// `true` if the node daemon crashed while it could have continued without its peer, and has not
@@ -261,6 +263,7 @@ impl Host {
             powered: false,
             stays_off_until: 0,
             is_gone: false,
+            has_feature_level: false,
             link_down_until: 0,
             crashed_as_survivor: false,
             marked: conf.is_some(),

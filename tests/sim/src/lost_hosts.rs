@@ -10,7 +10,12 @@ impl World {
     /// can run resources is left. Returns `false` if there is no such node.
     pub(crate) fn destroy_hosts(&mut self) -> bool {
         let can_serve = |node: &NodeId| {
-            let log = self.hosts.get(node).and_then(|host| host.disk.read());
+            // Tickets and remote nodes work only in a cluster whose nodes have all met once.
+            let log = self
+                .hosts
+                .get(node)
+                .filter(|host| host.has_feature_level)
+                .and_then(|host| host.disk.read());
             self.setting.arbitrator != Some(*node) && log.is_some_and(|log| !log.blank)
         };
         let candidates: Vec<NodeId> = self.ids().into_iter().filter(can_serve).collect();

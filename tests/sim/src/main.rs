@@ -7,7 +7,8 @@ use std::num::NonZero;
 use std::process::ExitCode;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::time::Instant;
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::time::{Duration, Instant};
 
 use clap::Parser;
 use sim::{Counts, Protection, RunOptions, Selector, detect, run};
@@ -22,6 +23,9 @@ const COVERING: (u64, u64) = (100, 400);
 
 /// The number of seeds among which every possible combination of `--only` occurs.
 const SAMPLE: u64 = 100_000;
+
+/// The real time for each step after which a seed counts as hung. A step takes below a millisecond.
+const STEP_LIMIT_MS: u64 = 120;
 
 /// The results of the simulation runs, summed over all seeds.
 #[derive(Default)]
@@ -79,6 +83,22 @@ fn protection(name: &str) -> Result<(String, Protection), String> {
     found.ok_or_else(|| format!("use one of {}", Protection::ALL.map(|(name, _)| name).join(", ")))
 }
 
+/// Runs `work`, and ends the program if a core loops for ever.
+#[allow(clippy::exit, reason = "a thread that loops cannot be stopped")]
+fn watched<T>(seed: u64, steps: u64, work: impl FnOnce() -> T) -> T {
+    let (_running, ended) = mpsc::channel::<()>();
+    let limit = Duration::from_millis(steps.max(1_000).saturating_mul(STEP_LIMIT_MS));
+    std::thread::spawn(move || {
+        if ended.recv_timeout(limit) == Err(RecvTimeoutError::Timeout) {
+            println!(
+                "FAILED: --seed {seed} --steps {steps}: the run does not end; the search stops"
+            );
+            std::process::exit(1);
+        }
+    });
+    work()
+}
+
 fn on_threads(arguments: &Arguments, work: impl Fn() + Sync) {
     let threads = arguments.threads.or_else(|| std::thread::available_parallelism().ok());
     std::thread::scope(|scope| {
@@ -98,9 +118,12 @@ fn detect_all(arguments: &Arguments, seeds: &[u64]) -> ExitCode {
             if arguments.removed.as_ref().is_some_and(|(_, only)| *only != protection) {
                 continue;
             }
-            let found = seeds
-                .iter()
-                .find_map(|seed| Some((seed, detect(protection, *seed, arguments.steps)?)));
+            let found = seeds.iter().find_map(|seed| {
+                Some((
+                    seed,
+                    watched(*seed, arguments.steps, || detect(protection, *seed, arguments.steps))?,
+                ))
+            });
             match found {
                 Some((seed, why)) => println!("detected: --seed {seed} --break {name}: {why}"),
                 None => {
@@ -144,7 +167,7 @@ fn main() -> ExitCode {
             }
             let order =
                 RunOptions { seed, steps: arguments.steps, removed, trace: arguments.trace };
-            let report = run(order);
+            let report = watched(seed, arguments.steps, || run(order));
             for line in &report.trace {
                 println!("{line}");
             }

@@ -16,6 +16,7 @@ use status::live::WayBack;
 use crate::client::AdminRequest;
 use crate::invariants::healthy_node::Harm;
 use crate::invariants::kept_writes;
+use crate::setting::Fencing;
 use crate::state::recovery::{Command, CommandKind};
 use crate::world::World;
 
@@ -184,6 +185,12 @@ impl World {
         self.host(node).lost_with.clear();
         if let Some(command) = &mut self.operator.command {
             command.switched_off.insert(node);
+            if self.setting.fencing == Fencing::Watchdog
+                && command.kind != CommandKind::Confirm
+                && !self.calm
+            {
+                self.operator.kept_off.insert(node);
+            }
         }
     }
 

@@ -8,7 +8,7 @@ use crate::invariants::{
     can_act, convergence, deadlines, lockspaces, maintenance, no_quorum, one_place, one_side,
     remote_nodes,
 };
-use crate::setting::{Fencing, Kind, Pace, TieBreaker};
+use crate::setting::{Fencing, Kind, Pace};
 use crate::state::remotes::REMOTE;
 use crate::step::{COMMON_STEPS, Step};
 use crate::world::{SimEvent, World};
@@ -182,18 +182,15 @@ impl World {
     /// - Repairs the firewall of a node that no other node can replace.
     fn repair(&mut self, node: NodeId) {
         let now = self.now;
-        let breaks_tie = match self.setting.auto_tie_breaker {
-            Some(TieBreaker::Lowest) => self.conf.nodes.first() == Some(&node),
-            Some(TieBreaker::Highest) => self.conf.nodes.last() == Some(&node),
-            Some(TieBreaker::Node(id)) => id == node,
-            None => self.setting.device.is_some(),
-        };
         let hangs_since = self.host(node).hang.map_or(u64::MAX, |(_, since)| since);
         let mut peers = self.hosts.iter().filter(|(id, _)| **id != node);
-        let peer_is_new = peers
-            .any(|(_, peer)| peer.core.as_ref().is_some_and(|daemon| daemon.began > hangs_since));
-        let pair_waits = self.hosts.len() == 2
-            && (breaks_tie || peer_is_new || !self.causes.lets_resources_stop());
+        let peer_is_new = peers.any(|(_, peer)| {
+            peer.core.as_ref().is_some_and(|daemon| {
+                daemon.began > hangs_since && !can_act::has_half(&daemon.core)
+            })
+        });
+        let pair_waits =
+            self.hosts.len() == 2 && (peer_is_new || !self.causes.lets_resources_stop());
         // A level switches the supplies off one after the other.
         let is_being_fenced = !self.host(node).supplies_off.is_empty()
             && self.hosts.values().filter_map(|host| host.core.as_ref()).any(|daemon| {
@@ -230,6 +227,9 @@ impl World {
     pub(crate) fn end_faults(&mut self) {
         self.note(|| "calm".to_owned());
         self.calm = true;
+        for node in std::mem::take(&mut self.operator.kept_off) {
+            self.boot_later(node);
+        }
         self.cut.values_mut().for_each(|faults| *faults = 1);
         let cuts: Vec<_> = self.cut.keys().copied().collect();
         self.restore_directions(&cuts);

@@ -55,6 +55,11 @@ impl Consensus {
     /// Returns `true` if the members that can vote are a majority of the Raft voters.
     pub fn has_voter_majority(&self) -> bool {
         let Some(raw) = self.phase.raw() else { return false };
+        // The usual case needs no copy of the configuration.
+        let voters = raw.raft.prs().conf().voters().ids();
+        if voters.iter().all(|id| super::node_id(id).is_some_and(|node| self.can_vote(node))) {
+            return !voters.is_empty();
+        }
         let conf = raw.raft.prs().conf().to_conf_state();
         let here = |id: &&u64| super::node_id(**id).is_some_and(|node| self.can_vote(node));
         let has_quorum = |voters: &[u64]| voters.iter().filter(here).count() * 2 > voters.len();

@@ -37,8 +37,11 @@ impl SmallQuorum {
     /// Records a claim. Returns `true` if more has changed than the index at which it was read.
     pub(in crate::core) fn note_claim(&mut self, claim: &LogClaim) -> bool {
         let is_known = self.claim.as_ref().is_some_and(|known| {
-            let position = (known.position.0, claim.position.1);
-            LogClaim { position, ..known.clone() } == *claim
+            let LogClaim { position, voters, met, emptied, changing, indispensable } = known;
+            position.0 == claim.position.0
+                && [voters, met, emptied, changing]
+                    == [&claim.voters, &claim.met, &claim.emptied, &claim.changing]
+                && *indispensable == claim.indispensable
         });
         if !is_known {
             self.claim = Some(claim.clone());

@@ -96,7 +96,7 @@ fn must_elect(world: &World, view: &View) -> bool {
 }
 
 /// Returns `true` if `core` is one of two voters, and has met the other one.
-fn has_half(core: &NodeCore) -> bool {
+pub(crate) fn has_half(core: &NodeCore) -> bool {
     core.consensus()
         .claim()
         .is_some_and(|claim| claim.judge(&[core.settings().me]).share == Share::Half)

@@ -8,6 +8,7 @@
 //! - The invariant is checked only while the split is the only injected fault since the cluster
 //!   settled. After a further fault, the device may rightly choose the other half or none.
 //! - A node whose stop has failed is fenced for that reason, whichever half it is in.
+//! - With `no-quorum-policy=ignore`, both halves serve by request.
 //! - A remote node belongs to neither half.
 
 use crate::world::World;

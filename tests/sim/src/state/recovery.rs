@@ -12,6 +12,9 @@ pub(crate) struct Operator {
     pub(crate) command: Option<Command>,
     /// `true` once the operator has agreed to give up changes.
     pub(crate) has_given_up: bool,
+    /// The hosts that were given up in a cluster with only watchdogs. They stay off until the faults
+    /// end, because no device could stop them from serving behind a cut.
+    pub(crate) kept_off: BTreeSet<NodeId>,
     /// The generation that began with the newest promotion of a log.
     pub(crate) promotion: Generation,
 }
@@ -19,7 +22,8 @@ pub(crate) struct Operator {
 impl Operator {
     /// Returns `true` if the operator keeps `node` switched off.
     pub(crate) fn holds(&self, node: NodeId) -> bool {
-        self.command.as_ref().is_some_and(|command| command.switched_off.contains(&node))
+        self.kept_off.contains(&node)
+            || self.command.as_ref().is_some_and(|command| command.switched_off.contains(&node))
     }
 }
 
