@@ -64,6 +64,10 @@ impl NodeCore {
             (Duty::Dc, _) => {
                 if waited_ms < NEWCOMER_MS && self.successor().is_none() {
                     self.leaving.retry_successors();
+                    if self.successor().is_some() {
+                        // Wait for the next step, because the log may refuse the transfer at once.
+                        return self.leaving.mark_sent(me);
+                    }
                 }
                 if let Some(to) = self.successor().filter(|_| !all) {
                     self.leaving.hand_over(to);
