@@ -114,10 +114,12 @@ impl Client {
 
     /// Queues the configuration and all reversals again, because they may have been given up.
     pub(crate) fn repeat_requests(&mut self) {
+        self.todo.retain(|request| *request != AdminRequest::Configure);
+        self.todo.push_front(AdminRequest::Configure);
         let reversals =
             self.reversals.iter().filter(|one| !matches!(one, AdminRequest::ConfirmOff(_)));
-        for request in [&AdminRequest::Configure].into_iter().chain(reversals) {
-            if !self.todo.iter().skip(1).any(|queued| queued == request) {
+        for request in reversals {
+            if !self.todo.iter().skip(2).any(|queued| queued == request) {
                 self.todo.push_back(request.clone());
             }
         }

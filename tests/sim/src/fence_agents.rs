@@ -77,7 +77,7 @@ impl World {
         let acts_alone = self.setting.ignores_quorum()
             || self.setting.starts_alone
             || self.operator.has_given_up;
-        if acts_alone && self.causes.were_separated(by, target) {
+        if acts_alone && self.causes.was_cut(by) {
             self.causes.mark_affected(target);
             self.causes.note_failure();
         }

@@ -124,14 +124,21 @@ impl World {
             self.schedule.idle_since = None;
             return false;
         }
-        if self.now - *self.schedule.idle_since.get_or_insert(self.now) < SETTLED_MS {
+        let idle_ms = self.now - *self.schedule.idle_since.get_or_insert(self.now);
+        if self.causes.is_split_unfenced()
+            && let Err(why) = one_place::check_all(self)
+        {
+            if idle_ms > one_place::REUNION_MS {
+                self.record_check(Err(why));
+            }
+            return false;
+        }
+        if idle_ms < SETTLED_MS {
             return false;
         }
         self.schedule.awaits_restored_node = false;
         self.resizing.newcomer = None;
-        if self.causes.is_split_unfenced() {
-            self.record_check(one_place::check_all(self));
-        }
+
         self.schedule.trigger = None;
         let all_run = convergence::check_resources(self).is_ok();
         if self

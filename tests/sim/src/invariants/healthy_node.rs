@@ -15,7 +15,7 @@
 //! - With watchdog-only fencing or `no-quorum-policy=suicide`, a node without quorum must end. Faults
 //!   that affect half of the nodes, or one node and the quorum device, therefore affect all.
 //!   Invariant 14 is stricter for a single split of a cluster with a device.
-//! - A node that may act without the others fences those that a cut hides from it, after each boot.
+//! - A node that may act without the others fences those that a cut keeps out of its view.
 //!   That applies to `no-quorum-policy=ignore`, `wait_for_all=0` and nodes that were given up.
 //! - Each further failure of a node, the network or a device permits one more fencing of an affected
 //!   node, because the confirmation of the first fencing may have been lost. A command, a clock step
@@ -64,8 +64,8 @@ pub(crate) struct Causes {
     last_fault_at: u64,
     harms: Vec<(NodeId, Harm)>,
     affected: BTreeSet<NodeId>,
-    /// The directions in which the network was cut.
-    cuts: BTreeSet<(NodeId, NodeId)>,
+    /// The nodes at either end of a network cut.
+    cut: BTreeSet<NodeId>,
     fencings: BTreeMap<NodeId, u64>,
     /// `true` if all resources were running when the cluster was last idle, and agents do not fail
     /// at random. Only an injected fault can then change a resource.
@@ -139,11 +139,11 @@ impl Causes {
     }
 
     pub(crate) fn note_cut(&mut self, from: NodeId, to: NodeId) {
-        self.cuts.insert((from, to));
+        self.cut.extend([from, to]);
     }
 
-    pub(crate) fn were_separated(&self, one: NodeId, other: NodeId) -> bool {
-        self.cuts.contains(&(one, other)) || self.cuts.contains(&(other, one))
+    pub(crate) fn was_cut(&self, node: NodeId) -> bool {
+        self.cut.contains(&node)
     }
 
     pub(crate) fn note_unfenced_split(&mut self) {

@@ -25,6 +25,7 @@ use crmd::core::interface::Duty;
 use dlm::core::link::Refusal;
 use dlm::core::report::Pause;
 use model::NodeId;
+use node::core::NodeCore;
 use node::core::store::FEATURE_LEVEL;
 
 use crate::host::Host;
@@ -204,7 +205,12 @@ pub(crate) fn check(world: &mut World) -> Result<(), String> {
                     "invariant 17: n{node} is unfenced while it has {name}, which has run without it"
                 ));
             }
-            let stores = hosts.values().filter_map(|host| Some(host.core.as_ref()?.core.store()));
+            // The changes of a log that was given up have numbers of their own.
+            let is_given_up =
+                |core: &NodeCore| core.consensus().generation() < world.operator.promotion;
+            let side = host.core.as_ref().is_some_and(|daemon| is_given_up(&daemon.core));
+            let cores = hosts.values().filter_map(|host| Some(&host.core.as_ref()?.core));
+            let stores = cores.filter(|core| is_given_up(core) == side).map(NodeCore::store);
             // A copy of the log from before the start can have the record of an earlier stop.
             let mut current = stores.filter(|store| store.lockspaces().change() >= one.change);
             if current.any(|store| {

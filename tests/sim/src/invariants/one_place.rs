@@ -12,6 +12,9 @@ use model::{NodeId, ResourceId};
 use crate::host::Host;
 use crate::world::World;
 
+/// The time for which a reunited cluster may seem idle before it stops the second copies.
+pub(crate) const REUNION_MS: u64 = 5_000;
+
 /// Checks that `resource`, which has just become active on `here`, is not active on another node.
 pub(crate) fn check(world: &World, resource: &ResourceId, here: NodeId) -> Result<(), String> {
     let counts = |host: &Host| host.has_storage && host.active.contains(resource);
