@@ -467,6 +467,7 @@ impl World {
     }
 
     fn persist(&mut self, node: NodeId, life: u64, mut batch: Batch) {
+        self.step_by_action(node, node);
         let mut took = self.random.between(0, if self.calm { 2 } else { self.setting.write_ms });
         let now = self.now;
         let skips = self.removed == Some(Protection::Persistence) && !self.calm;

@@ -12,7 +12,7 @@ use crate::world::{SimEvent, World};
 
 /// A fault or an operator action that begins at one node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Fault {
+pub(crate) enum Fault {
     PowerLoss,
     /// The node daemon is killed and restarts well within the token timeout.
     DaemonRestart,
@@ -342,6 +342,19 @@ impl World {
                 break fault;
             }
         };
+        self.inject_fault(node, fault);
+        if (hits_qnetd || hits_ticket)
+            && self.setting.pace == Pace::Episodes
+            && self.random.permille(500)
+        {
+            // The cluster reaches no step after this fault that could trigger a second one.
+            let (node, after) = (self.any_node(), self.random.below(3_000));
+            self.after(after, SimEvent::FurtherFault { node });
+        }
+    }
+
+    /// Records a fault as a cause, and injects it.
+    pub(crate) fn inject_fault(&mut self, node: NodeId, fault: Fault) {
         self.note(|| format!("FAULT n{node} {fault:?}"));
         self.causes.note(self.now, node, fault.harm());
         if matches!(fault, Fault::Standby | Fault::OrderlyStop) {
@@ -356,14 +369,6 @@ impl World {
         }
         self.record_fault_duration(0);
         self.inject(node, fault);
-        if (hits_qnetd || hits_ticket)
-            && self.setting.pace == Pace::Episodes
-            && self.random.permille(500)
-        {
-            // The cluster reaches no step after this fault that could trigger a second one.
-            let (node, after) = (self.any_node(), self.random.below(3_000));
-            self.after(after, SimEvent::FurtherFault { node });
-        }
     }
 
     /// Picks a random duration for a fault and returns its end time.

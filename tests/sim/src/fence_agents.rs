@@ -41,6 +41,7 @@ impl World {
         self.note(|| format!("n{by} runs {} '{}' for n{target}", call.device, call.action));
         let outcome = arbitrator::check_fence_agent(&self.setting, by, target);
         self.record_check(outcome);
+        self.step_by_action(by, target);
         let switches_on = call.action == "on";
         let reboots = call.action == "reboot";
         let unfences = switches_on && device == Device::Storage;

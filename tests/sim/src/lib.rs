@@ -27,6 +27,7 @@ mod devices;
 mod disk;
 mod disk_faults;
 mod dlm_daemons;
+pub mod enumeration;
 mod executor;
 mod faults;
 mod fence_agents;

@@ -11,6 +11,7 @@ use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::{Duration, Instant};
 
 use clap::Parser;
+use sim::enumeration::Procedure;
 use sim::{Counts, Protection, RunOptions, Selector, detect, run};
 
 /// The system's allocator takes a fifth of a search's time.
@@ -76,6 +77,15 @@ struct Arguments {
     /// Search for a seed that fails only without a protection: for each one, or for that of --break
     #[arg(long, conflicts_with_all = ["trace", "stop"])]
     detect: bool,
+    /// Inject a crash or a lost message at each step of a leave, a takeover and an unfencing
+    #[arg(long, conflicts_with_all = ["detect", "removed", "only", "seeds", "stop"])]
+    enumerate: bool,
+    /// With --enumerate, run only every Nth case
+    #[arg(long, value_name = "N", requires = "enumerate")]
+    every: Option<NonZero<usize>>,
+    /// With --enumerate, run only this case
+    #[arg(long, value_name = "N", requires = "enumerate", conflicts_with = "every")]
+    case: Option<usize>,
 }
 
 fn protection(name: &str) -> Result<(String, Protection), String> {
@@ -136,6 +146,41 @@ fn detect_all(arguments: &Arguments, seeds: &[u64]) -> ExitCode {
     if missed.into_inner() == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
+/// Runs the cases of all procedures, and prints a line for each failure.
+fn enumerate(arguments: &Arguments, seed: u64) -> ExitCode {
+    let (mut cases, next, failed) = (Vec::new(), AtomicUsize::new(0), AtomicUsize::new(0));
+    for procedure in Procedure::ALL {
+        match procedure.cases(seed) {
+            Ok(more) => {
+                println!("{}: {} cases", procedure.name, more.len());
+                cases.extend(more);
+            }
+            Err(why) => {
+                failed.fetch_add(1, Ordering::Relaxed);
+                println!("FAILED: --enumerate --seed {seed}: {}: {why}", procedure.name);
+            }
+        }
+    }
+    let cases = cases.into_iter().enumerate().step_by(arguments.every.map_or(1, NonZero::get));
+    let cases: Vec<_> =
+        cases.filter(|(number, _)| arguments.case.is_none_or(|only| only == *number)).collect();
+    on_threads(arguments, || {
+        while let Some((number, case)) = cases.get(next.fetch_add(1, Ordering::Relaxed)) {
+            let report = watched(seed, arguments.steps, || case.run(seed, arguments.trace));
+            report.trace.iter().for_each(|line| println!("{line}"));
+            let Some(why) = report.failure else { continue };
+            failed.fetch_add(1, Ordering::Relaxed);
+            println!(
+                "FAILED: --enumerate --seed {seed} --case {number}: {:?} during the {}: {why}",
+                case.mishap, case.procedure.name
+            );
+        }
+    });
+    let failed = failed.into_inner();
+    println!("{} cases: {failed} failed", cases.len());
+    if failed == 0 && !cases.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+}
+
 fn main() -> ExitCode {
     let arguments = Arguments::parse();
     let (first, count) =
@@ -150,6 +195,9 @@ fn main() -> ExitCode {
     // failure.
     if !arguments.trace {
         std::panic::set_hook(Box::new(|_| {}));
+    }
+    if arguments.enumerate {
+        return enumerate(&arguments, first);
     }
     if arguments.detect {
         return detect_all(&arguments, &selected);

@@ -88,6 +88,9 @@ impl World {
         else {
             return;
         };
+        if self.step_by_message(from, to, &message) {
+            return self.break_wire(from, to);
+        }
         let stalls = self.is_blocked(from, to);
         let latency = if self.calm { 1 } else { self.setting.delay_ms / 10 + 1 };
         let after = self.random.between(0, latency);

@@ -11,7 +11,7 @@ use crate::protection::Protection;
 use crate::world::World;
 
 /// The simulated duration of one simulation step. Each step may inject a fault.
-const STEP_MS: u64 = 40;
+pub(crate) const STEP_MS: u64 = 40;
 
 /// The factor by which the phase with faults is longer while a cluster grows and shrinks.
 const RESIZING_FACTOR: u64 = 3;
@@ -62,9 +62,15 @@ pub struct Report {
 /// Runs the simulation for one seed. A panic in a simulated daemon is reported as a failure.
 pub fn run(order: RunOptions) -> Report {
     Safeguard::disable_only(order.removed.and_then(Protection::safeguard));
-    let mut world = World::new(order.seed, order.removed, order.trace);
-    let ran = catch_unwind(AssertUnwindSafe(|| run_phases(&mut world, order.steps)));
+    let world = World::new(order.seed, order.removed, order.trace);
+    let report = report(world, |world| run_phases(world, order.steps));
     Safeguard::disable_only(None);
+    report
+}
+
+/// Runs `phases`, which return the duration of the recovery.
+pub(crate) fn report(mut world: World, phases: impl FnOnce(&mut World) -> u64) -> Report {
+    let ran = catch_unwind(AssertUnwindSafe(|| phases(&mut world)));
     let recovery_ms = ran.unwrap_or_else(|panic| {
         let text = panic.downcast_ref::<String>().map(String::as_str);
         let text = text.or_else(|| panic.downcast_ref::<&str>().copied()).unwrap_or("?");
@@ -107,6 +113,11 @@ fn run_phases(world: &mut World, steps: u64) -> u64 {
         world.supervise();
         world.disturb();
     }
+    recover(world)
+}
+
+/// Ends the faults, and returns the time until the cluster was healthy.
+pub(crate) fn recover(world: &mut World) -> u64 {
     world.end_faults();
     if world.setting.loses_hosts && world.destroy_hosts() {
         run_without_destroyed_hosts(world);

@@ -106,7 +106,7 @@ impl World {
 
     /// Returns `true` if the cluster has recovered from all faults. In that case, also forgets
     /// those faults, so that they no longer justify a fencing.
-    fn update_settled(&mut self) -> bool {
+    pub(crate) fn update_settled(&mut self) -> bool {
         let needs_storage = |node| {
             self.setting.fencing == Fencing::Storage && self.setting.arbitrator != Some(node)
         };

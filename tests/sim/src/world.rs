@@ -25,6 +25,7 @@ use crate::random::Random;
 use crate::setting::{Fencing, Setting};
 use crate::state::device::{DeviceEvent, DeviceHost};
 use crate::state::dlm::{DlmEvent, LockspaceHistory};
+use crate::state::interruption::{Interruption, Mishap};
 use crate::state::partitions::Leaderless;
 use crate::state::recovery::Operator;
 use crate::state::remotes::{GUEST, REMOTE, RemoteEvent, Remotes};
@@ -205,6 +206,11 @@ pub(crate) enum SimEvent {
         node: NodeId,
         step: Step,
     },
+    Mishap {
+        from: NodeId,
+        to: NodeId,
+        mishap: Mishap,
+    },
     FurtherFault {
         node: NodeId,
     },
@@ -267,6 +273,8 @@ pub struct World {
     pub(crate) devices_fail_until: u64,
     pub(crate) qnetd: DeviceHost,
     pub(crate) schedule: Schedule,
+    /// The procedure whose steps are being enumerated.
+    pub(crate) interruption: Option<Interruption>,
     pub(crate) causes: Causes,
     pub(crate) counts: Counts,
     pub(crate) client: Client,
@@ -292,7 +300,15 @@ impl World {
     /// Creates the simulation for a seed. The hosts power on during the first simulated second.
     pub fn new(seed: u64, removed: Option<Protection>, trace: bool) -> Self {
         let mut random = Random::new(seed);
-        let setting = Setting::draw(&mut random);
+        Self::with(Setting::draw(&mut random), random, removed, trace)
+    }
+
+    pub(crate) fn with(
+        setting: Setting,
+        random: Random,
+        removed: Option<Protection>,
+        trace: bool,
+    ) -> Self {
         let conf = ConfFile::initial(&setting);
         let host = || Host::new(Some(conf.clone()), setting.fencing != Fencing::Storage);
         let ids: Vec<NodeId> = (1..=setting.nodes).map(NodeId).collect();
@@ -319,6 +335,7 @@ impl World {
             devices_fail_until: 0,
             qnetd: DeviceHost::default(),
             schedule: Schedule::default(),
+            interruption: None,
             causes: Causes::at_first_start(),
             counts: Counts::default(),
             client: Client::default(),
@@ -521,6 +538,7 @@ impl World {
             SimEvent::LeaveGroup { node, life } => self.leave_group(node, life),
             SimEvent::Left { node, life } => self.stop_cluster(node, life),
             SimEvent::SecondFault { node, step } => self.second_fault(node, step),
+            SimEvent::Mishap { from, to, mishap } => self.inject_mishap(from, to, mishap),
             SimEvent::FurtherFault { .. } if self.calm => {}
             SimEvent::FurtherFault { node } => self.inject_any(node),
             SimEvent::CutEnds(directions) => self.restore_directions(&directions),

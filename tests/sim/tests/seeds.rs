@@ -4,6 +4,7 @@
 //! invariants detect a deliberately disabled safety mechanism. For more seeds, use
 //! `cargo run --release --bin sim -- --seeds 2000 --steps 1000`.
 
+use sim::enumeration::Procedure;
 use sim::{Counts, Protection, RunOptions, Selector, detect, run};
 
 fn order(seed: u64, steps: u64) -> RunOptions {
@@ -109,4 +110,15 @@ fn a_plan_that_overtakes_a_running_operation_is_noticed_in_a_seed_that_passes_ot
     let fails = |seed: &u64| run(RunOptions { removed, ..order(*seed, 500) }).failure.is_some();
     let seed = seeds_with("services", 100).find(fails).expect("a violation");
     assert_eq!(run(order(seed, 500)).failure, None, "seed {seed}");
+}
+
+#[test]
+fn a_leave_a_takeover_and_an_unfencing_survive_a_mishap_at_some_of_their_steps() {
+    for procedure in Procedure::ALL {
+        let cases = procedure.cases(1).expect("the undisturbed procedure passes");
+        assert!(cases.len() > 100, "{procedure:?}");
+        for case in cases.iter().step_by(cases.len() / 6) {
+            assert_eq!(case.run(1, false).failure, None, "{case:?}");
+        }
+    }
 }

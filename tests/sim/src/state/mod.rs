@@ -3,6 +3,7 @@
 
 pub(crate) mod device;
 pub(crate) mod dlm;
+pub(crate) mod interruption;
 pub(crate) mod partitions;
 pub(crate) mod recovery;
 pub(crate) mod remotes;
