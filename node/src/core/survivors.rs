@@ -88,7 +88,10 @@ impl NodeCore {
         let are_off = self.as_survivor().is_licensed(missing.iter().map(|node| self.fate(*node)));
         // Only the newest configuration says whether fencing is disabled.
         let needs_no_proof = !self.policy.fencing && self.settings.may_go_alone;
-        if self.starts_alone() {
+        // A storage device may have failed because the others have cut this node off and continued.
+        let is_by_word =
+            |node: &NodeId| self.fencer.is_off_by_word(&self.target(&self.name_of(*node)));
+        if self.starts_alone() || (self.policy.unfencing && missing.iter().any(is_by_word)) {
             (are_off || needs_no_proof).then_some(Licence::Promoted { at: now.wall, are_off })
         } else if are_off {
             Some(Licence::Fenced)

@@ -278,6 +278,11 @@ impl Fencer {
         self.context.history.proof_of(target).map(|record| record.proof.as_str())
     }
 
+    /// Returns `true` if `target` counts as off although no device has confirmed that.
+    pub fn is_off_by_word(&self, target: &Target) -> bool {
+        self.context.history.proof_of(target).is_some_and(|record| record.devices.is_empty())
+    }
+
     /// Returns `true` while an unfencing of this node is under way.
     pub fn is_being_unfenced(&self) -> bool {
         self.context.history.open().any(|record| {

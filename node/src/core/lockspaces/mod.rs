@@ -170,7 +170,11 @@ impl NodeCore {
             self.store.records().get(node).is_some_and(|record| record.boot == *boot)
                 && self.view.members.get(node).is_none_or(|member| member.boot == *boot)
         };
-        let table = self.store.lockspaces();
+        // A proposed leave counts, because a record of the node's shutdown would follow it in the log.
+        let mut table = std::sync::Arc::clone(self.store.lockspaces());
+        for entry in self.requests.lockspace_entries() {
+            std::sync::Arc::make_mut(&mut table).apply(entry);
+        }
         let holders = table.holders().chain(table.expelled().filter(may_still_run));
         let holders = holders.map(|(node, _)| node);
         if let Some(nodes) = self.dlm.note_holders(holders.chain(joining).collect()) {
