@@ -50,6 +50,15 @@ impl World {
             let Some(daemon) = self.hosts.get(&node).and_then(|host| host.core.as_ref()) else {
                 continue;
             };
+            // The status advises `stonith confirm` for a node that has stopped and left resources running.
+            let is_gone = |id| self.hosts.get(&id).is_some_and(|host| host.is_gone);
+            let mut records = daemon.core.store().records().values();
+            let left = records
+                .find(|one| !one.left_running.is_empty() && is_gone(one.node))
+                .map(|one| one.node);
+            if let Some(left) = left.filter(|_| daemon.core.leadership().acting) {
+                return self.begin_command(CommandKind::Confirm, node, vec![left]);
+            }
             let (kind, wait_ms) = match daemon.core.way_back() {
                 Some(WayBack::Unblock) => (CommandKind::Unblock, reaction_ms),
                 Some(WayBack::Recover) => (CommandKind::Recover, reaction_ms),
