@@ -107,11 +107,10 @@ impl Controller {
             Some(StartOutcome::Failed)
         } else {
             // If this node controls a partition without being the DC, it cannot see whether the
-            // other partition has fenced the target or is fencing it. Unless it ignores quorum, it
-            // starts nothing, so leave the unfencing to a future DC.
+            // other partition has fenced the target or is fencing it, and the log would not learn
+            // of the unfencing. So leave it to a future DC.
             let starts = !self.view.quorate && self.config.options().ignores_quorum();
-            let is_in_doubt =
-                self.duty() == Duty::Coordinator && (!starts || self.may_run_anything(node));
+            let is_in_doubt = self.duty() == Duty::Coordinator;
             if is_in_doubt && member.has_joined() && !self.view.quorate && !starts {
                 // Report the unfencing as done without running it. The stops that follow a loss of
                 // quorum may wait for probes that are ordered after it.

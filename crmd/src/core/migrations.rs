@@ -48,6 +48,14 @@ impl Controller {
         (!self.config.options().fencing || !self.is_empty(target)).then_some(target)
     }
 
+    /// Returns `true` if an unfinished migration may have brought a resource to an absent node.
+    pub fn is_absent_target(&self, node: NodeId) -> bool {
+        self.nodelist.keys().chain(self.view.members.keys()).any(|source| {
+            let mut resources = self.histories_on(*source).filter_map(Element::id);
+            resources.any(|id| self.absent_target(*source, &id.into()) == Some(node))
+        })
+    }
+
     /// Gives up a migration whose target is absent, and has that target probed when it returns.
     pub(super) fn abandon_migration(
         &mut self,

@@ -86,11 +86,9 @@ impl NodeCore {
             let member = self.view.members.get(&target.node?)?;
             let is_new = !former.has_boot(member.id, member.boot) && target.boot? != member.boot;
             let proof = format!("{} has started again since", target.name);
-            is_new.then_some(controller::Event::Fenced {
-                node: member.id,
-                boot: target.boot,
-                proof,
-            })
+            // A migration needs no daemon on its target, so it may have reached the new boot.
+            (is_new && !self.controller.is_absent_target(member.id))
+                .then_some(controller::Event::Fenced { node: member.id, boot: target.boot, proof })
         };
         if self.duty() == controller::interface::Duty::Dc {
             for event in self.fencer.targets().filter_map(rebooted).collect::<Vec<_>>() {

@@ -99,6 +99,12 @@ impl NodeCore {
             self.pending_requests.forget_nodes(&lost);
             self.forget_leavers();
         }
+        if self.policy.fences_itself && view.quorate && !known.quorate {
+            // The next DC's first plan may come too late to cancel these fencings.
+            let targets = self.fencer.targets().filter_map(|target| target.node);
+            let wanted = targets.filter(|node| !known.members.contains_key(node)).collect();
+            self.notify_fencer(now, stonithd::core::Event::Wanted(wanted));
+        }
         self.notify_fencer(now, stonithd::core::Event::View(view));
         self.admit_members(now);
         self.confirm_rebooted(now, &known);

@@ -30,7 +30,11 @@ impl NodeCore {
                 consensus.has_voter_majority()
             }
         };
-        if members == 0 || self.has_dc() || (quorate && can_elect) || consensus.is_replacing() {
+        if self.has_only_arbitrators()
+            || self.has_dc()
+            || (quorate && can_elect)
+            || consensus.is_replacing()
+        {
             return None;
         }
         let is_licensed_by_fencing = self
@@ -67,6 +71,12 @@ impl NodeCore {
             NewestCopy::Unknown(node) => WayBack::SilentMember { node: self.name_of(node) },
             NewestCopy::Nowhere => WayBack::NoCopy,
         })
+    }
+
+    /// Returns `true` if no member can run resources. Arbitrators must not give up the other nodes,
+    /// which would return without fencing them.
+    fn has_only_arbitrators(&self) -> bool {
+        self.view.members.keys().all(|node| self.controller.is_arbitrator(*node))
     }
 
     fn has_dc(&self) -> bool {
@@ -217,6 +227,10 @@ impl NodeCore {
         if matches!(self.consensus.standing(), LogRole::Empty | LogRole::Stopped) {
             let (_, why) = self.log_obstacle(false)?;
             return Some(Outcome::refused(ExitCode::Quorum, format!("{why}; nothing was done")));
+        }
+        if self.has_only_arbitrators() {
+            let text = "no node that can run resources is here; start one, nothing was done";
+            return Some(Outcome::refused(ExitCode::Quorum, text));
         }
         let must_promote = match self.way_back() {
             None => {

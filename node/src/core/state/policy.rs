@@ -23,6 +23,8 @@ pub(in crate::core) struct Policy {
     pub(in crate::core) executor_limits: ExecutorPolicy,
     /// `true` if a partition without quorum acts as if it had quorum.
     pub(in crate::core) ignores_quorum: bool,
+    /// `true` if a partition that has lost quorum fences its own members.
+    pub(in crate::core) fences_itself: bool,
     /// `true` if a partition without quorum keeps running resources that the other nodes may also
     /// start.
     pub(in crate::core) serves_without_quorum: bool,
@@ -41,6 +43,7 @@ impl Default for Policy {
             dc_deadtime_ms: 0,
             executor_limits: ExecutorPolicy::default(),
             ignores_quorum: false,
+            fences_itself: false,
             serves_without_quorum: false,
         }
     }
@@ -68,6 +71,7 @@ impl From<&Options> for Policy {
                 ..ExecutorPolicy::default()
             },
             ignores_quorum,
+            fences_itself: matches!(options.no_quorum_policy.as_str(), "fence" | "suicide"),
             serves_without_quorum: ignores_quorum || freezes,
         }
     }

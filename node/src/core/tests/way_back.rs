@@ -231,6 +231,22 @@ fn a_voter_without_its_log_counts_neither_for_quorum_nor_for_elections() {
 }
 
 #[test]
+fn a_partition_that_regains_quorum_does_not_fence_itself() {
+    let mut cluster =
+        Cluster::with(3, &[("stonith-enabled", "true"), ("no-quorum-policy", "suicide")], &["a"]);
+    let delay = r#"<primitive id="device"><instance_attributes id="i"><nvpair id="d" name="pcmk_delay_base" value="3s"/></instance_attributes></primitive>"#;
+    cluster.change(ONE, delay);
+    cluster.run(1_000);
+    cluster.held.extend([(ONE, TWO), (TWO, ONE), (ONE, THREE), (THREE, ONE)]);
+    cluster.view(&[ONE], false);
+    cluster.run(300);
+    assert!(cluster.core(ONE).fencer().targets().any(|target| target.node == Some(ONE)));
+    cluster.view(&[ONE, TWO, THREE], true);
+    cluster.run(8_000);
+    assert_eq!(cluster.fenced, [""; 0]);
+}
+
+#[test]
 fn a_leaving_dc_retries_a_failed_handover() {
     let mut cluster = pair();
     let (dc, other) = (cluster.dc(), cluster.follower());

@@ -61,8 +61,7 @@ impl Fencer {
         {
             // A target that has just been switched off stays a member for up to a token.
             let (now, token_ms) = (self.context.now, cluster.token_ms());
-            let is_recent = !record.devices.is_empty()
-                && record.ended.is_some_and(|at| (at..at + token_ms).contains(&now.wall));
+            let is_recent = has_just_acted(&record, now.wall, token_ms);
             if is_recent && !record.was_stopped {
                 self.recent_returns.add(id, now.monotonic + 2 * token_ms);
             }
@@ -144,10 +143,7 @@ impl Fencer {
                 is_match(record) && (cuts_storage(catalog, record) || record.was_stopped)
             });
             let token_ms = cluster.token_ms();
-            let is_recent = |record: &Record| {
-                !record.devices.is_empty()
-                    && record.ended.is_some_and(|at| (at..at + token_ms / 2).contains(&now.wall))
-            };
+            let is_recent = |record: &Record| has_just_acted(record, now.wall, token_ms);
             for record in history.lift(|record| is_match(record) && is_recent(record)) {
                 self.recent_returns.add(record.id, now.monotonic + 2 * token_ms);
             }
@@ -307,4 +303,10 @@ fn may_be_undone(context: &Context, proof: &Record) -> bool {
 /// Returns `true` if `unfencing` is still running or ended after `fencing` began.
 fn may_follow(unfencing: &Record, fencing: &Record) -> bool {
     unfencing.ended.is_none_or(|ended| ended > fencing.began)
+}
+
+/// Returns `true` if a device has acted so recently that the last heartbeats of its target can still
+/// count. The time in the record is that of another node's clock.
+fn has_just_acted(record: &Record, now: model::WallTime, token_ms: u64) -> bool {
+    !record.devices.is_empty() && record.ended.is_some_and(|at| at.0.abs_diff(now.0) < token_ms)
 }
