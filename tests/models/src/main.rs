@@ -4,6 +4,8 @@
 use std::process::ExitCode;
 
 use models::views::{self, Bounds, Change};
+use models::voters::{Kind, Voters};
+use stateright::{Checker, Model};
 
 /// Each change, with the deviations for three, four and five nodes.
 const VIEWS: [(Change, [u8; 3]); 6] = [
@@ -32,6 +34,21 @@ fn check_views() -> bool {
     passed
 }
 
+/// Prints the result of each check of voters. Returns `true` if all pass.
+fn check_voters() -> bool {
+    let mut passed = true;
+    for kind in Kind::PAIRS.into_iter().chain([2, 3, 4].map(Kind::Three)) {
+        let checker = Voters { kind, without: None }.checker().spawn_bfs().join();
+        println!("voters: {kind:?}, states: {}", checker.unique_state_count());
+        for (property, path) in checker.discoveries() {
+            println!("{:?}\nFAILED: {property}", path.into_actions());
+            passed = false;
+        }
+    }
+    passed
+}
+
 fn main() -> ExitCode {
-    if check_views() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+    let passed = [check_voters(), check_views()];
+    if passed == [true; 2] { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }

@@ -449,12 +449,16 @@ mod tests {
     use super::*;
 
     fn check(kind: Kind, without: Option<Safeguard>) -> impl Checker<Voters> {
-        Voters { kind, without }.checker().spawn_bfs().join()
+        Voters { kind, without }
+            .checker()
+            .finish_when(stateright::HasDiscoveries::Any)
+            .spawn_bfs()
+            .join()
     }
 
     #[test]
-    fn a_pair_is_safe_and_has_a_way_back() {
-        for kind in Kind::PAIRS {
+    fn a_cluster_is_safe_and_has_a_way_back() {
+        for kind in [Kind::Pair, Kind::Three(1)] {
             let checker = check(kind, None);
             println!("{kind:?}: {} states", checker.unique_state_count());
             checker.assert_properties();
