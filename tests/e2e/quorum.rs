@@ -29,6 +29,9 @@ pub(crate) const TESTS: &[Scenario] = &[
         World::with_fencing(2, living_peer)
     })
     .needs(&[NFTABLES]),
+    scenario("a_node_that_boots_alone_fences_its_stopped_peer_only_if_that_has_continued", || {
+        World::with_fencing(2, stopped_peer)
+    }),
     scenario("a_local_restore_uses_the_backup_only_if_no_node_has_a_configuration", || {
         World::with_cluster(2, 1, restored_locally)
     }),
@@ -85,6 +88,30 @@ fn living_peer(world: &mut World) -> TestResult {
     world.run_ok(1, "pcs quorum expected-votes 1")?;
     world.run_ok(1, "pcs resource create two ocf:test:journal")?;
     world.wait_started_on(1, "one", 1)?;
+    world.check_never_active_twice()
+}
+
+fn stopped_peer(world: &mut World) -> TestResult {
+    world.run_ok(0, "pcs property set dc-deadtime=8s")?;
+    world.run_ok(0, "pcs resource create one ocf:test:journal")?;
+    world.run_ok(1, "pcs cluster stop")?;
+    world.wait_started_on(0, "one", 0)?;
+    for continues in [false, true] {
+        world.until_idle(0)?;
+        world.crash(0)?;
+        if continues {
+            world.run_ok(1, "pcs cluster start")?;
+            world.until_output(1, "pcs status", &["type 'pcs quorum unblock'"])?;
+            world.run_ok(1, "pcs quorum unblock")?;
+            world.wait_started_on(1, "one", 1)?;
+            world.run_ok(1, "pcs cluster stop --force")?;
+        }
+        world.cluster.reboot(0)?;
+        world.wait_started_on(0, "one", 0)?;
+        ensure(world.host(1).is_up() != continues, || {
+            format!("ser2 must be fenced exactly if it has continued, which is {continues}")
+        })?;
+    }
     world.check_never_active_twice()
 }
 

@@ -66,7 +66,7 @@ pub(super) enum Refusal {
     )]
     NeedsRecover { voters: usize, absent: Vec<String>, missing: Vec<String> },
     /// This node cannot do it. The text is the advice or the obstacle that `pcs status` shows.
-    #[error("{0}")]
+    #[error("this command cannot help here; {0}")]
     Obstacle(String),
     #[error("a node has joined or left meanwhile; look at 'pcs status' again")]
     MembersChanged,
