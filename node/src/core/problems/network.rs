@@ -118,7 +118,7 @@ impl NodeCore {
                 Warning::QuorumOutdated { by } => all.push(own(
                     ProblemKind::CorosyncConfMismatch,
                     format!(
-                        "{me} has older quorum settings than {by}, and does not use them: it has \
+                        "this node has older quorum settings than {by}, so it gets \
                          no quorum by its own quorum device, tie breaker or two_node"
                     ),
                     &format!(
