@@ -73,6 +73,10 @@ impl NodeCore {
                 .hosts()
                 .get(&node)
                 .is_some_and(|one| one.boot == boot && one.address != address);
+        // A node that may have continued alone may hold locks that this log does not show.
+        let mut records =
+            self.settings.nodelist.keys().filter_map(|node| self.store.records().get(node));
+        let has_doubt = records.any(|record| self.is_doubted(record));
         match record.map(|record| record.state) {
             _ if !self.policy.fencing => Err(Refusal::FencingDisabled),
             _ if self.controller.is_arbitrator(node) => Err(Refusal::Arbitrator),
@@ -80,6 +84,7 @@ impl NodeCore {
             _ if has_moved => Err(Refusal::AddressChanged),
             Some(RecordState::Condemned | RecordState::Fenced) => Err(Refusal::Fenced),
             Some(RecordState::Clean) | None => Ok(false),
+            Some(RecordState::Active) if has_doubt => Ok(false),
             Some(RecordState::Active) => Ok(is_current && !self.controller.is_becoming_clean(node)),
         }
     }
