@@ -79,7 +79,8 @@ pub(crate) struct Client {
     /// The acknowledged writes of a log that may be superseded, until a node saves them.
     pub(crate) divergent: BTreeSet<u64>,
     writes: u64,
-    /// For each unacknowledged write, the writes that were acknowledged before it was sent.
+    /// For each unacknowledged write, the writes that were acknowledged before it was sent. A write
+    /// to a log that may be superseded has no entry.
     preceding: BTreeMap<u64, BTreeSet<u64>>,
     /// The requests that must succeed, in order, before the cluster can be healthy.
     todo: VecDeque<AdminRequest>,
@@ -169,7 +170,9 @@ impl World {
         if self.client.configured {
             self.client.writes += 1;
             let write = self.client.writes;
-            self.client.preceding.insert(write, self.client.acknowledged.clone());
+            if !self.may_be_superseded(node) {
+                self.client.preceding.insert(write, self.client.acknowledged.clone());
+            }
             self.send_request(node, AdminRequest::Write(write));
         }
     }
@@ -290,7 +293,9 @@ impl World {
                 self.host(*node).stays_off_until = 0;
                 self.boot_later(*node);
             }
-            AdminRequest::Write(write) if self.may_be_superseded(node) => {
+            AdminRequest::Write(write)
+                if self.may_be_superseded(node) || !self.client.preceding.contains_key(write) =>
+            {
                 self.client.divergent.insert(*write);
             }
             AdminRequest::Write(write) => {

@@ -162,7 +162,9 @@ impl World {
             (CommandKind::Unblock, None) => AdminRequest::Unblock,
             (CommandKind::Recover, None) => AdminRequest::Recover(missing),
         };
-        self.operator.has_given_up |= next.is_none();
+        // With storage fencing, the missing node may have continued, so a confirmation promotes too.
+        let is_word = kind == CommandKind::Confirm && self.setting.fencing == Fencing::Storage;
+        self.operator.has_given_up |= next.is_none() || is_word;
         self.send_request(node, request);
     }
 
