@@ -161,9 +161,9 @@ pub enum Event {
     LockHolders(BTreeSet<NodeId>),
     /// The nodes whose records do not prove that they are off. They must join or be fenced.
     Unproven(BTreeSet<NodeId>),
-    /// Other nodes may have used the remote nodes that the log records as fenced. With `all`, that
-    /// also holds for those that it records as stopped or does not know.
-    DoubtRemotes { all: bool },
+    /// Other nodes may have used the remote nodes that the log records as fenced. If the log was
+    /// promoted, they may have used any remote node and any member.
+    OutdatedRecords { is_promoted: bool },
     /// A member has reported its connections to remote nodes. Every member receives this event.
     RemoteLinks { router: NodeId, links: Links },
     /// A node requests a clean shutdown.

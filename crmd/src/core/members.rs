@@ -585,6 +585,16 @@ impl Controller {
         }
     }
 
+    /// Records that resources may run where another copy of the log may have started them.
+    pub(super) fn records_outdated(&mut self, now: Now, is_promoted: bool, out: &mut Vec<Effect>) {
+        self.doubt_remotes(now, is_promoted, out);
+        if is_promoted {
+            for member in self.view.members.values().cloned().collect::<Vec<_>>() {
+                self.propose_active(now, member.id, member.boot, false, out);
+            }
+        }
+    }
+
     /// Returns the members that may be running resources but have not reported their history to
     /// this DC.
     ///

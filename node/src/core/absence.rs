@@ -121,12 +121,13 @@ impl NodeCore {
         }
     }
 
-    /// Tells a new DC's controller if absent nodes may have used its remote nodes meanwhile.
-    pub(super) fn doubt_remotes(&mut self, now: Now) {
-        let all = self.policy.fencing && self.consensus.is_newly_promoted();
+    /// Tells a new DC's controller if absent nodes may have started resources elsewhere meanwhile.
+    pub(super) fn publish_outdated_records(&mut self, now: Now) {
+        let is_promoted = self.policy.fencing && self.consensus.is_newly_promoted();
         let mut records = self.store.records().values();
-        if all || (!self.trusts_records() && records.any(|record| self.is_doubted(record))) {
-            self.notify_controller(now, crmd::core::Event::DoubtRemotes { all });
+        if is_promoted || (!self.trusts_records() && records.any(|record| self.is_doubted(record)))
+        {
+            self.notify_controller(now, crmd::core::Event::OutdatedRecords { is_promoted });
         }
     }
 

@@ -510,7 +510,7 @@ impl NodeCore {
             // survivor of a two-node cluster to continue alone.
             self.publish_fenced_nodes(now);
             self.publish_storage_fencings(now);
-            self.doubt_remotes(now);
+            self.publish_outdated_records(now);
         }
     }
 
