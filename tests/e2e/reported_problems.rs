@@ -92,7 +92,11 @@ fn split_without_fencing(world: &mut World) -> TestResult {
     world.wait_started_on(0, "web", 2)?;
     world.until_idle(0)?;
     world.crash(2)?;
-    apply_remedy(world, 0, &problem(world, 0, "started_without_fencing", &[unproven])?)
+    problem(world, 0, "started_without_fencing", &[unproven, "pcs stonith confirm ser3"])?;
+    // The advice must not include the option that skips the command's question.
+    world.until_absent(0, "pcs status", "--force")?;
+    world.run_ok(0, "pcs stonith confirm ser3 --yes")?;
+    gone(world, unproven)
 }
 
 fn fencings(world: &mut World) -> TestResult {
