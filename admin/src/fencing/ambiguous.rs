@@ -9,9 +9,6 @@ use pengine::FenceDevice;
 use stonithd::core::Forecaster;
 use stonithd::core::device::configured_coverage;
 
-use crate::progress::ConfigWarning;
-use crate::{Progress, Session};
-
 /// The library of the fence agents gives this parameter to each agent whose device has no outlets.
 /// If it is set, the target's name selects the device.
 const PORT_AS_IP: &str = "port_as_ip";
@@ -71,20 +68,6 @@ pub(super) fn find(agents: &dyn AgentSource, cib: &Element) -> Vec<AmbiguousDevi
             .then(|| AmbiguousDevice { device: device.id.clone(), nodes })
     };
     forecaster.devices().iter().filter_map(check).collect()
-}
-
-impl Session {
-    /// Warns of each device that a change of the running cluster makes ambiguous.
-    pub(crate) fn warn_of_ambiguous_devices(&self, before: &Element, after: &Element) {
-        let fencing = stonithd::core::repair::fencing_of;
-        if !self.is_live() || fencing(before) == fencing(after) {
-            return;
-        }
-        let [known, found] = [before, after].map(|cib| find(&self.host().agents, cib));
-        for device in found.into_iter().filter(|one| !known.contains(one)) {
-            self.warn(Progress::Configuration(ConfigWarning::AmbiguousDevice(device)));
-        }
-    }
 }
 
 #[cfg(test)]

@@ -1,14 +1,16 @@
 //! Reports how each node would be fenced, and what the loss of one node would cause.
 
+use cib::Element;
 use pengine::status::NodeKind;
 use status::problem::{Problem, ProblemKind, Severity};
 pub use stonithd::core::Method as FenceMethod;
 
 use super::{FenceFacts, Forecasts, members};
 use crate::explain::{ExplainReport, ExplainRequest};
+use crate::progress::ConfigWarning;
 use crate::status::ClusterState;
 use crate::votes::{Votes, tie_breaker};
-use crate::{Result, Session};
+use crate::{Progress, Result, Session};
 
 /// The prediction of one node's fencing.
 #[derive(Clone, Debug)]
@@ -51,6 +53,19 @@ pub(crate) fn unfenceable_remote_nodes(state: &ClusterState) -> Vec<Problem> {
 }
 
 impl Session {
+    /// Warns of each device that a change of the running cluster makes ambiguous.
+    pub(crate) fn warn_of_ambiguous_devices(&self, before: &Element, after: &Element) {
+        let fencing = stonithd::core::repair::fencing_of;
+        if !self.is_live() || fencing(before) == fencing(after) {
+            return;
+        }
+        let [known, found] =
+            [before, after].map(|cib| super::ambiguous::find(&self.host().agents, cib));
+        for device in found.into_iter().filter(|one| !known.contains(one)) {
+            self.warn(Progress::Configuration(ConfigWarning::AmbiguousDevice(device)));
+        }
+    }
+
     /// Predicts for each node whether the other members could fence it, provided that they keep
     /// quorum. Returns `None` if access lists hide part of the configuration.
     ///

@@ -1,5 +1,5 @@
 //! Standby and maintenance settings that an operator makes while the configuration is read-only for
-//! lack of quorum, and [repairs of fence devices](super::device_repair).
+//! lack of quorum, and repairs of fence devices.
 //!
 //! Such a setting is called a *decision*. The reachable nodes store it outside the CIB and overlay
 //! it on the configuration. A decision applies to one configuration version. The next DC writes it
@@ -11,9 +11,9 @@ use std::collections::BTreeMap;
 use cib::Element;
 use cib::versions::Version;
 use serde::{Deserialize, Serialize};
+use stonithd::core::repair;
 
 use super::controller_updates;
-use super::device_repair::Repair;
 
 /// The node attributes that can be set without quorum.
 pub(super) const NODE_ATTRIBUTES: [&str; 2] = ["standby", "maintenance"];
@@ -42,6 +42,42 @@ pub struct Decision {
     /// The change, if the subject is [`Repair::subject`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) repair: Option<Repair>,
+}
+
+/// A change of the fence devices.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Repair {
+    /// The patch for the committed configuration.
+    patch: String,
+    /// See [`repair::fencing_of`].
+    result: String,
+}
+
+impl Repair {
+    pub(super) fn subject() -> Subject {
+        Subject { node: Some("the fence devices".to_owned()), name: "repair".to_owned() }
+    }
+
+    /// Describes how the fencing of `wanted` differs from that of `committed`.
+    pub(super) fn between(committed: &Element, mut wanted: Element) -> Option<Self> {
+        wanted.copy_attributes(committed);
+        // The other decisions may have changed these sections.
+        for path in [["configuration", "crm_config"], ["configuration", "nodes"]] {
+            wanted.at_mut(&path)?.clone_from(committed.at(&path)?);
+        }
+        let patch = cib::patch::diff_unversioned(committed, &wanted).to_xml();
+        let mut new = Self { patch, result: String::new() };
+        new.result = repair::fencing_of(&new.applied_to(committed)?);
+        Some(new)
+    }
+
+    fn applied_to(&self, document: &Element) -> Option<Element> {
+        cib::patch::apply(document, &cib::parse(&self.patch).ok()?).ok()
+    }
+
+    fn is_in(&self, document: &Element) -> bool {
+        repair::fencing_of(document) == self.result
+    }
 }
 
 impl std::fmt::Display for Decision {

@@ -4,54 +4,16 @@
 //! Earlier versions read that decision as the removal of an attribute from a node that does not
 //! exist. They neither apply nor show the patch, which can contain passwords.
 
-use cib::Element;
 use crmd::core::Now;
 use model::ExitCode;
-use serde::{Deserialize, Serialize};
 use stonithd::core::repair;
 
 use super::changes::apply_change;
-use super::decisions::{Decision, Subject, base_of};
+use super::decisions::{Decision, Repair, base_of};
 use super::interface::Output;
 use super::message::{Change, Outcome};
 use super::node_core::NodeCore;
 use super::size;
-
-/// A change of the fence devices.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Repair {
-    /// The patch for the committed configuration.
-    patch: String,
-    /// See [`repair::fencing_of`].
-    result: String,
-}
-
-impl Repair {
-    pub(super) fn subject() -> Subject {
-        Subject { node: Some("the fence devices".to_owned()), name: "repair".to_owned() }
-    }
-
-    /// Describes how the fencing of `wanted` differs from that of `committed`.
-    fn between(committed: &Element, mut wanted: Element) -> Option<Self> {
-        wanted.copy_attributes(committed);
-        // The other decisions may have changed these sections.
-        for path in [["configuration", "crm_config"], ["configuration", "nodes"]] {
-            wanted.at_mut(&path)?.clone_from(committed.at(&path)?);
-        }
-        let patch = cib::patch::diff_unversioned(committed, &wanted).to_xml();
-        let mut new = Self { patch, result: String::new() };
-        new.result = repair::fencing_of(&new.applied_to(committed)?);
-        Some(new)
-    }
-
-    pub(super) fn applied_to(&self, document: &Element) -> Option<Element> {
-        cib::patch::apply(document, &cib::parse(&self.patch).ok()?).ok()
-    }
-
-    pub(super) fn is_in(&self, document: &Element) -> bool {
-        repair::fencing_of(document) == self.result
-    }
-}
 
 impl NodeCore {
     /// Handles a change for which there is no DC. Only a repair of the fencing can succeed.
@@ -94,6 +56,7 @@ impl NodeCore {
 
 #[cfg(test)]
 mod tests {
+    use cib::Element;
     use model::NodeId;
 
     use super::*;
