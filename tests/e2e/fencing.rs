@@ -540,10 +540,6 @@ fn survivor_restarts(world: &mut World) -> TestResult {
     world.until_output(0, "pcs status", &["UNCLEAN"])?;
     world.host(0).kill(&World::role("node"))?;
     world.power.set_broken(false)?;
-    // Approve the takeover with `pcs quorum unblock`. This is needed because the restarted daemon
-    // has not synchronized its Raft log with the lost node.
-    world.until_output(0, "pcs status", &["pcs quorum unblock"])?;
-    world.wait("the take-over", || Ok(world.run(0, "pcs quorum unblock --force")?.code == 0))?;
     world.wait_started_on(0, "moves", 0)?;
     let entries = world.journal.entries_of("stays")?;
     ensure(world.journal.count("stays", "stop begin")? == 0, || {
