@@ -37,6 +37,12 @@ impl NodeCore {
             | raft::Effect::Restore { .. }
             | raft::Effect::NeedSnapshot { .. }
             | raft::Effect::ArchiveAndReset { .. } => {
+                if matches!(
+                    effect,
+                    raft::Effect::ArchiveAndReset { reason: raft::ResetReason::GivenUp { .. }, .. }
+                ) {
+                    self.surrender_locks(now, out);
+                }
                 self.with_store(now, StoreOperation::Effect(effect), out);
             }
             raft::Effect::Leadership(leadership) => {

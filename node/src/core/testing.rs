@@ -77,6 +77,8 @@ pub(super) struct Host {
     pub(super) clock_error_ms: i64,
     /// `true` if all disk writes fail.
     pub(super) disk_is_full: bool,
+    /// `true` if only synced writes reach the disk.
+    pub(super) loses_unsynced: bool,
     /// If set, writes do not finish, and their sequence numbers are collected here.
     pub(super) pending_writes: Option<Vec<u64>>,
     /// The number of times the daemon has saved the CIB.
@@ -188,6 +190,7 @@ impl Cluster {
             tickets: Default::default(),
             clock_error_ms: 0,
             disk_is_full: false,
+            loses_unsynced: false,
             pending_writes: None,
             documents: 0,
             for_dlm: Vec::new(),
@@ -568,8 +571,9 @@ impl Cluster {
                     let error = "no space left".to_owned();
                     own.push(Input::PersistFailed { seq, error });
                 }
-                Output::Persist { seq, records, sync: _ } => {
-                    for record in records {
+                Output::Persist { seq, records, sync } => {
+                    let is_kept = sync || !self.host(id).loses_unsynced;
+                    for record in records.into_iter().filter(|_| is_kept) {
                         durable::apply(&mut self.host(id).disk, record).unwrap();
                     }
                     match &mut self.host(id).pending_writes {

@@ -37,7 +37,9 @@ impl World {
         }
         match self.calm {
             // With all hosts back, the cluster must recover by itself.
-            true => self.hosts.values().any(|host| host.is_gone).then_some(REACTION_MS),
+            true => (self.operator.has_removed_voter
+                || self.hosts.values().any(|host| host.is_gone))
+            .then_some(REACTION_MS),
             false => self.setting.advice_after_ms,
         }
     }
@@ -164,6 +166,19 @@ impl World {
         };
         // With storage fencing, the missing node may have continued, so a confirmation promotes too.
         let is_word = kind == CommandKind::Confirm && self.setting.fencing == Fencing::Storage;
+        let members = self
+            .host(node)
+            .core
+            .as_ref()
+            .map(|daemon| daemon.core.view().members.clone())
+            .unwrap_or_default();
+        let mut absent = self.ids();
+        absent.retain(|other| !members.contains_key(other));
+        if next.is_none() && self.operator.command.as_ref().is_some_and(|one| one.missing != absent)
+        {
+            // The real command refuses if a node has joined or left during its fencings.
+            return self.end_command();
+        }
         self.operator.has_given_up |= next.is_none() || is_word;
         self.send_request(node, request);
     }

@@ -37,6 +37,9 @@ impl NodeCore {
         }
         let known = self.store.lockspaces().instance(&request.lockspace, node, boot);
         let is_member = known == Some(request.instance);
+        if !is_member && request.action != Action::Leave && self.awaits_surrender() {
+            return Ok(());
+        }
         // The other nodes can commit and apply a join while the DC's disk is still writing it.
         let is_current = self.consensus.applied_index() >= self.consensus.last_index();
         let may_propose = match request.action {

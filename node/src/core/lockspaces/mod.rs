@@ -7,6 +7,8 @@ mod dc;
 #[cfg(test)]
 mod tests;
 
+use crmd::core::attributes;
+use crmd::core::entry::RecordState;
 use crmd::core::interface::Duty;
 use crmd::core::{self as controller, Now};
 use dlm::core::link::{Cluster, FromNode, Refusal, ToNode};
@@ -18,6 +20,9 @@ use super::interface::Output;
 use super::message::{DlmInput, LockspaceMessage, PeerMessage};
 use super::node_core::NodeCore;
 use super::store::FEATURE_LEVEL;
+
+/// The node attribute that makes the scheduler fence a member.
+const TERMINATE: &str = "terminate";
 
 impl NodeCore {
     /// Returns the last report of the local `dlm_controld`, or `None` if it is not connected.
@@ -134,6 +139,40 @@ impl NodeCore {
     pub(super) fn has_lockspace(&self) -> bool {
         let own = (self.settings.me, self.settings.boot);
         self.store.lockspaces().holders().any(|holder| holder == own)
+    }
+
+    /// Asks to be fenced if this node holds locks under a log that was given up. The other log does
+    /// not know them, so they can neither be kept nor released.
+    pub(super) fn surrender_locks(&mut self, now: Now, out: &mut Vec<Output>) {
+        let is_reported = self
+            .dlm
+            .report()
+            .is_some_and(|report| report.lockspaces.values().any(|one| !one.members.is_empty()));
+        if self.has_lockspace() || is_reported {
+            let message =
+                "this node was given up and has used shared storage since, so it is fenced";
+            self.record_local_warning(now, message.to_owned(), out);
+            let (node, name, value) =
+                (self.settings.me, TERMINATE.to_owned(), Some("true".to_owned()));
+            let request = attributes::SetAttribute {
+                node,
+                set: None,
+                name,
+                value,
+                dampening_ms: None,
+                private: false,
+            };
+            self.notify_attributes(now, attributes::Event::Set(request));
+        }
+    }
+
+    /// Returns `true` if a member has asked to be fenced, and the log does not show that yet.
+    fn awaits_surrender(&self) -> bool {
+        self.view.members.values().any(|member| {
+            let record = self.store.records().get(&member.id).filter(|one| one.boot == member.boot);
+            self.attributes.get(member.id, TERMINATE).is_some_and(model::is_true)
+                && record.is_none_or(|one| one.state != RecordState::Fenced)
+        })
     }
 
     /// Acts on changes of the table, the node records and the view.

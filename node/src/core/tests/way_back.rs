@@ -260,3 +260,16 @@ fn a_leaving_dc_retries_a_failed_handover() {
     write(&mut cluster, other, "later");
     assert_eq!(cluster.fenced, [""; 0]);
 }
+
+#[test]
+fn a_power_loss_does_not_undo_the_removal_of_a_voter_that_has_left() {
+    let mut cluster = Cluster::with(2, FENCED, &[]);
+    let (dc, other) = (cluster.dc(), cluster.follower());
+    cluster.host(dc).loses_unsynced = true;
+    cluster.act(other, Action::Leave { all: false });
+    cluster.run(1_000);
+    assert!(cluster.host(other).left_in_order);
+    cluster.power_off(dc);
+    cluster.start(dc, false);
+    assert!(cluster.core(dc).consensus().is_sole_voter());
+}

@@ -71,9 +71,8 @@ fn must_elect(world: &World, view: &View) -> bool {
             && view.members.len() == 1
             && match daemon.core.way_back() {
                 Some(WayBack::Unblock) => {
-                    !world.setting.starts_alone
-                        && !(host.crashed_as_survivor && ends_boot)
-                        && !has_half(&daemon.core)
+                    let remembers_peer = host.crashed_as_survivor && ends_boot;
+                    !world.setting.starts_alone && !remembers_peer && !has_half(&daemon.core)
                 }
                 _ => daemon.core.consensus().voters().is_empty(),
             };

@@ -12,6 +12,8 @@ pub(crate) struct Operator {
     pub(crate) command: Option<Command>,
     /// `true` once the operator has agreed to give up changes.
     pub(crate) has_given_up: bool,
+    /// `true` if a host was removed while the others were stopping, so that it may keep its vote.
+    pub(crate) has_removed_voter: bool,
     /// The hosts that were given up in a cluster with only watchdogs. They stay off until the faults
     /// end, because no device could stop them from serving behind a cut.
     pub(crate) kept_off: BTreeSet<NodeId>,
