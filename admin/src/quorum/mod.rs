@@ -33,6 +33,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 #[derive(Debug)]
 pub struct CheckedRecovery {
     request: RecoveryRequest,
+    /// The number of the view in which the checks were made.
+    view: u64,
     missing: Vec<String>,
     has_device: bool,
     /// `true` if the missing nodes cannot have quorum, so that their watchdogs reset them.
@@ -87,7 +89,7 @@ impl Session {
         // Access lists may hide a device.
         let has_device =
             self.is_filtered() || pcs::resource::primitives(&cib).any(pcs::resource::is_stonith);
-        Ok(CheckedRecovery { request, missing, has_device, trusts_watchdogs })
+        Ok(CheckedRecovery { request, view: info.view, missing, has_device, trusts_watchdogs })
     }
 
     /// Switches the missing nodes off. An earlier fencing does not count, because the node may have
@@ -127,10 +129,12 @@ impl Session {
     /// Continues without the missing nodes, and takes the operator's word for the unfenced ones.
     /// Succeeds only if the cluster can act afterwards.
     pub fn complete_recovery(&mut self, fenced: FencedRecovery) -> Result {
-        let FencedRecovery { checked: CheckedRecovery { request, missing, .. }, unfenced } = fenced;
-        // The fencing and the operator's answer can take minutes, so check again.
+        let FencedRecovery { checked: CheckedRecovery { request, view, missing, .. }, unfenced } =
+            fenced;
+        // The fencing and the operator's answer can take minutes, so check again. A fenced node may
+        // even have returned and left.
         let info = self.cluster()?.info()?;
-        let checked = match info.missing_nodes() == missing {
+        let checked = match info.view == view && info.missing_nodes() == missing {
             true => self.check_lifeless(info, &unfenced),
             false => Err(Refusal::MembersChanged),
         };

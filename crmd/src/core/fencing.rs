@@ -124,7 +124,10 @@ impl Controller {
     /// it. The node has then rebooted and runs no resources.
     fn has_booted_since(&self, node: NodeId) -> bool {
         let Some(member) = self.view.members.get(&node) else { return false };
-        self.records.get(node).is_some_and(|record| record.boot != member.boot)
+        // A node that was given up may have used its new boot, and then asks to be fenced.
+        let surrenders =
+            self.unproven.contains(&node) && self.attributes.get(node, "terminate").is_some();
+        !surrenders && self.records.get(node).is_some_and(|record| record.boot != member.boot)
     }
 
     /// Returns the boot that a fencing of the node must target, which is the latest known boot.

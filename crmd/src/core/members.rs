@@ -605,7 +605,8 @@ impl Controller {
             let record = self.records.get(*node);
             self.config.options().fencing
                 && !member.has_joined()
-                && record.is_some_and(|r| r.may_run() && r.boot == member.boot())
+                && (self.unproven.contains(node)
+                    || record.is_some_and(|r| r.may_run() && r.boot == member.boot()))
         };
         self.members.all().filter(is_unknown).map(|(node, _)| node)
     }

@@ -77,8 +77,7 @@ impl NodeCore {
         } else {
             let was_never_started = record.state == RecordState::Clean && record.boot == BootId(0);
             // A node that has just given up its own log may still be stopping its resources.
-            let is_back =
-                self.shares_log(node) && (!record.doubted || self.view.has_boot(node, record.boot));
+            let is_back = self.shares_log(node) && self.view.has_boot(node, record.boot);
             let is_trusted = !policy.startup_fencing
                 && !policy.ignores_quorum
                 && !self.going_alone.may_start_alone();
@@ -125,7 +124,9 @@ impl NodeCore {
     pub(super) fn publish_outdated_records(&mut self, now: Now) {
         let is_promoted = self.policy.fencing && self.consensus.is_newly_promoted();
         let mut records = self.store.records().values();
-        if is_promoted || (!self.trusts_records() && records.any(|record| self.is_doubted(record)))
+        if is_promoted
+            || (!self.trusts_records()
+                && records.any(|record| self.is_doubted(record) && !self.shares_log(record.node)))
         {
             self.notify_controller(now, crmd::core::Event::OutdatedRecords { is_promoted });
         }

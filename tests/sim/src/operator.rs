@@ -103,6 +103,10 @@ impl World {
             })
     }
 
+    fn view_number(&self, node: NodeId) -> Option<u64> {
+        Some(self.hosts.get(&node)?.core.as_ref()?.core.view().number)
+    }
+
     fn reaches_pcsd(&self, node: NodeId, other: NodeId) -> bool {
         self.hosts.get(&other).is_some_and(|host| host.powered)
             && !self.is_blocked(node, other)
@@ -141,8 +145,14 @@ impl World {
         for other in &missing {
             self.causes.note(self.now, *other, Harm::Serious);
         }
-        self.operator.command =
-            Some(Command { kind, node, missing, switched_off: BTreeSet::new(), kept });
+        self.operator.command = Some(Command {
+            kind,
+            node,
+            view: self.view_number(node),
+            missing,
+            switched_off: BTreeSet::new(),
+            kept,
+        });
         self.continue_command(None);
     }
 
@@ -166,15 +176,8 @@ impl World {
         };
         // With storage fencing, the missing node may have continued, so a confirmation promotes too.
         let is_word = kind == CommandKind::Confirm && self.setting.fencing == Fencing::Storage;
-        let members = self
-            .host(node)
-            .core
-            .as_ref()
-            .map(|daemon| daemon.core.view().members.clone())
-            .unwrap_or_default();
-        let mut absent = self.ids();
-        absent.retain(|other| !members.contains_key(other));
-        if next.is_none() && self.operator.command.as_ref().is_some_and(|one| one.missing != absent)
+        if next.is_none()
+            && self.operator.command.as_ref().is_some_and(|one| one.view != self.view_number(node))
         {
             // The real command refuses if a node has joined or left during its fencings.
             return self.end_command();

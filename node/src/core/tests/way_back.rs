@@ -273,3 +273,18 @@ fn a_power_loss_does_not_undo_the_removal_of_a_voter_that_has_left() {
     cluster.start(dc, false);
     assert!(cluster.core(dc).consensus().is_sole_voter());
 }
+
+#[test]
+fn a_booted_dc_starts_nothing_while_a_node_that_may_have_served_does_not_report() {
+    let mut cluster = given_up(false);
+    cluster.held.extend([(ONE, TWO), (TWO, ONE)]);
+    start_alone(&mut cluster, ONE, true);
+    cluster.run(DEADTIME_MS);
+    assert_eq!(cluster.active_nodes("a"), [ONE]);
+    cluster.host(ONE).executor_ignores_commands = true;
+    cluster.held.clear();
+    cluster.start(TWO, false);
+    cluster.view(&[ONE, TWO], true);
+    cluster.run(DEADTIME_MS);
+    assert_eq!(cluster.active_nodes("a"), [ONE]);
+}

@@ -36,6 +36,8 @@ pub(crate) struct Command {
     /// The node on which the command runs.
     pub(crate) node: NodeId,
     pub(crate) missing: Vec<NodeId>,
+    /// The number of the view in which the command was typed.
+    pub(crate) view: Option<u64>,
     /// The hosts that the operator has switched off by hand.
     pub(crate) switched_off: BTreeSet<NodeId>,
     /// The acknowledged changes that a member had when the command began.
