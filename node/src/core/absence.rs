@@ -31,14 +31,20 @@ impl NodeCore {
         .fate()
     }
 
-    fn recorded(&self, record: &NodeRecord) -> Recorded {
+    /// Returns `true` if this node has seen a later boot or daemon than the record names.
+    fn has_returned(&self, record: &NodeRecord) -> bool {
         let daemons = record.incarnation.zip(self.sightings.incarnation(record.node));
-        let has_returned = record.boot != self.controller.boot_to_fence(record.node)
-            || daemons.is_some_and(|(left, seen)| seen > left);
+        record.boot != self.controller.boot_to_fence(record.node)
+            || daemons.is_some_and(|(left, seen)| seen > left)
+    }
+
+    fn recorded(&self, record: &NodeRecord) -> Recorded {
         match record.state {
             RecordState::Active | RecordState::Condemned => Recorded::MayRun,
             // A node that starts alone may have missed the return of its peer.
-            RecordState::Clean if !has_returned && !self.starts_alone() => Recorded::Left,
+            RecordState::Clean if !self.has_returned(record) && !self.starts_alone() => {
+                Recorded::Left
+            }
             RecordState::Clean | RecordState::Fenced => Recorded::Empty,
         }
     }
@@ -61,17 +67,21 @@ impl NodeCore {
     }
 
     fn trusts_records(&self) -> bool {
-        let mut members = self.view.members.values();
+        // If quorum is ignored, another member may have seen unrecorded starts.
+        let counts =
+            |member: &&Member| member.id == self.settings.me || !self.policy.ignores_quorum;
+        let mut members = self.view.members.values().filter(counts);
         members.any(|member| self.continuity(member).trusts_records(self.starts_without_log()))
     }
 
     /// Returns `true` if a node may have started resources that its record does not show.
     pub(super) fn is_doubted(&self, record: &NodeRecord) -> bool {
         let (node, policy) = (record.node, &self.policy);
-        if !record.doubted && self.trusts_records() {
+        let is_member = self.view.members.contains_key(&node);
+        let may_have_served = policy.ignores_quorum && !is_member && self.has_returned(record);
+        if !record.doubted && !may_have_served && self.trusts_records() {
             return false;
         }
-        let is_member = self.view.members.contains_key(&node);
         let is_cleared = if self.starts_without_log() {
             is_member
         } else {
@@ -81,7 +91,10 @@ impl NodeCore {
             let is_trusted = !policy.startup_fencing
                 && !policy.ignores_quorum
                 && !self.going_alone.may_start_alone();
-            is_back || was_never_started || is_trusted || self.sightings.never_continued(node)
+            is_back
+                || was_never_started
+                || is_trusted
+                || (self.sightings.never_continued(node) && !policy.ignores_quorum)
         };
         // A watchdog does not end a node that has quorum, so only a device can resolve a doubt.
         !is_cleared
