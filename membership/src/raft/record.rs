@@ -223,7 +223,7 @@ pub struct Ancestor {
     pub unlicensed: bool,
     /// The daemon run ID of each node that took part in creating the log, unless it was created from
     /// the marker of `pcs cluster setup`. If several voters continued as a half, they are listed
-    /// with the value 0.
+    /// with the value 0, and so are the members at a promotion.
     #[prost(btree_map = "uint32, uint64", tag = "6")]
     pub witnesses: BTreeMap<u32, u64>,
 }

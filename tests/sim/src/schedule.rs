@@ -188,6 +188,9 @@ impl World {
     /// - Reboots a host that stays without storage, or that hangs and has no resources.
     /// - Repairs the firewall of a node that no other node can replace.
     fn repair(&mut self, node: NodeId) {
+        if self.operator.command.as_ref().is_some_and(|command| command.node == node) {
+            return;
+        }
         let now = self.now;
         let hangs_since = self.host(node).hang.map_or(u64::MAX, |(_, since)| since);
         let mut peers = self.hosts.iter().filter(|(id, _)| **id != node);

@@ -546,7 +546,10 @@ impl Consensus {
             lineage::promotion(&theirs.lineage).filter(|one| !self.own.lineage.contains(one))?;
         let was_promoted =
             lineage::promotion(&self.own.lineage).is_some_and(|own| !theirs.lineage.contains(own));
-        Some(ResetReason::GivenUp { has_changes: was_promoted || self.version.1 > promotion.salt })
+        let has_consented = promotion.witnesses.contains_key(&self.config.node.0) && !was_promoted;
+        (!has_consented).then_some(ResetReason::GivenUp {
+            has_changes: was_promoted || self.version.1 > promotion.salt,
+        })
     }
 
     fn greet_if(&mut self, new: bool, to: NodeId, token: SessionToken, out: &mut Vec<Effect>) {

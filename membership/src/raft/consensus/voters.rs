@@ -564,8 +564,17 @@ impl Consensus {
             }
         }
         let mut context = self.context(RequestId(0));
-        context.ancestor =
-            Some(Ancestor { generation, by: me.0, salt, unlicensed, ..Ancestor::default() });
+        let consenting =
+            self.view.members.keys().filter(|_| matches!(licence, Licence::Promoted { .. }));
+        let witnesses = consenting.map(|node| (node.0, 0)).collect();
+        context.ancestor = Some(Ancestor {
+            generation,
+            by: me.0,
+            salt,
+            unlicensed,
+            witnesses,
+            ..Ancestor::default()
+        });
         let mut index = log.last();
         for (at, change) in changes.iter().enumerate() {
             index += 1;
