@@ -96,7 +96,7 @@ fn split_without_fencing(world: &mut World) -> TestResult {
     // The advice must not include the option that skips the command's question.
     world.until_absent(0, "pcs status", "--force")?;
     world.run_ok(0, "pcs stonith confirm ser3 --yes")?;
-    gone(world, unproven)
+    [0, 1].into_iter().try_for_each(|host| world.until_absent(host, "pcs status", unproven))
 }
 
 fn fencings(world: &mut World) -> TestResult {
