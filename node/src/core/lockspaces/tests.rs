@@ -151,3 +151,21 @@ fn a_dc_with_a_slow_disk_does_not_refuse_a_member_whose_join_it_has_yet_to_apply
     assert_eq!(members(&cluster, dc), [dc.0]);
     assert_eq!(ask(&mut cluster, node, Action::Restart { after: 2 }), None);
 }
+
+#[test]
+fn a_join_waits_while_an_absent_node_may_have_continued_alone() {
+    let mut cluster = Cluster::with(2, FENCED, &["a"]);
+    let [node, peer] = [1, 2].map(NodeId);
+    cluster.power_off(peer);
+    cluster.view(&[node], true);
+    cluster.run(3_000);
+    cluster.power_off(node);
+    cluster.start(node, false);
+    cluster.view(&[node], true);
+    cluster.run(1_000);
+    assert_eq!(ask(&mut cluster, node, JOIN), None);
+    assert_eq!(members(&cluster, node), [0; 0]);
+    cluster.input(node, Input::NeverContinued(peer));
+    assert_eq!(ask(&mut cluster, node, JOIN), None);
+    assert_eq!(members(&cluster, node), [1]);
+}
