@@ -132,6 +132,15 @@ pub(super) fn way(request: &RecoveryRequest, info: &LiveInfo) -> Result<(), Refu
             let (absent, missing) = (info.missing_voters(), info.missing_nodes());
             return Err(Refusal::NeedsRecover { voters: info.log.voters.len(), absent, missing });
         }
+        // This command asks nothing, so it must not switch off what may be a healthy majority.
+        (RecoveryRequest::ExpectedVotes(_), Some(WayBack::Recover))
+            if 2 * info.missing_nodes().len() > info.nodes.len()
+                && !info.has_most_voters()
+                && !info.missing_nodes().iter().all(|node| info.fenced_nodes().contains(node)) =>
+        {
+            let (absent, missing) = (info.missing_voters(), info.missing_nodes());
+            return Err(Refusal::NeedsRecover { voters: info.log.voters.len(), absent, missing });
+        }
         (_, way) => matches!(way, Some(WayBack::Fencing | WayBack::Unblock | WayBack::Recover)),
     };
     if is_accepted {

@@ -160,7 +160,7 @@ impl Controller {
             Event::WatchdogExpected { until } => self.watchdog_due = until,
             Event::LockHolders(nodes) => self.lock_holders_changed(now, nodes),
             Event::OutdatedRecords { is_promoted } => self.records_outdated(now, is_promoted, out),
-            Event::Unproven(nodes) => self.unproven_changed(now, nodes),
+            Event::Unproven(nodes) => self.unproven_changed(now, nodes, out),
             Event::LeaveAsked { node } => self.leave_asked(now, node, out),
             Event::LeaveWithdrawn { node } => self.leave_withdrawn(now, node, out),
             Event::Fenced { node, boot, proof } => self.fenced(now, node, boot, proof, out),

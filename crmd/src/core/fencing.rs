@@ -16,6 +16,7 @@ use super::interface::{Duty, Effect, Now};
 use super::journal::JournalEvent;
 use super::runner::StartOutcome;
 use super::state::{PendingFencing, Urgency};
+use super::status::{Presence, StatusChange};
 use super::task::Task;
 use super::waiting::Waiting;
 
@@ -224,8 +225,24 @@ impl Controller {
     }
 
     /// Updates the nodes that must join or be fenced, whatever their records say.
-    pub(super) fn unproven_changed(&mut self, now: Now, nodes: BTreeSet<NodeId>) {
+    pub(super) fn unproven_changed(
+        &mut self,
+        now: Now,
+        nodes: BTreeSet<NodeId>,
+        out: &mut Vec<Effect>,
+    ) {
         let former = std::mem::replace(&mut self.unproven, nodes);
+        for node in &former - &self.unproven {
+            if self.fencings.is_awaited(node)
+                && self.is_empty(node)
+                && !self.view.members.contains_key(&node)
+            {
+                self.emit(
+                    StatusChange::Node { node, name: self.name(node), presence: Presence::Down },
+                    out,
+                );
+            }
+        }
         let has_joined =
             |node: &NodeId| self.members.get(*node).is_some_and(|one| one.has_joined());
         let changed =
@@ -284,6 +301,13 @@ impl Controller {
         let under_way = self.fencings.end(node, ends_boot);
         let name = self.name(node);
         Self::journal(now, JournalEvent::FencingFailed { node: name, reason: reason.clone() }, out);
+        if self.unproven.contains(&node) && !self.view.members.contains_key(&node) {
+            // Show the operator that this node now blocks the recovery.
+            self.emit(
+                StatusChange::Node { node, name: self.name(node), presence: Presence::Lost },
+                out,
+            );
+        }
         let attempts = self.config.options().fencing_attempts;
         self.fencings.fail(now.monotonic, node, !ends_boot, reason, attempts);
         self.fail_action(under_way.and_then(|under_way| under_way.action));

@@ -15,6 +15,7 @@ pub struct Options {
     pub fencing_attempts: u32,
     /// `true` if a fence device or a watchdog is configured.
     pub can_fence: bool,
+    /// `true` if a fence device other than the watchdog is configured.
     pub has_fence_device: bool,
     pub startup_fencing: bool,
     /// `true` if nodes must be unfenced before resources start on them.
@@ -68,18 +69,21 @@ impl Options {
             get(name).and_then(|v| v.parse::<i64>().ok()).and_then(|n| usize::try_from(n).ok())
         };
         let positive = |name: &str| limit(name).filter(|n| *n > 0);
-        let has_fence_device = config
+        let devices: Vec<&Element> = config
             .at(&["configuration", "resources"])
             .into_iter()
             .flat_map(Element::descendants)
-            .any(|e| e.name() == "primitive" && e.get("class") == Some("stonith"));
+            .filter(|e| e.name() == "primitive" && e.get("class") == Some("stonith"))
+            .collect();
+        let has_fence_device =
+            devices.iter().any(|one| one.get("type") != Some(model::fence_agent::WATCHDOG));
         Self {
             fencing: options.fencing,
             fencing_attempts: limit("stonith-max-attempts")
                 .and_then(|n| u32::try_from(n).ok())
                 .map_or(10, |n| n.max(1)),
             can_fence: get("have-watchdog").is_some_and(|value| model::is_true(value))
-                || has_fence_device,
+                || !devices.is_empty(),
             has_fence_device,
             startup_fencing: get("startup-fencing")
                 .is_none_or(|value| model::read_boolean(value) != Some(false)),
@@ -166,6 +170,18 @@ mod tests {
             (Some(60), Some(80))
         );
         assert_eq!(options.nodes[&NodeId(2)].as_str(), "ser2");
+    }
+
+    #[test]
+    fn the_watchdog_agent_is_no_fence_device() {
+        for (agent, expected) in [("fence_watchdog", false), ("fence_ipmilan", true)] {
+            let device = format!(r#"<primitive id="d" class="stonith" type="{agent}"/>"#);
+            let text = format!(
+                "<cib><configuration><resources>{device}</resources></configuration></cib>"
+            );
+            let options = Options::read(&cib::parse(&text).unwrap(), model::WallTime(0));
+            assert_eq!((options.can_fence, options.has_fence_device), (true, expected));
+        }
     }
 
     #[test]

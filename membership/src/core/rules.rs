@@ -56,13 +56,13 @@ impl Evidence {
     }
 }
 
-/// How well the log knows the current boot of a member.
+/// Whether a member has been part of the cluster since the log recorded it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Continuity {
-    /// The log does not know this boot. The node may have been given up while it was off.
-    Booted,
-    /// The log records this boot as empty, so the others may have written on without the node.
-    Stopped,
+    /// The node has booted, was stopped or was fenced. It may have been given up meanwhile.
+    Interrupted,
+    /// The log records that this daemon leaves, so the others may write on without it.
+    Leaving,
     /// The log records this boot as active, so nobody acts without the node before it is fenced.
     Active,
 }
@@ -71,7 +71,7 @@ impl Continuity {
     /// Returns `true` if a partition with such a member may rely on the records of absent nodes.
     /// `starts_without_log` is `true` if it starts resources although it has no quorum.
     pub fn trusts_records(self, starts_without_log: bool) -> bool {
-        let needed = if starts_without_log { Self::Active } else { Self::Stopped };
+        let needed = if starts_without_log { Self::Active } else { Self::Leaving };
         self >= needed || !Safeguard::ProofPerBoot.is_enabled()
     }
 }

@@ -72,11 +72,7 @@ pub enum Licence {
     Fenced,
     /// An operator, or `wait_for_all=0`, has given up the missing nodes and the changes that only
     /// they have. Any complete copy of the log can be promoted, and then outranks the others.
-    Promoted {
-        at: model::WallTime,
-        /// `false` if nobody has made sure that the missing nodes are off.
-        are_off: bool,
-    },
+    Promoted { at: model::WallTime },
     /// All other voters have returned without their copy of the log, so this node has the only one.
     /// The state machine detects this case by itself.
     Wiped,

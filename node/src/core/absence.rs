@@ -1,6 +1,6 @@
 //! Decides whether an absent node is off, by the rules of [`membership::core::rules`].
 //!
-//! A node's record says what the log knew when it was last written. While all members were off, the
+//! A node's record says what the log knew when it was last written. While all members were away, the
 //! node may have been made to continue without them. The first DC after that therefore marks the
 //! record as doubted, before it records any member. The doubt ends when the node joins, is confirmed
 //! off, or reports that it has never continued.
@@ -57,8 +57,8 @@ impl NodeCore {
         let record = self.store.records().get(&member.id).filter(|one| one.boot == member.boot);
         match record.filter(|_| self.shares_log(member.id)) {
             Some(record) if record.may_run() => Continuity::Active,
-            Some(_) => Continuity::Stopped,
-            None => Continuity::Booted,
+            Some(record) if record.incarnation == Some(member.incarnation) => Continuity::Leaving,
+            Some(_) | None => Continuity::Interrupted,
         }
     }
 

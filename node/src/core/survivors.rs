@@ -51,6 +51,7 @@ impl NodeCore {
     /// Returns `true` if `wait_for_all=0` lets this node give up the changes of its peer.
     pub(super) fn starts_alone(&self) -> bool {
         self.going_alone.starts_alone()
+            && self.policy.fencing
             && self.view.members.len() == 1
             && self.consensus.has_copy()
             && !self.consensus.has_voter_majority()
@@ -92,7 +93,7 @@ impl NodeCore {
         let is_by_word =
             |node: &NodeId| self.fencer.is_off_by_word(&self.target(&self.name_of(*node)));
         if self.starts_alone() || (self.policy.unfencing && missing.iter().any(is_by_word)) {
-            (are_off || needs_no_proof).then_some(Licence::Promoted { at: now.wall, are_off })
+            are_off.then_some(Licence::Promoted { at: now.wall })
         } else if are_off {
             Some(Licence::Fenced)
         } else {

@@ -249,7 +249,7 @@ impl NodeCore {
             Some(_) => true,
         };
         if must_promote {
-            let licence = Licence::Promoted { at: now.wall, are_off: true };
+            let licence = Licence::Promoted { at: now.wall };
             if let Some(why) = self.consensus.why_not_alone(licence) {
                 return Some(Outcome::refused(ExitCode::Quorum, why));
             }

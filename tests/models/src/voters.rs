@@ -135,9 +135,8 @@ impl State {
     fn is_doubted(&self, me: usize, other: usize, without_log: bool) -> bool {
         let Node { view, log, .. } = self.nodes[me];
         let continuity = |member: usize| match log.records[member] {
-            _ if !has(log.boots, member) => Continuity::Booted,
-            Recorded::MayRun => Continuity::Active,
-            Recorded::Empty | Recorded::Left => Continuity::Stopped,
+            Recorded::MayRun if has(log.boots, member) => Continuity::Active,
+            Recorded::MayRun | Recorded::Empty | Recorded::Left => Continuity::Interrupted,
         };
         has(log.doubted, other)
             || !each(view).any(|one| continuity(one).trusts_records(without_log))
@@ -296,6 +295,8 @@ impl Voters {
             }
             Step::Fence(other) => {
                 match state.nodes[other].storage {
+                    // The operator confirms a stopped node, whose boot then goes on.
+                    _ if state.nodes[other].view == 0 && self.kind == Kind::Pair => {}
                     _ if self.kind != Kind::PairWithStorageFencing => state.power_off(other),
                     Storage::Connected | Storage::CutOff => {
                         state.nodes[other].storage = Storage::CutOff

@@ -535,9 +535,9 @@ impl Consensus {
         let mut changes: Vec<VoterChange> = others.map(VoterChange::Remove).collect();
         let current = lineage::generation(&self.own.lineage);
         let (generation, salt, unlicensed) = match licence {
-            Licence::Promoted { at, are_off } => {
+            Licence::Promoted { at } => {
                 changes.insert(0, VoterChange::Promote(me));
-                (promoted_generation(current, at.0), self.version.1, !are_off)
+                (promoted_generation(current, at.0), self.version.1, false)
             }
             Licence::Fenced | Licence::Wiped => (current + 1, u64::from(me.0), false),
             Licence::Unlicensed => (current + 1, u64::from(me.0), true),

@@ -56,6 +56,11 @@ impl NodeCore {
             );
             return (ObstacleKind::ConfigurationMissing, text);
         }
+        if away.is_empty() {
+            let text =
+                format!("{} came back without the log and cannot vote", self.names(&emptied, ", "));
+            return (ObstacleKind::ConfigurationMissing, text);
+        }
         let is_alone = self.view.members.len() <= 1;
         let was_stopped = |id: &NodeId| {
             let departure = self.settings().nodelist.get(id).and_then(|name| self.away(name));

@@ -53,6 +53,14 @@ impl NodeCore {
                     names.join(", "),
                     remaining_ms.div_ceil(1000)
                 );
+                let doubted: Vec<String> =
+                    self.doubted_nodes().into_iter().map(|node| self.name_of(node)).collect();
+                let message = match doubted.join(", ") {
+                    names if names.is_empty() => message,
+                    names => format!(
+                        "{message}; {names} may have continued alone, and will then be fenced"
+                    ),
+                };
                 of_cluster(ProblemKind::AwaitingNodes, Severity::Notice, message)
             }
             Waiting::TransitionDelay { elapsed_ms, remaining_ms } => {

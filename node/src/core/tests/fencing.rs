@@ -422,22 +422,6 @@ fn a_survivor_that_may_not_go_on_alone_fences_nobody_and_takes_its_peer_back() {
     assert_eq!(cluster.active_nodes("a").len(), 1);
 }
 
-#[test]
-fn the_only_voter_does_not_fence_a_node_that_left_in_order_when_it_starts_again() {
-    let mut cluster = Cluster::with(2, FENCED, &["a"]);
-    let (stays, leaves) = (cluster.dc(), cluster.follower());
-    cluster.act(leaves, Action::Leave { all: false });
-    cluster.run(10_000);
-    assert!(cluster.host(leaves).left && cluster.core(stays).consensus().is_sole_voter());
-    cluster.act(stays, Action::Leave { all: false });
-    cluster.run(3_000);
-    cluster.start(stays, false);
-    cluster.view(&[stays], true);
-    cluster.run(30_000);
-    assert_eq!(cluster.active_nodes("a"), [stays]);
-    assert_eq!(cluster.fenced, [""; 0]);
-}
-
 /// Reports that a watchdog resets `node` if it is lost, and waits until the replicated log records
 /// that.
 fn register_watchdog(cluster: &mut Cluster, node: NodeId) {

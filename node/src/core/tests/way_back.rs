@@ -288,3 +288,18 @@ fn a_booted_dc_starts_nothing_while_a_node_that_may_have_served_does_not_report(
     cluster.run(DEADTIME_MS);
     assert_eq!(cluster.active_nodes("a"), [ONE]);
 }
+
+#[test]
+fn a_node_that_was_given_up_while_stopped_starts_nothing_in_the_same_boot() {
+    let mut cluster = pair();
+    remove(&mut cluster, TWO, true);
+    cluster.act(ONE, Action::Leave { all: false });
+    cluster.run(3_000);
+    cluster.devices_work = false;
+    cluster.held.extend([(ONE, TWO), (TWO, ONE)]);
+    start_alone(&mut cluster, TWO, false);
+    unblock(&mut cluster, TWO);
+    start_alone(&mut cluster, ONE, true);
+    cluster.run(DEADTIME_MS);
+    assert_eq!(cluster.active_nodes("a"), [TWO]);
+}

@@ -72,7 +72,8 @@ fn must_elect(world: &World, view: &View) -> bool {
             && match daemon.core.way_back() {
                 Some(WayBack::Unblock) => {
                     let remembers_peer = host.crashed_as_survivor && ends_boot;
-                    !world.setting.starts_alone && !remembers_peer && !has_half(&daemon.core)
+                    let starts_alone = world.setting.starts_alone && fencing.works();
+                    !starts_alone && !remembers_peer && !has_half(&daemon.core)
                 }
                 _ => daemon.core.consensus().voters().is_empty(),
             };

@@ -16,4 +16,4 @@ mod world;
 
 /// The licence that an operator gives.
 const PROMOTED: crate::raft::Licence =
-    crate::raft::Licence::Promoted { at: model::WallTime(1_000_000), are_off: true };
+    crate::raft::Licence::Promoted { at: model::WallTime(1_000_000) };
