@@ -58,7 +58,7 @@ impl NodeCore {
         }
         if away.is_empty() {
             let text =
-                format!("{} came back without the log and cannot vote", self.names(&emptied, ", "));
+                format!("{} came back without the log and cannot vote", self.names(&emptied));
             return (ObstacleKind::ConfigurationMissing, text);
         }
         let is_alone = self.view.members.len() <= 1;
