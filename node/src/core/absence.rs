@@ -106,6 +106,13 @@ impl NodeCore {
             && self.fencing_proof(node).is_none()
     }
 
+    /// Returns `true` for a doubted node that has not been back since this log was promoted.
+    pub(super) fn is_given_up(&self, node: NodeId) -> bool {
+        self.consensus.last_promotion() == self.consensus.generation().0
+            && !self.consensus.voters().contains(&node)
+            && self.doubted_nodes().contains(&node)
+    }
+
     /// Returns the absent nodes that [`super::Input::NeverContinued`] would spare a fencing.
     pub fn doubted_nodes(&self) -> Vec<NodeId> {
         let records = self.store.records().values().filter(|_| self.view.quorate);

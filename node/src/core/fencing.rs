@@ -182,6 +182,9 @@ impl NodeCore {
         delay_ms: u64,
     ) {
         let action = Action::parse(action).unwrap_or(Action::Reboot);
+        // After a reboot, a node that was given up and cannot reach this one would fence it in turn.
+        let action =
+            if action.ends_boot() && self.is_given_up(node) { Action::Off } else { action };
         if !self.settings.nodelist.contains_key(&node) && self.name_of(node) == node.to_string() {
             // A device could take the ID for the number of another node's outlet.
             let reason = format!(

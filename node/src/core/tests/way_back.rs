@@ -116,6 +116,10 @@ fn a_given_up_node_that_boots_apart_starts_nothing_before_it_has_fenced() {
         cluster.devices_work = true;
         cluster.run(2 * DEADTIME_MS);
         assert_eq!(cluster.active_nodes("a"), [ONE]);
+        start_alone(&mut cluster, TWO, true);
+        cluster.run(DEADTIME_MS);
+        assert_eq!(cluster.active_nodes("a"), [TWO]);
+        assert_eq!(cluster.fenced.last().unwrap(), "off n1", "the fencings must end");
     }
 }
 
