@@ -7,6 +7,8 @@ use model::{BootId, NodeId, OpRecord};
 use crate::core::interface::{Cleanup, Event};
 use crate::core::testing::{World, cluster_event, graph, operation, planned, record, with_nodes};
 
+/// The time after which a returning node is active although it reports no watchdog.
+const WATCHDOG_WAIT_MS: u64 = 3_100;
 const WEB: &str = r#"<primitive id="web" class="ocf" provider="test" type="Dummy"/>"#;
 
 fn configure(world: &mut World, resources: &str, fencing: bool, maintenance: bool) {
@@ -88,7 +90,7 @@ fn only_a_probe_or_a_reboot_clears_a_left_running_entry() {
     let back = |world: &mut World| {
         world.histories.insert(NodeId(3), Vec::new());
         world.set_view(&[1, 2, 3], true);
-        world.advance(10);
+        world.advance(WATCHDOG_WAIT_MS);
     };
     let mut world = running(true);
     back(&mut world);
@@ -157,7 +159,7 @@ fn the_entry_of_a_deleted_resource_ends_when_its_node_returns() {
     assert_eq!(world.records[&NodeId(3)].left_running.len(), 1);
     world.histories.insert(NodeId(3), Vec::new());
     world.set_view(&[1, 2, 3], true);
-    world.advance(10);
+    world.advance(WATCHDOG_WAIT_MS);
     assert_eq!(world.records[&NodeId(3)].left_running, []);
 }
 
@@ -173,7 +175,7 @@ fn a_promotion_waits_for_a_delayed_probe_of_an_instance_that_was_left_promoted()
     world.graphs.push_back(graph(&plan.concat()));
     world.histories.insert(NodeId(3), Vec::new());
     world.set_view(&[1, 2, 3], true);
-    world.advance(10);
+    world.advance(WATCHDOG_WAIT_MS);
     assert_eq!(world.sent(), ["stop web on ser2"]);
 }
 

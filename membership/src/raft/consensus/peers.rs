@@ -432,8 +432,12 @@ impl Consensus {
         let mine = self.my_token(from);
         let now = self.now;
         let peer = self.peer(from);
-        if peer.theirs == Some(token) && to == Some(mine) && peer.lineage == lineage {
-            return true;
+        if peer.theirs == Some(token) && to == Some(mine) {
+            if peer.lineage == lineage {
+                return true;
+            }
+            // Only one end has had a greeting since a new generation began, so ask for a new handshake.
+            peer.theirs = None;
         }
         if peer.greeted.is_none_or(|at| now.since(at) >= STALE_REPLY_INTERVAL_MS) {
             self.greet(from, Some(token), out);

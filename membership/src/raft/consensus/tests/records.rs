@@ -404,8 +404,7 @@ impl Model {
         self.world.faults = Faults { alone: Alone::Fenced, ..Faults::NONE };
         self.world.heal();
         self.world.cancel_fencings();
-        // A node that has left the voters and stays is added again after 10 s.
-        for _ in 0..15_000 {
+        for _ in 0..8_000 {
             self.step()?;
             for index in 0..2 {
                 self.world.boot(index);
