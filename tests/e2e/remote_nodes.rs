@@ -16,8 +16,11 @@ pub(crate) const TESTS: &[Scenario] = &[
 ];
 
 pub(crate) const REMOTE: usize = 3;
-pub(crate) const KILL_EXECUTOR: &str =
-    r"kill -KILL $(grep -lsaP 'pacemaker-remoted\x00' /proc/[0-9]*/cmdline | cut -d/ -f3)";
+/// Fails only if no executor runs. Its children may end before their own signal is sent.
+pub(crate) const KILL_EXECUTOR: &str = concat!(
+    r"pids=$(grep -lsaP 'pacemaker-remoted\x00' /proc/[0-9]*/cmdline | cut -d/ -f3 | grep .)",
+    " && { kill -KILL $pids || true; }"
+);
 pub(crate) const HAS_ENDED: &str =
     r"grep -qsaP 'pacemaker-remoted\x00' /proc/[0-9]*/cmdline || echo ended";
 

@@ -39,7 +39,7 @@ fn random_clusters_stay_safe_under_faults_and_recover() {
 
 #[test]
 fn a_seed_is_the_same_run_every_time() {
-    for seed in [3, 7, 12] {
+    for seed in [3, 4, 12] {
         let traced = RunOptions { trace: true, ..order(seed, 300) };
         let (one, other) = (run(traced), run(traced));
         assert_eq!(one.events, other.events);
