@@ -168,6 +168,8 @@ pub struct Consensus {
     snapshot_point: Option<SnapshotPoint>,
 
     proposals: BTreeSet<RequestId>,
+    /// The proposals that wait until a new voter counts; see `Self::is_adding_even_voter`.
+    held: Vec<(RequestId, Vec<u8>)>,
     changes: BTreeSet<RequestId>,
     /// The pending batch that stores the commit of the last voter change.
     unsynced_voters: Option<u64>,
@@ -259,6 +261,7 @@ impl Consensus {
             heard: BTreeMap::new(),
             snapshot_point: None,
             proposals: BTreeSet::new(),
+            held: Vec::new(),
             changes: BTreeSet::new(),
             unsynced_voters: None,
             unsynced_changes: Vec::new(),
@@ -420,6 +423,9 @@ impl Consensus {
             }
             self.report_leadership(out);
             self.note_candidacy();
+            for (id, data) in std::mem::take(&mut self.held) {
+                self.propose(id, data, out);
+            }
             let again = self.continue_half(out)
                 || self.elect()
                 || self.adjust_voters(out)
@@ -467,6 +473,9 @@ impl Consensus {
             out.push(Effect::Rejected { id, reason: Rejection::TooLarge });
             return;
         }
+        if self.leading().is_some() && self.is_adding_even_voter() {
+            return self.held.push((id, data));
+        }
         let context = self.context(id);
         let Some(raw) = self.leading() else { return self.not_leader(id, out) };
         match raw.propose(prost::Message::encode_to_vec(&context), data) {
@@ -475,6 +484,19 @@ impl Consensus {
             }
             Err(_) => out.push(Effect::Rejected { id, reason: Rejection::Busy }),
         }
+    }
+
+    /// Returns `true` while a pending entry adds a fourth, sixth or further even voter. The former
+    /// majority, which is only half of the new voters, could commit the entries that follow it, and the
+    /// other half could continue without them. A pair has its marker for that.
+    fn is_adding_even_voter(&self) -> bool {
+        let voters = self.voters().len();
+        voters > 1
+            && !voters.is_multiple_of(2)
+            && self
+                .pending_voter_changes()
+                .iter()
+                .any(|(_, kind)| *kind == eraftpb::ConfChangeType::AddNode)
     }
 
     /// Returns the metadata that marks a log entry as request `id` of this run of the node daemon.

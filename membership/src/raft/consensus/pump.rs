@@ -376,6 +376,7 @@ impl Consensus {
     /// Resolves all pending requests after this node has lost leadership. Proposals and voter
     /// changes are answered with `Rejection::Unknown`, because they may still commit.
     pub(super) fn forget_requests(&mut self, leader: Option<NodeId>, out: &mut Vec<Effect>) {
+        self.proposals.extend(self.held.drain(..).map(|(id, _)| id));
         let proposals = std::mem::take(&mut self.proposals);
         let changes = std::mem::take(&mut self.changes);
         for id in proposals.into_iter().chain(changes).chain(self.unsynced_changes.drain(..)) {
