@@ -8,7 +8,7 @@ use model::Safeguard;
 /// The smallest step by which a promotion raises the generation. Other changes raise it by one.
 pub const PROMOTION_STEP: u64 = 100;
 
-/// What the log records about a node.
+/// The state of a node according to the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Recorded {
     /// Resources may run there, or the log does not know the node.

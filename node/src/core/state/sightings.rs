@@ -1,4 +1,4 @@
-//! What this node has itself seen of the other nodes.
+//! This node's own observations of the other nodes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
