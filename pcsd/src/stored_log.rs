@@ -1,4 +1,4 @@
-//! Tells other nodes whether this stopped node has ever continued without them.
+//! Tells other nodes whether this node has ever continued without them.
 
 use std::os::unix::net::UnixStream;
 
@@ -10,13 +10,11 @@ use pcs::cluster::protocol::StoredLog;
 pub(crate) fn state(paths: &Paths) -> StoredLog {
     // An executor keeps its resources while the node daemon restarts.
     let sockets = [paths.node_socket(), paths.lrmd_socket()];
-    if sockets.iter().any(|socket| UnixStream::connect(socket).is_ok()) {
-        return StoredLog::InUse;
-    }
-    match LogStore::peek(&paths.cib_dir()) {
-        Ok(log) => StoredLog::Idle {
-            last_promotion: log.as_ref().map_or(0, membership::raft::last_promotion),
-        },
+    let is_in_use = sockets.iter().any(|socket| UnixStream::connect(socket).is_ok());
+    let log = LogStore::peek(&paths.cib_dir());
+    match log.map(|log| log.as_ref().map_or(0, membership::raft::last_promotion)) {
+        read if is_in_use => StoredLog::InUse { last_promotion: read.unwrap_or(0) },
+        Ok(last_promotion) => StoredLog::Idle { last_promotion },
         Err(error) => {
             tracing::debug!("cannot read the log: {error}");
             StoredLog::Unknown
@@ -38,6 +36,6 @@ mod tests {
         assert_eq!(state(&paths), StoredLog::Unknown);
         std::fs::create_dir_all(paths.lrmd_socket().parent().unwrap()).unwrap();
         let _executor = std::os::unix::net::UnixListener::bind(paths.lrmd_socket()).unwrap();
-        assert_eq!(state(&paths), StoredLog::InUse);
+        assert_eq!(state(&paths), StoredLog::InUse { last_promotion: 0 });
     }
 }

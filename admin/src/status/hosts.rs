@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::os::unix::net::UnixStream;
 use std::time::Duration;
 
-use pcs::cluster::protocol::{HostState, Request};
+use pcs::cluster::protocol::{HostState, HostStatus, Request, StoredLog};
 use status::diagnosis::HostReport;
 use status::live::LiveInfo;
 
@@ -67,9 +67,9 @@ pub(crate) fn ask_absent(
         Inquiry::Reachable => node.pcsd == Some(true),
         Inquiry::Nodes(names) => names.contains(&node.name),
     });
-    let timeout = match inquiry {
-        Inquiry::Reachable => ABSENT_TIMEOUT,
-        Inquiry::Nodes(_) => EVIDENCE_TIMEOUT,
+    let (timeout, fields) = match inquiry {
+        Inquiry::Reachable => (ABSENT_TIMEOUT, Vec::new()),
+        Inquiry::Nodes(_) => (EVIDENCE_TIMEOUT, vec![("log", "1".to_owned())]),
     };
     let names: Vec<&String> = asked.map(|node| &node.name).collect();
     if names.is_empty() {
@@ -81,11 +81,7 @@ pub(crate) fn ask_absent(
         .filter(|(name, _)| names.contains(&name))
         .map(|(name, host)| RemoteHost { name, host })
         .collect();
-    let responses = host.request_all(&peers, Request::Status, &Vec::new(), timeout);
-    let report = |body: &str| {
-        let daemon = serde_json::from_str::<HostState>(body).ok()?.services.remove("corosync")?;
-        Some(HostReport { is_running: daemon.running, start_failure: daemon.start_failure })
-    };
+    let responses = host.request_all(&peers, Request::Status, &fields, timeout);
     let responses = responses.unwrap_or_default().into_iter();
     let reports: BTreeMap<String, HostReport> =
         responses.filter_map(|(name, response)| Some((name, report(&response.ok()?)?))).collect();
@@ -93,4 +89,32 @@ pub(crate) fn ask_absent(
         node.runs_cluster = reports.get(&node.name).map(|report| report.is_running);
     }
     reports
+}
+
+fn report(body: &str) -> Option<HostReport> {
+    let daemon = serde_json::from_str::<HostState>(body).ok()?.services.remove("corosync")?;
+    // An executor that has outlived its node daemon still has its resources.
+    let log = serde_json::from_str::<HostStatus>(body).ok().and_then(|status| status.log);
+    let is_running = daemon.running || matches!(log, Some(StoredLog::InUse { .. }));
+    Some(HostReport { is_running, start_failure: daemon.start_failure })
+}
+
+#[cfg(test)]
+mod tests {
+    use pcs::cluster::protocol::ServiceState;
+
+    use super::*;
+
+    #[test]
+    fn an_executor_without_its_node_daemon_counts_as_running() {
+        for (state, is_running) in [("in_use", true), ("idle", false)] {
+            let status = serde_json::json!({
+                "services": {"corosync": ServiceState::default()},
+                "cluster_configuration_exists": true,
+                "node": {"corosync": false, "pacemaker": false},
+                "log": {"state": state, "last_promotion": 0},
+            });
+            assert_eq!(report(&status.to_string()).unwrap().is_running, is_running);
+        }
+    }
 }

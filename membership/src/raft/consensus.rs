@@ -88,6 +88,8 @@ pub enum CommitBlocker {
     /// Too few voters are present and still have their copy of the log, so they do not form a
     /// majority.
     VotersMissing { voters: usize, missing: BTreeSet<NodeId> },
+    /// The node `by` has promoted its log without this one, so any change here would be lost.
+    GivenUp { by: NodeId },
     /// An election is in progress.
     NoLeader,
     /// This node has stopped participating in the log.
@@ -186,6 +188,8 @@ pub struct Consensus {
     promotions: u64,
     /// See `Event::Unfencing`.
     is_unfencing: bool,
+    /// See `Event::PromotedElsewhere`.
+    promoted_elsewhere: BTreeMap<NodeId, u64>,
     /// The voters that a half has continued without, until they return.
     left_behind: BTreeSet<NodeId>,
     /// See `Event::Dispensable`.
@@ -271,6 +275,7 @@ impl Consensus {
             attempt: Attempt::None,
             promotions: 0,
             is_unfencing: false,
+            promoted_elsewhere: BTreeMap::new(),
             left_behind: BTreeSet::new(),
             dispensable: Dispensable::default(),
             leadership: Leadership::default(),
@@ -300,7 +305,9 @@ impl Consensus {
     fn resume(&mut self, base: Base, out: &mut Vec<Effect>) {
         let snapshot = base.snapshot.clone().unwrap_or_default();
         self.own = snapshot.own.unwrap_or_default();
-        self.store = base.store;
+        // A copy without data may be a restored one that has had data since. With a new identity it
+        // is admitted anew.
+        self.store = if base.blank { self.make_store() } else { base.store };
         self.blank = base.blank;
         if self.own.lineage.is_empty() {
             return;
@@ -390,6 +397,9 @@ impl Consensus {
             Event::GoAlone { id, licence } => self.go_alone(id, licence, out),
             Event::Condemned { node, condemned } => self.condemn(node, condemned),
             Event::Unfencing(is_under_way) => self.set_unfencing(is_under_way),
+            Event::PromotedElsewhere { by, promotion } => {
+                self.promoted_elsewhere.insert(by, promotion);
+            }
             Event::Version { admin_epoch, epoch } => {
                 // Never lower the recorded CIB version. Otherwise two nodes that compare their
                 // diverged logs could each conclude that the other wins, and both would discard
@@ -659,6 +669,7 @@ fn request_of(event: &Event) -> Option<RequestId> {
         | Event::Dispensable(_)
         | Event::Condemned { .. }
         | Event::Unfencing(_)
+        | Event::PromotedElsewhere { .. }
         | Event::Version { .. }
         | Event::Snapshot { .. }
         | Event::PersistDone { .. }

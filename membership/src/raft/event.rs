@@ -132,6 +132,9 @@ pub enum Event {
     /// An unfencing of this node has begun (`true`) or ended. It may undo a fencing that this node
     /// knows nothing about, so only a later handshake shows that a peer has not continued alone.
     Unfencing(bool),
+    /// The absent node `by` has a log whose last promotion began the generation `promotion`. If that
+    /// is later than the last local one, this log was given up and elects no leader.
+    PromotedElsewhere { by: NodeId, promotion: u64 },
     /// The CIB version has changed. If two nodes' logs have diverged, the version decides which log
     /// is kept.
     Version { admin_epoch: u64, epoch: u64 },

@@ -62,7 +62,7 @@ impl NodeCore {
         }
     }
 
-    fn starts_without_log(&self) -> bool {
+    pub(super) fn starts_without_log(&self) -> bool {
         self.policy.ignores_quorum && !self.view.quorate
     }
 

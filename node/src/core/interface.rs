@@ -134,6 +134,8 @@ pub enum Input {
     EvenSplit(membership::core::quorum::EvenSplit),
     /// The cluster does not run on an absent node, and its copy of the log was not promoted.
     NeverContinued(NodeId),
+    /// The pcsd of an absent node reports a later promotion of its log, which began this generation.
+    PromotedElsewhere { by: NodeId, promotion: u64 },
     /// This node was paused, or its peers dropped it from the membership. For `ms` milliseconds, it
     /// must neither fence them nor continue without them.
     Listen { ms: u64 },

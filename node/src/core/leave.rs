@@ -120,6 +120,9 @@ impl NodeCore {
                 Some((0, unwell))
             }
             Some(raft::CommitBlocker::Stopped { .. }) => Some((LEADERLESS_MS, unwell)),
+            Some(raft::CommitBlocker::GivenUp { .. }) => {
+                Some((NO_DC_TIMEOUT_MS, "this node was given up"))
+            }
             Some(raft::CommitBlocker::NoLeader) => Some((LEADERLESS_MS, "no DC is elected")),
             Some(raft::CommitBlocker::NotCreated { .. }) | None => None,
         };

@@ -76,6 +76,7 @@ impl NodeCore {
             }
         }
         self.check_stalemate(now.monotonic, out);
+        self.fence_mute_peer(now);
     }
 
     fn report_fault(&mut self, now: Now, node: NodeId, fault: Fault) {

@@ -7,13 +7,16 @@
 //! without the lowest node ID. Once one side has left the view, the other has no reason to follow.
 //!
 //! A node that has had no connection since it booted never withdraws, so a lasting fault causes one
-//! fencing.
+//! fencing. It cannot continue alone either, so a peer that can does not wait for its turn, and
+//! fences it.
 //!
 //! A node with sbd and a closed port also withdraws if the others have a DC, because its watchdog
 //! cannot act on a fencing request that does not arrive.
 
 use std::collections::BTreeSet;
 
+use crmd::core::Now;
+use membership::core::log_claim::Share;
 use membership::core::quorum::{EvenSplit, tie_winner};
 use model::{Monotonic, NodeId};
 
@@ -51,6 +54,35 @@ impl NodeCore {
             let until = if is_open { now + fencing_ms } else { now };
             self.withdrawal = Withdrawal::Withdrawn { until };
             out.push(Output::SuspendHeartbeats(true));
+        }
+    }
+
+    /// Fences the other of two voters if it has booted and has been unreachable since.
+    pub(super) fn fence_mute_peer(&mut self, now: Now) {
+        let (me, voters) = (self.settings.me, self.consensus.voters());
+        let peer = voters.iter().copied().find(|node| self.pings.is_unreachable(*node));
+        let Some(peer) = peer.filter(|_| voters.len() == 2) else { return };
+        let (ours, theirs) = (BTreeSet::from([me]), BTreeSet::from([peer]));
+        let boot = self.controller.boot_to_fence(peer);
+        let has_booted = self.store.records().get(&peer).is_some_and(|record| record.boot != boot);
+        let would_be_licensed = self.as_survivor().may_hold_licence()
+            && self.consensus.claim().is_some_and(|claim| claim.judge(&[me]).share == Share::Half)
+            && self.has_quorum_without(&theirs);
+        let can_fence = self.policy.fencing
+            && self.policy.has_fence_device
+            && !self.policy.unfencing
+            && !self.policy.is_in_maintenance
+            && !self.controller.is_arbitrator(peer);
+        if has_booted
+            && would_be_licensed
+            && can_fence
+            && !self.could_continue(&theirs, &ours)
+            && self.withdrawal == Withdrawal::None
+            && self.pings.take_fencing()
+        {
+            let reason = "it has had no connection since it booted".to_owned();
+            self.fence_reasons.insert(self.name_of(peer), reason);
+            self.fence_for_plan(now, (peer, boot), &self.policy.fencing_action.clone(), 0);
         }
     }
 

@@ -26,6 +26,7 @@ impl NodeCore {
             || !self.view.quorate
             || self.log_stopped().is_some()
             || self.is_lone_arbitrator()
+            || self.consensus.superseded_by().is_some()
         {
             return None;
         }
@@ -76,7 +77,7 @@ impl NodeCore {
         newest.filter(|node| self.is_survivor() || has_joined(*node))
     }
 
-    fn as_survivor(&self) -> Survivor {
+    pub(super) fn as_survivor(&self) -> Survivor {
         Survivor {
             is_cut_off: self.is_fenced_from_storage(),
             is_leaving: self.is_leaving(),

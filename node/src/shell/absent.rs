@@ -1,6 +1,6 @@
 //! Asks the pcsd of absent nodes whether the cluster runs there, and whether it has continued alone.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -10,6 +10,8 @@ use model::{NodeId, Paths};
 use pcs::cluster::protocol::{HostStatus, Request, StoredLog};
 use tokio::net::TcpStream;
 use tokio::task::JoinSet;
+
+use crate::core::Input;
 
 /// The interval between checks. A doubted node is checked at each poll, because starts wait for it.
 const CHECK_INTERVAL: Duration = Duration::from_secs(5);
@@ -32,25 +34,32 @@ pub(super) struct PcsdReport {
     pub(super) is_reachable: bool,
     /// `None` if pcsd has not responded, or if this host has no token for it.
     pub(super) runs_cluster: Option<bool>,
-    /// The generation of the log's last promotion, if that was asked and no daemon runs there.
-    idle_promotion: Option<u64>,
+    /// The state of the log, if that was asked.
+    log: Option<StoredLog>,
 }
 
 impl PcsdReport {
     fn of(status: &HostStatus, has_asked_log: bool) -> Self {
         let is_running = status.node.corosync || status.node.pacemaker;
-        let idle_promotion = match status.log {
-            _ if is_running || !has_asked_log => None,
-            Some(StoredLog::Idle { last_promotion }) => Some(last_promotion),
-            Some(StoredLog::InUse | StoredLog::Unknown) => None,
-            // An older version reports no promotions, so it is enough that it does not run.
-            None => Some(0),
-        };
-        Self { is_reachable: true, runs_cluster: Some(is_running), idle_promotion }
+        // An older version reports no promotions, so it is enough that it does not run.
+        let log =
+            has_asked_log.then(|| status.log.unwrap_or(StoredLog::Idle { last_promotion: 0 }));
+        Self { is_reachable: true, runs_cluster: Some(is_running), log }
     }
 
-    fn has_never_continued(self, own_promotion: u64) -> bool {
-        self.idle_promotion.is_some_and(|promotion| promotion <= own_promotion)
+    /// Returns the input for the state machine if this report says whether `node` has continued alone.
+    fn conclusion(self, node: NodeId, own_promotion: u64) -> Option<Input> {
+        match self.log? {
+            StoredLog::Idle { last_promotion } | StoredLog::InUse { last_promotion }
+                if last_promotion > own_promotion =>
+            {
+                Some(Input::PromotedElsewhere { by: node, promotion: last_promotion })
+            }
+            StoredLog::Idle { .. } if self.runs_cluster == Some(false) => {
+                Some(Input::NeverContinued(node))
+            }
+            StoredLog::Idle { .. } | StoredLog::InUse { .. } | StoredLog::Unknown => None,
+        }
     }
 }
 
@@ -80,30 +89,28 @@ impl PcsdProbes {
         self.probes.get(&node)?.report
     }
 
-    /// Collects finished checks and starts those that are due. Returns the doubted nodes that have
-    /// just reported that they are stopped, with no promotion after `own_promotion`.
+    /// Collects finished checks and starts those that are due. Returns what the doubted nodes have
+    /// just reported about their logs.
     pub(super) fn poll(
         &mut self,
         now: Duration,
         absent: BTreeMap<NodeId, AbsentNode>,
         own_promotion: u64,
-    ) -> BTreeSet<NodeId> {
+    ) -> Vec<Input> {
         self.probes.retain(|id, _| absent.contains_key(id));
-        let mut cleared = BTreeSet::new();
+        let mut inputs = Vec::new();
         for (id, node) in absent {
             let probe = self.probes.entry(id).or_default();
             if let Some(Ok(report)) = probe.running.try_join_next() {
                 probe.report = Some(report);
-                if node.is_doubted && report.has_never_continued(own_promotion) {
-                    cleared.insert(id);
-                }
+                inputs.extend(report.conclusion(id, own_promotion).filter(|_| node.is_doubted));
             }
             if probe.running.is_empty() && (node.is_doubted || now >= probe.due) {
                 probe.due = now + CHECK_INTERVAL;
                 probe.running.spawn(check(self.known_hosts.clone(), node));
             }
         }
-        cleared
+        inputs
     }
 }
 
@@ -144,20 +151,34 @@ async fn reachable(destinations: Vec<Destination>) -> bool {
 mod tests {
     use super::*;
 
+    fn conclusion(is_running: bool, log: Option<StoredLog>, has_asked: bool) -> Option<Input> {
+        let status = serde_json::json!({"services": {}, "cluster_configuration_exists": true,
+            "node": {"corosync": is_running, "pacemaker": false}, "log": log});
+        PcsdReport::of(&serde_json::from_value(status).unwrap(), has_asked).conclusion(NodeId(2), 7)
+    }
+
     #[test]
     fn only_a_stopped_node_without_a_later_promotion_has_never_continued() {
-        let is_cleared = |is_running: bool, log: Option<StoredLog>, has_asked| {
-            let status = serde_json::json!({"services": {}, "cluster_configuration_exists": true,
-                "node": {"corosync": is_running, "pacemaker": false}, "log": log});
-            PcsdReport::of(&serde_json::from_value(status).unwrap(), has_asked)
-                .has_never_continued(7)
-        };
-        let idle = |last_promotion| Some(StoredLog::Idle { last_promotion });
-        assert!(is_cleared(false, idle(7), true) && is_cleared(false, None, true));
-        for log in [idle(8), Some(StoredLog::InUse), Some(StoredLog::Unknown)] {
-            assert!(!is_cleared(false, log, true), "{log:?}");
+        for log in [Some(StoredLog::Idle { last_promotion: 7 }), None] {
+            assert!(matches!(conclusion(false, log, true), Some(Input::NeverContinued(_))));
+            assert!(
+                conclusion(true, log, true).is_none() && conclusion(false, log, false).is_none()
+            );
         }
-        assert!(!is_cleared(true, None, true) && !is_cleared(false, None, false));
+        for log in [StoredLog::InUse { last_promotion: 7 }, StoredLog::Unknown] {
+            assert!(conclusion(false, Some(log), true).is_none(), "{log:?}");
+        }
+    }
+
+    #[test]
+    fn a_later_promotion_counts_whether_or_not_the_cluster_runs_there() {
+        for (is_running, log) in [
+            (false, StoredLog::Idle { last_promotion: 8 }),
+            (true, StoredLog::InUse { last_promotion: 8 }),
+        ] {
+            let input = conclusion(is_running, Some(log), true);
+            assert!(matches!(input, Some(Input::PromotedElsewhere { promotion: 8, .. })));
+        }
     }
 
     #[tokio::test]

@@ -1,6 +1,5 @@
 //! The daemon's communication with the other nodes: heartbeats, connections and probes of pcsd.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 use corosync_conf::Conf;
@@ -9,8 +8,8 @@ use model::quorum_device::DeviceQuestion;
 use model::{NodeId, Paths, View};
 use tokio::sync::mpsc;
 
-use crate::core::NodeCore;
 use crate::core::host_facts::{ConfSummary, HostFacts, Links};
+use crate::core::{Input, NodeCore};
 
 use super::absent::{AbsentNode, PcsdProbes, PcsdReport};
 use super::conf;
@@ -119,9 +118,9 @@ impl Network {
     }
 
     /// Refreshes the addresses of unconnected members, and checks whether pcsd is reachable on
-    /// offline nodes. `now` is the time since the daemon's start. Returns the doubted nodes that
-    /// have never continued alone.
-    pub(super) fn probe(&mut self, now: Duration, core: &NodeCore) -> BTreeSet<NodeId> {
+    /// offline nodes. `now` is the time since the daemon's start. Returns what the doubted
+    /// nodes have reported about their logs.
+    pub(super) fn probe(&mut self, now: Duration, core: &NodeCore) -> Vec<Input> {
         self.update_addresses(core.view());
         self.device.follow_timeouts(&self.heartbeats);
         let doubted = core.doubted_nodes();

@@ -227,8 +227,8 @@ impl Daemon {
         }
         self.next_host_check = now + Duration::from_millis(FACTS_INTERVAL_MS);
         self.io.storage.save_quorum(&self.core);
-        for node in self.io.network.probe(now, &self.core) {
-            self.step(Input::NeverContinued(node));
+        for input in self.io.network.probe(now, &self.core) {
+            self.step(input);
         }
         self.report_facts();
     }

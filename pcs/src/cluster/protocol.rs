@@ -200,8 +200,11 @@ pub enum StoredLog {
     /// No daemon of the cluster runs. `last_promotion` is the generation of the log's last
     /// promotion, or 0 if there was none.
     Idle { last_promotion: u64 },
-    /// The node daemon or the executor runs.
-    InUse,
+    /// The node daemon or the executor runs. `last_promotion` is also 0 if it is unknown.
+    InUse {
+        #[serde(default)]
+        last_promotion: u64,
+    },
     /// The log cannot be read.
     #[serde(other)]
     Unknown,

@@ -106,6 +106,8 @@ impl World {
             view_at: now,
             known_members: Default::default(),
             worked_at: now,
+            job_ends_at: 0,
+            stood_in_until: 0,
             facts_due: now + FACTS_INTERVAL_MS,
             left_in_order: None,
             is_withdrawn: false,
@@ -254,6 +256,10 @@ impl World {
         }
         let role_now = core.core.controller().duty();
         if role_now != role {
+            let event = self.events;
+            if let Some(daemon) = self.daemon_of(node, life).filter(|_| role == Duty::Coordinator) {
+                daemon.stood_in_until = event;
+            }
             self.note(|| format!("n{node} is {role_now:?} now"));
             if role_now == Duty::Dc && self.client.configured {
                 self.counts.elections += 1;
@@ -294,6 +300,10 @@ impl World {
                 }
                 Output::Work(job) => {
                     let took = if self.calm { 1 } else { self.random.below(LONG_WORK_MS) };
+                    let ends_at = self.now + took;
+                    if let Some(daemon) = self.daemon_of(node, life) {
+                        daemon.job_ends_at = ends_at;
+                    }
                     let input = Box::new(Input::JobFinished(Box::new(job.run())));
                     self.after(took, SimEvent::Input { node, life, input });
                 }
@@ -440,7 +450,10 @@ impl World {
         let Some(core) = self.hosts.get(&node).and_then(|host| host.core.as_ref()) else {
             return;
         };
-        let leads = core.core.controller().duty() == Duty::Dc;
+        // One input can yield the last command of a coordinator, and then make it the DC.
+        let is_of_coordinator = core.stood_in_until == self.events
+            && (authority.generation, authority.term) < core.core.consensus().authority();
+        let leads = core.core.controller().duty() == Duty::Dc && !is_of_coordinator;
         if let ExecutorCommand::Execute { operation, .. } = command {
             let outcome = safe_start::check(
                 self.all_hosts(),

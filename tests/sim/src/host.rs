@@ -182,6 +182,10 @@ pub(crate) struct DaemonInstance {
     pub(crate) known_members: BTreeMap<NodeId, Incarnation>,
     /// The time of the last input or output, other than a tick, a ping or a raft message.
     pub(crate) worked_at: u64,
+    /// The time at which the last background job ends. Committed entries wait for it.
+    pub(crate) job_ends_at: u64,
+    /// The number of the last event in which the daemon stopped standing in for the DC.
+    pub(crate) stood_in_until: u64,
     /// The time at which the main loop next receives its periodic report on heartbeat links and
     /// membership warnings.
     pub(crate) facts_due: u64,

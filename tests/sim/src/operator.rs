@@ -118,10 +118,15 @@ impl World {
         let Some(daemon) = self.daemon_of(node, life) else { return };
         for other in daemon.core.doubted_nodes() {
             let promotion = |id| self.hosts.get(&id)?.disk.read().as_ref().map(last_promotion);
-            if self.reaches_pcsd(node, other)
-                && promotion(other) <= promotion(node)
-                && self.host(other).core.is_none()
+            if !self.reaches_pcsd(node, other) {
+                continue;
+            }
+            if let Some(promotion) =
+                promotion(other).filter(|theirs| Some(*theirs) > promotion(node))
             {
+                self.note(|| format!("n{node} learns that n{other} has given it up"));
+                self.input(node, life, Input::PromotedElsewhere { by: other, promotion });
+            } else if self.host(other).core.is_none() {
                 self.note(|| format!("n{node} learns that n{other} has never continued"));
                 self.input(node, life, Input::NeverContinued(other));
             }

@@ -77,7 +77,7 @@ impl World {
         self.ticket.unresolved = 0;
         self.ticket.idle_since = None;
         if let Some(loss) = self.ticket.loss {
-            let outcome = tickets::check_kept(&self.hosts, loss);
+            let outcome = tickets::check_kept(&self.hosts, loss, self.now);
             self.record_check(outcome);
         }
         if !self.hosts.values().all(|host| host.is_gone || tickets::is_granted(host)) {

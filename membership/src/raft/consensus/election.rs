@@ -52,9 +52,12 @@ impl Consensus {
         self.view.quorate && self.has_voter_majority()
     }
 
-    /// Returns `true` if the members that can vote are a majority of the Raft voters.
+    /// Returns `true` if the members that can vote are a majority of the Raft voters. The voters of a
+    /// log that was given up do not count.
     pub fn has_voter_majority(&self) -> bool {
-        let Some(raw) = self.phase.raw() else { return false };
+        let Some(raw) = self.phase.raw().filter(|_| self.superseded_by().is_none()) else {
+            return false;
+        };
         // The usual case needs no copy of the configuration.
         let voters = raw.raft.prs().conf().voters().ids();
         if voters.iter().all(|id| super::node_id(id).is_some_and(|node| self.can_vote(node))) {

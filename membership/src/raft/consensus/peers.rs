@@ -463,6 +463,7 @@ impl Consensus {
         let peer = self.peer(from);
         let old = peer.heard.replace((token, greeting.clone()));
         let is_new = old.is_none_or(|(old, _)| old != token);
+        self.promoted_elsewhere.remove(&from);
         if self.own.lineage.is_empty() || greeting.lineage.is_empty() {
             self.meet_empty(from, token, &greeting, out);
             if is_new && !self.peer(from).is_usable() {

@@ -304,9 +304,10 @@ impl Consensus {
             Replacement::Emptied => {
                 self.greet_all(out);
             }
-            Replacement::Born => {
+            Replacement::Born { request } => {
                 self.start_raft(replacing.log, out);
                 out.push(Effect::Born);
+                out.extend(request.map(|id| Effect::Done { id }));
                 self.greet_all(out);
             }
             Replacement::Adopted => {

@@ -106,6 +106,9 @@ impl Consensus {
         if self.blank {
             return Some(CommitBlocker::NotAdmitted);
         }
+        if let Some(by) = self.superseded_by() {
+            return Some(CommitBlocker::GivenUp { by });
+        }
         let voters = self.voters();
         let missing: BTreeSet<NodeId> =
             voters.iter().copied().filter(|id| !self.can_vote(*id)).collect();
@@ -152,6 +155,13 @@ impl Consensus {
     /// Returns the generation of the log's last promotion, or 0 if there was none.
     pub fn last_promotion(&self) -> u64 {
         lineage::promotion(&self.own.lineage).map_or(0, |ancestor| ancestor.generation)
+    }
+
+    /// Returns a node that is known to have promoted its log later than this one.
+    pub fn superseded_by(&self) -> Option<NodeId> {
+        let (node, promotion) =
+            self.promoted_elsewhere.iter().max_by_key(|(_, promotion)| **promotion)?;
+        (*promotion > self.last_promotion()).then_some(*node)
     }
 
     /// Returns `true` while the whole log is being replaced on disk.

@@ -16,10 +16,22 @@ impl NodeCore {
     /// cluster.
     pub fn log_obstacle(&self, is_removed: bool) -> Option<(ObstacleKind, String)> {
         Some(match self.consensus.obstacle()? {
+            CommitBlocker::NotCreated { waiting_for }
+                if self.settings.existing_cib_version.is_some() =>
+            {
+                (
+                    ObstacleKind::NotCreated,
+                    format!(
+                        "this node has only a saved cib.xml, which may be outdated: waiting for {}",
+                        self.names(&waiting_for)
+                    ),
+                )
+            }
             CommitBlocker::NotCreated { waiting_for } => (
                 ObstacleKind::NotCreated,
                 format!(
-                    "this cluster has never run: waiting for {}, or start with `pcs cluster setup`",
+                    "this node has no configuration, because it is new or its disk was replaced: \
+                     waiting for {}",
                     self.names(&waiting_for)
                 ),
             ),
@@ -31,6 +43,14 @@ impl NodeCore {
             }
             CommitBlocker::VotersMissing { voters, missing } => {
                 self.missing_voters(voters, &missing)
+            }
+            CommitBlocker::GivenUp { by } => {
+                let name = self.name_of(by);
+                let text = format!(
+                    "{name} was told to continue without this node, and has the configuration that \
+                     counts; start the cluster on {name}, or repair the network"
+                );
+                (ObstacleKind::ConfigurationMissing, text)
             }
             CommitBlocker::NoLeader => match self.fencer.targets().next() {
                 // In a two-node cluster, no DC can be elected during a fencing, because this node

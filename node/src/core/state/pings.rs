@@ -45,6 +45,7 @@ pub(in crate::core) struct Pings {
     next_round_at: u64,
     executor_responded_at: u64,
     executor_restarted_at: u64,
+    fenced_at: u64,
     peers: BTreeMap<NodeId, Peer>,
     /// The time of the last ping round in which no majority responded. This node itself may have
     /// been faulty during that round.
@@ -121,6 +122,16 @@ impl Pings {
         let is_due = self.since(last) >= RESPONSE_TIMEOUT_MS;
         if is_due {
             self.executor_restarted_at = self.clock_ms;
+        }
+        is_due
+    }
+
+    /// Returns `true` if the fencing of an unreachable peer may be requested now, at most once per
+    /// failure timeout.
+    pub(in crate::core) fn take_fencing(&mut self) -> bool {
+        let is_due = self.since(self.fenced_at) >= FAILURE_TIMEOUT_MS;
+        if is_due {
+            self.fenced_at = self.clock_ms;
         }
         is_due
     }

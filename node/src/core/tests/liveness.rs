@@ -249,3 +249,24 @@ fn a_withdrawn_node_that_nobody_fences_returns() {
     cluster.run(3 * DEADLINES_MS);
     assert_eq!(first_fencing(&mut cluster), ["reboot n1"]);
 }
+
+#[test]
+fn a_node_of_a_pair_that_reboots_unnoticed_and_has_no_connection_is_fenced_once() {
+    for (stays, mute) in [(NodeId(1), NodeId(2)), (NodeId(2), NodeId(1))] {
+        let mut cluster = formed(2, FENCED);
+        cluster.power_off(mute);
+        cut(&mut cluster, mute, true);
+        cluster.start(mute, false);
+        cluster.view(&[stays, mute], true);
+        cluster.run(80_000);
+        assert_eq!(cluster.fenced, [""; 0], "it may still be reading its log");
+        assert_eq!(first_fencing(&mut cluster), [format!("reboot n{mute}")]);
+        cluster.view(&[stays], true);
+        cluster.run(5_000);
+        assert!(["a", "b", "c"].iter().all(|id| cluster.active_nodes(id) == [stays]));
+        cluster.start(mute, false);
+        cluster.view(&[stays, mute], true);
+        cluster.run(3 * DEADLINES_MS);
+        assert_eq!(cluster.fenced.len(), 1);
+    }
+}

@@ -4,7 +4,8 @@ use model::{ExitCode, NodeId};
 use status::live::WayBack;
 
 use crate::core::Input;
-use crate::core::message::Action;
+use crate::core::message::{Action, Change, ToolRequest};
+use crate::core::take_over;
 use crate::core::testing::{Cluster, FENCED};
 
 const ONE: NodeId = NodeId(1);
@@ -306,4 +307,107 @@ fn a_node_that_was_given_up_while_stopped_starts_nothing_in_the_same_boot() {
     start_alone(&mut cluster, ONE, true);
     cluster.run(DEADTIME_MS);
     assert_eq!(cluster.active_nodes("a"), [TWO]);
+}
+
+/// Returns a pair whose first node has booted apart, and has learned that it was given up.
+fn knowingly_given_up(clock_lead_ms: u64) -> Cluster {
+    let mut cluster = given_up(false);
+    cluster.held.extend([(ONE, TWO), (TWO, ONE)]);
+    start_alone(&mut cluster, ONE, true);
+    cluster.input(ONE, Input::StartsAlone(true));
+    let promotion = cluster.core(TWO).consensus().last_promotion() + clock_lead_ms;
+    cluster.input(ONE, Input::PromotedElsewhere { by: TWO, promotion });
+    cluster.run(DEADTIME_MS);
+    cluster
+}
+
+#[test]
+fn a_node_that_knows_that_it_was_given_up_neither_fences_nor_accepts_changes() {
+    let mut cluster = knowingly_given_up(0);
+    let id = cluster.change(ONE, r#"<crm_config><cluster_property_set id="x"/></crm_config>"#);
+    cluster.run(1_000);
+    assert_ne!(cluster.code(id), Some(ExitCode::Ok));
+    assert_eq!(cluster.active_nodes("a"), [TWO]);
+    cluster.held.clear();
+    cluster.view(&[ONE, TWO], true);
+    cluster.run(3_000);
+    write(&mut cluster, ONE, "later");
+    assert!(has(&cluster, ONE, "new"));
+    assert_eq!(cluster.fenced, [""; 0]);
+}
+
+#[test]
+fn a_promotion_outranks_a_known_one_whatever_the_clocks_say() {
+    let mut cluster = knowingly_given_up(3_600_000);
+    cluster.power_off(TWO);
+    assert_eq!(cluster.core(ONE).way_back(), Some(WayBack::Unblock));
+    let id = cluster.act(ONE, Action::Unblock);
+    cluster.run(3_000);
+    assert_eq!(cluster.code(id), Some(ExitCode::Ok));
+    assert_eq!(cluster.active_nodes("a"), [ONE]);
+}
+
+#[test]
+fn a_restored_backup_can_be_promoted_but_an_empty_disk_cannot() {
+    let mut cluster = pair();
+    let backup = cluster.core(ONE).configuration();
+    write(&mut cluster, ONE, "old");
+    cluster.power_off(ONE);
+    cluster.power_off(TWO);
+    cluster.host(TWO).disk = None;
+    start_alone(&mut cluster, TWO, false);
+    let id = cluster.act(TWO, Action::Unblock);
+    assert_eq!(cluster.code(id), Some(ExitCode::Quorum));
+    cluster.host(TWO).found = Some(cib::versions::Version::of(&backup));
+    start_alone(&mut cluster, TWO, false);
+    unblock(&mut cluster, TWO);
+    let offer =
+        Change { action: take_over::ACTION.to_owned(), xml: backup.to_xml(), ..Change::default() };
+    let id = cluster.tool(TWO, ToolRequest::Change(offer));
+    cluster.run(DEADTIME_MS);
+    assert_eq!(cluster.code(id), Some(ExitCode::Ok), "{:?}", cluster.replies.get(&id));
+    assert_eq!(cluster.fenced, ["reboot n1"]);
+    assert_eq!(cluster.active_nodes("a"), [TWO]);
+    write(&mut cluster, TWO, "new");
+    cluster.start(ONE, false);
+    cluster.view(&[ONE, TWO], true);
+    cluster.run(3_000);
+    assert!(has(&cluster, ONE, "new") && !has(&cluster, ONE, "old"));
+    assert_eq!(cluster.core(TWO).consensus().voters().len(), 2);
+}
+
+#[test]
+fn a_partition_that_ignores_quorum_boots_no_node_before_all_are_off() {
+    let mut cluster =
+        Cluster::with(3, &[("stonith-enabled", "true"), ("no-quorum-policy", "ignore")], &["a"]);
+    cluster.power_off(ONE);
+    cluster.power_off(TWO);
+    cluster.view(&[THREE], false);
+    cluster.run(DEADTIME_MS);
+    let actions: Vec<_> = cluster.fenced.iter().filter_map(|call| call.split(' ').next()).collect();
+    assert!(
+        matches!(actions[..], ["off", "off", "on", "on"] | ["off", "reboot", "on"]),
+        "{actions:?}"
+    );
+    assert_eq!(cluster.active_nodes("a"), [THREE]);
+}
+
+#[test]
+fn a_disk_that_was_saved_before_it_had_any_data_copies_the_log_again() {
+    let mut cluster = Cluster::with(3, FENCED, &[]);
+    let reboot_with = |cluster: &mut Cluster, disk| {
+        cluster.power_off(THREE);
+        cluster.host(THREE).disk = disk;
+        cluster.start(THREE, false);
+        cluster.view(&[ONE, TWO, THREE], true);
+    };
+    reboot_with(&mut cluster, None);
+    while cluster.host(THREE).disk.is_none() && cluster.deliver_one() {}
+    let blank = cluster.host(THREE).disk.clone();
+    assert!(blank.as_ref().is_some_and(|disk| disk.blank));
+    cluster.run(3_000);
+    write(&mut cluster, ONE, "later");
+    reboot_with(&mut cluster, blank);
+    cluster.run(3_000);
+    assert!(has(&cluster, THREE, "later"));
 }

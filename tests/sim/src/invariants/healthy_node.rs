@@ -7,7 +7,7 @@
 //!
 //! Exemptions:
 //! - A node that cannot leave in order is affected, such as one that stops its cluster services
-//!   while it has a lockspace.
+//!   while it has a lockspace, or one of a pair whose disk is too full to record the leave.
 //! - A split into two equal sides affects both, because neither can be identified as the faulty
 //!   one.
 //! - Network cuts affect every node that they separate from the majority, because such a node

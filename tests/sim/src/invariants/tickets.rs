@@ -45,9 +45,14 @@ pub(crate) fn check_start(loss: Loss, now: u64, operation: &Operation) -> Result
     Ok(())
 }
 
-/// Checks that no node of an idle cluster shows the ticket as granted.
-pub(crate) fn check_kept(hosts: &BTreeMap<NodeId, Host>, loss: Loss) -> Result<(), String> {
-    match hosts.iter().find(|(_, host)| is_granted(host)) {
+/// Checks that no node of an idle cluster shows the ticket as granted, once it has applied its log.
+pub(crate) fn check_kept(
+    hosts: &BTreeMap<NodeId, Host>,
+    loss: Loss,
+    now: u64,
+) -> Result<(), String> {
+    let is_idle = |host: &Host| host.core.as_ref().is_some_and(|daemon| daemon.job_ends_at < now);
+    match hosts.iter().find(|(_, host)| is_idle(host) && is_granted(host)) {
         Some((node, _)) => {
             Err(format!("invariant 16: n{node} has the ticket after this loss: {loss:?}"))
         }
