@@ -106,6 +106,13 @@ impl NodeCore {
             && self.fencing_proof(node).is_none()
     }
 
+    /// Returns `true` if a node may run resources in a boot that the log does not know. The end of an
+    /// earlier boot then proves nothing.
+    pub(super) fn may_have_served_apart(&self, node: NodeId) -> bool {
+        self.policy.ignores_quorum
+            || self.store.records().get(&node).is_some_and(|record| self.is_doubted(record))
+    }
+
     /// Returns `true` for a doubted node that has not been back since this log was promoted.
     pub(super) fn is_given_up(&self, node: NodeId) -> bool {
         self.consensus.last_promotion() == self.consensus.generation().0

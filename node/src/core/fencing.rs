@@ -87,8 +87,10 @@ impl NodeCore {
             let is_new = !former.has_boot(member.id, member.boot) && target.boot? != member.boot;
             let proof = format!("{} has started again since", target.name);
             // A migration needs no daemon on its target, so it may have reached the new boot.
-            (is_new && !self.controller.is_absent_target(member.id))
-                .then_some(controller::Event::Fenced { node: member.id, boot: target.boot, proof })
+            (is_new
+                && !self.controller.is_absent_target(member.id)
+                && !self.may_have_served_apart(member.id))
+            .then_some(controller::Event::Fenced { node: member.id, boot: target.boot, proof })
         };
         if self.duty() == controller::interface::Duty::Dc {
             for event in self.fencer.targets().filter_map(rebooted).collect::<Vec<_>>() {
@@ -345,6 +347,13 @@ impl NodeCore {
         let event = match &record.state {
             State::Done if ends_boot => {
                 self.notify_consensus(now, raft::Event::Condemned { node, condemned: false });
+                if self.view.members.contains_key(&node)
+                    && !self.view.has_boot(node, boot)
+                    && self.may_have_served_apart(node)
+                {
+                    // The controller must know the later boot first, so that it waits for its report.
+                    self.admit_members(now);
+                }
                 let proof = record.proof.clone();
                 controller::Event::Fenced { node, boot: Some(boot), proof }
             }

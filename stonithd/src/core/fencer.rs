@@ -325,10 +325,12 @@ impl Fencer {
     }
 
     fn install_view(&mut self, view: View, out: &mut Outbox<'_>) {
+        self.void_proofs_of_earlier_boots();
         let Context { now, cluster, self_fencing: watchdogs, .. } = &mut self.context;
         let former = cluster.set_view(view);
         watchdogs.view_changed(now.monotonic, &former, cluster.view());
         self.void_proofs_of_returned(&former, out);
+
         let context = &self.context;
         let cluster = &context.cluster;
         self.jobs.withdraw(context, |call| !cluster.is_present(call.fencing.by), out);
@@ -417,6 +419,7 @@ impl Fencer {
     /// messages.
     fn synchronize(&mut self, node: NodeId, out: &mut Outbox<'_>) {
         self.context.cluster.connected(node);
+        self.void_proofs_of_earlier_boots();
         let records: Vec<Record> = self.context.history.all().cloned().collect();
         if !records.is_empty() {
             out.send(node, Message::Records(records));

@@ -411,3 +411,17 @@ fn a_disk_that_was_saved_before_it_had_any_data_copies_the_log_again() {
     cluster.run(3_000);
     assert!(has(&cluster, THREE, "later"));
 }
+
+#[test]
+fn a_doubted_node_that_joins_during_its_fencing_does_not_count_as_empty() {
+    let mut cluster = given_up(false);
+    cluster.held.extend([(ONE, TWO), (TWO, ONE)]);
+    cluster.slow_agents = Some(Vec::new());
+    cluster.devices_work = false;
+    start_alone(&mut cluster, ONE, true);
+    cluster.run(DEADTIME_MS);
+    assert!(cluster.core(ONE).fencer().targets().any(|target| target.node == Some(TWO)));
+    cluster.view(&[ONE, TWO], true);
+    cluster.run(3_000);
+    assert_eq!(cluster.active_nodes("a"), [TWO]);
+}

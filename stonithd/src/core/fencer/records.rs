@@ -157,6 +157,23 @@ impl Fencer {
         self.refute(&wrong, out);
     }
 
+    /// Invalidates the confirmations for earlier boots of the members. A node daemon that has not seen
+    /// the later boot would take them for current. That matters only with `no-quorum-policy=ignore`,
+    /// because the log otherwise has each boot that runs resources.
+    pub(super) fn void_proofs_of_earlier_boots(&mut self) {
+        let Context { cluster, catalog, history, .. } = &mut self.context;
+        if catalog
+            .property("no-quorum-policy")
+            .is_some_and(|policy| policy.eq_ignore_ascii_case("ignore"))
+        {
+            history.lift(|record| {
+                let Target { node, boot, .. } = record.request.target;
+                node.and_then(|node| cluster.view().members.get(&node))
+                    .is_some_and(|member| boot != Some(member.boot))
+            });
+        }
+    }
+
     /// Marks a successful fencing as wrong if its target rejoined just afterwards without a reboot,
     /// and is still a member after a grace period.
     pub(super) fn judge_recent_returns(&mut self, out: &mut Outbox<'_>) {

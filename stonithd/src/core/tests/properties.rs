@@ -47,3 +47,17 @@ fn stonith_timeout_is_the_default_timeout_of_a_device() {
     let world = cluster(&[], "stonith-timeout", "7s");
     assert_eq!(world.fencers[&NodeId(1)].timeout_ms(), 7_000);
 }
+
+#[test]
+fn a_later_boot_voids_a_confirmation_if_quorum_is_ignored() {
+    let mut world = cluster(&[("f", "pcmk_host_check=none")], "no-quorum-policy", "ignore");
+    world.fence(1, request(4, Action::Reboot, true));
+    world.run(1_000);
+    world.boots.insert(NodeId(4), BootId(44));
+    world.view(&[1, 2, 3, 4].map(NodeId));
+    world.view(&[1, 2, 3].map(NodeId));
+    // A daemon that has missed the later boot asks for the earlier one.
+    world.fence(2, request(4, Action::Reboot, true));
+    world.run(1_000);
+    assert_eq!(world.used.len(), 2, "{:?}", world.used);
+}
