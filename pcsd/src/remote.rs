@@ -384,7 +384,17 @@ impl Remote {
         let mut status = HostStatus::from(self.host_state().await?);
         if form.flag("log") {
             let paths = self.paths.clone();
-            status.log = Some(blocking(move || crate::stored_log::state(&paths)).await?);
+            let is_in_use = status.node.corosync
+                || blocking(move || crate::stored_log::is_in_use(&paths)).await?;
+            let paths = self.paths.clone();
+            let read = blocking(move || crate::stored_log::state(&paths));
+            let unread = Ok(pcs::cluster::protocol::StoredLog::InUse { last_promotion: 0 });
+            status.log = Some(match is_in_use {
+                true => tokio::time::timeout(crate::stored_log::READ_TIMEOUT, read)
+                    .await
+                    .unwrap_or(unread)?,
+                false => read.await?,
+            });
         }
         json(&status)
     }

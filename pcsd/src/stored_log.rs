@@ -6,11 +6,20 @@ use membership::raft::log_store::LogStore;
 use model::Paths;
 use pcs::cluster::protocol::StoredLog;
 
+/// The longest wait for the disk of a running node. The caller must learn in time that it runs.
+pub(crate) const READ_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(1);
+
+/// Returns `true` if the node daemon or the executor runs. An executor keeps its resources while the
+/// node daemon restarts.
+pub(crate) fn is_in_use(paths: &Paths) -> bool {
+    [paths.node_socket(), paths.lrmd_socket()]
+        .iter()
+        .any(|socket| UnixStream::connect(socket).is_ok())
+}
+
 /// Returns the state of this host's log. Blocks, but neither locks nor changes the log.
 pub(crate) fn state(paths: &Paths) -> StoredLog {
-    // An executor keeps its resources while the node daemon restarts.
-    let sockets = [paths.node_socket(), paths.lrmd_socket()];
-    let is_in_use = sockets.iter().any(|socket| UnixStream::connect(socket).is_ok());
+    let is_in_use = is_in_use(paths);
     let log = LogStore::peek(&paths.cib_dir());
     match log.map(|log| log.as_ref().map_or(0, membership::raft::last_promotion)) {
         read if is_in_use => StoredLog::InUse { last_promotion: read.unwrap_or(0) },

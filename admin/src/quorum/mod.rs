@@ -37,8 +37,6 @@ pub struct CheckedRecovery {
     view: u64,
     missing: Vec<String>,
     has_device: bool,
-    /// `true` if this node has only a saved configuration, which it loads when it continues.
-    is_restoring: bool,
     /// `true` if the missing nodes cannot have quorum, so that their watchdogs reset them.
     trusts_watchdogs: bool,
 }
@@ -87,19 +85,11 @@ impl Session {
         });
         checked.map_err(|why| request.refused(&why, "Nothing was done"))?;
         let cib = self.configuration()?;
-        let is_restoring = info.log.obstacle_kind == Some(status::live::ObstacleKind::NotCreated);
         self.warn(Progress::Action(format!("Warning: {}", age_warning(&cib))));
         // Access lists may hide a device.
         let has_device =
             self.is_filtered() || pcs::resource::primitives(&cib).any(pcs::resource::is_stonith);
-        Ok(CheckedRecovery {
-            request,
-            view: info.view,
-            missing,
-            has_device,
-            is_restoring,
-            trusts_watchdogs,
-        })
+        Ok(CheckedRecovery { request, view: info.view, missing, has_device, trusts_watchdogs })
     }
 
     /// Switches the missing nodes off. An earlier fencing does not count, because the node may have
@@ -117,10 +107,6 @@ impl Session {
 
     /// Fences one node. Returns the reason if that has not proved the node off.
     fn switch_off(&mut self, node: &str, checked: &CheckedRecovery) -> Result<Option<String>> {
-        if checked.is_restoring {
-            let why = "the saved configuration is not loaded yet; if it has startup fencing, that follows";
-            return Ok(Some(why.to_owned()));
-        }
         if !checked.has_device {
             return Ok(Some("the cluster has no fence device".to_owned()));
         }
@@ -143,10 +129,8 @@ impl Session {
     /// Continues without the missing nodes, and takes the operator's word for the unfenced ones.
     /// Succeeds only if the cluster can act afterwards.
     pub fn complete_recovery(&mut self, fenced: FencedRecovery) -> Result {
-        let FencedRecovery {
-            checked: CheckedRecovery { request, view, missing, is_restoring, .. },
-            unfenced,
-        } = fenced;
+        let FencedRecovery { checked: CheckedRecovery { request, view, missing, .. }, unfenced } =
+            fenced;
         // The fencing and the operator's answer can take minutes, so check again. A fenced node may
         // even have returned and left.
         let info = self.cluster()?.info()?;
@@ -156,7 +140,7 @@ impl Session {
         };
         checked.map_err(|why| request.refused(&why, "No node was given up"))?;
         self.send_recovery(&request)?;
-        if !unfenced.is_empty() && !is_restoring {
+        if !unfenced.is_empty() {
             self.warn(Progress::Action(format!(
                 "Warning: {} {} not fenced; the cluster takes your word that {} off",
                 quoted(&unfenced),

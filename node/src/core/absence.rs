@@ -62,7 +62,7 @@ impl NodeCore {
         }
     }
 
-    pub(super) fn starts_without_log(&self) -> bool {
+    fn starts_without_log(&self) -> bool {
         self.policy.ignores_quorum && !self.view.quorate
     }
 
@@ -118,12 +118,32 @@ impl NodeCore {
         self.consensus.last_promotion() == self.consensus.generation().0
             && !self.consensus.voters().contains(&node)
             && self.doubted_nodes().contains(&node)
+            && self.is_recorded_empty(node)
     }
 
-    /// Returns the absent nodes that [`super::Input::NeverContinued`] would spare a fencing.
+    fn is_recorded_empty(&self, node: NodeId) -> bool {
+        self.store.records().get(&node).is_some_and(|record| !record.may_run())
+    }
+
+    /// Handles [`super::Input::NeverContinued`]. A lost node must be fenced anyway.
+    pub(super) fn note_never_continued(&mut self, node: NodeId) {
+        if self.is_recorded_empty(node) {
+            self.sightings.note_never_continued(node);
+        }
+    }
+
+    /// Handles [`super::Input::PromotedElsewhere`], and cancels the fencings that have not begun.
+    pub(super) fn note_promotion(&mut self, now: Now, by: NodeId, promotion: u64) {
+        self.notify_consensus(now, raft::Event::PromotedElsewhere { by, promotion });
+        if self.consensus.superseded_by().is_some() {
+            self.notify_fencer(now, stonithd::core::Event::Wanted(BTreeSet::new()));
+        }
+    }
+
+    /// Returns the absent nodes whose pcsd must be asked whether they have continued alone.
     pub fn doubted_nodes(&self) -> Vec<NodeId> {
         let records = self.store.records().values().filter(|_| self.view.quorate);
-        let doubted = records.filter(|record| !record.may_run() && self.is_doubted(record));
+        let doubted = records.filter(|record| self.is_doubted(record));
         doubted
             .map(|record| record.node)
             .filter(|node| !self.view.members.contains_key(node))

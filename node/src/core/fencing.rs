@@ -185,9 +185,8 @@ impl NodeCore {
     ) {
         let action = Action::parse(action).unwrap_or(Action::Reboot);
         // After a reboot, a node that was given up and cannot reach this one would fence it in turn.
-        let stays_off =
-            action == Action::Reboot && (self.is_given_up(node) || self.defer_boot(node));
-        let action = if stays_off { Action::Off } else { action };
+        let action =
+            if action.ends_boot() && self.is_given_up(node) { Action::Off } else { action };
         if !self.settings.nodelist.contains_key(&node) && self.name_of(node) == node.to_string() {
             // A device could take the ID for the number of another node's outlet.
             let reason = format!(

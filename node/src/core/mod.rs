@@ -40,7 +40,6 @@ mod fencing;
 pub mod host_facts;
 mod inputs;
 mod interface;
-mod joint_reboot;
 pub mod journal;
 mod leader_check;
 mod leave;

@@ -53,8 +53,6 @@ pub struct NodeCore {
     /// The scheduler's last reason for fencing each node, by node name.
     pub(super) fence_reasons: BTreeMap<String, String>,
     pub(super) alerted_fencings: AlertedFencings,
-    /// See [`super::joint_reboot`].
-    pub(super) deferred_boots: BTreeSet<NodeId>,
     pub(super) journal: Journal,
     pub(super) executor: OwnExecutor,
     pub(super) is_executor_connected: bool,
@@ -160,7 +158,6 @@ impl NodeCore {
                 .with_token(settings.token_ms),
             fence_reasons: BTreeMap::new(),
             alerted_fencings: AlertedFencings::default(),
-            deferred_boots: BTreeSet::new(),
             journal: Journal::default(),
             executor: OwnExecutor::default(),
             is_executor_connected: false,
@@ -236,10 +233,8 @@ impl NodeCore {
             Input::SmallestQuorum(size) => self.small_quorum.set_size(size),
             Input::StartsAlone(starts_alone) => self.going_alone.set_starts_alone(starts_alone),
             Input::EvenSplit(rule) => self.even_split = rule,
-            Input::NeverContinued(node) => self.sightings.note_never_continued(node),
-            Input::PromotedElsewhere { by, promotion } => {
-                self.notify_consensus(now, raft::Event::PromotedElsewhere { by, promotion });
-            }
+            Input::NeverContinued(node) => self.note_never_continued(node),
+            Input::PromotedElsewhere { by, promotion } => self.note_promotion(now, by, promotion),
             Input::Listen { ms } => self.listening.begin(now.monotonic, ms),
             Input::HoldFencing { ms } => self.listening.extend(now.monotonic, ms),
             Input::Token(token_ms) => {
@@ -326,7 +321,6 @@ impl NodeCore {
                 self.notify_fencer(now, stonithd::core::Event::Tick);
                 self.going_alone.tick(now.monotonic, self.policy.dc_deadtime_ms);
                 self.record_doubts(now);
-                self.complete_deferred_boots(now);
                 self.check_leader(now, out);
                 self.check_liveness(now, out);
                 self.raise_feature_level(now);

@@ -82,7 +82,8 @@ impl NodeCore {
         {
             let reason = "it has had no connection since it booted".to_owned();
             self.fence_reasons.insert(self.name_of(peer), reason);
-            self.fence_for_plan(now, (peer, boot), &self.policy.fencing_action.clone(), 0);
+            // After a fast reboot it would be a member again before this node has continued.
+            self.fence_for_plan(now, (peer, boot), "off", 0);
         }
     }
 

@@ -19,13 +19,12 @@ const DC_TIMEOUT_MS: u64 = 20_000;
 
 impl NodeCore {
     /// Returns the way in which an operator can give this partition a DC. Returns `None` if it has
-    /// one, is about to elect one, or has neither a log nor a restored backup.
+    /// one, is about to elect one, or has never run.
     pub fn way_back(&self) -> Option<WayBack> {
         let (consensus, quorate) = (&self.consensus, self.view.quorate);
         let members = self.view.members.len();
         let can_elect = match consensus.standing() {
             LogRole::Stopped => members > 1,
-            LogRole::Empty if self.can_promote_backup() => false,
             LogRole::Empty => return None,
             LogRole::Blank | LogRole::Learner | LogRole::Voter | LogRole::Outsider => {
                 consensus.has_voter_majority()
@@ -47,7 +46,6 @@ impl NodeCore {
         let (nodes, has_voters) = (self.settings.nodelist.len(), consensus.has_voter_majority());
         let is_unblocked = nodes <= 2 || members >= nodes || (has_voters && 2 * members > nodes);
         let copy = match consensus.newest_copy() {
-            NewestCopy::Nowhere if self.can_promote_backup() => NewestCopy::Here,
             // A newer log knows the voters better.
             NewestCopy::On(node) if consensus.is_stuck(node) => NewestCopy::On(node),
             copy @ (NewestCopy::Here
@@ -81,11 +79,6 @@ impl NodeCore {
         self.view.members.keys().all(|node| self.controller.is_arbitrator(*node))
     }
 
-    /// Returns `true` if the only configuration here is a `cib.xml`, as after `pcs config restore --local`.
-    fn can_promote_backup(&self) -> bool {
-        self.settings.existing_cib_version.is_some() && self.consensus.is_alone_without_log()
-    }
-
     fn has_dc(&self) -> bool {
         let leadership = self.leadership;
         self.view.quorate
@@ -93,7 +86,7 @@ impl NodeCore {
             && (leadership.acting || !leadership.is_leader)
     }
 
-    pub(super) fn absent_nodes(&self) -> Vec<NodeId> {
+    fn absent_nodes(&self) -> Vec<NodeId> {
         self.settings
             .nodelist
             .keys()
@@ -231,9 +224,7 @@ impl NodeCore {
         mut request: ContinueRequest,
         out: &mut Vec<Output>,
     ) -> Option<Outcome> {
-        if matches!(self.consensus.standing(), LogRole::Empty | LogRole::Stopped)
-            && !self.can_promote_backup()
-        {
+        if matches!(self.consensus.standing(), LogRole::Empty | LogRole::Stopped) {
             let (_, why) = self.log_obstacle(false)?;
             return Some(Outcome::refused(ExitCode::Quorum, format!("{why}; nothing was done")));
         }
@@ -245,11 +236,6 @@ impl NodeCore {
             None => {
                 request.lost.clear();
                 false
-            }
-            // No device was known so far, so leave the missing nodes to startup fencing.
-            Some(_) if self.can_promote_backup() => {
-                request.lost.clear();
-                true
             }
             Some(WayBack::Fencing) => false,
             Some(WayBack::Elsewhere { node }) => {

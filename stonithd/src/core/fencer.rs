@@ -92,7 +92,6 @@ impl Fencer {
             }
             Event::UnjoinedBoots(boots) => self.context.self_fencing.unjoined = boots,
             Event::Readmissions(counts) => self.context.history.set_readmissions(counts),
-            Event::CompleteReboot(target) => self.power_on_after_off(&target, out),
             Event::Wanted(nodes) => self.cancel_unwanted(&nodes, out),
             Event::Confirm { target, client, user } => {
                 self.confirm(target, (client, user), false, out)

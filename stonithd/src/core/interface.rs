@@ -33,8 +33,6 @@ pub enum Event {
     Guarded(WatchdogGuarantee),
     /// The watchdog self-fencing guarantees of all hosts, as stored in the replicated log.
     WatchdogGuarantees(Vec<WatchdogGuarantee>),
-    /// Switches on a node that the cluster has switched off as the first half of a reboot.
-    CompleteReboot(Target),
     /// The boots of absent nodes in which the cluster has started nothing without a watchdog.
     UnjoinedBoots(std::collections::BTreeSet<(NodeId, model::BootId)>),
     /// The number of times that each node was given resources again after a fencing, according to

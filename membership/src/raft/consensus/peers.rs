@@ -463,7 +463,10 @@ impl Consensus {
         let peer = self.peer(from);
         let old = peer.heard.replace((token, greeting.clone()));
         let is_new = old.is_none_or(|(old, _)| old != token);
-        self.promoted_elsewhere.remove(&from);
+        // The peer may have been wiped since.
+        if let Some(known) = self.promoted_elsewhere.get_mut(&from) {
+            *known = lineage::promotion(&greeting.lineage).map_or(0, |one| one.generation);
+        }
         if self.own.lineage.is_empty() || greeting.lineage.is_empty() {
             self.meet_empty(from, token, &greeting, out);
             if is_new && !self.peer(from).is_usable() {

@@ -30,7 +30,7 @@ pub(super) struct Replacing {
 
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Replacement {
-    Born { request: Option<RequestId> },
+    Born,
     Forced { licence: Licence, request: Option<RequestId> },
     Adopted,
     Emptied,

@@ -304,10 +304,9 @@ impl Consensus {
             Replacement::Emptied => {
                 self.greet_all(out);
             }
-            Replacement::Born { request } => {
+            Replacement::Born => {
                 self.start_raft(replacing.log, out);
                 out.push(Effect::Born);
-                out.extend(request.map(|id| Effect::Done { id }));
                 self.greet_all(out);
             }
             Replacement::Adopted => {

@@ -41,7 +41,7 @@ impl Consensus {
     /// Returns the reason that a promotion is unnecessary or impossible on this node, or `None` if
     /// it may proceed.
     pub(super) fn why_not_promoted(&self) -> Option<String> {
-        let why = if !self.has_copy() && !self.is_alone_without_log() {
+        let why = if !self.has_copy() {
             "this node has no copy of the configuration: run it on another one that is left"
         } else if self.has_voter_quorum() {
             "the nodes that are here are enough to decide; nothing has to be given up"
@@ -62,11 +62,6 @@ impl Consensus {
     /// Returns `true` if this node has a complete copy of the log, and can write to it.
     pub fn has_copy(&self) -> bool {
         !self.blank && self.phase.raw().is_some()
-    }
-
-    /// Returns `true` if this node has no log, and is the only member. A promotion then creates one.
-    pub fn is_alone_without_log(&self) -> bool {
-        self.standing() == super::LogRole::Empty && self.view.members.len() == 1 && self.is_listed()
     }
 
     /// Returns the other members, except those that are known to have no copy of the log.

@@ -98,6 +98,7 @@ impl Consensus {
     /// `witnesses` holds each founding node's daemon run ID. Nodes with the same nodelist and
     /// `witnesses` create identical logs.
     pub(super) fn create_log(&mut self, witnesses: BTreeMap<u32, u64>, out: &mut Vec<Effect>) {
+        self.config.marked = false;
         let mut salt: Vec<Ancestor> = Vec::new();
         for node in &self.config.nodelist {
             let life = witnesses.get(&node.0).copied().unwrap_or(0);
@@ -109,28 +110,11 @@ impl Consensus {
             witnesses,
             ..Ancestor::default()
         };
-        let voters = self.config.nodelist.iter().map(|node| u64::from(node.0)).collect();
-        let base = self.first_log(vec![ancestor], voters);
-        self.replace(base, Vec::new(), Replacement::Born { request: None }, out);
-    }
-
-    /// Creates a promoted log with this node as its only voter. It outranks any log that the missing
-    /// nodes have.
-    fn create_promoted_log(&mut self, id: RequestId, at: model::WallTime, out: &mut Vec<Effect>) {
-        let by = self.config.node.0;
-        let created = Ancestor { generation: 1, by, salt: self.config.salt, ..Ancestor::default() };
-        let promoted =
-            Ancestor { generation: promoted_generation(1, at.0), by, ..Ancestor::default() };
-        let base = self.first_log(vec![created, promoted], vec![u64::from(by)]);
-        self.replace(base, Vec::new(), Replacement::Born { request: Some(id) }, out);
-    }
-
-    fn first_log(&mut self, lineage: Vec<Ancestor>, voters: Vec<u64>) -> Base {
-        self.config.marked = false;
         // Set `marker`, which states that every voter holds all earlier entries. That is trivially
         // true for an empty log.
-        let own = InternalState { lineage, marker: 1, ..InternalState::default() };
-        Base {
+        let own = InternalState { lineage: vec![ancestor], marker: 1, ..InternalState::default() };
+        let voters = self.config.nodelist.iter().map(|node| u64::from(node.0)).collect();
+        let base = Base {
             hard: Some(Hard { term: INITIAL_INDEX, vote: 0, commit: INITIAL_INDEX }),
             snapshot: Some(Snapshot {
                 index: INITIAL_INDEX,
@@ -144,7 +128,8 @@ impl Consensus {
             entries: Vec::new(),
             store: self.make_store(),
             blank: false,
-        }
+        };
+        self.replace(base, Vec::new(), Replacement::Born, out);
     }
 
     /// Discards a newly created log because its creation did not complete on all nodes.
@@ -524,10 +509,6 @@ impl Consensus {
             out.push(Effect::Rejected { id, reason: Rejection::Busy });
         } else if let Some(why) = self.why_not_alone(licence) {
             Self::refuse(id, why, out);
-        } else if let Licence::Promoted { at } = licence
-            && self.own.lineage.is_empty()
-        {
-            self.create_promoted_log(id, at, out);
         } else if matches!(licence, Licence::Promoted { .. }) {
             self.begin_recovery(id, licence, out);
         } else if self.other_of_pair().is_none() {

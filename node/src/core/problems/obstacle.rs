@@ -16,22 +16,10 @@ impl NodeCore {
     /// cluster.
     pub fn log_obstacle(&self, is_removed: bool) -> Option<(ObstacleKind, String)> {
         Some(match self.consensus.obstacle()? {
-            CommitBlocker::NotCreated { waiting_for }
-                if self.settings.existing_cib_version.is_some() =>
-            {
-                (
-                    ObstacleKind::NotCreated,
-                    format!(
-                        "this node has only a saved cib.xml, which may be outdated: waiting for {}",
-                        self.names(&waiting_for)
-                    ),
-                )
-            }
             CommitBlocker::NotCreated { waiting_for } => (
                 ObstacleKind::NotCreated,
                 format!(
-                    "this node has no configuration, because it is new or its disk was replaced: \
-                     waiting for {}",
+                    "this node has no log yet, because it is new, wiped or restored: waiting for {}",
                     self.names(&waiting_for)
                 ),
             ),

@@ -15,8 +15,6 @@ pub(in crate::core) struct Policy {
     /// The value of `maintenance-mode`.
     pub(in crate::core) is_in_maintenance: bool,
     pub(in crate::core) has_fence_device: bool,
-    /// The value of `stonith-action`.
-    pub(in crate::core) fencing_action: String,
     /// `true` if a device cuts nodes off from their storage and leaves them running.
     pub(in crate::core) unfencing: bool,
     pub(in crate::core) startup_fencing: bool,
@@ -40,7 +38,6 @@ impl Default for Policy {
             has_watchdog: false,
             is_in_maintenance: false,
             has_fence_device: false,
-            fencing_action: "reboot".to_owned(),
             unfencing: false,
             startup_fencing: true,
             dc_deadtime_ms: 0,
@@ -65,11 +62,6 @@ impl From<&Options> for Policy {
             has_watchdog: is_set("have-watchdog"),
             is_in_maintenance: options.maintenance,
             has_fence_device: options.has_fence_device,
-            fencing_action: options
-                .properties
-                .get("stonith-action")
-                .map_or("reboot", |action| action)
-                .to_owned(),
             unfencing: options.unfencing,
             startup_fencing: options.startup_fencing,
             dc_deadtime_ms: options.dc_deadtime_ms,

@@ -260,7 +260,7 @@ fn a_node_of_a_pair_that_reboots_unnoticed_and_has_no_connection_is_fenced_once(
         cluster.view(&[stays, mute], true);
         cluster.run(80_000);
         assert_eq!(cluster.fenced, [""; 0], "it may still be reading its log");
-        assert_eq!(first_fencing(&mut cluster), [format!("reboot n{mute}")]);
+        assert_eq!(first_fencing(&mut cluster), [format!("off n{mute}")]);
         cluster.view(&[stays], true);
         cluster.run(5_000);
         assert!(["a", "b", "c"].iter().all(|id| cluster.active_nodes(id) == [stays]));

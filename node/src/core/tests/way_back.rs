@@ -4,8 +4,7 @@ use model::{ExitCode, NodeId};
 use status::live::WayBack;
 
 use crate::core::Input;
-use crate::core::message::{Action, Change, ToolRequest};
-use crate::core::take_over;
+use crate::core::message::Action;
 use crate::core::testing::{Cluster, FENCED};
 
 const ONE: NodeId = NodeId(1);
@@ -348,51 +347,6 @@ fn a_promotion_outranks_a_known_one_whatever_the_clocks_say() {
 }
 
 #[test]
-fn a_restored_backup_can_be_promoted_but_an_empty_disk_cannot() {
-    let mut cluster = pair();
-    let backup = cluster.core(ONE).configuration();
-    write(&mut cluster, ONE, "old");
-    cluster.power_off(ONE);
-    cluster.power_off(TWO);
-    cluster.host(TWO).disk = None;
-    start_alone(&mut cluster, TWO, false);
-    let id = cluster.act(TWO, Action::Unblock);
-    assert_eq!(cluster.code(id), Some(ExitCode::Quorum));
-    cluster.host(TWO).found = Some(cib::versions::Version::of(&backup));
-    start_alone(&mut cluster, TWO, false);
-    unblock(&mut cluster, TWO);
-    let offer =
-        Change { action: take_over::ACTION.to_owned(), xml: backup.to_xml(), ..Change::default() };
-    let id = cluster.tool(TWO, ToolRequest::Change(offer));
-    cluster.run(DEADTIME_MS);
-    assert_eq!(cluster.code(id), Some(ExitCode::Ok), "{:?}", cluster.replies.get(&id));
-    assert_eq!(cluster.fenced, ["reboot n1"]);
-    assert_eq!(cluster.active_nodes("a"), [TWO]);
-    write(&mut cluster, TWO, "new");
-    cluster.start(ONE, false);
-    cluster.view(&[ONE, TWO], true);
-    cluster.run(3_000);
-    assert!(has(&cluster, ONE, "new") && !has(&cluster, ONE, "old"));
-    assert_eq!(cluster.core(TWO).consensus().voters().len(), 2);
-}
-
-#[test]
-fn a_partition_that_ignores_quorum_boots_no_node_before_all_are_off() {
-    let mut cluster =
-        Cluster::with(3, &[("stonith-enabled", "true"), ("no-quorum-policy", "ignore")], &["a"]);
-    cluster.power_off(ONE);
-    cluster.power_off(TWO);
-    cluster.view(&[THREE], false);
-    cluster.run(DEADTIME_MS);
-    let actions: Vec<_> = cluster.fenced.iter().filter_map(|call| call.split(' ').next()).collect();
-    assert!(
-        matches!(actions[..], ["off", "off", "on", "on"] | ["off", "reboot", "on"]),
-        "{actions:?}"
-    );
-    assert_eq!(cluster.active_nodes("a"), [THREE]);
-}
-
-#[test]
 fn a_disk_that_was_saved_before_it_had_any_data_copies_the_log_again() {
     let mut cluster = Cluster::with(3, FENCED, &[]);
     let reboot_with = |cluster: &mut Cluster, disk| {
@@ -424,4 +378,20 @@ fn a_doubted_node_that_joins_during_its_fencing_does_not_count_as_empty() {
     cluster.view(&[ONE, TWO], true);
     cluster.run(3_000);
     assert_eq!(cluster.active_nodes("a"), [TWO]);
+}
+
+#[test]
+fn a_booted_majority_asks_about_a_lost_node_before_it_fences() {
+    let mut cluster = Cluster::with(3, FENCED, &["a"]);
+    [ONE, TWO, THREE].into_iter().for_each(|node| cluster.power_off(node));
+    [ONE, TWO].into_iter().for_each(|node| cluster.start(node, false));
+    cluster.view(&[ONE, TWO], true);
+    cluster.run(3_000);
+    for node in [ONE, TWO] {
+        assert_eq!(cluster.core(node).doubted_nodes(), [THREE]);
+        cluster.input(node, Input::PromotedElsewhere { by: THREE, promotion: 1_000 });
+    }
+    cluster.run(DEADTIME_MS);
+    assert_eq!(cluster.fenced, [""; 0]);
+    assert_eq!(cluster.core(ONE).way_back(), Some(WayBack::Recover));
 }

@@ -247,32 +247,6 @@ impl Fencer {
         true
     }
 
-    /// Switches on the devices with which the cluster has switched `target` off. A node stays off if an
-    /// operator has fenced it too, or if a reboot with its device would leave it off.
-    pub(super) fn power_on_after_off(&mut self, target: &Target, out: &mut Outbox<'_>) {
-        let Context { history, catalog, .. } = &self.context;
-        let is_by_operator = |record: &Record| {
-            record.proves_off()
-                && record.request.target.is_same(target)
-                && !record.request.by_cluster
-        };
-        let proof = history.proof_of(target).filter(|record| {
-            record.request.action == Action::Off && !history.all().any(is_by_operator)
-        });
-        let Some(Record { id, request, mut devices, .. }) = proof.cloned() else { return };
-        devices.retain(|id| {
-            catalog.device(id).is_some_and(|device| {
-                catalog
-                    .traits(&device.agent)
-                    .and_then(Result::ok)
-                    .is_some_and(|traits| !crate::core::device::stays_off(device, traits))
-            })
-        });
-        if !devices.is_empty() {
-            self.complete_reboot(id, request, devices, out);
-        }
-    }
-
     /// Starts switching `devices` on again, after the fencing with the ID `reboot` has switched
     /// them off.
     pub(super) fn complete_reboot(
