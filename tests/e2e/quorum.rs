@@ -29,9 +29,10 @@ pub(crate) const TESTS: &[Scenario] = &[
         World::with_fencing(2, living_peer)
     })
     .needs(&[NFTABLES]),
-    scenario("a_node_that_boots_alone_fences_its_stopped_peer_only_if_that_has_continued", || {
-        World::with_fencing(2, stopped_peer)
-    }),
+    scenario(
+        "a_node_that_boots_alone_waits_for_its_stopped_peer_only_if_that_has_continued",
+        || World::with_fencing(2, stopped_peer),
+    ),
     scenario("a_local_restore_uses_the_backup_only_if_no_node_has_a_configuration", || {
         World::with_cluster(2, 1, restored_locally)
     }),
@@ -107,6 +108,15 @@ fn stopped_peer(world: &mut World) -> TestResult {
             world.run_ok(1, "pcs cluster stop --force")?;
         }
         world.cluster.reboot(0)?;
+        if continues {
+            world.until_output(
+                0,
+                "pcs status",
+                &["ser2 was told to continue", "type 'pcs quorum unblock'"],
+            )?;
+            ensure(world.host(1).is_up(), || "ser2 must not be fenced unasked".to_owned())?;
+            world.run_ok(0, "pcs quorum unblock")?;
+        }
         world.wait_started_on(0, "one", 0)?;
         ensure(world.host(1).is_up() != continues, || {
             format!("ser2 must be fenced exactly if it has continued, which is {continues}")
