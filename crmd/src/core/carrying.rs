@@ -257,6 +257,10 @@ impl Controller {
         if starts && resource.class != "stonith" && self.unknown_members().next().is_some() {
             return StartOutcome::NotYet;
         }
+        // A new connection displaces that of the other partition, which would then fence the remote node.
+        if starts && self.remotes.id(base_id(&resource.id)).is_some() && self.has_unfenced_rival() {
+            return StartOutcome::NotYet;
+        }
         // If fencing is disabled, delay starts for a while as long as some nodes have not joined.
         // Nothing else prevents a start before a returning node has reported its resources.
         let listens = now.monotonic < self.listens_until && !self.config.options().fencing;
@@ -306,6 +310,14 @@ impl Controller {
     /// Returns `true` if a non-recurring operation is in flight for the resource on the node.
     pub(super) fn is_busy(&self, node: NodeId, resource: &ResourceId) -> bool {
         self.in_flight.of(node, resource).any(|(key, _)| key.runs_once())
+    }
+
+    /// Returns `true` if this partition ignores its lack of quorum, and still has to fence an absent node.
+    pub(super) fn has_unfenced_rival(&self) -> bool {
+        self.ignores_missing_quorum()
+            && self.nodelist.keys().any(|node| {
+                !self.view.members.contains_key(node) && self.fencings.is_awaited(*node)
+            })
     }
 }
 

@@ -58,7 +58,7 @@ impl Controller {
                 self.fail_connection(now, node, out);
                 self.forget_removed_guest(now, node, out);
             }
-            let is_missing = may_judge && self.is_missing(node);
+            let is_missing = may_judge && self.is_missing(node) && !self.has_unfenced_rival();
             self.time_absence(now, node, is_missing);
             self.time_connecting(now, node, out);
             self.journal_if_overdue(now, node, out);
