@@ -305,8 +305,8 @@ impl Consensus {
     fn resume(&mut self, base: Base, out: &mut Vec<Effect>) {
         let snapshot = base.snapshot.clone().unwrap_or_default();
         self.own = snapshot.own.unwrap_or_default();
-        // A copy without data may be a restored one that has had data since. With a new identity it
-        // is admitted anew.
+        // An empty log may come from a restored disk, while the leader remembers its later position.
+        // A new store ID makes the leader remove this node and add it again.
         self.store = if base.blank { self.make_store() } else { base.store };
         self.blank = base.blank;
         if self.own.lineage.is_empty() {

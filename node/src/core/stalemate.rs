@@ -7,8 +7,7 @@
 //! without the lowest node ID. Once one side has left the view, the other has no reason to follow.
 //!
 //! A node that has had no connection since it booted never withdraws, so a lasting fault causes one
-//! fencing. It cannot continue alone either, so a peer that can does not wait for its turn, and
-//! fences it.
+//! fencing. In a pair, the other node switches it off if it can then continue alone.
 //!
 //! A node with sbd and a closed port also withdraws if the others have a DC, because its watchdog
 //! cannot act on a fencing request that does not arrive.

@@ -463,7 +463,7 @@ impl Consensus {
         let peer = self.peer(from);
         let old = peer.heard.replace((token, greeting.clone()));
         let is_new = old.is_none_or(|(old, _)| old != token);
-        // The peer may have been wiped since.
+        // The handshake replaces the report of the peer's pcsd, because its log may have changed.
         if let Some(known) = self.promoted_elsewhere.get_mut(&from) {
             *known = lineage::promotion(&greeting.lineage).map_or(0, |one| one.generation);
         }

@@ -45,6 +45,7 @@ pub(in crate::core) struct Pings {
     next_round_at: u64,
     executor_responded_at: u64,
     executor_restarted_at: u64,
+    /// The time of the last request to fence an unreachable peer.
     fenced_at: u64,
     peers: BTreeMap<NodeId, Peer>,
     /// The time of the last ping round in which no majority responded. This node itself may have
