@@ -132,6 +132,13 @@ impl NodeCore {
             .filter(|(id, _)| !self.view.members.contains_key(id))
             .map(|(_, name)| name.as_str())
             .collect();
+        if let Some(node) = self.consensus.superseded_by() {
+            let text = format!(
+                "{} was told to continue without this node; nothing was done, see 'pcs status'",
+                self.name_of(node)
+            );
+            return Outcome::refused(ExitCode::NoDc, text);
+        }
         if self.is_survivor() {
             let text = format!(
                 "{} must be confirmed off before the configuration can change; nothing was done, \

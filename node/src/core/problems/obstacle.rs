@@ -19,7 +19,8 @@ impl NodeCore {
             CommitBlocker::NotCreated { waiting_for } => (
                 ObstacleKind::NotCreated,
                 format!(
-                    "this node has no log yet, because it is new, wiped or restored: waiting for {}",
+                    "this node has no log yet, because it is new, wiped or restored: waiting for \
+                     {}; start the cluster there",
                     self.names(&waiting_for)
                 ),
             ),
