@@ -15,7 +15,7 @@ use super::in_flight::executing_node;
 use super::interface::{Duty, Effect, Now};
 use super::journal::JournalEvent;
 use super::runner::StartOutcome;
-use super::state::{PendingFencing, Urgency};
+use super::state::{PendingFencing, TERMINATE, Urgency};
 use super::status::{Presence, StatusChange};
 use super::task::Task;
 use super::waiting::Waiting;
@@ -127,7 +127,7 @@ impl Controller {
         let Some(member) = self.view.members.get(&node) else { return false };
         // A node that was given up may have used its new boot, and then asks to be fenced.
         let surrenders =
-            self.unproven.contains(&node) && self.attributes.get(node, "terminate").is_some();
+            self.unproven.contains(&node) && self.attributes.get(node, TERMINATE).is_some();
         !surrenders && self.records.get(node).is_some_and(|record| record.boot != member.boot)
     }
 

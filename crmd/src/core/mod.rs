@@ -63,4 +63,4 @@ mod watchdog_wait;
 pub use controller::Controller;
 pub use interface::{Effect, Event, Now};
 pub use scheduler_input::is_active;
-pub use state::SHUTDOWN;
+pub use state::{SHUTDOWN, TERMINATE};

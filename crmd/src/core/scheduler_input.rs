@@ -7,8 +7,8 @@
 //!   added node.
 //! - The scheduler would assume that nothing runs on a node whose executor does not respond. So the
 //!   input shows that node in maintenance.
-//! - The scheduler would treat a non-member that has the `shutdown` attribute as cleanly stopped.
-//!   So the input hides that attribute while its node is not a member.
+//! - The scheduler would treat a non-member that has the attribute `shutdown` as cleanly stopped, and
+//!   one that has `terminate` as fenced. So the input hides both while their node is not a member.
 
 use std::sync::Arc;
 
@@ -19,7 +19,7 @@ use super::controller::Controller;
 use super::entry::RecordState;
 use super::history::{call_id, find_mut, is_pending};
 use super::interface::Duty;
-use super::state::{QuarantineStage, SHUTDOWN};
+use super::state::{QuarantineStage, SHUTDOWN, TERMINATE};
 use super::status::{self, Presence, StatusChange};
 use super::unresponsive::Treatment;
 
@@ -51,7 +51,7 @@ impl Controller {
                 Treatment::Fence if self.remotes.contains(node) => {
                     (Presence::Lost, Some(pengine::UNREACHABLE_ATTRIBUTE))
                 }
-                Treatment::Fence => (Presence::Member(member.since()), Some("terminate")),
+                Treatment::Fence => (Presence::Member(member.since()), Some(TERMINATE)),
                 Treatment::Ignore => (Presence::Down, None),
             };
             let section = Arc::make_mut(&mut section);
@@ -62,16 +62,15 @@ impl Controller {
                 status::apply(section, &StatusChange::Attribute { node, set, name, value });
             }
         }
-        // Hide the `shutdown` attribute of nodes that are not members. A lost node's shutdown
-        // request can arrive before the node rejoins, and the scheduler would then consider the
-        // node cleanly stopped.
-        let absent = self.attributes.nodes().filter(|node| !self.view.members.contains_key(node));
-        for node in absent.filter(|node| self.attributes.get(*node, SHUTDOWN).is_some()) {
-            let (set, name, value) = (None, SHUTDOWN.to_owned(), None);
-            status::apply(
-                Arc::make_mut(&mut section),
-                &StatusChange::Attribute { node, set, name, value },
-            );
+        // A node can be lost before its request to leave or to be fenced is carried out.
+        for node in self.attributes.nodes().filter(|node| !self.view.members.contains_key(node)) {
+            for request in [SHUTDOWN, TERMINATE] {
+                if self.attributes.get(node, request).is_some() {
+                    let (set, name, value) = (None, request.to_owned(), None);
+                    let hidden = StatusChange::Attribute { node, set, name, value };
+                    status::apply(Arc::make_mut(&mut section), &hidden);
+                }
+            }
         }
         for node in self.lock_holders.all().filter(|node| self.section.state_of(*node).is_some()) {
             let (name, value) = (pengine::LOCKSPACES_ATTRIBUTE.to_owned(), Some("true".to_owned()));

@@ -21,6 +21,9 @@ const HOLD_MS: u64 = 500;
 /// scheduler would consider the node cleanly stopped.
 pub const SHUTDOWN: &str = "shutdown";
 
+/// The node attribute that makes the scheduler fence a member.
+pub const TERMINATE: &str = "terminate";
+
 /// The state of a member that has been sent a join request.
 #[derive(Clone, Debug)]
 pub(in crate::core) struct MemberState {

@@ -10,7 +10,7 @@ mod tests;
 use crmd::core::attributes;
 use crmd::core::entry::RecordState;
 use crmd::core::interface::Duty;
-use crmd::core::{self as controller, Now};
+use crmd::core::{self as controller, Now, TERMINATE};
 use dlm::core::link::{Cluster, FromNode, Refusal, ToNode};
 use dlm::core::report::Report;
 use dlm::core::table::{Action, Entry, Request, Transition};
@@ -20,9 +20,6 @@ use super::interface::Output;
 use super::message::{DlmInput, LockspaceMessage, PeerMessage};
 use super::node_core::NodeCore;
 use super::store::FEATURE_LEVEL;
-
-/// The node attribute that makes the scheduler fence a member.
-const TERMINATE: &str = "terminate";
 
 impl NodeCore {
     /// Returns the last report of the local `dlm_controld`, or `None` if it is not connected.

@@ -1,10 +1,11 @@
 //! Scenario tests for fencing with several node daemons.
 
+use crmd::core::attributes::SetAttribute;
 use model::{ExitCode, Incarnation, NodeId};
 use stonithd::core::{Message, WatchdogGuarantee};
 
 use crate::core::interface::Input;
-use crate::core::message::{Action, FenceParams, PeerMessage, Target};
+use crate::core::message::{Action, Caller, FenceParams, PeerMessage, Target, ToolRequest};
 use crate::core::testing::{Cluster, FENCED};
 
 /// Powers off the node that runs `resource` and updates the view. Returns that node and the
@@ -563,4 +564,22 @@ fn a_removed_node_whose_name_is_lost_is_not_fenced_under_its_id() {
         let waits = cluster.waiting(cluster.dc()).join("\n");
         assert_eq!(waits.contains("pcs stonith confirm 3"), name == "3", "{waits}");
     }
+}
+
+#[test]
+fn a_node_that_is_lost_after_it_has_asked_to_be_fenced_is_still_fenced() {
+    // The scheduler would fence a node with an active resource in its history anyway.
+    let (mut cluster, node) = (Cluster::with(3, FENCED, &[]), NodeId(3));
+    cluster.devices_work = false;
+    let (name, value) = (crmd::core::TERMINATE.to_owned(), Some("true".to_owned()));
+    let request = SetAttribute { node, set: None, name, value, dampening_ms: None, private: false };
+    let caller = Caller { user: "root".to_owned(), ..Caller::default() };
+    cluster.tool(node, ToolRequest::Attributes { caller, changes: vec![request] });
+    cluster.run(500);
+    cluster.view(&[NodeId(1), NodeId(2)], true);
+    cluster.run(5_000);
+    cluster.devices_work = true;
+    cluster.fenced.clear();
+    cluster.run(20_000);
+    assert_eq!(cluster.fenced, ["reboot n3"]);
 }
