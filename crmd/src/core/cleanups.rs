@@ -198,7 +198,10 @@ impl Controller {
         }
         let awaits_fencing =
             self.config.options().fencing && self.absent_target(node, resource).is_some();
-        if awaits_fencing || self.has_running_migration(now, resource) {
+        // A history that is on its way would restore what the executor then forgets.
+        let is_reporting =
+            self.members.get(node).is_some_and(|one| one.awaits_history() && !one.is_silent());
+        if awaits_fencing || is_reporting || self.has_running_migration(now, resource) {
             self.postponed_cleanups.insert((node, resource.clone()), by);
             return false;
         }

@@ -262,3 +262,17 @@ fn only_the_dc_can_have_a_node_stop_everything() {
     cluster.input(home, Input::Peer { from, message: PeerMessage::Command(command) });
     assert_eq!(cluster.active_nodes("a"), [home]);
 }
+
+#[test]
+fn a_refresh_while_a_history_is_on_its_way_still_probes() {
+    let mut cluster = Cluster::with(3, FENCED, &["a"]);
+    let (dc, node) = (cluster.dc(), cluster.follower());
+    cluster.held.insert((node, dc));
+    cluster.input(dc, Input::PeerUp(node));
+    cluster.deliver();
+    cluster.host(node).executor.done.clear();
+    cluster.act(dc, Action::Refresh(Default::default()));
+    cluster.held.clear();
+    cluster.run(2_000);
+    assert!(cluster.host(node).executor.done.iter().any(|one| one == "monitor a"));
+}
