@@ -1,12 +1,15 @@
 //! Clean node shutdown. A node may leave once its resources are stopped and this fact is committed
 //! to the replicated log.
 //!
-//! A node that still has a lockspace may write to shared storage, so it gets no such record. It may
-//! leave, but then counts as lost and is fenced.
+//! Two kinds of node get no such record. They may leave, but then count as lost and are fenced:
+//!
+//! - A node that still has a lockspace may write to shared storage.
+//! - A node whose fencing waits for the end of maintenance is not probed, so its resources may be
+//!   unknown.
 
 use std::collections::BTreeSet;
 
-use model::NodeId;
+use model::{NodeId, Safeguard};
 use pengine::status::Status;
 
 use super::controller::Controller;
@@ -28,7 +31,9 @@ impl Controller {
 
     pub(super) fn leave_withdrawn(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
         let was_leaving = self.members.stay(node);
-        self.lock_holders.stay(node);
+        if let Some(member) = self.members.get_mut(node) {
+            member.set_leaves_as_lost(false);
+        }
         let member = self.view.members.get(&node).map(|member| member.boot);
         if let Some(boot) = member.filter(|_| self.decides()) {
             // Mark the node as `Active` in the replicated log again. Its shutdown may already have
@@ -60,7 +65,13 @@ impl Controller {
             self.may_leave(now, node, out);
             return;
         }
-        if !self.lock_holders.drain(node) {
+        let has_lockspace =
+            self.lock_holders.contains(node) && Safeguard::LockHolderNeverClean.is_enabled();
+        let is_lost = has_lockspace || self.is_unclean_member(now, node, status);
+        if let Some(member) = self.members.get_mut(node) {
+            member.set_leaves_as_lost(is_lost);
+        }
+        if !is_lost {
             let left_running = self.find_left_running(now, (node, boot), status);
             let clean = NodeRecord::new(node, boot, RecordState::Clean);
             self.propose(now, NodeRecord { left_running, incarnation, ..clean }, out);
@@ -68,10 +79,18 @@ impl Controller {
         self.release_leavers(now, out);
     }
 
-    /// Returns `true` if a node leaves without a record of its clean shutdown, because it has a
-    /// lockspace.
-    pub fn leaves_with_lockspace(&self, node: NodeId) -> bool {
-        self.lock_holders.is_drained(node)
+    /// Returns `true` if the scheduler would fence a cluster node outside maintenance.
+    fn is_unclean_member(&self, now: Now, node: NodeId, status: &mut Option<Status>) -> bool {
+        let id = node.to_string();
+        self.config.options().fencing
+            && !self.remotes.contains(node)
+            && (status.get_or_insert_with(|| self.read_status(now)).nodes.iter())
+                .any(|one| one.id == id && one.unclean)
+    }
+
+    /// Returns `true` if a node leaves without a record of its clean shutdown.
+    pub fn leaves_as_lost(&self, node: NodeId) -> bool {
+        self.members.get(node).is_some_and(MemberState::leaves_as_lost)
     }
 
     /// Returns `true` if a node's clean shutdown is proposed to the replicated log. The node must
@@ -98,8 +117,7 @@ impl Controller {
             let is_recorded = self.records.get(*node).is_some_and(|record| {
                 record.state == RecordState::Clean && self.view.has_boot(*node, record.boot)
             });
-            self.records.proposed(*node).is_none()
-                && (is_recorded || self.lock_holders.is_drained(*node))
+            self.records.proposed(*node).is_none() && (is_recorded || self.leaves_as_lost(*node))
         };
         let mut members = self.cluster_view.members.keys();
         let all_leave = members.clone().all(|node| self.members.is_leaving(*node));

@@ -83,7 +83,7 @@ impl Controller {
             && !histories.any(|history| is_promoted(history) == Some(true))
     }
 
-    fn read_status(&self, now: Now) -> Status {
+    pub(super) fn read_status(&self, now: Now) -> Status {
         let read = |document: std::sync::Arc<Element>| {
             pengine::status::read(&document, now.wall, &pengine::Options::default())
         };

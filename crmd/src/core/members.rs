@@ -81,7 +81,6 @@ impl Controller {
         self.returning.clear();
         self.watchdog_waits.clear();
         self.remotes.end_watch();
-        self.lock_holders.forget_drained();
         // Rebuild the set of leaving nodes from the replicated `shutdown` attribute.
         let attributes = &self.attributes;
         let leaving = attributes.nodes().filter(|node| attributes.get(*node, SHUTDOWN).is_some());
@@ -270,7 +269,6 @@ impl Controller {
 
     /// Stops tracking a node that has left the view, and its operations.
     pub(super) fn forget_member(&mut self, node: NodeId) {
-        self.lock_holders.stay(node);
         self.watchdog_waits.remove(&node);
         self.members.remove(node);
         let operations: Vec<_> =

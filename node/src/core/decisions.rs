@@ -217,7 +217,8 @@ fn locate_sets<'a>(
     Some((node, "instance_attributes", id))
 }
 
-fn write(document: &mut Element, subject: &Subject, value: Option<&str>) {
+/// Sets a cluster property or a node attribute, or deletes it if `value` is `None`.
+pub(super) fn write(document: &mut Element, subject: &Subject, value: Option<&str>) {
     let Some((parent, kind, id)) = locate_sets(document, subject) else { return };
     let is_it = |pair: &Element| pair.get("name") == Some(&subject.name);
     let of_kind = |set: &&mut Element| set.name() == kind && set.child("rule").is_none();

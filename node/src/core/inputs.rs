@@ -18,7 +18,7 @@ impl NodeCore {
     pub(super) fn handle_view(&mut self, now: Now, view: View, out: &mut Vec<Output>) {
         // Discard the membership view that was saved when this node began to leave. The new view
         // supersedes it.
-        self.leaving.take_saved_view();
+        let was_alone = self.leaving.take_saved_view().is_some();
         self.leaving.reset_no_dc_timer();
         let known = self.settings.nodelist.clone();
         let view = self.name_members(view);
@@ -50,6 +50,9 @@ impl NodeCore {
         self.notify_consensus(now, raft::Event::View(view.clone()));
         self.notify_attributes(now, attributes::Event::View(view.clone()));
         self.install_view(now, view, out);
+        if was_alone {
+            self.update_controller_config(now);
+        }
         self.clear_condemned_members(now);
         for node in self.others() {
             self.send_decisions(node, out);

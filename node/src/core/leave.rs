@@ -138,6 +138,7 @@ impl NodeCore {
              leaves; the other nodes treat it as lost"
         );
         self.warn(now, ProblemKind::UncleanLeave, message, out);
+        self.update_controller_config(now);
         let me = self.settings.me;
         let mut alone = View { quorate: false, ..self.view.clone() };
         alone.members.retain(|node, _| *node == me);
@@ -149,6 +150,7 @@ impl NodeCore {
     pub(super) fn restore_full_view(&mut self, now: Now, out: &mut Vec<Output>) {
         if let Some(whole) = self.leaving.take_saved_view() {
             self.install_view(now, whole, out);
+            self.update_controller_config(now);
         }
     }
 
@@ -232,9 +234,9 @@ impl NodeCore {
     }
 
     fn release(&mut self, now: Now, node: NodeId, out: &mut Vec<Output>) {
-        match (node == self.settings.me, self.controller.leaves_with_lockspace(node)) {
+        match (node == self.settings.me, self.controller.leaves_as_lost(node)) {
             (true, false) => self.handle_release(now, out),
-            (true, true) => self.leave_with_lockspace(now, out),
+            (true, true) => self.leave_as_lost(now, out),
             (false, false) => self.send(node, PeerMessage::MayLeave, out),
             (false, true) => {
                 self.send(node, PeerMessage::Lockspaces(LockspaceMessage::MayLeaveAsLost), out);
@@ -242,11 +244,16 @@ impl NodeCore {
         }
     }
 
-    /// Leaves the cluster as a lost node, because this host may still write to shared storage.
-    pub(super) fn leave_with_lockspace(&mut self, now: Now, out: &mut Vec<Output>) {
+    /// Leaves the cluster as a lost node, because resources or a lockspace may be active here.
+    pub(super) fn leave_as_lost(&mut self, now: Now, out: &mut Vec<Output>) {
         if self.is_leaving() {
-            let message = "this node leaves while it has a lockspace, so the other nodes treat it \
-                 as lost and fence it; 'dlm_tool ls' lists the lockspaces";
+            let message = if self.has_lockspace() {
+                "this node leaves while it has a lockspace, so the other nodes treat it as lost \
+                 and fence it; 'dlm_tool ls' lists the lockspaces"
+            } else {
+                "this node leaves while it is due to be fenced, so the other nodes treat it as \
+                 lost; 'pcs status' on one of them says why"
+            };
             self.warn(now, ProblemKind::UncleanLeave, message, out);
         }
         self.finish_leaving(false, out);
@@ -260,7 +267,7 @@ impl NodeCore {
     /// must stay armed if any resource is still running.
     pub(super) fn handle_release(&mut self, now: Now, out: &mut Vec<Output>) {
         if self.has_lockspace() && Safeguard::LockHolderNeverClean.is_enabled() {
-            return self.leave_with_lockspace(now, out);
+            return self.leave_as_lost(now, out);
         }
         let is_unrecorded = (!self.view.quorate || self.duty() == Duty::Coordinator)
             && !self.is_recorded_clean()

@@ -92,7 +92,7 @@ pub enum LockspaceMessage {
     Request { boot: BootId, request: table::Request },
     /// The DC's refusal of a request.
     Refused { boot: BootId, request: table::Request, reason: link::Refusal },
-    /// The DC's permission to leave for a node that has a lockspace and will be fenced.
+    /// The DC's permission to leave for a node that will be fenced, such as one that has a lockspace.
     MayLeaveAsLost,
 }
 

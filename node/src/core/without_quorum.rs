@@ -14,7 +14,9 @@ use model::{ExitCode, NodeId};
 use status::problem::ProblemKind;
 
 use super::controller_updates;
-use super::decisions::{CLUSTER_PROPERTY, Decision, Decisions, NODE_ATTRIBUTES, Subject, base_of};
+use super::decisions::{
+    self, CLUSTER_PROPERTY, Decision, Decisions, NODE_ATTRIBUTES, Subject, base_of,
+};
 use super::interface::Output;
 use super::message::{Outcome, PeerMessage, Requester};
 use super::node_core::NodeCore;
@@ -154,7 +156,12 @@ impl NodeCore {
     /// Sends the configuration to the fencer and the controller, with the decisions applied.
     pub(super) fn update_controller_config(&mut self, now: Now) {
         self.unwritten.overlay(self.store.committed());
-        let config = self.configuration();
+        let mut config = self.configuration();
+        if self.leaving.is_alone() {
+            // The other nodes only seem lost, so this one must fence neither them nor itself.
+            let policy = Subject { node: None, name: "no-quorum-policy".to_owned() };
+            decisions::write(Arc::make_mut(&mut config), &policy, Some("stop"));
+        }
         self.notify_fencer(now, stonithd::core::Event::Config(Arc::clone(&config)));
         self.notify_controller(now, crmd::core::Event::Config(config));
     }

@@ -51,6 +51,8 @@ pub(in crate::core) struct MemberState {
     /// `true` if the member's shutdown is recorded in the replicated log. The member's only
     /// remaining step is to leave the membership.
     dismissed: bool,
+    /// `true` if the member's shutdown is complete, but cannot be recorded as clean.
+    leaves_as_lost: bool,
 }
 
 impl MemberState {
@@ -107,6 +109,14 @@ impl MemberState {
     /// Allows the member to leave. Returns `false` if it was already allowed to.
     pub(in crate::core) fn dismiss(&mut self) -> bool {
         !std::mem::replace(&mut self.dismissed, true)
+    }
+
+    pub(in crate::core) fn leaves_as_lost(&self) -> bool {
+        self.leaves_as_lost
+    }
+
+    pub(in crate::core) fn set_leaves_as_lost(&mut self, leaves_as_lost: bool) {
+        self.leaves_as_lost = leaves_as_lost;
     }
 
     /// Records that a join request was sent to the member.
@@ -186,6 +196,7 @@ impl Members {
             has_new_executor: before.is_some_and(|state| state.has_new_executor),
             held_until: None,
             dismissed: false,
+            leaves_as_lost: false,
         };
         self.asked.insert(member.id, state);
         since

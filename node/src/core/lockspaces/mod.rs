@@ -111,7 +111,7 @@ impl NodeCore {
                     self.refuse(now, request, reason, out);
                 }
             }
-            LockspaceMessage::MayLeaveAsLost => self.leave_with_lockspace(now, out),
+            LockspaceMessage::MayLeaveAsLost => self.leave_as_lost(now, out),
         }
     }
 

@@ -168,6 +168,11 @@ impl Leaving {
         first
     }
 
+    /// Returns `true` while this node treats itself as a one-node partition.
+    pub(in crate::core) fn is_alone(&self) -> bool {
+        self.saved_view.is_some()
+    }
+
     /// Removes and returns the membership view that was saved when this node began to treat itself
     /// as a one-node partition.
     pub(in crate::core) fn take_saved_view(&mut self) -> Option<View> {

@@ -277,3 +277,45 @@ fn the_executor_stops_nothing_after_its_node_has_left_in_order() {
     assert!(cluster.host(node).left_in_order);
     assert_eq!(limit(&mut cluster), None);
 }
+
+#[test]
+fn a_node_that_leaves_without_a_dc_stops_its_resources_and_spares_its_peer_whatever_the_policy() {
+    for policy in ["ignore", "suicide", "freeze"] {
+        let mut cluster =
+            Cluster::with(2, &[FENCED, &[("no-quorum-policy", policy)]].concat(), &["a"]);
+        let home = cluster.active_nodes("a")[0];
+        cluster.host(home).disk_is_full = true;
+        cluster.change(cluster.dc(), r#"<crm_config><cluster_property_set id="x"/></crm_config>"#);
+        cluster.devices_work = false;
+        cluster.run(20_000);
+        assert!(cluster.host(home).left && cluster.active_nodes("a").is_empty(), "{policy}");
+        let peer = format!("reboot n{}", 3 - home.0);
+        assert!(!cluster.fenced.contains(&peer), "{policy}: {:?}", cluster.fenced);
+    }
+}
+
+#[test]
+fn a_node_that_is_due_to_be_fenced_leaves_as_lost_in_maintenance() {
+    let mut cluster = Cluster::with(3, FENCED, &["a", "b", "c", "d"]);
+    let (node, dc) = (cluster.follower(), cluster.dc());
+    let here: Vec<&str> =
+        ["a", "b", "c", "d"].into_iter().filter(|id| cluster.active_nodes(id) == [node]).collect();
+    let maintenance = |value: &str| {
+        format!(
+            r#"<crm_config><cluster_property_set id="p">
+               <nvpair id="m" name="maintenance-mode" value="{value}"/></cluster_property_set></crm_config>"#
+        )
+    };
+    cluster.devices_work = false;
+    cluster.host(node).executor.unstoppable.insert(here[0].into());
+    cluster.act(node, Action::Leave { all: false });
+    cluster.run(2_000);
+    cluster.change(dc, &maintenance("true"));
+    cluster.run(5_000);
+    assert!(cluster.host(node).left && !cluster.host(node).left_in_order);
+    cluster.devices_work = true;
+    cluster.fenced.clear();
+    cluster.change(dc, &maintenance("false"));
+    cluster.run(30_000);
+    assert_eq!(cluster.fenced, [format!("reboot n{node}")]);
+}
