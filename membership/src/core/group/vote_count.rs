@@ -8,7 +8,7 @@ use model::{Monotonic, NodeId};
 
 use super::super::event::Effect;
 use super::super::log_claim::LogVerdict;
-use super::super::quorum::{Support, VoteClaim, compute_quorum};
+use super::super::quorum::{Support, VoteClaim, compute_quorum, configured_votes};
 use super::Group;
 
 impl Group {
@@ -30,9 +30,17 @@ impl Group {
                 return Some((*node, own));
             }
             let last = &self.peers.get(node)?.contact.as_ref()?.last;
+            // An older corosync.conf may list removed nodes. Their votes would be passed on from
+            // view to view, because no later reload changes the votes here.
+            let is_older = last.conf_version < self.conf.version;
+            let limit = if is_older {
+                configured_votes(&self.conf.rules, &self.conf.votes())
+            } else {
+                u32::MAX
+            };
             let claim = VoteClaim {
                 votes: last.votes,
-                expected: last.expected_votes,
+                expected: last.expected_votes.min(limit),
                 quorate: last.quorate,
                 wait_for_all_satisfied: last.wait_for_all_satisfied,
                 tie: last.tie,

@@ -166,3 +166,24 @@ fn an_outdated_two_node_counts_only_after_a_leave_or_an_operators_command() {
     net.run(1_500);
     assert_eq!(emitted(&mut net, 2), [(1, true)]);
 }
+
+#[test]
+fn a_node_that_restarts_before_the_others_reload_does_not_keep_the_vote_of_a_removed_node() {
+    let mut net = Net::new(4, 1, VoteRules::default(), 3);
+    net.start_all();
+    net.run(2_000);
+    net.crash(4);
+    net.crash(3);
+    net.conf.nodes.remove(&NodeId(4));
+    net.conf.version += 1;
+    net.start(3, true);
+    net.run(2_000);
+    assert_eq!(net.view(1), [1, 2, 3]);
+    for id in 1..=3 {
+        net.handle_event(id, Event::ConfChanged(Box::new(net.conf.clone())));
+    }
+    net.run(500);
+    net.crash(2);
+    net.run(2_000);
+    assert!(net.full_view(1).quorate && net.full_view(3).quorate);
+}
