@@ -198,7 +198,10 @@ pub enum Effect {
     ///
     /// The `Persist` that follows archives the log's own files. A `Restore` follows once a leader
     /// admits this node.
-    ArchiveAndReset { winner: NodeId, reason: ResetReason },
+    ///
+    /// `unapplied` has the data of the entries that are not known to be committed. They belong into
+    /// the archive, because a power loss can make a node forget a commit.
+    ArchiveAndReset { winner: NodeId, reason: ResetReason, unapplied: Vec<Vec<u8>> },
     /// This node, or its half of the voters, has continued without the others.
     WentAlone { generation: Generation, licence: Licence },
     /// This node has stopped participating in the log until the node daemon restarts. Resources

@@ -110,7 +110,11 @@ impl NodeCore {
             raft::Effect::NeedSnapshot { index } => {
                 self.start_task(now, Task::Snapshot { index }, out);
             }
-            raft::Effect::ArchiveAndReset { winner, reason } => {
+            raft::Effect::ArchiveAndReset { winner, reason, unapplied } => {
+                for data in unapplied {
+                    // Raft's own entries do not decode, and change no configuration.
+                    let _applied = self.store.apply(&data);
+                }
                 self.reset(now, winner, reason, out);
             }
             raft::Effect::Persist { .. }

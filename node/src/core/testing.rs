@@ -65,6 +65,8 @@ pub(super) struct Host {
     /// `true` if the node left gracefully.
     pub(super) left_in_order: bool,
     pub(super) warnings: Vec<String>,
+    /// The configurations of the logs that the daemon has discarded.
+    pub(super) archives: Vec<Arc<cib::Element>>,
     /// `true` if the daemon's event loop is stalled, so that its messages stay queued.
     pub(super) stalled: bool,
     /// The standby and maintenance changes made without quorum, as the daemon saved them.
@@ -183,6 +185,7 @@ impl Cluster {
             left: false,
             left_in_order: false,
             warnings: Vec::new(),
+            archives: Vec::new(),
             stalled: false,
             decisions: String::new(),
             attributes: String::new(),
@@ -635,13 +638,13 @@ impl Cluster {
                     self.host(id).tickets.0.revocations = text;
                 }
                 Output::KeepAttributes(text) => self.host(id).attributes = text,
+                Output::Archive { document, .. } => self.host(id).archives.push(document),
                 Output::KeepMet(text) => self.host(id).met = text,
                 Output::KeepDecisions(text) => self.host(id).decisions = text,
                 Output::SaveDocument(_) => self.host(id).documents += 1,
                 Output::Dlm(message) => self.host(id).for_dlm.push(message),
                 Output::StopFenceAgent { .. }
                 | Output::Remote(_)
-                | Output::Archive { .. }
                 | Output::KeepBeforeSplit(_)
                 | Output::Alert(_)
                 | Output::LogCreated

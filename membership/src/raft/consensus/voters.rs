@@ -153,7 +153,8 @@ impl Consensus {
         if !self.blank {
             let word = reason.archive_name();
             before.push(Record::archive(format!("{word}-g{}", self.generation().0)));
-            out.push(Effect::ArchiveAndReset { winner, reason });
+            let unapplied = self.unapplied().map(<[u8]>::to_vec).collect();
+            out.push(Effect::ArchiveAndReset { winner, reason, unapplied });
         }
         self.adopt(theirs, before, out);
     }

@@ -396,3 +396,28 @@ fn a_booted_majority_asks_about_a_lost_node_before_it_fences() {
     assert_eq!(cluster.fenced, [""; 0]);
     assert_eq!(cluster.core(ONE).way_back(), Some(WayBack::Recover));
 }
+
+#[test]
+fn the_archive_of_a_given_up_log_has_the_changes_whose_commit_a_power_loss_has_erased() {
+    let mut cluster = Cluster::with(3, FENCED, &["a"]);
+    cluster.power_off(THREE);
+    cluster.view(&[ONE, TWO], true);
+    cluster.run(3_000);
+    for node in [ONE, TWO] {
+        cluster.host(node).loses_unsynced = true;
+    }
+    write(&mut cluster, ONE, "old");
+    for node in [ONE, TWO] {
+        cluster.power_off(node);
+    }
+    start_alone(&mut cluster, THREE, false);
+    cluster.act(THREE, Action::Recover { lost: vec!["n1".to_owned(), "n2".to_owned()] });
+    cluster.run(100);
+    cluster.view(&[THREE], true);
+    cluster.run(2_000);
+    cluster.start(ONE, false);
+    assert!(!has(&cluster, ONE, "old"));
+    cluster.view(&[ONE, THREE], true);
+    cluster.run(3_000);
+    assert!(cluster.host(ONE).archives[0].find_id("old").is_some());
+}

@@ -326,7 +326,7 @@ impl World {
                     self.nodes[index].marked = false;
                     self.note(|| format!("{id} born"));
                 }
-                Effect::ArchiveAndReset { winner, reason } => {
+                Effect::ArchiveAndReset { winner, reason, .. } => {
                     if reason == ResetReason::Diverged && self.faults.alone == Alone::Fenced {
                         self.record_violation(format!(
                             "the lineages of {id} and {winner} have diverged"
