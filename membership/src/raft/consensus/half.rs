@@ -40,10 +40,11 @@ impl Consensus {
     /// Returns the absent voters if they are exactly half of the voters, and this node is one of
     /// the others.
     pub fn missing_half(&self) -> Option<BTreeSet<NodeId>> {
-        let voters = self.voters();
-        let missing: BTreeSet<NodeId> =
-            voters.iter().copied().filter(|node| !self.is_present(*node)).collect();
-        (2 * missing.len() == voters.len() && voters.contains(&self.config.node)).then_some(missing)
+        let (missing, all) = self.count_voters(|node| !self.is_present(node));
+        let mut voters = (2 * missing == all).then(|| self.voters())?;
+        let is_voter = voters.contains(&self.config.node);
+        voters.retain(|node| !self.is_present(*node));
+        is_voter.then_some(voters)
     }
 
     /// Returns the present voter that has applied the most entries, once all of them have said how

@@ -66,8 +66,18 @@ impl Consensus {
     /// Returns `true` if this node is the only voter, in which case it satisfies `wait_for_all`
     /// alone.
     pub fn is_sole_voter(&self) -> bool {
-        let voters = self.voters();
-        voters.len() == 1 && voters.contains(&self.config.node)
+        self.count_voters(|node| node == self.config.node) == (1, 1)
+    }
+
+    /// Returns the number of voters that satisfy `is_counted`, and the number of all voters.
+    pub(super) fn count_voters(&self, is_counted: impl Fn(NodeId) -> bool) -> (usize, usize) {
+        let add = |(counted, all), node| (counted + usize::from(is_counted(node)), all + 1);
+        match self.phase.raw() {
+            Some(raw) => {
+                raw.raft.prs().conf().voters().ids().iter().filter_map(node_id).fold((0, 0), add)
+            }
+            None => self.voters().into_iter().fold((0, 0), add),
+        }
     }
 
     /// Returns `true` if one node of a two-node cluster continued alone without fencing the other,

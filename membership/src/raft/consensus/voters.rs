@@ -354,9 +354,8 @@ impl Consensus {
     /// have all acknowledged entries, so either may later continue alone.
     fn propose_licence_marker(&mut self) -> bool {
         let generation = lineage::generation(&self.own.lineage);
-        let conf = self.voters_now();
-        let is_pair = conf.voters.len() == 2 && conf.outgoing.is_empty();
-        if !is_pair || self.own.marker == generation {
+        let is_pair = |conf: Voters| conf.voters.len() == 2 && conf.outgoing.is_empty();
+        if self.own.marker == generation || !is_pair(self.voters_now()) {
             return false;
         }
         let proposed_in = self.marker_proposed;
@@ -432,6 +431,9 @@ impl Consensus {
     /// Returns `true` if all other voters are present but have lost their logs, so that this node
     /// has the only copy.
     fn others_were_wiped(&self) -> bool {
+        if self.count_voters(|node| self.is_foreign_store(node)).0 == 0 {
+            return false;
+        }
         let others = self.other_voters().unwrap_or_default();
         let was_wiped = |node: &NodeId| {
             let peer = self.peers.get(node);
