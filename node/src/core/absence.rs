@@ -12,7 +12,7 @@ use crmd::core::entry::{Entry, NodeRecord, RecordState};
 use crmd::core::interface::Duty;
 use membership::core::rules::{Continuity, Evidence, Fate, Recorded};
 use membership::raft;
-use model::{BootId, Member, NodeId};
+use model::{BootId, Member, NodeId, View};
 
 use super::node_core::NodeCore;
 use super::state::Pending;
@@ -111,6 +111,20 @@ impl NodeCore {
     pub(super) fn may_have_served_apart(&self, node: NodeId) -> bool {
         self.policy.ignores_quorum
             || self.store.records().get(&node).is_some_and(|record| self.is_doubted(record))
+    }
+
+    /// Voids an arbitrator's proofs once it has lost all other nodes of the `former` view.
+    ///
+    /// A fenced node can serve again only after it has ended the boots that hold its proof. Nobody
+    /// ends that of an arbitrator.
+    pub(super) fn void_unwitnessed_proofs(&mut self, now: Now, former: &View) {
+        let is_witness = |member: &Member| {
+            !self.settings.arbitrators.contains(&member.id)
+                && former.has_boot(member.id, member.boot)
+        };
+        if self.is_arbitrator() && !self.view.members.values().any(is_witness) {
+            self.notify_fencer(now, stonithd::core::Event::VoidProofs);
+        }
     }
 
     /// Returns `true` for a doubted node that has not been back since this log was promoted.

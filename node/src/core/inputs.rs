@@ -108,6 +108,7 @@ impl NodeCore {
             let wanted = targets.filter(|node| !known.members.contains_key(node)).collect();
             self.notify_fencer(now, stonithd::core::Event::Wanted(wanted));
         }
+        self.void_unwitnessed_proofs(now, &known);
         self.notify_fencer(now, stonithd::core::Event::View(view));
         self.admit_members(now);
         self.confirm_rebooted(now, &known);

@@ -183,3 +183,22 @@ fn the_last_ordinary_node_continues_without_the_arbitrator_but_not_the_reverse()
     assert_eq!(cluster.core(ARBITRATOR).dc(), None);
     assert_eq!((cluster.active_nodes("a"), cluster.fenced.len()), (vec![node], 0));
 }
+
+#[test]
+fn the_proof_of_an_arbitrator_ends_with_the_boot_of_the_node_that_it_was_with() {
+    let mut cluster = started();
+    let [survivor, lost] = PAIR;
+    cluster.power_off(lost);
+    cluster.view(&[ARBITRATOR, survivor], true);
+    cluster.run(3_000);
+    assert_eq!(cluster.fenced, ["reboot n3"]);
+    // The lost node may now have been told to continue alone.
+    cluster.power_off(survivor);
+    cluster.view(&[ARBITRATOR], false);
+    cluster.start(survivor, false);
+    cluster.view(&[ARBITRATOR, survivor], true);
+    cluster.run(5_000);
+    assert_eq!(cluster.active_nodes("a"), []);
+    cluster.run(25_000);
+    assert_eq!((cluster.fenced.len(), cluster.active_nodes("a")), (2, vec![survivor]));
+}
