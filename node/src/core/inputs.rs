@@ -179,7 +179,7 @@ impl NodeCore {
             }
             PeerMessage::Ask { id: PING_ID, .. } => self.respond_to_ping(from, out),
             PeerMessage::Answer { id: PING_ID, outcome, applied: _ } => {
-                self.handle_ping_response(now, from, &outcome)
+                self.handle_ping_response(now, from, &outcome, out)
             }
             PeerMessage::Ask { id, what } => {
                 self.handle_peer_request(now, from, id, what, out);
@@ -284,6 +284,9 @@ impl NodeCore {
         self.links.insert(node);
         self.tell_dlm(dlm::core::link::FromNode::Interrupted(node), out);
         self.send(node, PeerMessage::ping(), out);
+        if self.pings.take_unanswered(node) {
+            self.respond_to_ping(node, out);
+        }
         self.send_links(now, node, out);
         self.send_leases(now, node, out);
         self.notify_fencer(now, stonithd::core::Event::Connected { node });

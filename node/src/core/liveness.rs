@@ -98,7 +98,11 @@ impl NodeCore {
     }
 
     /// Responds to the ping of another member.
-    pub(super) fn respond_to_ping(&self, from: NodeId, out: &mut Vec<Output>) {
+    pub(super) fn respond_to_ping(&mut self, from: NodeId, out: &mut Vec<Output>) {
+        if !self.links.contains(&from) {
+            // Each direction has its own connection, so the response may be dropped.
+            self.pings.note_unanswered(from);
+        }
         let has_failed =
             self.pings.has_executor_failed() && Safeguard::ExecutorDeadline.is_enabled();
         let code = if has_failed { ExitCode::Unavailable } else { ExitCode::Ok };
@@ -108,8 +112,15 @@ impl NodeCore {
     }
 
     /// Handles another member's response to a ping.
-    pub(super) fn handle_ping_response(&mut self, now: Now, from: NodeId, outcome: &Outcome) {
+    pub(super) fn handle_ping_response(
+        &mut self,
+        now: Now,
+        from: NodeId,
+        outcome: &Outcome,
+        out: &mut Vec<Output>,
+    ) {
         self.pings.peer_responded(from);
+        self.cancel_needless_withdrawal(out);
         self.peer_reports.note(from, outcome);
         self.remote_links.links.values_mut().for_each(|link| link.note_witness(from));
         if outcome.code == ExitCode::Unavailable {

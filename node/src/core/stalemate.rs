@@ -56,6 +56,17 @@ impl NodeCore {
         }
     }
 
+    /// Ends a withdrawal if all members respond again before they have lost this node.
+    pub(super) fn cancel_needless_withdrawal(&mut self, out: &mut Vec<Output>) {
+        if self.withdrawal.is_withdrawn()
+            && !self.others().is_empty()
+            && self.pings.silent_peers().next().is_none()
+        {
+            self.withdrawal = Withdrawal::None;
+            out.push(Output::SuspendHeartbeats(false));
+        }
+    }
+
     /// Fences the other of two voters if it has booted and has been unreachable since.
     pub(super) fn fence_mute_peer(&mut self, now: Now) {
         let (me, voters) = (self.settings.me, self.consensus.voters());

@@ -466,7 +466,7 @@ impl Daemon {
                         );
                     } else {
                         tracing::info!(
-                            "this node was not fenced and can connect to its own cluster port; its heartbeats resume"
+                            "this node was not fenced, and its connections may work again; its heartbeats resume"
                         );
                     }
                     self.io.network.suspend_heartbeats(suspend);

@@ -1,6 +1,6 @@
 //! The time since this node's executor and each other member last responded to a ping.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::{Incarnation, Monotonic, NodeId, View};
 
@@ -48,6 +48,8 @@ pub(in crate::core) struct Pings {
     /// The time of the last request to fence an unreachable peer.
     fenced_at: u64,
     peers: BTreeMap<NodeId, Peer>,
+    /// The peers whose ping has arrived while this node had no connection to them.
+    unanswered: BTreeSet<NodeId>,
     /// The time of the last ping round in which no majority responded. This node itself may have
     /// been faulty during that round.
     isolated_at: u64,
@@ -89,6 +91,15 @@ impl Pings {
             let new = Peer { incarnation, responded_at, has_started: false };
             self.peers.entry(member.id).or_insert(new);
         }
+    }
+
+    pub(in crate::core) fn note_unanswered(&mut self, node: NodeId) {
+        self.unanswered.insert(node);
+    }
+
+    /// Returns `true` once if a ping of `node` waits for a response.
+    pub(in crate::core) fn take_unanswered(&mut self, node: NodeId) -> bool {
+        self.unanswered.remove(&node)
     }
 
     pub(in crate::core) fn executor_responded(&mut self) {

@@ -5,6 +5,7 @@ use membership::core::quorum::EvenSplit;
 use model::NodeId;
 
 use crate::core::Input;
+use crate::core::message::PeerMessage;
 use crate::core::testing::{Cluster, FENCED, UNFENCED};
 
 /// A duration longer than every timeout for an unresponsive executor or member, provided that it
@@ -269,4 +270,30 @@ fn a_node_of_a_pair_that_reboots_unnoticed_and_has_no_connection_is_fenced_once(
         cluster.run(3 * DEADLINES_MS);
         assert_eq!(cluster.fenced.len(), 1);
     }
+}
+
+#[test]
+fn a_withdrawal_ends_if_the_peer_responds_before_it_has_lost_the_node() {
+    let mut cluster = formed(2, FENCED);
+    cut(&mut cluster, NodeId(1), true);
+    assert_eq!(first_withdrawn(&mut cluster), [2]);
+    cluster.held.clear();
+    cluster.run(100);
+    assert!(!cluster.host(NodeId(2)).heartbeats_suspended);
+}
+
+#[test]
+fn a_ping_that_arrives_without_a_connection_back_is_answered_once_there_is_one() {
+    let mut cluster = formed(2, FENCED);
+    let (one, two) = (NodeId(1), NodeId(2));
+    cluster.input(one, Input::PeerDown(two));
+    cluster.input(one, Input::Peer { from: two, message: PeerMessage::ping() });
+    cluster.held.insert((one, two));
+    let responses = |cluster: &Cluster| {
+        let messages = cluster.in_flight(one, two).into_iter();
+        messages.filter(|message| matches!(message, PeerMessage::Answer { .. })).count()
+    };
+    let dropped = responses(&cluster);
+    cluster.input(one, Input::PeerUp(two));
+    assert_eq!(responses(&cluster), dropped + 1);
 }
