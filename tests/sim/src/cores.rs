@@ -357,7 +357,10 @@ impl World {
                 Output::Warn(text) => self.note(|| format!("n{node} warns: {text}")),
                 Output::SoleVoter => self.group_event(node, Event::WaitForAllSatisfied),
                 Output::LogChanged(_) if self.removed == Some(Protection::HalfHasMetOthers) => {}
-                Output::LogChanged(claim) => self.group_event(node, Event::Log(claim)),
+                Output::LogChanged(claim) => {
+                    self.note(|| format!("n{node} claims {claim:?}"));
+                    self.group_event(node, Event::Log(claim));
+                }
                 Output::ExpectVotes(votes) => {
                     self.group_event(node, Event::ExpectedVotes(votes));
                 }
@@ -454,6 +457,8 @@ impl World {
         let is_of_coordinator = core.stood_in_until == self.events
             && (authority.generation, authority.term) < core.core.consensus().authority();
         let leads = core.core.controller().duty() == Duty::Dc && !is_of_coordinator;
+        let may_repeat_term =
+            self.schedule.restored_node == Some(node) || self.may_have_rival(core);
         if let ExecutorCommand::Execute { operation, .. } = command {
             let outcome = safe_start::check(
                 self.all_hosts(),
@@ -473,7 +478,7 @@ impl World {
                 self.reach_step(Step::StartSent, node, target);
             }
         }
-        if leads && !(self.causes.is_split_unfenced() && self.conf.is_two_node(&self.setting)) {
+        if leads && !may_repeat_term {
             let outcome = self.terms.note(node, authority);
             self.record_check(outcome);
         }

@@ -9,6 +9,10 @@ use crate::world::{SimEvent, World};
 impl World {
     /// Fails a write to a full disk.
     pub(crate) fn fail_write(&mut self, node: NodeId, life: u64) {
+        if self.hosts.len() == 2 {
+            // The node has to leave, and cannot record that.
+            self.causes.mark_affected(node);
+        }
         let Some(seq) = self.host(node).disk.fail() else { return };
         self.counts.disk_faults += 1;
         let input = Box::new(Input::PersistFailed { seq, error: "the disk is full".to_owned() });
@@ -50,7 +54,7 @@ impl World {
         host.disk = Disk::with(log);
         host.last_view = last_view.unwrap_or(0);
         host.kept_revocations.clear();
-        self.schedule.awaits_restored_node = last_view.is_some();
+        self.schedule.restored_node = last_view.map(|_| node);
         let end = self.draw_end(500, 6_000);
         self.at(end, SimEvent::PowerOn { node });
     }

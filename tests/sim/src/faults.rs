@@ -235,6 +235,18 @@ impl Fault {
         )
     }
 
+    /// Returns `true` if the node stays a member, but cannot start a connection to a remote node.
+    fn bars_connections(self) -> bool {
+        matches!(
+            self,
+            Self::Standby
+                | Self::OrderlyStop
+                | Self::FailingStop
+                | Self::ExecutorPause
+                | Self::ExecutorHang
+        )
+    }
+
     fn harm(self) -> Harm {
         match self {
             Self::DaemonRestart | Self::ExecutorRestart | Self::SbdRestart => Harm::Restart,
@@ -254,8 +266,8 @@ impl Fault {
             // Each loss of a cascade is recorded when it happens.
             | Self::Cascade
             => Harm::None,
-// A partition affects the nodes on the smaller side, which are marked separately.
-Self::HalfSplit | Self::Partition | Self::LinkLoss => Harm::Network,
+            // A partition affects the nodes on the smaller side, which are marked separately.
+            Self::HalfSplit | Self::Partition | Self::LinkLoss => Harm::Network,
             Self::Maintenance => Harm::Unmanaged,
             Self::QnetdRestart | Self::QnetdLoss | Self::QnetdCut | Self::FailingHeuristics => Harm::NoVote,
             Self::CableOut | Self::CableOutForToken | Self::DaemonPause | Self::HostPause => {
@@ -323,7 +335,7 @@ impl World {
     }
 
     fn inject_one_of(&mut self, node: NodeId, faults: &[(u64, Fault)]) {
-        if self.schedule.awaits_restored_node {
+        if self.schedule.restored_node.is_some() {
             return;
         }
         if self.is_remote(node) {
@@ -357,7 +369,7 @@ impl World {
     pub(crate) fn inject_fault(&mut self, node: NodeId, fault: Fault) {
         self.note(|| format!("FAULT n{node} {fault:?}"));
         self.causes.note(self.now, node, fault.harm());
-        if matches!(fault, Fault::Standby | Fault::OrderlyStop) {
+        if fault.bars_connections() {
             self.causes.restrict_routers();
         }
         // The other node of a pair may lose its quorum, or the race to fence.

@@ -108,9 +108,14 @@ impl World {
     }
 
     fn install_view(&mut self, node: NodeId, life: u64, view: View) {
+        let expected = self.daemon_of(node, life).map(|daemon| daemon.group.quorum().expected);
         self.note(|| {
             let members: Vec<u32> = view.members.keys().map(|id| id.0).collect();
-            format!("n{node} view {} {members:?} quorate {}", view.number, view.quorate)
+            let expected = expected.unwrap_or_default();
+            format!(
+                "n{node} view {} {members:?} quorate {} of {expected}",
+                view.number, view.quorate
+            )
         });
         self.host(node).last_view = view.number;
         self.host(node).crashed_as_survivor &= view.members.len() == 1;

@@ -19,7 +19,7 @@ impl World {
             self.setting.arbitrator != Some(*node) && log.is_some_and(|log| !log.blank)
         };
         let candidates: Vec<NodeId> = self.ids().into_iter().filter(can_serve).collect();
-        let is_ready = self.client.configured && !self.schedule.awaits_restored_node;
+        let is_ready = self.client.configured && self.schedule.restored_node.is_none();
         let Some(survivor) = self.random.pick(&candidates).copied().filter(|_| is_ready) else {
             return false;
         };

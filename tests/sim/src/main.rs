@@ -25,6 +25,9 @@ const COVERING: (u64, u64) = (100, 400);
 /// The number of seeds among which every possible combination of `--only` occurs.
 const SAMPLE: u64 = 100_000;
 
+/// The number of seeds between two lines of progress.
+const PROGRESS_SEEDS: u64 = 1_000;
+
 /// The real time for each step after which a seed counts as hung. A step takes below a millisecond.
 const STEP_LIMIT_MS: u64 = 120;
 
@@ -227,6 +230,14 @@ fn main() -> ExitCode {
                 totals.writes += report.writes;
                 totals.slowest_ms = totals.slowest_ms.max(report.recovery_ms);
                 totals.counts += report.counts;
+                if totals.seeds % PROGRESS_SEEDS == 0 && totals.seeds < selected.len() as u64 {
+                    println!(
+                        "{} of {} seeds: {} failed",
+                        totals.seeds,
+                        selected.len(),
+                        totals.failed
+                    );
+                }
             }
             let Some(why) = report.failure else { continue };
             let flag = arguments.removed.as_ref().map(|(name, _)| format!(" --break {name}"));

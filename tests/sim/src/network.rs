@@ -282,6 +282,10 @@ impl World {
                 self.cut.remove(&(from, to));
                 self.note(|| format!("mended: n{from} to n{to}"));
                 self.release(from, to);
+                if let Some(split) = self.causes.only_split() {
+                    // The device decides again when it reaches the other half.
+                    split.at = self.now;
+                }
             }
         }
     }

@@ -30,7 +30,7 @@ impl World {
     /// Returns the time after which the operator follows advice, or `None` if the operator waits.
     fn reaction_ms(&self) -> Option<u64> {
         if !self.client.configured
-            || self.schedule.awaits_restored_node
+            || self.schedule.restored_node.is_some()
             || self.operator.command.is_some()
         {
             return None;

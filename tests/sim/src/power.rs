@@ -126,8 +126,7 @@ impl World {
     /// Ends the main loop of a leaving node daemon and schedules the notification of its peers.
     pub(crate) fn leave(&mut self, node: NodeId, life: u64, in_order: bool) {
         self.note(|| format!("n{node} leaves, in order: {in_order}"));
-        // A pair with a full disk cannot record the leave.
-        if !in_order || (self.hosts.len() == 2 && self.host(node).disk.has_failed) {
+        if !in_order {
             self.causes.mark_affected(node);
         }
         let Some(daemon) = self.daemon_of(node, life) else { return };

@@ -233,10 +233,10 @@ impl World {
     /// Has the operator switch the remote node off and confirm that, if no device can fence it. A
     /// connection that has failed and was stopped starts again only after the fencing.
     pub(crate) fn confirm_remote_off(&mut self) {
-        // Maintenance mode disarms the watchdog.
-        let is_disarmed =
-            self.setting.fencing == Fencing::Watchdog && !self.causes.lets_resources_stop();
-        let cannot_fence = self.setting.fencing == Fencing::Failing || is_disarmed;
+        // Maintenance mode disarms the watchdog, and a promoted log may not know that it is armed.
+        let lacks_watchdog = self.setting.fencing == Fencing::Watchdog
+            && (!self.causes.lets_resources_stop() || self.operator.has_given_up);
+        let cannot_fence = self.setting.fencing == Fencing::Failing || lacks_watchdog;
         if self.calm && cannot_fence && self.host(REMOTE).stays_off_until != u64::MAX {
             self.power_off(REMOTE, "the operator switches it off");
             let host = self.host(REMOTE);

@@ -4,6 +4,7 @@ use cib::Element;
 use membership::raft::last_promotion;
 use model::{Generation, NodeId};
 
+use crate::host::DaemonInstance;
 use crate::invariants::kept_writes;
 use crate::world::World;
 
@@ -30,8 +31,14 @@ impl World {
     pub(crate) fn may_be_superseded(&self, node: NodeId) -> bool {
         self.hosts.get(&node).and_then(|host| host.core.as_ref()).is_some_and(|daemon| {
             daemon.core.consensus().generation() < self.operator.promotion
-                || (self.causes.is_split_unfenced() && daemon.conf.is_two_node(&self.setting))
+                || self.may_have_rival(daemon)
         })
+    }
+
+    /// Returns `true` if both sides of a split without fencing may have continued.
+    pub(crate) fn may_have_rival(&self, daemon: &DaemonInstance) -> bool {
+        self.causes.is_split_unfenced()
+            && (daemon.conf.is_two_node(&self.setting) || daemon.core.consensus().is_unlicensed())
     }
 
     /// Records that a node has saved `document` for the operator and discards its log.

@@ -220,9 +220,9 @@ fn whole(world: &World) -> Result<(), String> {
     if world.schedule.faults_end_at > world.now || !world.agents.is_empty() {
         return Err("a fault or a fence agent has not ended".to_owned());
     }
-    if world.all_hosts().flat_map(|(_, host)| host.processes.values()).any(|agent| agent.is_faulty)
-    {
-        return Err("a hung resource agent has not ended".to_owned());
+    let mut agents = world.all_hosts().flat_map(|(_, host)| host.processes.values());
+    if agents.any(|agent| agent.is_faulty || agent.has_runner()) {
+        return Err("a resource agent hangs or changes a resource".to_owned());
     }
     if !world.have_all_device_vote() {
         return Err("a node lacks the vote of the quorum device".to_owned());

@@ -136,7 +136,7 @@ impl World {
         if idle_ms < SETTLED_MS {
             return false;
         }
-        self.schedule.awaits_restored_node = false;
+        self.schedule.restored_node = None;
         self.resizing.newcomer = None;
 
         self.schedule.trigger = None;
@@ -188,7 +188,7 @@ impl World {
     /// - Reboots a host that stays without storage, or that hangs and has no resources.
     /// - Repairs the firewall of a node that no other node can replace.
     fn repair(&mut self, node: NodeId) {
-        if self.operator.command.as_ref().is_some_and(|command| command.node == node) {
+        if self.operator.command.as_ref().is_some_and(|command| !command.missing.contains(&node)) {
             return;
         }
         let now = self.now;

@@ -236,9 +236,9 @@ pub(crate) struct Schedule {
     pub(crate) faults_end_at: u64,
     /// The time since which the cluster has been idle with all nodes online.
     pub(crate) idle_since: Option<u64>,
-    /// `true` from the restore of a disk until the cluster has settled. No further fault begins,
+    /// The node whose disk was restored since the cluster last settled. No further fault begins,
     /// because only the other nodes can tell that the disk has forgotten what it acknowledged.
-    pub(crate) awaits_restored_node: bool,
+    pub(crate) restored_node: Option<NodeId>,
 }
 
 /// The complete state of a simulation.

@@ -6,7 +6,7 @@
 //! device.
 //!
 //! Exemptions, because the partition cannot confirm that the missing nodes are off:
-//! - The fence devices always fail, or no fence device is configured yet.
+//! - The fence devices always fail, or a member's copy of the configuration has none yet.
 //! - The cluster has only watchdogs, and `have-watchdog` is not set or the log has no watchdog for a
 //!   missing node. That is so for a moment after its first start.
 //! - Maintenance mode prevents fencing.
@@ -82,7 +82,11 @@ fn must_elect(world: &World, view: &View) -> bool {
             && daemon.core.controller().duty() != Duty::Dc
             && !daemon.core.is_leaving()
             && daemon.frozen_until.max(daemon.stalled_until) <= world.now
-            && (fencing != Fencing::Watchdog || knows_watchdogs(&daemon.core))
+            && match fencing {
+                Fencing::Watchdog => knows_watchdogs(&daemon.core),
+                Fencing::Disabled => true,
+                _ => !daemon.core.fencer().devices().is_empty(),
+            }
             && host.hang.is_none()
             && !host.disk.has_failed
             && host.cut_off_at.is_none()

@@ -6,8 +6,8 @@
 //! Exemptions:
 //! - A promotion of a log, by the operator or by `wait_for_all=0`, gives up the writes that only the
 //!   missing nodes have. Later writes must survive the return of those nodes.
-//! - Nodes that were given up may acknowledge writes until they learn of it, and so may both nodes of
-//!   a split pair without fencing. Each such write must survive, or be saved for the operator.
+//! - Nodes that were given up may acknowledge writes until they learn of it, and so may both halves
+//!   of a split without fencing. Each such write must survive, or be saved for the operator.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -174,6 +174,8 @@ pub(crate) fn check_refusal(world: &World, node: NodeId, reason: &Refusal) -> Re
             lacks_level(&world.hosts)
                 || world.now < world.lockspaces.lacked_level_at + REFUSAL_TRANSIT_MS
         }
+        // A boot that was expelled stays refused, even if it has its storage back.
+        Refusal::Fenced if was_expelled(&world.hosts, node) => true,
         Refusal::Fenced | Refusal::NotMember => is_cut_off || world.causes.is_affected(node),
         Refusal::AddressChanged => false,
     };
@@ -181,6 +183,13 @@ pub(crate) fn check_refusal(world: &World, node: NodeId, reason: &Refusal) -> Re
         return Ok(());
     }
     Err(format!("invariant 17: a join on n{node} is refused without a cause: {reason}"))
+}
+
+fn was_expelled(hosts: &Hosts, node: NodeId) -> bool {
+    hosts.get(&node).is_some_and(|host| {
+        let table = host.core.as_ref().map(|daemon| daemon.core.store().lockspaces());
+        table.is_some_and(|table| table.expelled().any(|one| one == (node, host.boot)))
+    })
 }
 
 /// Returns `true` if the log of a DC lacks the feature level for lockspaces.

@@ -4,6 +4,10 @@
 //! Each command carries an `Authority`, by which an executor recognizes stale commands. It consists
 //! of a generation (which grows when the set of voting nodes is changed by force), the term and a
 //! sequence number.
+//!
+//! Exemptions, because a node cannot know the terms of the others:
+//! - Both sides of a split without fencing may continue in the same term.
+//! - A restored disk has forgotten the later terms, until its node meets the others.
 
 use std::collections::BTreeMap;
 

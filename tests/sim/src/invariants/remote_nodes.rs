@@ -9,7 +9,7 @@
 //!
 //! Invariant 9 covers remote nodes with one exemption: after several faults, a remote node may be
 //! fenced if no node with quorum had a connection to it for `dc-deadtime`. That time does not
-//! apply if the nodes that are left may be forbidden to connect, for example in standby.
+//! apply if the nodes that are left cannot connect, as in standby or with a hung executor.
 
 use model::{AgentAction, NodeId, Operation};
 
