@@ -89,7 +89,7 @@ impl Controller {
     }
 
     /// Returns `true` if a node leaves without a record of its clean shutdown.
-    pub fn leaves_as_lost(&self, node: NodeId) -> bool {
+    fn leaves_as_lost(&self, node: NodeId) -> bool {
         self.members.get(node).is_some_and(MemberState::leaves_as_lost)
     }
 

@@ -51,7 +51,7 @@ impl NodeCore {
         if waited_ms >= self.controller.shutdown_escalation_ms() {
             // The shutdown has timed out, but is still graceful if all local resources have
             // stopped. This node may only have been waiting for the other nodes.
-            let in_order = self.is_recorded_clean();
+            let in_order = self.is_recorded_clean(self.settings.me);
             if !in_order {
                 let message = "this node goes although not everything could be stopped here in the time that \
                      shutdown-escalation allows: the others take it for lost";
@@ -234,7 +234,9 @@ impl NodeCore {
     }
 
     fn release(&mut self, now: Now, node: NodeId, out: &mut Vec<Output>) {
-        match (node == self.settings.me, self.controller.leaves_as_lost(node)) {
+        // The others act on the record, so only the record may let a node disarm its watchdog.
+        let is_lost = self.duty() != Duty::Coordinator && !self.is_recorded_clean(node);
+        match (node == self.settings.me, is_lost) {
             (true, false) => self.handle_release(now, out),
             (true, true) => self.leave_as_lost(now, out),
             (false, false) => self.send(node, PeerMessage::MayLeave, out),
@@ -251,8 +253,8 @@ impl NodeCore {
                 "this node leaves while it has a lockspace, so the other nodes treat it as lost \
                  and fence it; 'dlm_tool ls' lists the lockspaces"
             } else {
-                "this node leaves while it is due to be fenced, so the other nodes treat it as \
-                 lost; 'pcs status' on one of them says why"
+                "this node leaves without a record of a clean stop, so the other nodes treat it \
+                 as lost and fence it; 'pcs status' on one of them says why"
             };
             self.warn(now, ProblemKind::UncleanLeave, message, out);
         }
@@ -270,7 +272,7 @@ impl NodeCore {
             return self.leave_as_lost(now, out);
         }
         let is_unrecorded = (!self.view.quorate || self.duty() == Duty::Coordinator)
-            && !self.is_recorded_clean()
+            && !self.is_recorded_clean(self.settings.me)
             && self.controller.may_run_resources(now, self.settings.me);
         if is_unrecorded && self.is_leaving() {
             let message = "this node leaves resources running, and cannot record that without quorum: the other nodes treat \
@@ -293,12 +295,11 @@ impl NodeCore {
         self.notify_controller(now, controller::Event::LeaveWithdrawn { node });
     }
 
-    /// Returns `true` if the replicated log records this boot of this node as cleanly stopped.
-    fn is_recorded_clean(&self) -> bool {
-        let me = self.settings.me;
-        let record = self.store.records().get(&me);
+    /// Returns `true` if the replicated log records the current boot of a member as cleanly stopped.
+    fn is_recorded_clean(&self, node: NodeId) -> bool {
+        let record = self.store.records().get(&node);
         record.is_some_and(|record| {
-            record.state == RecordState::Clean && self.view.has_boot(me, record.boot)
+            record.state == RecordState::Clean && self.view.has_boot(node, record.boot)
         })
     }
 

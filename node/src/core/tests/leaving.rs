@@ -296,7 +296,13 @@ fn a_node_that_leaves_without_a_dc_stops_its_resources_and_spares_its_peer_whate
 
 #[test]
 fn a_node_that_is_due_to_be_fenced_leaves_as_lost_in_maintenance() {
-    let mut cluster = Cluster::with(3, FENCED, &["a", "b", "c", "d"]);
+    // In a pair, the DC takes over anew between its decision and the release.
+    for nodes in [2, 3] {
+        leave_unclean_in_maintenance(Cluster::with(nodes, FENCED, &["a", "b", "c", "d"]));
+    }
+}
+
+fn leave_unclean_in_maintenance(mut cluster: Cluster) {
     let (node, dc) = (cluster.follower(), cluster.dc());
     let here: Vec<&str> =
         ["a", "b", "c", "d"].into_iter().filter(|id| cluster.active_nodes(id) == [node]).collect();
