@@ -223,6 +223,11 @@ impl std::fmt::Debug for Consensus {
             .field("applied", &self.applied)
             .field("last", &self.last_index())
             .field("lineage", &self.own.lineage)
+            .field("condemned", &self.condemned)
+            .field(
+                "progress",
+                &self.phase.raw().map(|raw| BTreeMap::from_iter(raw.raft.prs().iter())),
+            )
             .finish_non_exhaustive()
     }
 }
@@ -388,6 +393,7 @@ impl Consensus {
                 if self.own.lineage.is_empty() {
                     self.config.nodelist = nodes.clone();
                 }
+                self.promoted_elsewhere.retain(|node, _| nodes.contains(node));
                 self.desired_nodes = nodes;
             }
             Event::Dispensable(dispensable) => self.dispensable = dispensable,

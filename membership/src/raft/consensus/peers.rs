@@ -355,9 +355,9 @@ impl Consensus {
         let from = self.my_token(to);
         let peer = self.peers.get(&to)?;
         let theirs = peer.theirs?;
-        if self.is_foreign_store(to) {
+        if self.known_leader() != Some(to) && self.is_foreign_store(to) {
             // Send nothing to a peer that has lost its copy of the log, because raft still tracks
-            // the progress of the old copy.
+            // the progress of the old copy. A leader has a copy, even if it had none at the handshake.
             return None;
         }
         let packet = Packet {
@@ -401,7 +401,10 @@ impl Consensus {
         match body {
             Body::Greeting(greeting) => self.greeted(from, token, to, greeting, out),
             Body::Raft(message) => {
-                if self.check_session(from, token, to, lineage, out) {
+                // A log that was given up must not help other voters to a majority.
+                if self.check_session(from, token, to, lineage, out)
+                    && self.superseded_by().is_none()
+                {
                     self.heard.insert(from, self.now);
                     self.step_raft(from, &message, out);
                 }
