@@ -314,10 +314,17 @@ impl Controller {
 
     /// Returns `true` if this partition ignores its lack of quorum, and still has to fence an absent node.
     pub(super) fn has_unfenced_rival(&self) -> bool {
+        let is_unfenced = |node: &NodeId| {
+            let is_lost = self
+                .section
+                .state_of(*node)
+                .is_some_and(|one| one.get("expected") == Some("member"));
+            !self.view.members.contains_key(node)
+                && (is_lost || self.unproven.contains(node) || self.fencings.is_awaited(*node))
+        };
         self.ignores_missing_quorum()
-            && self.nodelist.keys().any(|node| {
-                !self.view.members.contains_key(node) && self.fencings.is_awaited(*node)
-            })
+            && self.config.options().fencing
+            && self.nodelist.keys().any(is_unfenced)
     }
 }
 

@@ -160,7 +160,9 @@ impl Controller {
         out: &mut Vec<Effect>,
     ) -> StartOutcome {
         let Some((node, resource)) = resource_on_node(action) else { return StartOutcome::Failed };
-        if self.is_busy(node, &resource) && self.members.is_responsive(node) {
+        if self.is_reporting(node)
+            || (self.is_busy(node, &resource) && self.members.is_responsive(node))
+        {
             return StartOutcome::NotYet; // the result would restore the history
         }
         // The resource of a surplus replica is an orphan with the same ID as those in the others.
@@ -182,6 +184,11 @@ impl Controller {
         StartOutcome::Done
     }
 
+    /// Returns `true` if a node's history is on its way. It would restore what is deleted meanwhile.
+    fn is_reporting(&self, node: NodeId) -> bool {
+        self.members.get(node).is_some_and(|one| one.awaits_history() && !one.is_silent())
+    }
+
     /// Deletes a resource's history on one node from the status section and the executor, so that
     /// it is probed again. Returns `false` if that is impossible or must wait.
     pub(super) fn forget_history(
@@ -198,10 +205,7 @@ impl Controller {
         }
         let awaits_fencing =
             self.config.options().fencing && self.absent_target(node, resource).is_some();
-        // A history that is on its way would restore what the executor then forgets.
-        let is_reporting =
-            self.members.get(node).is_some_and(|one| one.awaits_history() && !one.is_silent());
-        if awaits_fencing || is_reporting || self.has_running_migration(now, resource) {
+        if awaits_fencing || self.is_reporting(node) || self.has_running_migration(now, resource) {
             self.postponed_cleanups.insert((node, resource.clone()), by);
             return false;
         }

@@ -125,10 +125,15 @@ impl Controller {
     /// it. The node has then rebooted and runs no resources.
     fn has_booted_since(&self, node: NodeId) -> bool {
         let Some(member) = self.view.members.get(&node) else { return false };
-        // A node that was given up may have used its new boot, and then asks to be fenced.
+        // A node that was given up may have used its new boot. It then asks to be fenced, or reports
+        // resources.
         let surrenders =
             self.unproven.contains(&node) && self.attributes.get(node, TERMINATE).is_some();
-        !surrenders && self.records.get(node).is_some_and(|record| record.boot != member.boot)
+        let has_served = self.members.get(node).is_some_and(|one| one.has_joined())
+            && self.may_run_anything(node);
+        !surrenders
+            && !has_served
+            && self.records.get(node).is_some_and(|record| record.boot != member.boot)
     }
 
     /// Returns the boot that a fencing of the node must target, which is the latest known boot.

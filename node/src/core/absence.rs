@@ -74,11 +74,22 @@ impl NodeCore {
         members.any(|member| self.continuity(member).trusts_records(self.starts_without_log()))
     }
 
+    /// Returns `true` if an absent node may have fenced a member, and relies on that although the
+    /// member has booted since. It then serves as soon as it has fenced the others, without quorum.
+    fn may_be_taken_for_off(&self, member: &Member) -> bool {
+        self.policy.ignores_quorum
+            && !self.settings.arbitrators.contains(&member.id)
+            && self.store.records().get(&member.id).is_none_or(|record| record.boot != member.boot)
+    }
+
     /// Returns `true` if a node may have started resources that its record does not show.
     pub(super) fn is_doubted(&self, record: &NodeRecord) -> bool {
         let (node, policy) = (record.node, &self.policy);
         let is_member = self.view.members.contains_key(&node);
-        let may_have_served = policy.ignores_quorum && !is_member && self.has_returned(record);
+        let may_have_served = policy.ignores_quorum
+            && !is_member
+            && (self.has_returned(record)
+                || self.view.members.values().any(|member| self.may_be_taken_for_off(member)));
         if !record.doubted && !may_have_served && self.trusts_records() {
             return false;
         }
@@ -113,16 +124,19 @@ impl NodeCore {
             || self.store.records().get(&node).is_some_and(|record| self.is_doubted(record))
     }
 
-    /// Voids an arbitrator's proofs once it has lost all other nodes of the `former` view.
+    /// Voids the proofs that absent nodes are off, if the change from the `former` view could hide
+    /// that one of them serves again.
     ///
-    /// A fenced node can serve again only after it has ended the boots that hold its proof. Nobody
-    /// ends that of an arbitrator.
+    /// A fenced node can serve again only after it has fenced the members. That ends the boots that
+    /// hold the proof, except that of an arbitrator. If quorum is ignored, a member can also be back
+    /// before the last one is off.
     pub(super) fn void_unwitnessed_proofs(&mut self, now: Now, former: &View) {
-        let is_witness = |member: &Member| {
-            !self.settings.arbitrators.contains(&member.id)
-                && former.has_boot(member.id, member.boot)
-        };
-        if self.is_arbitrator() && !self.view.members.values().any(is_witness) {
+        let (stayed, came): (Vec<&Member>, Vec<&Member>) =
+            self.view.members.values().partition(|member| former.has_boot(member.id, member.boot));
+        let has_witness = stayed.iter().any(|one| !self.settings.arbitrators.contains(&one.id));
+        if (self.is_arbitrator() && !has_witness)
+            || came.iter().any(|member| self.may_be_taken_for_off(member))
+        {
             self.notify_fencer(now, stonithd::core::Event::VoidProofs);
         }
     }
@@ -169,7 +183,10 @@ impl NodeCore {
         let voters = self.lost_voters().filter(|_| self.is_survivor()).unwrap_or_default();
         let acts = self.view.quorate || self.policy.ignores_quorum;
         let is_unproven = |record: &&NodeRecord| {
-            let is_lost = record.may_run() && !self.view.members.contains_key(&record.node);
+            // Without the log, a fencing changes no record, and its proof may be void by now.
+            let is_lost = record.may_run()
+                && !self.view.members.contains_key(&record.node)
+                && !self.starts_without_log();
             let blocks_licence =
                 voters.contains(&record.node) && self.fate(record.node) != Fate::Ended;
             acts && !is_lost && (blocks_licence || self.is_doubted(record))
@@ -208,7 +225,22 @@ impl NodeCore {
         }
     }
 
-    pub(super) fn propose_record(&mut self, now: Now, record: NodeRecord) {
+    /// Proposes a record of the controller, after the doubts that it could hide. The controller
+    /// repeats a record that has to wait for them.
+    pub(super) fn record_after_doubts(&mut self, now: Now, record: NodeRecord) {
+        let is_unwritten =
+            |one: &NodeRecord| one.node != record.node && !one.doubted && self.is_doubted(one);
+        let must_wait = self.policy.ignores_quorum
+            && record.may_run()
+            && self.requests.has_record()
+            && self.store.records().values().any(is_unwritten);
+        if !must_wait {
+            self.record_doubts(now);
+            self.propose_record(now, record);
+        }
+    }
+
+    fn propose_record(&mut self, now: Now, record: NodeRecord) {
         let id = self.requests.open(Pending::Record);
         let data = store::encode(&Entry::Node(record));
         self.notify_consensus(now, raft::Event::Propose { id, data });

@@ -27,6 +27,12 @@ impl NodeCore {
         out: &mut Vec<Output>,
     ) {
         match effect {
+            // A log is replaced only after its configuration is archived, which may wait for a job.
+            raft::Effect::Persist { .. }
+                if self.consensus.is_replacing() && self.jobs.is_behind() =>
+            {
+                self.with_store(now, StoreOperation::Effect(effect), out);
+            }
             raft::Effect::Persist { seq, records, sync } => {
                 out.push(Output::Persist { seq, records, sync });
             }
@@ -110,15 +116,21 @@ impl NodeCore {
             raft::Effect::NeedSnapshot { index } => {
                 self.start_task(now, Task::Snapshot { index }, out);
             }
-            raft::Effect::ArchiveAndReset { winner, reason, unapplied } => {
+            raft::Effect::ArchiveAndReset { winner, mut reason, unapplied } => {
                 for data in unapplied {
                     // Raft's own entries do not decode, and change no configuration.
-                    let _applied = self.store.apply(&data);
+                    if let (Ok(Applied::Config), raft::ResetReason::GivenUp { has_changes }) =
+                        (self.store.apply(&data), &mut reason)
+                    {
+                        *has_changes = true;
+                    }
                 }
                 self.reset(now, winner, reason, out);
             }
-            raft::Effect::Persist { .. }
-            | raft::Effect::Send { .. }
+            raft::Effect::Persist { seq, records, sync } => {
+                out.push(Output::Persist { seq, records, sync });
+            }
+            raft::Effect::Send { .. }
             | raft::Effect::Leadership(_)
             | raft::Effect::Done { .. }
             | raft::Effect::Rejected { .. }
@@ -354,10 +366,7 @@ impl NodeCore {
                     self.send(node, PeerMessage::Command(command), out);
                 }
             }
-            controller::Effect::Record(record) => {
-                self.record_doubts(now);
-                self.propose_record(now, record);
-            }
+            controller::Effect::Record(record) => self.record_after_doubts(now, record),
             controller::Effect::Status(update) => {
                 let update = Arc::new(update);
                 for node in self.others() {

@@ -40,11 +40,7 @@ impl NodeCore {
             // Wait one token timeout before treating the missing nodes as lost. This node was
             // itself separated from the majority, or has quorum only with new members, so the
             // missing nodes may be only one heartbeat behind.
-            self.listening.extend(now.monotonic, self.settings.token_ms);
-            self.notify_controller(
-                now,
-                controller::Event::Listen { until: self.listening.until() },
-            );
+            self.await_absent_nodes(now, self.settings.token_ms);
         }
         self.drop_leases_of_lost_site(now, &view, out);
         self.notify_consensus(now, raft::Event::View(view.clone()));
@@ -59,6 +55,12 @@ impl NodeCore {
             self.send_leases(now, node, out);
         }
         self.going_alone.enter_view(now.monotonic);
+    }
+
+    /// Holds back the fencing of absent nodes for `ms`. Without fencing, it holds back the starts.
+    pub(super) fn await_absent_nodes(&mut self, now: Now, ms: u64) {
+        self.listening.extend(now.monotonic, ms);
+        self.notify_controller(now, controller::Event::Listen { until: self.listening.until() });
     }
 
     /// Learns node names from `view` and returns the view with each member named as in the updated
@@ -371,7 +373,13 @@ impl NodeCore {
             && (authority.generation, authority.term) == log
             && (highest.generation, highest.term) > log
         {
-            out.extend(self.executor.drop_stale_authority(*highest).map(Output::Executor));
+            let reset = if self.duty() == Duty::Dc && self.consensus.is_sole_voter() {
+                // This log has no other DC. The term is that of a diverged log, whose DC was faster.
+                Some(self.executor.forget_authority())
+            } else {
+                self.executor.drop_stale_authority(*highest)
+            };
+            out.extend(reset.map(Output::Executor));
         }
         if let ExecutorReport::History { authority, .. } = &report {
             self.executor.joined(*authority);

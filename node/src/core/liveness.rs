@@ -77,6 +77,7 @@ impl NodeCore {
         }
         self.check_stalemate(now.monotonic, out);
         self.fence_mute_peer(now);
+        self.fence_for_licence(now);
     }
 
     fn report_fault(&mut self, now: Now, node: NodeId, fault: Fault) {

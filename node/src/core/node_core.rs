@@ -236,7 +236,7 @@ impl NodeCore {
             Input::NeverContinued(node) => self.note_never_continued(node),
             Input::PromotedElsewhere { by, promotion } => self.note_promotion(now, by, promotion),
             Input::Listen { ms } => self.listening.begin(now.monotonic, ms),
-            Input::HoldFencing { ms } => self.listening.extend(now.monotonic, ms),
+            Input::HoldFencing { ms } => self.await_absent_nodes(now, ms),
             Input::Token(token_ms) => {
                 self.settings.token_ms = token_ms;
                 self.notify_consensus(now, raft::Event::Token(token_ms));

@@ -11,6 +11,7 @@ use std::collections::BTreeSet;
 
 use crmd::core::Now;
 use crmd::core::entry::RecordState;
+use crmd::core::interface::Duty;
 use membership::core::rules::{Fate, Survivor};
 use membership::raft::{self, Dispensable, Licence};
 use model::{NodeId, Safeguard};
@@ -132,6 +133,38 @@ impl NodeCore {
         }
         let id = self.requests.open(Pending::GoAlone);
         self.notify_consensus(now, raft::Event::GoAlone { id, licence });
+    }
+
+    /// Fences the missing voters whose proof is for another boot than this node has seen last.
+    ///
+    /// The coordinator needs no further proof, but it may not have met them. Only this node could then
+    /// hold the licence.
+    pub(super) fn fence_for_licence(&mut self, now: Now) {
+        let missing =
+            self.lost_voters().filter(|_| self.is_survivor() && self.duty() == Duty::Member);
+        let Some(missing) =
+            missing.filter(|all| all.iter().all(|node| self.consensus.has_met(*node)))
+        else {
+            return;
+        };
+        let repetition = |node: NodeId| {
+            let mut records = self.fencer.records().into_iter();
+            let proof =
+                records.find(|one| one.proves_off() && one.request.target.node == Some(node))?;
+            Some((node, proof.request.action.to_string()))
+        };
+        let unproven = missing.into_iter().filter(|node| self.fate(*node) != Fate::Ended);
+        let fencings = unproven.map(repetition).collect::<Option<Vec<_>>>().unwrap_or_default();
+        if !fencings.is_empty()
+            && self.going_alone.has_waited()
+            && !self.policy.is_in_maintenance
+            && self.fencer.targets().next().is_none()
+            && self.pings.take_fencing()
+        {
+            for (node, action) in fencings {
+                self.fence_for_plan(now, (node, self.controller.boot_to_fence(node)), &action, 0);
+            }
+        }
     }
 
     /// Tells the log when an unfencing of this node begins or ends.

@@ -40,7 +40,8 @@ pub enum Event {
     Readmissions(Readmissions),
     /// The complete set of nodes that the scheduler currently wants fenced.
     Wanted(BTreeSet<NodeId>),
-    /// The confirmations so far no longer count, because their targets may have returned unnoticed.
+    /// The confirmations about absent nodes no longer count, because those may have returned
+    /// unnoticed.
     VoidProofs,
     /// An operator confirms that a node is off.
     Confirm { target: Target, client: String, user: Option<String> },

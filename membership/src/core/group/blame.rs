@@ -208,8 +208,14 @@ impl Group {
             return;
         }
         let token_ms = self.conf.token_ms;
+        // A restarted daemon counts, too, because its resources still run.
+        let is_dropped = |(node, contact): &(NodeId, &Contact)| {
+            !next.contains(node)
+                && contact.is_alive(now)
+                && self.view().is_some_and(|view| view.has_boot(*node, contact.boot))
+        };
         let dropped: Vec<NodeId> =
-            self.dropped_but_heard(now, next).map(|(node, _)| node).collect();
+            self.contacts().filter(is_dropped).map(|(node, _)| node).collect();
         let mut awaited = 0;
         for (node, peer) in &mut self.peers {
             let Some(contact) = &mut peer.contact else { continue };

@@ -64,6 +64,11 @@ impl GoingAlone {
         self.has_waited = now.since(self.view_since) >= deadtime_ms;
     }
 
+    /// Returns `true` once the current view has lasted for `dc-deadtime`.
+    pub(in crate::core) fn has_waited(&self) -> bool {
+        self.has_waited
+    }
+
     /// Returns `true` if this node may start without its peer, and has waited long enough for it.
     pub(in crate::core) fn starts_alone(&self) -> bool {
         self.starts_alone && self.has_waited

@@ -107,6 +107,12 @@ impl OwnExecutor {
         command
     }
 
+    /// Returns a command that makes the executor forget the highest DC term and keep its resources.
+    pub(in crate::core) fn forget_authority(&mut self) -> ExecutorCommand {
+        (self.dc, self.highest_term) = Default::default();
+        ExecutorCommand::GiveWay { keeps_authority: false, only: Some(Vec::new()) }
+    }
+
     /// Returns the pending `GiveWay` command, which must be resent to a reconnecting executor.
     pub(in crate::core) fn pending_give_way(&self) -> Option<ExecutorCommand> {
         self.pending_give_way.clone()

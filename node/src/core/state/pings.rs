@@ -32,9 +32,6 @@ struct Peer {
     /// The time of the peer's last response. If the peer has not responded yet, this is the time at
     /// which it became a member.
     responded_at: u64,
-    /// `true` if any message has arrived from the peer. A message shows that the peer's daemon has
-    /// finished reading its replicated log.
-    has_started: bool,
 }
 
 /// Tracks ping responses with a clock that stops while this node is stalled.
@@ -45,9 +42,12 @@ pub(in crate::core) struct Pings {
     next_round_at: u64,
     executor_responded_at: u64,
     executor_restarted_at: u64,
-    /// The time of the last request to fence an unreachable peer.
+    /// The time of the last request for a fencing outside a plan.
     fenced_at: u64,
     peers: BTreeMap<NodeId, Peer>,
+    /// The last daemon of each peer from which a message has arrived, which shows that it has read its
+    /// log. That stays true if the peer leaves the view and returns.
+    started: BTreeMap<NodeId, Incarnation>,
     /// The peers whose ping has arrived while this node had no connection to them.
     unanswered: BTreeSet<NodeId>,
     /// The time of the last ping round in which no majority responded. This node itself may have
@@ -88,7 +88,7 @@ impl Pings {
         });
         for member in view.members.values().filter(|member| member.id != me) {
             let (incarnation, responded_at) = (member.incarnation, self.clock_ms);
-            let new = Peer { incarnation, responded_at, has_started: false };
+            let new = Peer { incarnation, responded_at };
             self.peers.entry(member.id).or_insert(new);
         }
     }
@@ -107,15 +107,14 @@ impl Pings {
     }
 
     pub(in crate::core) fn message_arrived(&mut self, from: NodeId) {
-        if let Some(peer) = self.peers.get_mut(&from) {
-            peer.has_started = true;
-        }
+        self.started.extend(self.peers.get(&from).map(|peer| (from, peer.incarnation)));
         (self.has_had_message, self.without_message_ms) = (true, 0);
     }
 
     pub(in crate::core) fn peer_responded(&mut self, node: NodeId) {
         if let Some(peer) = self.peers.get_mut(&node) {
-            (peer.responded_at, peer.has_started) = (self.clock_ms, true);
+            peer.responded_at = self.clock_ms;
+            self.started.insert(node, peer.incarnation);
         }
     }
 
@@ -138,7 +137,7 @@ impl Pings {
         is_due
     }
 
-    /// Returns `true` if the fencing of an unreachable peer may be requested now, at most once per
+    /// Returns `true` if a fencing outside a plan may be requested now, at most once per
     /// failure timeout.
     pub(in crate::core) fn take_fencing(&mut self) -> bool {
         let is_due = self.since(self.fenced_at) >= FAILURE_TIMEOUT_MS;
@@ -150,8 +149,7 @@ impl Pings {
 
     /// Returns the members that have stopped responding.
     pub(in crate::core) fn late_peers(&self) -> impl Iterator<Item = NodeId> {
-        let late = self.peers.iter().filter(|(_, peer)| peer.has_started && self.is_late(peer));
-        late.map(|(node, _)| *node)
+        self.silent_peers().filter(|node| self.has_started(*node))
     }
 
     /// Returns `true` if a member has not responded for the failure timeout. Either side may be at fault.
@@ -162,7 +160,7 @@ impl Pings {
     /// Returns for how long a member has counted as unreachable.
     pub(in crate::core) fn unreachable_ms(&self, node: NodeId) -> Option<u64> {
         let peer = self.peers.get(&node)?;
-        let startup_ms = if peer.has_started { 0 } else { STARTUP_MS };
+        let startup_ms = if self.has_started(node) { 0 } else { STARTUP_MS };
         self.since(peer.responded_at).checked_sub(FAILURE_TIMEOUT_MS + startup_ms)
     }
 
@@ -204,6 +202,10 @@ impl Pings {
     fn reaches_majority(&self) -> bool {
         let reached = 1 + self.peers.values().filter(|peer| !self.is_late(peer)).count();
         reached * 2 > self.peers.len() + 1
+    }
+
+    fn has_started(&self, node: NodeId) -> bool {
+        self.peers.get(&node).is_some_and(|peer| self.started.get(&node) == Some(&peer.incarnation))
     }
 
     fn is_late(&self, peer: &Peer) -> bool {

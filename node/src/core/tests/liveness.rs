@@ -297,3 +297,31 @@ fn a_ping_that_arrives_without_a_connection_back_is_answered_once_there_is_one()
     cluster.input(one, Input::PeerUp(two));
     assert_eq!(responses(&cluster), dropped + 1);
 }
+
+#[test]
+fn a_member_that_returns_with_the_same_daemon_gets_no_time_to_start() {
+    let mut cluster = formed(3, FENCED);
+    let (node, all) = (NodeId(3), [NodeId(1), NodeId(2), NodeId(3)]);
+    cluster.devices_work = false;
+    cut(&mut cluster, node, true);
+    cluster.view(&all[..2], true);
+    cluster.view(&all, true);
+    cluster.run(5_000);
+    cluster.fenced.clear();
+    assert_eq!(first_fencing(&mut cluster)[..1], ["reboot n3"]);
+}
+
+#[test]
+fn without_fencing_nothing_starts_while_a_dropped_node_is_still_heard() {
+    let mut cluster = formed(3, UNFENCED);
+    let node = cluster.follower();
+    let resource =
+        ["a", "b", "c"].into_iter().find(|id| cluster.active_nodes(id) == [node]).unwrap();
+    let rest: Vec<NodeId> = (1..=3).map(NodeId).filter(|other| *other != node).collect();
+    rest.iter().for_each(|other| cluster.input(*other, Input::HoldFencing { ms: 1_000 }));
+    cluster.view(&rest, true);
+    cluster.run(800);
+    assert_eq!(cluster.active_nodes(resource), [node]);
+    cluster.run(800);
+    assert_eq!(cluster.active_nodes(resource).len(), 2);
+}

@@ -3,6 +3,7 @@
 mod arbitrator;
 mod cluster;
 mod fencing;
+mod given_up;
 mod leaving;
 mod liveness;
 mod remote_links;

@@ -7,24 +7,24 @@ use crate::core::Input;
 use crate::core::message::Action;
 use crate::core::testing::{Cluster, FENCED};
 
-const ONE: NodeId = NodeId(1);
-const TWO: NodeId = NodeId(2);
+pub(super) const ONE: NodeId = NodeId(1);
+pub(super) const TWO: NodeId = NodeId(2);
 const THREE: NodeId = NodeId(3);
 /// Longer than `dc-deadtime`.
-const DEADTIME_MS: u64 = 22_000;
+pub(super) const DEADTIME_MS: u64 = 22_000;
 
-fn pair() -> Cluster {
+pub(super) fn pair() -> Cluster {
     Cluster::with(2, FENCED, &["a"])
 }
 
-fn start_alone(cluster: &mut Cluster, node: NodeId, quorate: bool) {
+pub(super) fn start_alone(cluster: &mut Cluster, node: NodeId, quorate: bool) {
     cluster.start(node, false);
     cluster.view(&[node], quorate);
     cluster.run(500);
 }
 
 /// Removes `lost` from a pair, and lets the other node continue.
-fn remove(cluster: &mut Cluster, lost: NodeId, is_orderly: bool) {
+pub(super) fn remove(cluster: &mut Cluster, lost: NodeId, is_orderly: bool) {
     if is_orderly {
         cluster.act(lost, Action::Leave { all: false });
         cluster.run(3_000);
@@ -58,7 +58,7 @@ fn has(cluster: &Cluster, node: NodeId, name: &str) -> bool {
 }
 
 /// Returns a pair whose first node has continued alone, has failed, and was given up.
-fn given_up(is_orderly: bool) -> Cluster {
+pub(super) fn given_up(is_orderly: bool) -> Cluster {
     let mut cluster = pair();
     remove(&mut cluster, TWO, is_orderly);
     for name in ["old", "older", "oldest"] {
@@ -420,4 +420,67 @@ fn the_archive_of_a_given_up_log_has_the_changes_whose_commit_a_power_loss_has_e
     cluster.view(&[ONE, THREE], true);
     cluster.run(3_000);
     assert!(cluster.host(ONE).archives[0].find_id("old").is_some());
+    assert!(cluster.host(ONE).warnings.iter().any(|text| text.contains("cib-diverged")));
+}
+
+#[test]
+fn if_quorum_is_ignored_a_boot_voids_the_fencings_of_the_absent_nodes() {
+    let mut cluster =
+        Cluster::with(3, &[FENCED, &[("no-quorum-policy", "ignore")]].concat(), &["a"]);
+    cluster.power_off(THREE);
+    cluster.view(&[ONE, TWO], true);
+    cluster.run(3_000);
+    // A restart of a daemon is no boot.
+    cluster.start(TWO, false);
+    cluster.view(&[ONE, TWO], true);
+    cluster.run(3_000);
+    assert_eq!(cluster.fenced, ["reboot n3"]);
+    // The third node may have caused this, and serves once it has fenced the first one, too.
+    cluster.power_off(TWO);
+    cluster.start(TWO, false);
+    cluster.view(&[ONE, TWO], true);
+    cluster.run(DEADTIME_MS);
+    assert_eq!(cluster.fenced, ["reboot n3"; 2]);
+}
+
+#[test]
+fn a_voter_that_knows_that_it_was_given_up_helps_no_other_one_to_a_majority() {
+    let mut cluster = Cluster::with(3, FENCED, &["a"]);
+    [ONE, TWO, THREE].into_iter().for_each(|node| cluster.power_off(node));
+    [ONE, TWO].into_iter().for_each(|node| cluster.start(node, false));
+    cluster.input(ONE, Input::PromotedElsewhere { by: THREE, promotion: 1 << 41 });
+    cluster.view(&[ONE, TWO], true);
+    cluster.run(2 * DEADTIME_MS);
+    assert_eq!((cluster.fenced.len(), cluster.active_nodes("a")), (0, vec![]));
+}
+
+#[test]
+fn if_quorum_is_ignored_a_boot_also_voids_the_fencings_of_a_partition_without_quorum() {
+    let mut cluster =
+        Cluster::with(5, &[FENCED, &[("no-quorum-policy", "ignore")]].concat(), &["a"]);
+    (2..=5).for_each(|node| cluster.power_off(NodeId(node)));
+    cluster.view(&[ONE], false);
+    cluster.run(DEADTIME_MS);
+    assert_eq!(std::mem::take(&mut cluster.fenced).len(), 4);
+    cluster.start(TWO, false);
+    cluster.view(&[ONE, TWO], false);
+    cluster.run(DEADTIME_MS);
+    cluster.fenced.sort();
+    assert_eq!(cluster.fenced, ["reboot n3", "reboot n4", "reboot n5"]);
+}
+
+#[test]
+fn a_half_continues_if_only_a_member_has_met_the_last_boot_of_a_missing_voter() {
+    let (mut cluster, four) = (Cluster::with(4, FENCED, &["a"]), NodeId(4));
+    for node in [ONE, THREE] {
+        cluster.power_off(node);
+        cluster.start(node, false);
+    }
+    cluster.view(&[TWO, THREE, four], false);
+    cluster.run(1_000);
+    [THREE, four].into_iter().for_each(|node| cluster.power_off(node));
+    cluster.view(&[ONE, TWO], true);
+    cluster.run(2 * DEADTIME_MS);
+    assert_eq!(cluster.active_nodes("a").len(), 1, "{:?}", cluster.fenced);
+    assert_eq!(cluster.core(ONE).consensus().voters().len(), 2);
 }

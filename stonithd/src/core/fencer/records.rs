@@ -174,6 +174,13 @@ impl Fencer {
         }
     }
 
+    /// Invalidates the confirmations for the cluster nodes that are not members.
+    pub(super) fn void_proofs_of_absent_nodes(&mut self) {
+        let Context { cluster, history, .. } = &mut self.context;
+        history
+            .lift(|record| record.request.target.node.is_some_and(|node| cluster.is_absent(node)));
+    }
+
     /// Marks a successful fencing as wrong if its target rejoined just afterwards without a reboot,
     /// and is still a member after a grace period.
     pub(super) fn judge_recent_returns(&mut self, out: &mut Outbox<'_>) {

@@ -183,3 +183,17 @@ fn fencing_does_not_wait_after_a_crash_a_reboot_or_a_leave() {
         assert_eq!(holds(&mut net, 1), [0_u64; 0]);
     }
 }
+
+#[test]
+fn a_restarted_daemon_that_is_dropped_while_it_is_heard_gets_a_token_to_return() {
+    let mut net = Net::new(3, 1, VoteRules::default(), 1);
+    net.start_all();
+    net.run(2_000);
+    net.crash(3);
+    net.cut_one_way(2, 3);
+    net.take_effects(1);
+    net.start(3, true);
+    net.run(2_000);
+    assert_eq!(net.view(1), [1, 2]);
+    assert_eq!(holds(&mut net, 1), [1_000]);
+}

@@ -1,0 +1,77 @@
+//! The return of a node whose log was given up or has diverged.
+
+use membership::raft::last_promotion;
+use model::{Authority, Generation, NodeId};
+
+use super::way_back::{DEADTIME_MS, ONE, TWO, given_up, pair, remove, start_alone};
+use crate::core::message::Action;
+use crate::core::testing::{Cluster, FENCED};
+use crate::core::work::AT_ONCE_BYTES;
+
+#[test]
+fn a_node_that_has_served_in_an_unrecorded_boot_is_fenced_if_its_stop_fails() {
+    let mut cluster = given_up(false);
+    start_alone(&mut cluster, ONE, true);
+    cluster.run(DEADTIME_MS);
+    assert_eq!(cluster.active_nodes("a"), [ONE]);
+    cluster.host(ONE).executor.unstoppable.insert("a".into());
+    cluster.start(TWO, false);
+    // The new boot of the first node is not in the log yet when the plan fences it.
+    cluster.view(&[ONE, TWO], true);
+    for _ in 0..200 {
+        cluster.run(10);
+        assert!(cluster.active_nodes("a").len() <= 1);
+    }
+}
+
+#[test]
+fn a_sole_voter_takes_its_executor_back_from_the_dc_of_a_diverged_log() {
+    let mut cluster = pair();
+    remove(&mut cluster, TWO, true);
+    cluster.power_off(ONE);
+    let foreign = Authority { generation: Generation(9), ..Authority::default() };
+    cluster.host(ONE).executor.highest = foreign;
+    start_alone(&mut cluster, ONE, true);
+    cluster.run(2 * DEADTIME_MS);
+    assert_eq!(cluster.active_nodes("a"), [ONE]);
+}
+
+#[test]
+fn a_log_is_replaced_only_after_its_configuration_is_archived() {
+    let mut cluster = given_up(false);
+    cluster.devices_work = false;
+    start_alone(&mut cluster, ONE, true);
+    cluster.job_ms = 3_000;
+    let large = "x".repeat(AT_ONCE_BYTES);
+    cluster
+        .change(ONE, &format!(r#"<crm_config><cluster_property_set id="{large}"/></crm_config>"#));
+    cluster.view(&[ONE, TWO], true);
+    cluster.run(1_000);
+    let host = cluster.host(ONE);
+    assert!(
+        host.archives.is_empty() && host.disk.as_ref().is_some_and(|log| last_promotion(log) == 0)
+    );
+    cluster.run(10_000);
+    assert_eq!(cluster.host(ONE).archives.len(), 1);
+}
+
+#[test]
+fn a_node_without_a_log_follows_a_leader_that_had_none_when_they_met() {
+    let all = [1, 2, 3, 4, 5].map(NodeId);
+    let mut cluster = Cluster::with(5, FENCED, &["a"]);
+    let dc = cluster.dc();
+    let mut others = all.into_iter().filter(|node| *node != dc);
+    let (successor, late) = (others.next().unwrap(), others.next().unwrap());
+    for node in [successor, late] {
+        cluster.power_off(node);
+        cluster.host(node).disk = None;
+        cluster.start(node, false);
+    }
+    cluster.held.insert((dc, late));
+    cluster.view(&all, true);
+    cluster.run(3_000);
+    cluster.act(dc, Action::Leave { all: false });
+    cluster.run(10_000);
+    assert_eq!(cluster.dc(), successor);
+    assert!(cluster.core(late).consensus().has_copy());
+}
