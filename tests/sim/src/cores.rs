@@ -470,7 +470,12 @@ impl World {
             self.note(|| {
                 format!("n{node} to executor of n{target}: {} under {authority}", operation.key())
             });
-            self.record_exclusion(outcome);
+            if !self
+                .find_host(target)
+                .is_some_and(|host| host.cut_off_at.is_some() && target == node)
+            {
+                self.record_exclusion(outcome);
+            }
             if let Some(loss) = self.ticket.loss.filter(|_| self.terms.is_newest(authority)) {
                 self.record_check(tickets::check_start(loss, self.now, operation));
             }

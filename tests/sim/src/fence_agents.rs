@@ -6,6 +6,7 @@
 
 use model::NodeId;
 use node::core::Input;
+use sbd::layout::Message;
 use stonithd::core::AgentCall;
 
 use crate::devices::{AgentRun, Device};
@@ -171,7 +172,8 @@ impl World {
                 }
             }
             Device::SbdDisk => {
-                self.host(target).sbd.has_mail = true;
+                self.host(target).sbd.mail =
+                    Some(if reboots { Message::Reset } else { Message::Off });
                 return;
             }
             Device::WrongOutlet | Device::Broken => {}

@@ -10,6 +10,7 @@ use model::{AgentAction, Authority, BootId, Incarnation, NodeId, NodeName, Opera
 use node::core::NodeCore;
 use node::core::sbd_report::SbdReporter;
 use sbd::core::Guard;
+use sbd::layout::Message;
 use stonithd::core::CallOrigin;
 
 use crate::conf_file::ConfFile;
@@ -138,9 +139,9 @@ pub(crate) struct Sbd {
     pub(crate) last_proof: Option<model::Monotonic>,
     /// `true` if sbd has cleared this host's message slot on the shared disk since the host booted.
     pub(crate) has_cleared_mailbox: bool,
-    /// `true` if this host's slot on the shared disk holds a `reset` message. The message survives
+    /// The message in this host's slot on the shared disk. It survives
     /// a reboot.
-    pub(crate) has_mail: bool,
+    pub(crate) mail: Option<Message>,
     /// The time until which the host cannot access the shared disk, even after a reboot.
     pub(crate) disk_lost_until: u64,
 }
@@ -148,8 +149,8 @@ pub(crate) struct Sbd {
 impl Sbd {
     /// Clears the state that does not survive a reboot.
     pub(crate) fn power_off(&mut self) {
-        let Self { has_mail, disk_lost_until, .. } = *self;
-        *self = Self { has_mail, disk_lost_until, ..Self::default() };
+        let Self { mail, disk_lost_until, .. } = *self;
+        *self = Self { mail, disk_lost_until, ..Self::default() };
     }
 }
 
@@ -340,7 +341,7 @@ impl Host {
             && self.executor.is_some()
             && self.failed_stops.is_empty()
             && self.supplies_off.is_empty()
-            && !self.sbd.has_mail
+            && self.sbd.mail.is_none()
             && (self.has_storage || !needs_storage)
             && !self.gateway.is_leaving
             && self.core.as_ref().map_or(self.conf.is_none(), |daemon| !daemon.core.is_leaving())

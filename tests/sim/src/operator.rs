@@ -82,7 +82,12 @@ impl World {
 
     /// Lets the operator switch off and confirm a `target` that `node` has failed to fence.
     pub(crate) fn confirm_after_failure(&mut self, node: NodeId, target: NodeId) {
-        if self.reaction_ms().is_some() && (self.calm || self.random.permille(300)) {
+        let cannot_fence = self.setting.fencing == Fencing::Failing && self.calm;
+        if cannot_fence && self.operator.has_given_up && self.sees_running(node, target) {
+            // A node that was given up while it had a lockspace asks to be fenced.
+            self.causes.note(self.now, target, Harm::Serious);
+            self.reset(target, "the operator reboots it");
+        } else if self.reaction_ms().is_some() && (self.calm || self.random.permille(300)) {
             self.begin_command(CommandKind::Confirm, node, vec![target]);
         }
     }

@@ -37,6 +37,10 @@ impl World {
             host.boot = boot;
         }
         self.note(|| format!("n{node} power on"));
+        if self.setting.ignores_quorum() && self.hosts.len() > 2 && self.causes.has_settled() {
+            // Its join makes the others fence the absent nodes again.
+            self.causes.note_failure();
+        }
         if self.host(node).conf.is_some() || self.is_remote(node) {
             self.start_services(node);
         }

@@ -37,8 +37,9 @@ impl World {
 
     /// Returns `true` if both sides of a split without fencing may have continued.
     pub(crate) fn may_have_rival(&self, daemon: &DaemonInstance) -> bool {
+        let lineage = daemon.core.consensus().lineage();
         self.causes.is_split_unfenced()
-            && (daemon.conf.is_two_node(&self.setting) || daemon.core.consensus().is_unlicensed())
+            && (daemon.conf.is_two_node(&self.setting) || lineage.iter().any(|one| one.unlicensed))
     }
 
     /// Records that a node has saved `document` for the operator and discards its log.

@@ -77,6 +77,9 @@ pub(crate) fn report(mut world: World, phases: impl FnOnce(&mut World) -> u64) -
         world.record_check(Err(format!("invariant 8: a core panicked: {text}")));
         0
     });
+    if world.failure.is_some() {
+        note_logs(&mut world);
+    }
     Report {
         failure: world.failure.take(),
         trace: world.trace.take().unwrap_or_default(),
@@ -85,6 +88,17 @@ pub(crate) fn report(mut world: World, phases: impl FnOnce(&mut World) -> u64) -
         plans: world.plans,
         writes: world.client.acknowledged.len(),
         recovery_ms,
+    }
+}
+
+/// Adds the state of each node's log to the trace.
+fn note_logs(world: &mut World) {
+    for node in world.ids() {
+        let Some(daemon) = &world.host(node).core else { continue };
+        let log = daemon.core.consensus();
+        let line =
+            format!("n{node} ends with {log:?}, learners {:?}, {:?}", log.learners(), log.claim());
+        world.note(|| line);
     }
 }
 

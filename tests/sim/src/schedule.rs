@@ -3,7 +3,7 @@
 
 use model::NodeId;
 
-use crate::host::Hang;
+use crate::host::{Hang, Host};
 use crate::invariants::{
     can_act, convergence, deadlines, lockspaces, maintenance, no_quorum, one_place, one_side,
     remote_nodes,
@@ -116,6 +116,9 @@ impl World {
             && self.operator.command.is_none()
             && self.agents.is_empty()
             && self.are_watchdogs_fed()
+            && (self.setting.fencing != Fencing::Watchdog
+                || (self.hosts.values().filter_map(|host| host.core.as_ref()))
+                    .all(|daemon| can_act::knows_watchdogs(&daemon.core)))
             && self.have_all_device_vote()
             && self.all_hosts().all(|(node, host)| host.is_undisturbed(needs_storage(*node)))
             && convergence::check_remote_nodes(self).is_ok()
@@ -201,6 +204,11 @@ impl World {
         });
         let pair_waits =
             self.hosts.len() == 2 && (peer_is_new || !self.causes.lets_resources_stop());
+        let has_copy = |(id, peer): &(&NodeId, &Host)| {
+            **id != node
+                && peer.core.as_ref().is_none_or(|daemon| daemon.core.consensus().has_copy())
+        };
+        let is_needed_copy = 2 * self.hosts.iter().filter(has_copy).count() < self.hosts.len();
         // A level switches the supplies off one after the other.
         let is_being_fenced = !self.host(node).supplies_off.is_empty()
             && self.hosts.values().filter_map(|host| host.core.as_ref()).any(|daemon| {
@@ -212,7 +220,7 @@ impl World {
         });
         let is_walled_in = |(hang, since): &mut (Hang, u64)| {
             *hang == Hang::Messages
-                && (is_sole_dc || pair_waits)
+                && (is_sole_dc || pair_waits || is_needed_copy)
                 && now - *since >= deadlines::EMPTY_NODE_MS
         };
         if host.hang.take_if(is_walled_in).is_some() {

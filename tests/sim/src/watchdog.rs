@@ -175,12 +175,16 @@ impl World {
             .map_or(Ok(()), |split| split.check_target(node));
         self.record_check(outcome);
         self.count_fencing(node);
-        if self.setting.fencing == Fencing::SbdDisk && !self.host(node).sbd.has_mail {
+        let mail = self.host(node).sbd.mail;
+        if self.setting.fencing == Fencing::SbdDisk && mail.is_none() {
             // Count the reset as a further fault, because the other nodes are unaware of it and
             // must still fence the node.
             self.causes.note_failure();
         }
-        self.reset(node, "sbd");
+        self.power_off(node, "sbd");
+        if mail != Some(Message::Off) {
+            self.boot_later(node);
+        }
     }
 }
 
@@ -189,13 +193,10 @@ fn read_mailbox(sbd: &mut Sbd, now: u64) -> Event {
         return Event::DiskLost { disk: 0, why: "input/output error".to_owned() };
     }
     if !std::mem::replace(&mut sbd.has_cleared_mailbox, true) {
-        sbd.has_mail = false;
+        sbd.mail = None;
     }
-    if sbd.has_mail {
-        return Event::MessageReceived {
-            message: Message::Reset,
-            sender: "a fence agent".to_owned(),
-        };
+    if let Some(message) = sbd.mail {
+        return Event::MessageReceived { message, sender: "a fence agent".to_owned() };
     }
     Event::DiskRead { disk: 0, at: Monotonic(now), timeouts: TIMEOUTS }
 }

@@ -107,7 +107,7 @@ pub(crate) fn has_half(core: &NodeCore) -> bool {
 }
 
 /// Returns `true` if `core` may rely on the watchdogs of all missing nodes.
-fn knows_watchdogs(core: &NodeCore) -> bool {
+pub(crate) fn knows_watchdogs(core: &NodeCore) -> bool {
     let is_set =
         core.store().committed().descendants().any(|pair| {
             pair.get("name") == Some("have-watchdog") && pair.get("value") == Some("true")

@@ -20,6 +20,8 @@
 //! - Each further failure of a node, the network or a device permits one more fencing of an affected
 //!   node, because the confirmation of the first fencing may have been lost. A command, a clock step
 //!   or a failed resource permits none.
+//! - With `no-quorum-policy=ignore` and more than two nodes, so does each boot. An absent node may
+//!   still take the booted one for fenced.
 //! - A reset that no running node is waiting for counts as a further fault. This applies to a
 //!   watchdog reset in a cluster with shared disks, and to a device that acts after its agent's
 //!   host has failed.

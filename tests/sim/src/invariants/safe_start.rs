@@ -6,7 +6,7 @@
 //!
 //! Exemptions:
 //! - A connection to a remote node may start at any time, because it displaces the former one.
-//! - A node without storage access counts as fenced.
+//! - A node without storage access counts as fenced. It may start resources on itself.
 //! - With `stonith-enabled=false` or watchdog-only fencing, no device confirms anything, so a node
 //!   counts as stopped once it is off.
 //! - The same applies with a device on the wrong outlet, whose false confirmation cannot be
