@@ -65,7 +65,7 @@ impl NodeCore {
         let targets: BTreeSet<NodeId> = self.fencer.targets().filter_map(|one| one.node).collect();
         let is_target = |node| targets.contains(&node);
         let view = self.admitted.filter(self.view.clone(), self.settings.me, is_target);
-        if self.consensus.voters().len() == 2 || self.small_quorum.size().is_some() {
+        if self.consensus.voters().len() <= 2 || self.small_quorum.size().is_some() {
             // Block the raft messages of a member that is hidden from the controller because it is
             // being fenced. Otherwise it could sync with this log and continue alone, and this node
             // would not fence it.

@@ -4,7 +4,8 @@ use membership::raft::last_promotion;
 use model::{Authority, Generation, NodeId};
 
 use super::way_back::{DEADTIME_MS, ONE, TWO, given_up, pair, remove, start_alone};
-use crate::core::message::Action;
+use crate::core::Input;
+use crate::core::message::{Action, FenceParams};
 use crate::core::testing::{Cluster, FENCED};
 use crate::core::work::AT_ONCE_BYTES;
 
@@ -74,4 +75,32 @@ fn a_node_without_a_log_follows_a_leader_that_had_none_when_they_met() {
     cluster.run(10_000);
     assert_eq!(cluster.dc(), successor);
     assert!(cluster.core(late).consensus().has_copy());
+}
+
+#[test]
+fn a_sole_voter_admits_no_node_that_has_booted_during_its_fencing() {
+    let mut cluster = pair();
+    remove(&mut cluster, TWO, true);
+    cluster.slow_agents = Some(Vec::new());
+    let (target, action) = ("n2".to_owned(), stonithd::core::Action::Reboot);
+    cluster.act(
+        ONE,
+        Action::Fence(FenceParams {
+            target,
+            action,
+            delay_ms: None,
+            timeout_ms: 0,
+            tolerance_ms: 0,
+        }),
+    );
+    cluster.run(500);
+    cluster.start(TWO, false);
+    cluster.view(&[ONE, TWO], true);
+    cluster.run(3_000);
+    // The late confirmation is for the earlier boot, so it could not keep a new voter from a licence.
+    assert!(cluster.core(ONE).consensus().is_sole_voter());
+    let (node, run) = cluster.slow_agents.take().unwrap()[0];
+    cluster.input(node, Input::FenceAgentEnded { run, result: Ok("Success".to_owned()) });
+    cluster.run(8_000);
+    assert_eq!(cluster.core(ONE).consensus().voters().len(), 2);
 }
