@@ -78,6 +78,8 @@ impl NodeCore {
     /// member has booted since. It then serves as soon as it has fenced the others, without quorum.
     fn may_be_taken_for_off(&self, member: &Member) -> bool {
         self.policy.ignores_quorum
+            && self.policy.fencing
+            && self.policy.has_fence_device
             && !self.settings.arbitrators.contains(&member.id)
             && self.store.records().get(&member.id).is_none_or(|record| record.boot != member.boot)
     }
@@ -105,7 +107,8 @@ impl NodeCore {
             is_back
                 || was_never_started
                 || is_trusted
-                || (self.sightings.never_continued(node) && !policy.ignores_quorum)
+                || (self.sightings.never_continued(node)
+                    && (!policy.ignores_quorum || self.sightings.is_only_suspected(node)))
         };
         // A watchdog does not end a node that has quorum, so only a device can resolve a doubt.
         !is_cleared
@@ -134,11 +137,19 @@ impl NodeCore {
         let (stayed, came): (Vec<&Member>, Vec<&Member>) =
             self.view.members.values().partition(|member| former.has_boot(member.id, member.boot));
         let has_witness = stayed.iter().any(|one| !self.settings.arbitrators.contains(&one.id));
-        if (self.is_arbitrator() && !has_witness)
-            || came.iter().any(|member| self.may_be_taken_for_off(member))
-        {
-            self.notify_fencer(now, stonithd::core::Event::VoidProofs);
+        let has_booted = came.iter().any(|member| self.may_be_taken_for_off(member));
+        let mut absent: BTreeSet<NodeId> = self.absent_nodes().into_iter().collect();
+        absent.retain(|node| !self.settings.arbitrators.contains(node));
+        if absent.is_empty() || !(has_booted || (self.is_arbitrator() && !has_witness)) {
+            return;
         }
+        if has_booted && self.trusts_records() && !former.members.is_empty() {
+            // The absent nodes may be starting, too, or their pcsd may clear them.
+            self.await_absent_nodes(now, self.policy.dc_deadtime_ms);
+            let records = self.store.records().values().filter(|record| !record.doubted);
+            self.sightings.suspect(&absent, records.map(|record| record.node));
+        }
+        self.notify_fencer(now, stonithd::core::Event::VoidProofs(absent));
     }
 
     /// Returns `true` for a doubted node that has not been back since this log was promoted.

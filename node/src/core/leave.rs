@@ -271,11 +271,13 @@ impl NodeCore {
         if self.has_lockspace() && Safeguard::LockHolderNeverClean.is_enabled() {
             return self.leave_as_lost(now, out);
         }
-        let is_unrecorded = (!self.view.quorate || self.duty() == Duty::Coordinator)
+        let lacks_dc =
+            !self.view.quorate || self.duty() == Duty::Coordinator || self.lost_voters().is_some();
+        let is_unrecorded = lacks_dc
             && !self.is_recorded_clean(self.settings.me)
             && self.controller.may_run_resources(now, self.settings.me);
         if is_unrecorded && self.is_leaving() {
-            let message = "this node leaves resources running, and cannot record that without quorum: the other nodes treat \
+            let message = "this node leaves resources running, and cannot record that without a DC: the other nodes treat \
                  it as lost, and sbd, if it is enabled, keeps guarding this host";
             self.warn(now, ProblemKind::UncleanLeave, message, out);
         }

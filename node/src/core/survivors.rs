@@ -11,14 +11,16 @@ use std::collections::BTreeSet;
 
 use crmd::core::Now;
 use crmd::core::entry::RecordState;
-use crmd::core::interface::Duty;
 use membership::core::rules::{Fate, Survivor};
 use membership::raft::{self, Dispensable, Licence};
 use model::{NodeId, Safeguard};
 
 use super::interface::Output;
 use super::node_core::NodeCore;
-use super::state::{Met, Pending};
+use super::state::{Met, Pending, Withdrawal};
+
+/// The tolerated difference between the wall clocks of two nodes.
+const CLOCK_ERROR_MS: u64 = 10_000;
 
 impl NodeCore {
     /// Returns the voters that this partition can continue without once they have ended.
@@ -135,31 +137,31 @@ impl NodeCore {
         self.notify_consensus(now, raft::Event::GoAlone { id, licence });
     }
 
-    /// Fences the missing voters whose proof is for another boot than this node has seen last.
+    /// Fences the missing voters again whose proof is for another boot than this node has seen last.
     ///
     /// The coordinator needs no further proof, but it may not have met them. Only this node could then
-    /// hold the licence.
+    /// hold the licence. It tries once in each view.
     pub(super) fn fence_for_licence(&mut self, now: Now) {
-        let missing =
-            self.lost_voters().filter(|_| self.is_survivor() && self.duty() == Duty::Member);
-        let Some(missing) =
-            missing.filter(|all| all.iter().all(|node| self.consensus.has_met(*node)))
-        else {
+        let is_follower = self.first_survivor().is_some_and(|node| node != self.settings.me);
+        let Some(missing) = self.lost_voters().filter(|_| is_follower && self.is_survivor()) else {
             return;
         };
+        let view_ms = self.going_alone.view_age_ms(now.monotonic);
         let repetition = |node: NodeId| {
-            let mut records = self.fencer.records().into_iter();
-            let proof =
-                records.find(|one| one.proves_off() && one.request.target.node == Some(node))?;
-            Some((node, proof.request.action.to_string()))
+            let proof = self.fencer.records().into_iter().find(|one| {
+                one.proves_off()
+                    && one.request.target.node == Some(node)
+                    && one.ended.is_some_and(|at| at + view_ms + CLOCK_ERROR_MS > now.wall)
+            })?;
+            self.consensus.has_met(node).then(|| (node, proof.request.action.to_string()))
         };
         let unproven = missing.into_iter().filter(|node| self.fate(*node) != Fate::Ended);
         let fencings = unproven.map(repetition).collect::<Option<Vec<_>>>().unwrap_or_default();
         if !fencings.is_empty()
-            && self.going_alone.has_waited()
             && !self.policy.is_in_maintenance
+            && self.withdrawal == Withdrawal::None
             && self.fencer.targets().next().is_none()
-            && self.pings.take_fencing()
+            && self.going_alone.take_own_fencing()
         {
             for (node, action) in fencings {
                 self.fence_for_plan(now, (node, self.controller.boot_to_fence(node)), &action, 0);

@@ -86,7 +86,7 @@ impl NodeCore {
             && (leadership.acting || !leadership.is_leader)
     }
 
-    fn absent_nodes(&self) -> Vec<NodeId> {
+    pub(super) fn absent_nodes(&self) -> Vec<NodeId> {
         self.settings
             .nodelist
             .keys()

@@ -80,11 +80,6 @@ impl Cluster {
         self.token_ms
     }
 
-    /// Returns `true` for a configured node that is not a member.
-    pub(super) fn is_absent(&self, node: NodeId) -> bool {
-        self.nodes.contains_key(&node) && !self.view.members.contains_key(&node)
-    }
-
     /// Returns the number of configured nodes.
     pub(super) fn size(&self) -> usize {
         self.nodes.len()

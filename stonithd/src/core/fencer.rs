@@ -93,7 +93,7 @@ impl Fencer {
             Event::UnjoinedBoots(boots) => self.context.self_fencing.unjoined = boots,
             Event::Readmissions(counts) => self.context.history.set_readmissions(counts),
             Event::Wanted(nodes) => self.cancel_unwanted(&nodes, out),
-            Event::VoidProofs => self.void_proofs_of_absent_nodes(),
+            Event::VoidProofs(nodes) => self.void_proofs_of(&nodes),
             Event::Confirm { target, client, user } => {
                 self.confirm(target, (client, user), false, out)
             }

@@ -40,9 +40,9 @@ pub enum Event {
     Readmissions(Readmissions),
     /// The complete set of nodes that the scheduler currently wants fenced.
     Wanted(BTreeSet<NodeId>),
-    /// The confirmations about absent nodes no longer count, because those may have returned
+    /// The confirmations about these nodes no longer count, because they may have returned
     /// unnoticed.
-    VoidProofs,
+    VoidProofs(BTreeSet<NodeId>),
     /// An operator confirms that a node is off.
     Confirm { target: Target, client: String, user: Option<String> },
     /// A request to delete the finished fencings of one target or of all targets. Deleted fencings

@@ -488,7 +488,12 @@ impl Consensus {
             {
                 self.give_way(greeting.lineage, from, ResetReason::RolledBack, out);
             }
-            Relation::Equal => self.establish(from, token, !greeting.has_session, out),
+            Relation::Equal => {
+                // A node that has missed a change of the voters may not know that it is stuck, too.
+                let must_answer =
+                    !greeting.has_session || (greeting.is_stuck && self.has_voter_quorum());
+                self.establish(from, token, must_answer, out);
+            }
             Relation::Behind if greeting.blank && !self.blank => {
                 // Keep the local log for now. The peer knows a newer history of the log but has
                 // none of its data, so wait for a node that does.

@@ -42,7 +42,7 @@ pub(in crate::core) struct Pings {
     next_round_at: u64,
     executor_responded_at: u64,
     executor_restarted_at: u64,
-    /// The time of the last request for a fencing outside a plan.
+    /// The time of the last request to fence an unreachable peer.
     fenced_at: u64,
     peers: BTreeMap<NodeId, Peer>,
     /// The last daemon of each peer from which a message has arrived, which shows that it has read its
@@ -137,7 +137,7 @@ impl Pings {
         is_due
     }
 
-    /// Returns `true` if a fencing outside a plan may be requested now, at most once per
+    /// Returns `true` if the fencing of an unreachable peer may be requested now, at most once per
     /// failure timeout.
     pub(in crate::core) fn take_fencing(&mut self) -> bool {
         let is_due = self.since(self.fenced_at) >= FAILURE_TIMEOUT_MS;

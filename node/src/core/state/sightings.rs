@@ -18,6 +18,9 @@ pub(in crate::core) struct Met {
 pub(in crate::core) struct Sightings {
     incarnations: BTreeMap<NodeId, Incarnation>,
     never_continued: BTreeSet<NodeId>,
+    /// The absent nodes that are doubted only because a member has booted. They have not served, since
+    /// this node has been active throughout.
+    suspected: BTreeSet<NodeId>,
     unproven: BTreeSet<NodeId>,
     saved: Option<Met>,
     is_unfencing: bool,
@@ -26,6 +29,7 @@ pub(in crate::core) struct Sightings {
 impl Sightings {
     pub(in crate::core) fn note_view(&mut self, view: &View) {
         self.incarnations.extend(view.members.values().map(|one| (one.id, one.incarnation)));
+        self.suspected.retain(|node| view.quorate && !view.members.contains_key(node));
     }
 
     /// Returns the last daemon of `node` that was a member.
@@ -40,6 +44,21 @@ impl Sightings {
 
     pub(in crate::core) fn never_continued(&self, node: NodeId) -> bool {
         self.never_continued.contains(&node)
+    }
+
+    /// Forgets what the pcsd of the `absent` nodes has reported. Those that were `trusted` so far
+    /// need only report again.
+    pub(in crate::core) fn suspect(
+        &mut self,
+        absent: &BTreeSet<NodeId>,
+        trusted: impl Iterator<Item = NodeId>,
+    ) {
+        self.never_continued.retain(|node| !absent.contains(node));
+        self.suspected.extend(trusted.filter(|node| absent.contains(node)));
+    }
+
+    pub(in crate::core) fn is_only_suspected(&self, node: NodeId) -> bool {
+        self.suspected.contains(&node)
     }
 
     /// Records the nodes that must join or be fenced. Returns `true` if they have changed.

@@ -325,3 +325,17 @@ fn leave_unclean_in_maintenance(mut cluster: Cluster) {
     cluster.run(30_000);
     assert_eq!(cluster.fenced, [format!("reboot n{node}")]);
 }
+
+#[test]
+fn a_member_of_a_half_without_a_dc_leaves_as_lost_if_it_leaves_resources_running() {
+    let mut cluster = Cluster::with(4, FENCED, &["a", "b", "c", "d"]);
+    let maintenance = r#"<crm_config><cluster_property_set id="p">
+        <nvpair id="m" name="maintenance-mode" value="true"/></cluster_property_set></crm_config>"#;
+    cluster.change(cluster.dc(), maintenance);
+    cluster.run(1_000);
+    cluster.view(&[NodeId(1), NodeId(4)], true);
+    cluster.run(1_000);
+    cluster.act(NodeId(4), Action::Leave { all: false });
+    cluster.run(10_000);
+    assert!(cluster.host(NodeId(4)).left && !cluster.host(NodeId(4)).left_in_order);
+}

@@ -439,8 +439,43 @@ fn if_quorum_is_ignored_a_boot_voids_the_fencings_of_the_absent_nodes() {
     cluster.power_off(TWO);
     cluster.start(TWO, false);
     cluster.view(&[ONE, TWO], true);
+    cluster.run(DEADTIME_MS / 2);
+    assert_eq!(cluster.fenced, ["reboot n3"], "it may be starting, too");
     cluster.run(DEADTIME_MS);
     assert_eq!(cluster.fenced, ["reboot n3"; 2]);
+}
+
+#[test]
+fn if_quorum_is_ignored_a_boot_spares_a_node_whose_pcsd_reports_that_it_is_stopped() {
+    let mut cluster =
+        Cluster::with(3, &[FENCED, &[("no-quorum-policy", "ignore")]].concat(), &["a"]);
+    cluster.act(THREE, Action::Leave { all: false });
+    cluster.run(3_000);
+    cluster.power_off(TWO);
+    cluster.start(TWO, false);
+    cluster.view(&[ONE, TWO], true);
+    cluster.run(1_000);
+    assert_eq!(cluster.core(ONE).doubted_nodes(), [THREE]);
+    cluster.input(ONE, Input::NeverContinued(THREE));
+    cluster.run(2 * DEADTIME_MS);
+    assert_eq!((cluster.fenced.len(), cluster.active_nodes("a").len()), (0, 1));
+}
+
+#[test]
+fn a_half_continues_if_one_of_its_members_has_missed_the_return_of_a_voter() {
+    let (mut cluster, four) = (Cluster::with(4, FENCED, &["a"]), NodeId(4));
+    cluster.power_off(THREE);
+    cluster.host(THREE).disk = None;
+    cluster.start(THREE, false);
+    cluster.view(&[ONE, TWO, THREE, four], true);
+    while cluster.core(TWO).consensus().voters().len() == 4 && cluster.deliver_one() {}
+    cluster.held.insert((ONE, TWO));
+    cluster.run(1_000);
+    assert_eq!([TWO, four].map(|node| cluster.core(node).consensus().voters().len()), [3, 4]);
+    [ONE, THREE].into_iter().for_each(|node| cluster.power_off(node));
+    cluster.view(&[TWO, four], true);
+    cluster.run(DEADTIME_MS);
+    assert_eq!(cluster.active_nodes("a").len(), 1);
 }
 
 #[test]

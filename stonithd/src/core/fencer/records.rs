@@ -6,7 +6,7 @@
 //! the replicated log counts how often each node was readmitted, and a confirmation with a lower
 //! count is void.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::{NodeId, View};
 
@@ -174,11 +174,11 @@ impl Fencer {
         }
     }
 
-    /// Invalidates the confirmations for the cluster nodes that are not members.
-    pub(super) fn void_proofs_of_absent_nodes(&mut self) {
-        let Context { cluster, history, .. } = &mut self.context;
-        history
-            .lift(|record| record.request.target.node.is_some_and(|node| cluster.is_absent(node)));
+    /// Invalidates the confirmations for `nodes`.
+    pub(super) fn void_proofs_of(&mut self, nodes: &BTreeSet<NodeId>) {
+        self.context
+            .history
+            .lift(|record| record.request.target.node.is_some_and(|node| nodes.contains(&node)));
     }
 
     /// Marks a successful fencing as wrong if its target rejoined just afterwards without a reboot,
