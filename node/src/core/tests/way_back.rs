@@ -475,7 +475,7 @@ fn a_half_continues_if_one_of_its_members_has_missed_the_return_of_a_voter() {
     [ONE, THREE].into_iter().for_each(|node| cluster.power_off(node));
     cluster.view(&[TWO, four], true);
     cluster.run(DEADTIME_MS);
-    assert_eq!(cluster.active_nodes("a").len(), 1);
+    assert_eq!(cluster.core(TWO).consensus().voters(), [TWO, four].into());
 }
 
 #[test]
