@@ -179,8 +179,8 @@ pub enum Event {
         /// The evidence for the fencing, such as the device or user that confirmed it.
         proof: String,
     },
-    /// A member was fenced from its storage or network before this node became the DC. The given
-    /// record of that fencing is not in the replicated log yet.
+    /// Another partition has fenced a member from its storage or network, or has undone that. The
+    /// given record is not in the replicated log yet.
     CutOff(NodeRecord),
     /// The nodes that are currently being fenced, by the fencer of any member.
     BeingFenced(BTreeSet<NodeId>),

@@ -49,7 +49,7 @@ impl NodeCore {
         }
     }
 
-    fn shares_log(&self, node: NodeId) -> bool {
+    pub(super) fn shares_log(&self, node: NodeId) -> bool {
         node == self.settings.me || self.consensus.has_met(node)
     }
 
@@ -88,10 +88,13 @@ impl NodeCore {
     pub(super) fn is_doubted(&self, record: &NodeRecord) -> bool {
         let (node, policy) = (record.node, &self.policy);
         let is_member = self.view.members.contains_key(&node);
-        let may_have_served = policy.ignores_quorum
-            && !is_member
-            && (self.has_returned(record)
-                || self.view.members.values().any(|member| self.may_be_taken_for_off(member)));
+        let may_have_ignored_quorum = || {
+            self.has_returned(record)
+                || self.view.members.values().any(|member| self.may_be_taken_for_off(member))
+        };
+        let may_have_served = !is_member
+            && ((policy.ignores_quorum && may_have_ignored_quorum())
+                || self.was_unfenced_apart(record));
         if !record.doubted && !may_have_served && self.trusts_records() {
             return false;
         }

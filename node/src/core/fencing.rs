@@ -5,10 +5,11 @@
 
 use std::collections::BTreeSet;
 
+use crmd::core::attributes::{self, SetAttribute};
 use crmd::core::entry::{NodeRecord, RecordState, Watchdog};
 use crmd::core::{self as controller, Now};
 use membership::raft;
-use model::{BootId, ExitCode, NodeId, NodeName, View};
+use model::{BootId, ExitCode, NodeId, NodeName, View, WallTime};
 use status::problem::ProblemKind;
 use stonithd::core::{
     Action, ClientId, Effect, Event, Message, Record, Request, State, Target, WatchdogGuarantee,
@@ -161,9 +162,13 @@ impl NodeCore {
     pub(super) fn handle_fencer_message(&mut self, now: Now, from: NodeId, message: Message) {
         self.publish_active_devices(now);
         let has_guards = matches!(message, Message::Guards(_));
+        let has_records = matches!(message, Message::Records(_));
         self.notify_fencer(now, Event::Message { from, message });
         if has_guards {
             self.publish_watchdogs(now);
+        }
+        if has_records && self.policy.unfencing && self.duty() == controller::interface::Duty::Dc {
+            self.publish_storage_fencings(now);
         }
     }
 
@@ -403,19 +408,21 @@ impl NodeCore {
         }
     }
 
-    /// Notifies a new DC's controller of the members that were fenced from their storage while
-    /// there was no DC to record the fencing.
+    /// Notifies the DC's controller of the members that were fenced from their storage by a
+    /// partition that could not record the fencing in this log. A member that such a partition has
+    /// unfenced is fenced again.
     pub(super) fn publish_storage_fencings(&mut self, now: Now) {
         for member in self.view.members.values().cloned().collect::<Vec<_>>() {
             let (node, boot) = (member.id, member.boot);
             let target =
                 Target { name: member.name.to_string(), node: Some(node), boot: Some(boot) };
-            let is_known = self
-                .store
-                .records()
-                .get(&node)
-                .is_some_and(|known| known.state == RecordState::Fenced && known.boot == boot);
-            if let Some(record) = self.fencer.storage_fencing(&target).filter(|_| !is_known) {
+            let known = self.store.records().get(&node);
+            let known = known.filter(|one| one.state == RecordState::Fenced && one.boot == boot);
+            if known.is_some_and(|record| self.was_unfenced_apart(record)) {
+                self.request_termination(now, node);
+                let active = NodeRecord::new(node, boot, RecordState::Active);
+                self.notify_controller(now, controller::Event::CutOff(active));
+            } else if let (None, Some(record)) = (known, self.fencer.storage_fencing(&target)) {
                 let (proof, stays) = (record.proof.clone(), record.was_member);
                 let fenced = NodeRecord::new(node, boot, RecordState::Fenced);
                 self.notify_controller(
@@ -424,6 +431,25 @@ impl NodeCore {
                 );
             }
         }
+    }
+
+    /// Returns `true` if a partition that was given up has undone the storage fencing in `record`.
+    pub(super) fn was_unfenced_apart(&self, record: &NodeRecord) -> bool {
+        let promoted_at = || WallTime(0) + self.consensus.last_promotion();
+        let target =
+            || Target { boot: Some(record.boot), ..self.target(&self.name_of(record.node)) };
+        self.policy.unfencing
+            && record.state == RecordState::Fenced
+            && promoted_at() > WallTime(0)
+            && self.fencer.was_unfenced_since(&target(), promoted_at())
+    }
+
+    /// Sets the attribute that makes the scheduler fence a member.
+    pub(super) fn request_termination(&mut self, now: Now, node: NodeId) {
+        let (name, value) = (controller::TERMINATE.to_owned(), Some("true".to_owned()));
+        let request =
+            SetAttribute { node, set: None, name, value, dampening_ms: None, private: false };
+        self.notify_attributes(now, attributes::Event::Set(request));
     }
 
     /// Accepts raft messages from all nodes again. Called when the survivors have become the only

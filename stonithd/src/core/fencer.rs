@@ -106,6 +106,7 @@ impl Fencer {
             }
             Event::Message { from, message } => self.receive(from, message, out),
             Event::Connected { node } => self.synchronize(node, out),
+            Event::Unreachable { node } => self.fail_orphaned_records(Some(node), out),
             Event::Active(devices) => self.context.catalog.set_active(devices),
             Event::Described { agent, traits } => {
                 self.context.catalog.set_traits(agent, traits);
@@ -309,6 +310,20 @@ impl Fencer {
             .find(|record| cuts_storage(catalog, record))
     }
 
+    /// Returns `true` if a cluster has unfenced `target` after `since` and after its last fencing.
+    pub fn was_unfenced_since(&self, target: &Target, since: model::WallTime) -> bool {
+        let history = &self.context.history;
+        let is_match = |record: &&Record| {
+            let Request { target: theirs, action, by_cluster, .. } = &record.request;
+            (theirs.node, theirs.boot) == (target.node, target.boot)
+                && record.state == State::Done
+                && (action.ends_boot() || (*by_cluster && record.completes.is_none()))
+        };
+        let all = history.all().chain(history.archive().records()).filter(is_match);
+        all.max_by_key(|record| record.ended)
+            .is_some_and(|last| !last.request.action.ends_boot() && last.ended > Some(since))
+    }
+
     fn me(&self) -> NodeId {
         self.context.cluster.me()
     }
@@ -352,7 +367,7 @@ impl Fencer {
                 |request: &Request| request.by_cluster && !request.action.ends_boot();
             self.cancel_where(|fencing| is_unfencing(fencing.request()), Cancellation::NoQuorum);
         }
-        self.fail_orphaned_records(out);
+        self.fail_orphaned_records(None, out);
         self.release_held(|context, request| !context.cluster.is_member(&request.target), out);
     }
 

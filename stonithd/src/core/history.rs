@@ -61,6 +61,10 @@ pub struct Record {
     /// only cut off from storage has rejoined or was unfenced.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub lifted: bool,
+    /// `true` if the fencing is lifted only because its target has rejoined. The target is still cut
+    /// off from storage.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub returned: bool,
     /// `true` if the target had stopped all its resources. It is then harmless if the target
     /// returns without having rebooted.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -156,9 +160,6 @@ pub(super) struct History {
     /// An index of the finished records that left a power supply off.
     interrupted: BTreeSet<FencingId>,
     readmissions: Readmissions,
-    /// The fencings that no longer prove that their targets are down, only because those targets
-    /// have rejoined. The targets are still cut off from storage.
-    returned: BTreeSet<FencingId>,
     archive: Archive,
     /// The records that left a power supply off, and that only the archive has.
     archived_interrupted: Vec<Record>,
@@ -264,6 +265,7 @@ impl History {
         if let Some(known) = self.records.get_mut(&record.id) {
             self.revision += u64::from(record.refuted && !known.record.refuted);
             known.record.refuted |= record.refuted;
+            known.record.returned |= record.returned && !known.record.lifted;
             known.record.lifted |= record.lifted;
         }
         let known = self.records.get(&record.id);
@@ -324,22 +326,25 @@ impl History {
 
     /// Invalidates the selected fencing confirmations because their targets have rejoined.
     pub(super) fn lift_for_return(&mut self, is_selected: impl Fn(&Record) -> bool) {
-        let lifted = self.lift(is_selected);
-        self.returned.extend(lifted.iter().map(|record| record.id));
+        let records = self.records.values_mut().map(|known| &mut known.record);
+        for record in records.filter(|record| record.proves_off() && is_selected(record)) {
+            (record.lifted, record.returned) = (true, true);
+        }
     }
 
     /// Returns the fencings whose targets have rejoined without a reboot, and have neither been
     /// unfenced nor been given resources since.
     pub(super) fn returned(&self) -> impl Iterator<Item = &Record> {
-        let records = self.returned.iter().filter_map(|id| self.get(*id));
+        let records = self.all().filter(|record| record.returned);
         records.filter(|record| record.readmissions >= self.readmissions(&record.request.target))
     }
 
     /// Forgets that the named node rejoined while it was cut off from storage, because it is being
     /// unfenced.
     pub(super) fn forget_return(&mut self, name: &str) {
-        let others = self.returned().filter(|record| !record.request.target.is_named(name));
-        self.returned = others.map(|record| record.id).collect();
+        for HistoryEntry { record, .. } in self.records.values_mut() {
+            record.returned &= !record.request.target.is_named(name);
+        }
     }
 
     /// Deletes the finished fencings of `target`, or of all targets if it is `None`.

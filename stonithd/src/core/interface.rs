@@ -52,6 +52,8 @@ pub enum Event {
     Message { from: NodeId, message: Message },
     /// A member has connected or reconnected. Earlier messages to it may have been lost.
     Connected { node: NodeId },
+    /// A member has not responded for so long that the end of its fencings may never arrive.
+    Unreachable { node: NodeId },
     /// The devices whose last monitor on this node succeeded.
     Active(Vec<String>),
     /// An agent's metadata, or the error from fetching it.

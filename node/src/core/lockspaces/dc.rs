@@ -41,7 +41,9 @@ impl NodeCore {
             return Ok(());
         }
         // The other nodes can commit and apply a join while the DC's disk is still writing it.
-        let is_current = self.consensus.applied_index() >= self.consensus.last_index();
+        // A node with another log may have joined there.
+        let is_current =
+            self.consensus.applied_index() >= self.consensus.last_index() && self.shares_log(node);
         let may_propose = match request.action {
             Action::Join { address } => !is_member && self.may_join((node, boot), address)?,
             Action::Restart { .. } if !is_member && is_current => return Err(Refusal::NotMember),

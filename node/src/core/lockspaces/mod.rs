@@ -7,7 +7,6 @@ mod dc;
 #[cfg(test)]
 mod tests;
 
-use crmd::core::attributes;
 use crmd::core::entry::RecordState;
 use crmd::core::interface::Duty;
 use crmd::core::{self as controller, Now, TERMINATE};
@@ -149,17 +148,7 @@ impl NodeCore {
             let message =
                 "this node was given up and has used shared storage since, so it is fenced";
             self.record_local_warning(now, message.to_owned(), out);
-            let (node, name, value) =
-                (self.settings.me, TERMINATE.to_owned(), Some("true".to_owned()));
-            let request = attributes::SetAttribute {
-                node,
-                set: None,
-                name,
-                value,
-                dampening_ms: None,
-                private: false,
-            };
-            self.notify_attributes(now, attributes::Event::Set(request));
+            self.request_termination(now, self.settings.me);
         }
     }
 

@@ -1,5 +1,6 @@
 //! Tests of nodes that return during or after their fencing.
 
+use crmd::core::entry::RecordState;
 use model::{ExecutorCommand, ExitCode, NodeId};
 
 use crate::core::interface::Input;
@@ -275,4 +276,22 @@ fn a_refresh_while_a_history_is_on_its_way_still_probes() {
     cluster.held.clear();
     cluster.run(2_000);
     assert!(cluster.host(node).executor.done.iter().any(|one| one == "monitor a"));
+}
+
+#[test]
+fn the_dc_records_that_a_minority_has_cut_off_a_member() {
+    let (mut cluster, home) = with_shared_disks(3);
+    let (dc, majority) = (cluster.dc(), [cluster.dc(), home]);
+    let alone = without(&without(&nodes(3), home), dc)[0];
+    cluster.held.extend(majority.into_iter().flat_map(|node| [(node, alone), (alone, node)]));
+    cluster.view(&[alone], false);
+    let (target, action) = (format!("n{home}"), stonithd::core::Action::Off);
+    let params = FenceParams { target, action, timeout_ms: 0, delay_ms: None, tolerance_ms: 0 };
+    cluster.act(alone, Action::Fence(params));
+    cluster.run(2_000);
+    assert_eq!(actions_on(&cluster, home), ["off"]);
+    cluster.host(home).executor.unstoppable.insert("a".into());
+    resume(&mut cluster, alone, 3);
+    assert_eq!(cluster.core(cluster.dc()).store().records()[&home].state, RecordState::Fenced);
+    assert!(!actions_on(&cluster, home).contains(&"on"));
 }

@@ -31,17 +31,26 @@ impl Fencer {
     }
 
     /// Handles a record received from another member.
-    pub(super) fn receive_record(
-        &mut self,
-        from: NodeId,
-        mut record: Record,
-        out: &mut Outbox<'_>,
-    ) {
+    ///
+    /// A target that has just been switched off stays a member for up to a token. Its confirmation
+    /// waits until the view shows whether it is true.
+    pub(super) fn receive_record(&mut self, from: NodeId, record: Record, out: &mut Outbox<'_>) {
+        let Context { now, cluster, .. } = &self.context;
+        if is_contradicted(&self.context, &record)
+            && !record.was_stopped
+            && has_just_acted(&record, now.wall, cluster.token_ms())
+        {
+            return self.recent_returns.defer(from, record, now.monotonic + 2 * cluster.token_ms());
+        }
+        self.merge_record(from, record, out);
+    }
+
+    fn merge_record(&mut self, from: NodeId, mut record: Record, out: &mut Outbox<'_>) {
         let id = record.id;
         if id.by == self.me() && (self.fencings.contains_key(&id) || !record.has_ended()) {
             return self.receive_own_record(from, record, out);
         }
-        let Context { cluster, catalog, history, .. } = &self.context;
+        let Context { cluster, history, .. } = &self.context;
         let known = history.get(id);
         let was_open = known.is_some_and(|known| !known.has_ended());
         let is_presumed_failed = from != id.by && matches!(record.state, State::Failed(_));
@@ -52,26 +61,13 @@ impl Fencer {
             return out.send(id.by, Message::Records(known.into_iter().cloned().collect()));
         }
         let is_news = was_open || known.is_none();
-        // Invalidate a record from another partition that confirms that the target is off, if the
-        // target is running in this partition.
-        if !was_open
-            && record.proves_off()
-            && cluster.is_running(&record.request.target)
-            && !cuts_storage(catalog, &record)
-        {
-            // A target that has just been switched off stays a member for up to a token.
-            let (now, token_ms) = (self.context.now, cluster.token_ms());
-            let is_recent = has_just_acted(&record, now.wall, token_ms);
-            if is_recent && !record.was_stopped {
-                self.recent_returns.add(id, now.monotonic + 2 * token_ms);
-            }
-            record.lifted = record.was_stopped || is_recent;
-            record.refuted = !record.lifted;
+        if is_contradicted(&self.context, &record) {
+            (record.lifted, record.refuted) = (record.was_stopped, !record.was_stopped);
         }
         if history.is_outdated(&record) {
             record.lifted = true;
         } else if !was_open && may_be_undone(&self.context, &record) {
-            record.lifted = true;
+            (record.lifted, record.returned) = (true, false);
             out.send_to_all(cluster.subscribers(), &Message::Records(vec![record.clone()]));
         }
         let has_ended = self.store(&record, from == id.by, out);
@@ -115,11 +111,12 @@ impl Fencer {
         }
     }
 
-    /// Fails the fencings that were run by a node that is now lost. If a fencing is still needed,
-    /// the controller requests it again.
-    pub(super) fn fail_orphaned_records(&mut self, out: &mut Outbox<'_>) {
+    /// Fails the fencings that were run by a node that is now lost, or by the `mute` member. If a
+    /// fencing is still needed, the controller requests it again.
+    pub(super) fn fail_orphaned_records(&mut self, mute: Option<NodeId>, out: &mut Outbox<'_>) {
         let Context { cluster, history, .. } = &self.context;
-        let orphaned = history.open().filter(|record| !cluster.is_present(record.id.by));
+        let is_lost = |node| !cluster.is_present(node) || mute == Some(node);
+        let orphaned = history.open().filter(|record| is_lost(record.id.by));
         for record in orphaned.cloned().collect::<Vec<_>>() {
             let why = format!("{} was lost, which coordinated it", record.origin);
             self.fail(record, why, out);
@@ -182,8 +179,18 @@ impl Fencer {
     }
 
     /// Marks a successful fencing as wrong if its target rejoined just afterwards without a reboot,
-    /// and is still a member after a grace period.
+    /// and is still a member after a grace period. Also merges the confirmations that have waited.
     pub(super) fn judge_recent_returns(&mut self, out: &mut Outbox<'_>) {
+        let Context { now, cluster, .. } = &self.context;
+        let is_gone = |record: &Record| !cluster.is_running(&record.request.target);
+        for (from, record) in self.recent_returns.take_deferred(now.monotonic, is_gone) {
+            let id = record.id;
+            let is_wrong = is_contradicted(&self.context, &record);
+            self.merge_record(from, record, out);
+            if is_wrong {
+                self.refute(&[id], out);
+            }
+        }
         let Context { now, cluster, history, .. } = &self.context;
         let mut due = self.recent_returns.take_due(now.monotonic);
         due.retain(|id| {
@@ -308,6 +315,14 @@ impl Fencer {
     }
 }
 
+/// Returns `true` if another partition has confirmed a node off that is a member here.
+fn is_contradicted(context: &Context, record: &Record) -> bool {
+    context.history.get(record.id).is_none_or(Record::has_ended)
+        && record.proves_off()
+        && context.cluster.is_running(&record.request.target)
+        && !cuts_storage(&context.catalog, record)
+}
+
 /// Returns `true` if another partition cut a node off from its storage while this partition may
 /// have unfenced that node.
 fn may_be_undone(context: &Context, proof: &Record) -> bool {
@@ -319,7 +334,7 @@ fn may_be_undone(context: &Context, proof: &Record) -> bool {
     };
     let is_known = context.history.get(proof.id).is_some_and(|known| known.state == State::Done);
     !is_known
-        && proof.proves_off()
+        && (proof.proves_off() || proof.returned)
         && cuts_storage(&context.catalog, proof)
         && context.history.all().any(is_unfencing)
 }

@@ -278,6 +278,7 @@ impl Fencer {
             ended: None,
             refuted: false,
             lifted: false,
+            returned: false,
             was_stopped: false,
             stays_off: false,
             readmissions: history.readmissions(&request.target),

@@ -388,6 +388,7 @@ fn the_record_of_a_recent_fencing_is_refuted_only_if_its_target_stays_a_member()
         world.run(3_000);
         let record = world.fencers[&NodeId(2)].records()[0].clone();
         assert_eq!(record.refuted, is_refuted, "{age_ms} ms old, stays: {stays}");
+        assert_eq!(record.proves_off(), !is_refuted, "{age_ms} ms old, stays: {stays}");
     }
 }
 
@@ -436,4 +437,30 @@ fn a_reboot_is_recorded_as_such_only_if_the_power_returns() {
         assert_eq!((record.stays_off, record.proof.contains("'off'")), (stays_off, stays_off));
         assert!(!level.ended[&NodeId(2)][0].stays_off, "the other supply is switched on");
     }
+}
+
+#[test]
+fn a_member_learns_that_another_partition_has_cut_off_a_node_that_is_back() {
+    let mut world = TestCluster::new(3, &config(ANY, ""));
+    world.unfence(false);
+    world.split(&[1], &[2, 3]);
+    world.fence(1, request(3, Action::Off, false));
+    world.run(1_000);
+    members(&mut world, &[1, 2, 3]);
+    world.connect(1, 2);
+    assert!(world.fencers[&NodeId(2)].storage_fencing(&target(3)).is_some());
+    world.fence(2, request(3, Action::On, false));
+    world.run(1_000);
+    world.connect(1, 2);
+    assert!(world.fencers.values().all(|fencer| fencer.storage_fencing(&target(3)).is_none()));
+}
+
+#[test]
+fn the_fencing_of_an_unreachable_coordinator_holds_its_target_no_longer() {
+    let mut world = acting();
+    world.cut_off.insert(NodeId(1));
+    world.run(60_000);
+    assert!(world.is_target(3, 4));
+    world.send_event(NodeId(3), Event::Unreachable { node: NodeId(1) });
+    assert!(!world.is_target(3, 4));
 }
