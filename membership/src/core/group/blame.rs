@@ -197,6 +197,17 @@ impl Group {
         })
     }
 
+    /// Emits `Effect::HoldFencing` if a view gets its quorum while a peer outside it is heard. That
+    /// peer may have refused to merge only because this node had no quorum.
+    pub(super) fn await_heard_peers(&self, now: Monotonic, out: &mut Vec<Effect>) {
+        let is_outside = |node| self.view().is_some_and(|view| !view.members.contains_key(&node));
+        let heard = self.contacts().filter(|(node, contact)| {
+            is_outside(*node) && !contact.is_overdue(now) && !contact.last.leaving
+        });
+        let ms = heard.map(|(_, contact)| contact.overdue_ms()).max();
+        out.extend(ms.map(|ms| Effect::HoldFencing { ms }));
+    }
+
     /// Emits `Effect::HoldFencing` if `next` lacks a node that is still heard and was a member
     /// within the last token timeout. It may have lost a race between two views, and then returns.
     ///

@@ -116,7 +116,11 @@ impl Group {
         }
         if installed.held_until.take().is_some() || installed.view.quorate != self.quorum.quorate {
             installed.view.quorate = self.quorum.quorate;
-            out.push(Effect::View(installed.view.clone()));
+            let (view, is_late) = (installed.view.clone(), now > installed.at);
+            if view.quorate && is_late {
+                self.await_heard_peers(now, out);
+            }
+            out.push(Effect::View(view));
         }
     }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use model::NodeId;
 use model::quorum_device::{DeviceAnswer, DeviceVote};
 
-use crate::core::event::{Event, GroupConf, Warning};
+use crate::core::event::{Effect, Event, GroupConf, Warning};
 use crate::core::group::simulation::Net;
 use crate::core::log_claim::LogClaim;
 use crate::core::quorum::{DeviceRules, VoteRules};
@@ -186,4 +186,22 @@ fn a_node_that_restarts_before_the_others_reload_does_not_keep_the_vote_of_a_rem
     net.crash(2);
     net.run(2_000);
     assert!(net.full_view(1).quorate && net.full_view(3).quorate);
+}
+
+#[test]
+fn a_late_quorum_holds_the_fencing_of_a_peer_only_if_that_is_heard() {
+    for is_heard in [false, true] {
+        let mut net = with_device(2);
+        if is_heard {
+            net.cut_one_way(1, 2)
+        } else {
+            net.crash(2)
+        }
+        net.run(3_000);
+        net.take_effects(1);
+        answer(&mut net, 1, DeviceVote::Granted);
+        let effects = net.take_effects(1);
+        let holds = effects.iter().any(|(_, effect)| matches!(effect, Effect::HoldFencing { .. }));
+        assert_eq!((holds, net.full_view(1).quorate), (is_heard, true));
+    }
 }
