@@ -285,12 +285,12 @@ impl NodeCore {
     pub(super) fn handle_peer_up(&mut self, now: Now, node: NodeId, out: &mut Vec<Output>) {
         self.links.insert(node);
         self.tell_dlm(dlm::core::link::FromNode::Interrupted(node), out);
+        self.send_leases(now, node, out);
         self.send(node, PeerMessage::ping(), out);
         if self.pings.take_unanswered(node) {
             self.respond_to_ping(node, out);
         }
         self.send_links(now, node, out);
-        self.send_leases(now, node, out);
         self.notify_fencer(now, stonithd::core::Event::Connected { node });
         self.resend_responses(node, out);
         match self.duty() {

@@ -610,3 +610,18 @@ fn a_change_of_ticket_states_as_xml_is_refused() {
         assert!(cluster.replies[&id].message.contains("crm_ticket"));
     }
 }
+
+#[test]
+fn a_node_that_has_not_heard_of_the_members_leases_does_not_confirm_a_revocation() {
+    let mut cluster = site(UNFENCED, "stop");
+    let late = cluster.follower();
+    cluster.grant(cluster.dc());
+    cluster.power_off(late);
+    cluster.view(&without(late), true);
+    cluster.run(1_000);
+    cluster.grant(cluster.dc());
+    cluster.start(late, false);
+    cluster.held.extend(without(late).into_iter().map(|node| (node, late)));
+    cluster.view(&NODES, true);
+    assert_eq!(cluster.set_ticket(late, &[(GRANTED, "false")]).code, ExitCode::TempFail);
+}
