@@ -128,6 +128,7 @@ impl Controller {
         }
         if failed == 0 && runner.aborted().is_none() && self.is_idle() {
             self.members.note_probed(&self.members.with_new_executor());
+            self.note_probed_remotes();
         }
         // The stops on a node that is to be fenced can form a cycle with a live migration.
         let fences_member = |action: &GraphAction| {
@@ -265,6 +266,13 @@ impl Controller {
         // Nothing else prevents a start before a returning node has reported its resources.
         let listens = now.monotonic < self.listens_until && !self.config.options().fencing;
         if starts && listens && self.not_joined().next().is_some() {
+            return StartOutcome::NotYet;
+        }
+        // While a doubted node may still join, the start that follows a stop would wait for it.
+        let awaits_doubted = now.monotonic < self.listens_until
+            && self.config.options().ignores_quorum()
+            && self.unproven.iter().any(|node| !self.view.members.contains_key(node));
+        if awaits_doubted && key.changes_state() && !starts && !terms.is_urgent(action) {
             return StartOutcome::NotYet;
         }
         if !key.is_cancellation && self.is_busy(key.node, &key.resource) {

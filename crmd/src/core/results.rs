@@ -6,6 +6,7 @@ use model::{
 };
 
 use super::controller::Controller;
+use super::failures::is_good_probe;
 use super::history;
 use super::in_flight::{InFlight, OperationKey};
 use super::interface::{Duty, Effect, Now};
@@ -220,7 +221,10 @@ impl Controller {
             self.want_plan(now, Urgency::Soon, format!("{what} works again"));
             return;
         }
-        if was_tracked && !is_expected {
+        // A demotion replaces the entry that shows the scheduler that a failure was recovered.
+        let revives_failure = record.action == AgentAction::Demote
+            && self.last_failure(key.node, &record.resource).is_some_and(|one| !is_good_probe(one));
+        if was_tracked && (!is_expected || revives_failure) {
             self.transitions.note_stray_result(base_id(record.resource.as_str()));
         } else if !was_tracked && record.action == AgentAction::Stop {
             // Replan, because no plan requested this stop. The executor stopped the resource on its

@@ -110,7 +110,7 @@ impl Controller {
         for (node, resource) in self.second_copies() {
             if self.is_active_elsewhere(node, resource) {
                 let uuid = &self.identity.uuid;
-                show_stopped(Arc::make_mut(&mut section), node, resource, uuid);
+                show_success(Arc::make_mut(&mut section), node, resource, "stop", uuid);
             }
         }
         section
@@ -244,22 +244,28 @@ fn indicates_role(entry: &Element) -> bool {
     !matches!(AgentAction::from(entry.get("operation").unwrap_or_default()), AgentAction::Other(_))
 }
 
-/// Replaces the history of a resource on a node with a successful stop.
-fn show_stopped(section: &mut Element, node: NodeId, resource: &str, uuid: &str) {
+/// Replaces the history of a resource on a node with one successful `operation`.
+pub(super) fn show_success(
+    section: &mut Element,
+    node: NodeId,
+    resource: &str,
+    operation: &str,
+    uuid: &str,
+) {
     let last = history(section, node, resource).and_then(|history| newest(history, |_| true));
-    let Some(mut stop) = last.cloned() else { return };
-    stop.set("id", format!("{resource}_last_0"));
-    stop.set("operation_key", format!("{resource}_stop_0"));
-    stop.set("operation", "stop");
-    stop.set("interval", "0");
-    stop.set("call-id", (call_id(&stop) + 1).to_string());
-    stop.set("rc-code", "0");
-    stop.set("op-status", "0");
+    let Some(mut entry) = last.cloned() else { return };
+    entry.set("id", format!("{resource}_last_0"));
+    entry.set("operation_key", format!("{resource}_{operation}_0"));
+    entry.set("operation", operation);
+    entry.set("interval", "0");
+    entry.set("call-id", (call_id(&entry) + 1).to_string());
+    entry.set("rc-code", "0");
+    entry.set("op-status", "0");
     let key = format!("0:0:0:{uuid}");
-    stop.set("transition-magic", format!("0:0;{key}"));
-    stop.set("transition-key", key);
+    entry.set("transition-magic", format!("0:0;{key}"));
+    entry.set("transition-key", key);
     if let Some(history) = history_mut(section, node, resource) {
         history.retain_children(|_| false);
-        history.push(stop);
+        history.push(entry);
     }
 }

@@ -97,6 +97,16 @@ impl Controller {
         }
     }
 
+    /// Records that a complete plan has probed the connected remote nodes.
+    pub(in crate::core) fn note_probed_remotes(&mut self) {
+        let all = self.remotes.listed().map(|(node, _)| node);
+        for node in all.filter(|node| self.members.is_responsive(*node)).collect::<Vec<_>>() {
+            if let Some(remote) = self.remotes.get_mut(node) {
+                remote.watch.is_unprobed = false;
+            }
+        }
+    }
+
     /// Records that a remote node which may run resources has reported none, if `is_empty`.
     pub(in crate::core) fn note_empty_history(&mut self, node: NodeId, is_empty: bool) {
         if let Some(remote) = self.remotes.get_mut(node) {
@@ -121,8 +131,10 @@ impl Controller {
             open.filter_map(OperationKey::of_action).any(|key| is_probe(&key))
         };
         let has_entry = |lrm: Arc<Element>| lrm.descendants().any(|one| one.name() == "lrm_rsc_op");
+        // The scheduler plans no probes on a guest that it stops.
         self.remotes.get(node).is_some_and(|remote| remote.watch.is_unprobed)
-            && (!self.history_of(node).is_some_and(has_entry)
+            && (self.is_guest(node)
+                || !self.history_of(node).is_some_and(has_entry)
                 || self.in_flight.keys().any(is_probe)
                 || self.transitions.deferred().any(is_probe)
                 || self.transitions.runners().any(is_planned))

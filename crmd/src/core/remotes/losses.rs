@@ -19,7 +19,7 @@ use crate::core::in_flight::{OperationKey, executing_node};
 use crate::core::interface::{Duty, Effect, Now};
 use crate::core::link::LinkState;
 use crate::core::runner::ActionState;
-use crate::core::scheduler_input::{history_mut, is_active};
+use crate::core::scheduler_input::{history_mut, is_active, show_success};
 use crate::core::state::{Remote, Search, Urgency};
 use crate::core::status::{self, RemoteMark, StatusChange};
 use crate::core::task::Task;
@@ -358,6 +358,9 @@ impl Controller {
             if let Some(change) = self.absence_change(node) {
                 status::apply(Arc::make_mut(section), &change);
             }
+            if lacks_quorum && remote.container.is_none() && self.members.is_responsive(node) {
+                self.hide_connection_failures(section, remote);
+            }
             let attributes: &[(&str, &str)] = if remote.watch.is_overdue {
                 &[(pengine::UNREACHABLE_ATTRIBUTE, "true")]
             } else if lacks_quorum && is_absent {
@@ -375,6 +378,19 @@ impl Controller {
                 let mark = StatusChange::Attribute { node, set: None, name, value };
                 status::apply(Arc::make_mut(section), &mark);
             }
+        }
+    }
+
+    /// Shows a working connection as active only on its router. After a failure, the scheduler would
+    /// leave the node's resources to a fencing, which needs quorum.
+    fn hide_connection_failures(&self, section: &mut Arc<Element>, remote: &Remote) {
+        let resource = ResourceId::from(remote.name.as_str());
+        let router = remote.route.as_ref().map(|route| route.router);
+        let has_failed = |node: &NodeId| self.last_failure(*node, &resource).is_some();
+        for node in self.cluster_view.members.keys().copied().filter(has_failed) {
+            let operation = if router == Some(node) { "start" } else { "stop" };
+            let uuid = &self.identity.uuid;
+            show_success(Arc::make_mut(section), node, resource.as_str(), operation, uuid);
         }
     }
 

@@ -223,6 +223,20 @@ impl Cluster {
         self.report_links(router);
     }
 
+    /// Reports that a remote node's program is stopping.
+    pub(super) fn ask_to_leave(&mut self, name: &str) {
+        let router = self.world.controller.router(self.id(name)).unwrap();
+        self.links.get_mut(&router).unwrap().get_mut(name).unwrap().is_leaving = true;
+        self.report_links(router);
+    }
+
+    /// Restarts the executor of a remote node, which loses its history.
+    pub(super) fn restart_executor(&mut self, name: &str) {
+        let node = self.id(name);
+        self.world.histories.insert(node, Vec::new());
+        self.set_link(self.world.controller.router(node).unwrap(), name, true);
+    }
+
     /// Closes the link to a remote node, as the stop of its connection does before it ends.
     pub(super) fn close_link(&mut self, name: &str) {
         let router = self.world.controller.router(self.id(name)).unwrap();

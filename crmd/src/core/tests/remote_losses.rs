@@ -1,8 +1,10 @@
 //! Tests of what follows the loss of a remote node, of its router, or of a guest's host.
 
+use model::NodeId;
+
 use super::remote_cluster::{Cluster, FAR, GUEST, WEB};
 use crate::core::entry::RecordState;
-use crate::core::interface::{Cleanup, Effect, Event};
+use crate::core::interface::{Cleanup, Duty, Effect, Event};
 use crate::core::journal::JournalEvent;
 use crate::core::status::{RemoteMark, StatusChange};
 use crate::core::waiting::Waiting;
@@ -336,4 +338,55 @@ fn a_start_in_a_bundle_runs_once_although_a_new_plan_notifies_its_replica() {
     cluster.run(1_000);
     let starts = ["start db on pod-0", "start db on pod-1"];
     assert_eq!(cluster.sent_like("start db"), starts, "{:?}", cluster.sent);
+}
+
+/// Returns a cluster in which `web` runs in a guest whose executor has just lost its history.
+fn unprobed_guest() -> Cluster {
+    let mut cluster = Cluster::empty();
+    cluster.constraints = "<rsc_location id='l' rsc='web' node='inner' score='100'/>".to_owned();
+    cluster.configure(&[GUEST, WEB], &[("vm", "ser2")]);
+    cluster.run(2_000);
+    assert!(cluster.active.contains(&("inner".to_owned(), "web".to_owned())));
+    cluster.sent.clear();
+    cluster.queued.push("monitor web");
+    cluster.restart_executor("inner");
+    cluster.run(200);
+    cluster
+}
+
+#[test]
+fn a_guest_that_leaves_before_it_is_probed_stops_its_resources_first() {
+    let mut cluster = unprobed_guest();
+    cluster.ask_to_leave("inner");
+    assert_eq!(cluster.next_calls(), "");
+    assert!(cluster.release().starts_with("stop web on inner"));
+}
+
+#[test]
+fn a_guest_that_is_disabled_before_it_is_probed_is_not_recorded_as_empty() {
+    let mut cluster = unprobed_guest();
+    let node = cluster.id("inner");
+    cluster.world.report(node.0, crate::core::testing::record("other", "stop", 0, 0, 90));
+    cluster.slow.push("stop vm");
+    let disabled = GUEST.replace(
+        "<nvpair id='n'",
+        "<nvpair id='r' name='target-role' value='Stopped'/><nvpair id='n'",
+    );
+    cluster.configure(&[&disabled, WEB], &[("vm", "ser2")]);
+    let calls = cluster.next_calls();
+    assert!(calls.contains("stop vm") && !calls.contains("start web"), "{calls}");
+    assert!(cluster.release().contains("start web"));
+}
+
+#[test]
+fn without_quorum_a_connected_remote_node_stops_its_resources_despite_a_failed_connection() {
+    let mut cluster = Cluster::new(&[FAR, WEB], &[("far", "ser1"), ("web", "far")]);
+    cluster.schedules = false;
+    cluster.world.handle(Event::Fail { node: NodeId(1), resource: "far".into() });
+    cluster.world.set_view(&[1], false);
+    let (generation, term) = (model::Generation(1), model::Term(1));
+    cluster.world.handle(Event::TakeOver { duty: Duty::Coordinator, generation, term });
+    cluster.schedules = true;
+    cluster.run(5_000);
+    assert_eq!(cluster.sent_like("stop web"), ["stop web on far"]);
 }

@@ -104,3 +104,27 @@ fn a_sole_voter_admits_no_node_that_has_booted_during_its_fencing() {
     cluster.run(8_000);
     assert_eq!(cluster.core(ONE).consensus().voters().len(), 2);
 }
+
+#[test]
+fn if_quorum_is_ignored_a_resource_does_not_stop_while_its_start_would_wait_for_a_doubted_node() {
+    let all = [1, 2, 3, 4].map(NodeId);
+    let mut cluster =
+        Cluster::with(4, &[FENCED, &[("no-quorum-policy", "ignore")]].concat(), &["a"]);
+    let prefers = "<rsc_location id='l' rsc='a' node='n3' score='100'/>";
+    cluster.change(
+        ONE,
+        &format!("<configuration><constraints>{prefers}</constraints></configuration>"),
+    );
+    for present in [3, 2] {
+        cluster.run(3_000);
+        cluster.power_off(all[present]);
+        cluster.view(&all[..present], true);
+    }
+    cluster.run(5_000);
+    cluster.start(all[2], false);
+    cluster.view(&all[..3], true);
+    cluster.run(DEADTIME_MS / 2);
+    assert_eq!(cluster.active_nodes("a").len(), 1);
+    cluster.run(DEADTIME_MS);
+    assert_eq!(cluster.active_nodes("a"), [all[2]]);
+}
