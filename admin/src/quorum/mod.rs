@@ -97,6 +97,12 @@ impl Session {
     pub fn fence_missing(&mut self, checked: CheckedRecovery) -> Result<FencedRecovery> {
         let mut unfenced = Vec::new();
         for node in &checked.missing {
+            // A missing node may have joined during the previous fencing.
+            if self.cluster()?.info()?.missing_nodes() != checked.missing {
+                return Err(checked
+                    .request
+                    .refused(&Refusal::MembersChanged, "No node was given up"));
+            }
             if let Some(reason) = self.switch_off(node, &checked)? {
                 self.warn(Progress::Action(format!("Warning: Unable to fence '{node}': {reason}")));
                 unfenced.push(node.clone());
@@ -112,7 +118,16 @@ impl Session {
         }
         self.report_step(Progress::Action(format!("Fencing {node}...")));
         let fence = Fence { target: node.to_owned(), action: "off".to_owned(), ..Fence::default() };
-        let outcome = self.cluster()?.act(Kind::Fence(fence))?;
+        let earlier = self.cluster()?.info()?.last_fencing(node).cloned();
+        let mut outcome = self.cluster()?.act(Kind::Fence(fence.clone()))?;
+        let info = self.cluster()?.info()?;
+        // The request fails if it has joined a reboot that was under way.
+        if outcome.code != ExitCode::Ok.code()
+            && info.last_fencing(node) != earlier.as_ref()
+            && info.missing_nodes() == checked.missing
+        {
+            outcome = self.cluster()?.act(Kind::Fence(fence))?;
+        }
         if outcome.code != ExitCode::Ok.code() {
             return Ok(Some(outcome.message));
         }
