@@ -19,11 +19,12 @@ use stonithd::core::{Message, Record, State};
 
 use crate::disk::Batch;
 use crate::host::{DaemonInstance, Hang};
-use crate::invariants::{one_dc, safe_start, tickets};
+use crate::invariants::{one_dc, remote_nodes, safe_start, tickets};
 use crate::protection::Protection;
 use crate::setting::TOKEN_MS;
 use crate::state::device::DeviceClient;
 use crate::state::remotes;
+use crate::state::ticket::Loss;
 use crate::step::Step;
 use crate::world::{SimEvent, World};
 
@@ -459,6 +460,10 @@ impl World {
         let leads = core.core.controller().duty() == Duty::Dc && !is_of_coordinator;
         let may_repeat_term =
             self.schedule.restored_node == Some(node) || self.may_have_rival(core);
+        let view = core.core.view();
+        // A partition that ignores its lack of quorum cannot learn of a revocation elsewhere.
+        let knows_ticket = view.quorate || !self.setting.ignores_quorum();
+        let is_split = remote_nodes::is_split_unfenced(self, view);
         if let ExecutorCommand::Execute { operation, .. } = command {
             let outcome = safe_start::check(
                 self.all_hosts(),
@@ -467,6 +472,9 @@ impl World {
                 target,
                 operation,
             );
+            if is_split {
+                self.causes.note_unfenced_split();
+            }
             self.note(|| {
                 format!("n{node} to executor of n{target}: {} under {authority}", operation.key())
             });
@@ -476,7 +484,9 @@ impl World {
             {
                 self.record_exclusion(outcome);
             }
-            if let Some(loss) = self.ticket.loss.filter(|_| self.terms.is_newest(authority)) {
+            let is_known = |loss: &Loss| knows_ticket || *loss != Loss::Revocation;
+            let loss = self.ticket.loss.filter(is_known);
+            if let Some(loss) = loss.filter(|_| self.terms.is_newest(authority)) {
                 self.record_check(tickets::check_start(loss, self.now, operation));
             }
             if operation.action == model::AgentAction::Start {
@@ -557,6 +567,9 @@ impl World {
             Ok(answer) => Input::Planned { plan, graph: answer.graph, severity: answer.severity },
             Err(reason) => {
                 self.note(|| format!("n{node} gets no plan {plan}: {reason}"));
+                if !dies && self.plan_failure.is_none() {
+                    self.note(|| format!("the input was {}", document.to_xml_compact()));
+                }
                 if !dies {
                     self.plan_failure = Some(reason.clone());
                 }

@@ -585,7 +585,8 @@ impl World {
         }
         // Also mark every node that can no longer reach a majority. Several cuts together can cause
         // that, even if none targeted the node.
-        let ids = self.ids();
+        let mut ids = self.ids();
+        ids.retain(|id| Some(*id) != self.resizing.newcomer);
         for node in ids.iter().copied() {
             let reached =
                 ids.iter().filter(|to| !self.is_cut(node, **to) && !self.is_cut(**to, node));

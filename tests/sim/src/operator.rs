@@ -70,6 +70,13 @@ impl World {
                 }
                 _ => continue,
             };
+            // Each later reboot of a member would make the others fence themselves again.
+            let mut members = daemon.core.view().members.keys().filter_map(|id| self.hosts.get(id));
+            if self.setting.no_quorum_policy == "suicide"
+                && members.any(|host| host.cut_off_at >= Some(host.switched_at))
+            {
+                continue;
+            }
             let since = earlier.get(&node).copied().unwrap_or(self.now);
             self.operator.advised_since.insert(node, since);
             if self.now >= since + wait_ms {
@@ -186,9 +193,7 @@ impl World {
         };
         // With storage fencing, the missing node may have continued, so a confirmation promotes too.
         let is_word = kind == CommandKind::Confirm && self.setting.fencing == Fencing::Storage;
-        if next.is_none()
-            && self.operator.command.as_ref().is_some_and(|one| one.view != self.view_number(node))
-        {
+        if self.operator.command.as_ref().is_some_and(|one| one.view != self.view_number(node)) {
             // The real command refuses if a node has joined or left during its fencings.
             return self.end_command();
         }

@@ -191,7 +191,7 @@ impl World {
     /// - Reboots a host that stays without storage, or that hangs and has no resources.
     /// - Repairs the firewall of a node that no other node can replace.
     fn repair(&mut self, node: NodeId) {
-        if self.operator.command.as_ref().is_some_and(|command| !command.missing.contains(&node)) {
+        if self.operator.command.is_some() {
             return;
         }
         let now = self.now;

@@ -30,6 +30,7 @@ impl World {
     fn change_ticket(&mut self, node: NodeId, change: TicketChange) {
         if self.client.configured && self.host(node).core.is_some() {
             self.ticket.loss.take_if(|_| change != TicketChange::Revoke);
+            self.ticket.has_overlap = self.ticket.unresolved > 0;
             self.ticket.unresolved += 1;
             self.ticket.idle_since = None;
             self.send_request(node, AdminRequest::Ticket(change));
@@ -50,6 +51,7 @@ impl World {
         };
         if outcome.code == ExitCode::Ok
             && self.ticket.unresolved == 0
+            && !self.ticket.has_overlap
             && !self.may_be_superseded(node)
         {
             self.counts.ticket_losses += 1;

@@ -27,6 +27,7 @@ pub(crate) fn is_idle(hosts: &BTreeMap<NodeId, Host>, now: impl Fn(NodeId) -> No
     let is_fencing = |why: &Waiting| matches!(why, Waiting::Fencing { .. });
     leader.controller().duty() == Duty::Dc
         && leader.controller().is_idle()
+        && leader.controller().unknown_members().next().is_none()
         && leader.fencer().targets().next().is_none()
         && remaining().all(|(node, host)| leader.view().has_boot(*node, host.boot))
         && remaining().all(|(node, _)| daemon(node).is_some_and(follows))

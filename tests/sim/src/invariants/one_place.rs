@@ -1,8 +1,9 @@
 //! Invariant 1: a resource is never active on two nodes at once, according to the agents' actual
 //! effects.
 //!
-//! Without fencing, nothing can guarantee this during a split. The check then resumes when the
-//! cluster has settled, and by that time each second copy must have stopped.
+//! Without fencing, nothing can guarantee this during a split, or while no member may connect to a
+//! remote node. The check then resumes when the cluster has settled, and by that time each second
+//! copy must have stopped.
 //!
 //! Exemption: a node without storage access does not count, because storage fencing leaves the node
 //! running by design. [`unfencing`](super::unfencing) checks that access is not restored too early.

@@ -11,9 +11,10 @@
 //! fenced if no node with quorum had a connection to it for `dc-deadtime`. That time does not
 //! apply if the nodes that are left cannot connect, as in standby or with a hung executor.
 
-use model::{AgentAction, NodeId, Operation};
+use model::{AgentAction, NodeId, Operation, View};
 
 use crate::configuration::DC_DEADTIME_MS;
+use crate::setting::Fencing;
 use crate::state::remotes::{FAR, GUEST, INNER, REMOTE};
 use crate::world::World;
 
@@ -61,4 +62,12 @@ pub(crate) fn excuse_long_absence(world: &mut World) {
     if is_hopeless && world.causes.faults() > 1 {
         world.causes.mark_affected(REMOTE);
     }
+}
+
+/// Returns `true` if a partition can neither fence the running remote node nor connect to it.
+pub(crate) fn is_split_unfenced(world: &World, view: &View) -> bool {
+    world.setting.fencing == Fencing::Disabled
+        && world.causes.restricts_routers()
+        && world.remote_hosts.get(&REMOTE).is_some_and(|host| !host.active.is_empty())
+        && world.router_of(REMOTE).is_none_or(|router| !view.members.contains_key(&router))
 }

@@ -5,6 +5,7 @@
 //! - Nothing is checked while a request with an unknown result may still grant the ticket.
 //! - A revocation that a partition acknowledges without the log cannot stop other partitions. It
 //!   must hold once all nodes have met again.
+//! - With `no-quorum-policy=ignore`, a revocation cannot stop a partition without quorum either.
 //! - A start by a former DC is not checked, because executors refuse it (invariant 4).
 
 use std::collections::BTreeMap;

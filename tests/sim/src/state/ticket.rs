@@ -44,6 +44,8 @@ pub(crate) struct TicketManager {
     pub(crate) loss: Option<Loss>,
     /// The number of requests that may still take effect.
     pub(crate) unresolved: u64,
+    /// `true` if these requests overlap, so that their responses do not show their order.
+    pub(crate) has_overlap: bool,
     pub(crate) idle_since: Option<u64>,
 }
 
