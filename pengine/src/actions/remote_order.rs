@@ -45,6 +45,7 @@ pub(crate) fn all(planned: &mut Planned, options: &crate::Options) {
         }
         let Some(connection) = cluster[node].connection else { continue };
         let is_start = book[action].task == task::START;
+        let is_probe = book[action].task == task::MONITOR && book[action].key.interval_ms == 0;
         let is_trusted = options.trusts_live_connections
             && cluster[connection].container.is_none()
             && !cluster[connection].failed
@@ -55,7 +56,8 @@ pub(crate) fn all(planned: &mut Planned, options: &crate::Options) {
         }
         if let Some(container) = cluster[connection].container {
             on_guest(cluster, book, action, connection, container);
-        } else {
+        } else if !(is_trusted && is_probe) {
+            // A stop may wait for a probe, and the move of the connection for that stop.
             on_remote(planned, action, node, connection);
         }
     }
@@ -277,8 +279,9 @@ mod tests {
         )
     }
 
-    #[test]
-    fn a_moving_connection_forms_no_cycle_with_a_resource_that_is_active_twice() {
+    /// Returns whether the plans for Pacemaker and for the controller have a cycle. The connection
+    /// `far` moves from `a` to `b`, and `web` runs on `far`.
+    fn has_cycles(probes: bool, also_on_b: bool, constraints: &str) -> [bool; 2] {
         let remote = "class='ocf' provider='pacemaker' type='remote'";
         let dummy = "class='ocf' provider='test' type='Dummy'";
         let (far, web) = (started("far", remote), started("web", dummy));
@@ -292,21 +295,34 @@ mod tests {
         let text = format!(
             "<cib validate-with='none' have-quorum='1' dc-uuid='a'><configuration><crm_config>\
              <cluster_property_set id='o'><nvpair id='f' name='stonith-enabled' value='false'/>\
-             <nvpair id='p' name='enable-startup-probes' value='false'/>\
+             <nvpair id='p' name='enable-startup-probes' value='{probes}'/>\
              </cluster_property_set></crm_config><nodes><node id='a' uname='a'/><node id='b' uname='b'/>\
-             </nodes><resources><primitive id='far' {remote}/><primitive id='web' {dummy}/></resources>\
+             </nodes><resources><primitive id='far' {remote}/><primitive id='web' {dummy}/>\
+             <primitive id='app' {dummy}/></resources>\
              <constraints><rsc_location id='k' rsc='far' node='b' score='100'/>\
-             <rsc_location id='l' rsc='web' node='far' score='100'/></constraints></configuration>\
+             {constraints}</constraints></configuration>\
              <status>{}{}{}</status></cib>",
             state("a", member, &far),
-            state("b", member, &web),
+            state("b", member, if also_on_b { &web } else { "" }),
             state("far", "remote_node='true' in_ccm='true'", &web)
         );
         let has_cycle = |options: &Options| {
             let plan = crate::schedule(&cib::parse(&text).unwrap(), model::WallTime(0), options);
             crate::check::cycle(&plan.graph).is_some()
         };
-        assert!(has_cycle(&Options::default()));
-        assert!(!has_cycle(&Options::for_controller()));
+        [Options::default(), Options::for_controller()].map(|options| has_cycle(&options))
+    }
+
+    #[test]
+    fn a_moving_connection_forms_no_cycle_with_a_resource_that_is_active_twice() {
+        let stays = "<rsc_location id='l' rsc='web' node='far' score='100'/>";
+        assert_eq!(has_cycles(false, true, stays), [true, false]);
+    }
+
+    #[test]
+    fn a_moving_connection_forms_no_cycle_with_a_stop_that_waits_for_a_probe() {
+        let leaves = "<rsc_location id='l' rsc='web' node='b' score='100'/>\
+                      <rsc_order id='m' first='web' then='app'/>";
+        assert_eq!(has_cycles(true, false, leaves), [true, false]);
     }
 }
