@@ -92,6 +92,9 @@ enum Role {
     /// Waits for a running fence agent that was requested by a node that is now lost.
     /// `is_whole_level` is `true` if the agent's topology level needs no other device.
     Adoption { is_whole_level: bool },
+    /// Like `Adoption`, but an operator has asked for the same fencing since. The agent may have
+    /// ended long ago, so the devices are used again.
+    Repetition,
     /// Completes a reboot by switching its devices on again. The target already counts as off.
     PowerOn,
 }
@@ -110,7 +113,7 @@ enum Phase {
     Settling { level: Sequence, boot: BootId, until: Monotonic },
     /// All devices of a level have reported success. Waits for the target to drop out of the
     /// membership.
-    Verifying { level: Sequence, deadline: Monotonic },
+    Verifying { level: Sequence, silent_by: Monotonic },
     /// Switches devices on again. A step that fails is skipped.
     Restoring { steps: Sequence, call: Option<OpenCall> },
 }
@@ -199,10 +202,10 @@ impl Fencing {
         let is_alone = levels.iter().all(|level| level.len() == 1 || !level.contains(&device));
         let is_whole_level = is_alone && call.action == record.request.action;
         let step = Step { device, action: call.action, effect: StepEffect::CutsPower };
-        let level = Sequence::new(vec![step]);
+        let (level, calls) = (Sequence::new(vec![step]), call.step);
         let call = Some(OpenCall::running(context.cluster.me(), call, deadline));
         let (role, phase) = (Role::Adoption { is_whole_level }, Phase::Acting { level, call });
-        Self { role, phase, ..Self::new(context, record) }
+        Self { role, phase, calls, ..Self::new(context, record) }
     }
 
     /// Starts the remaining `on` steps of a reboot, for the devices in `record`.
@@ -239,6 +242,13 @@ impl Fencing {
         self.cancellation
             .take_if(|why| matches!(why, Cancellation::Unwanted | Cancellation::NoQuorum));
         self.release(now);
+    }
+
+    /// Makes this fencing use its devices again, if it has only taken over an agent.
+    pub(super) fn repeat_if_adopted(&mut self, now: Monotonic) {
+        if matches!(self.role, Role::Adoption { .. }) {
+            (self.role, self.offers) = (Role::Repetition, OfferTable::new(now));
+        }
     }
 
     /// Ends the fencing as soon as no agent is running. `Cancellation::Proven` replaces any earlier
@@ -342,7 +352,9 @@ impl Fencing {
                         Transition::Continue(Phase::Acting { level, call: None })
                     }
                 }
-                Phase::Verifying { level, deadline } => self.verify(context, level, deadline, out),
+                Phase::Verifying { level, silent_by } => {
+                    self.verify(context, level, silent_by, out)
+                }
                 Phase::Restoring { steps, call } => self.restore(context, steps, call, out),
             };
             match transition {
@@ -391,6 +403,10 @@ impl Fencing {
         }
         match self.role {
             Role::Request => {}
+            Role::Repetition => {
+                (self.role, self.evidence) = (Role::Request, Evidence::default());
+                self.selection = Selection::default();
+            }
             Role::PowerOn => {
                 return FencingOutcome::with(
                     self.selection.failures().map_or(State::Done, State::Failed),
@@ -464,8 +480,7 @@ impl Fencing {
     ) -> Transition {
         if level.current().is_none() {
             let silent_by = context.now.monotonic + 2 * context.cluster.token_ms() + AGREEMENT_MS;
-            let deadline = level.power_cut_by().max(silent_by);
-            return Transition::Continue(Phase::Verifying { level, deadline });
+            return Transition::Continue(Phase::Verifying { level, silent_by });
         }
         if self.must_interrupt(context, &level) {
             return Transition::Continue(self.abandon(context));
@@ -532,9 +547,12 @@ impl Fencing {
         &mut self,
         context: &Context,
         level: Sequence,
-        deadline: Monotonic,
+        silent_by: Monotonic,
         out: &mut Outbox<'_>,
     ) -> Transition {
+        if self.role == Role::Repetition {
+            return Transition::Continue(Phase::Selecting);
+        }
         let (cluster, target) = (&context.cluster, &self.request.target);
         let silencing = || level.done().filter(|step| step.effect.silences());
         let still_answers = silencing().next().is_some()
@@ -555,8 +573,9 @@ impl Fencing {
             must_wait |=
                 !cluster.view().quorate || devices.any(|one| catalog.traits(&one.agent).is_none());
         }
+        let deadline = if still_answers { level.power_cut_by().max(silent_by) } else { silent_by };
         if must_wait && context.now.monotonic < deadline {
-            return Transition::Wait(Phase::Verifying { level, deadline });
+            return Transition::Wait(Phase::Verifying { level, silent_by });
         }
         if !still_answers {
             let mut power_on = std::mem::take(&mut self.interrupted);

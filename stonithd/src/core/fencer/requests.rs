@@ -39,6 +39,9 @@ impl Fencer {
         };
         let known = self.context.in_progress().find(is_same).cloned();
         if let Some(known) = known {
+            if let Some(own) = self.fencings.get_mut(&known.id).filter(|_| !request.by_cluster) {
+                own.repeat_if_adopted(self.context.now.monotonic);
+            }
             if !request.by_cluster
                 && (known.request.by_cluster || matches!(known.state, State::Held(_)))
             {

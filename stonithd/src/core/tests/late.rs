@@ -464,3 +464,14 @@ fn the_fencing_of_an_unreachable_coordinator_holds_its_target_no_longer() {
     world.send_event(NodeId(3), Event::Unreachable { node: NodeId(1) });
     assert!(!world.is_target(3, 4));
 }
+
+#[test]
+fn an_operators_request_does_not_take_the_result_of_an_inherited_agent() {
+    let mut world = acting();
+    world.cut_off.insert(NodeId(1));
+    members(&mut world, &[2, 3]);
+    world.run(100);
+    world.fence(2, request(4, Action::Off, false));
+    world.run(20_000);
+    assert_eq!(world.used.len(), 2, "{:?}", world.outcomes(2));
+}
