@@ -95,6 +95,8 @@ paths! {
     node_socket = "run/systole/node.sock";
     /// The executor's socket for the node daemon.
     lrmd_socket = "run/systole/lrmd.sock";
+    /// The IDs of the resources that the last stop of the cluster has left running, one on each line.
+    left_running_file = "run/systole/left-running";
     /// The node daemon's socket for the agent `ocf:pacemaker:remote`.
     remotes_socket = "run/systole/remotes.sock";
     /// The directory with one file for each started connection to a remote node.

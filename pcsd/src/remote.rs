@@ -395,6 +395,8 @@ impl Remote {
                     .unwrap_or(unread)?,
                 false => read.await?,
             });
+            let paths = self.paths.clone();
+            status.left_running = blocking(move || crate::stored_log::left_running(&paths)).await?;
         }
         json(&status)
     }

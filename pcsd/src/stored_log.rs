@@ -31,6 +31,12 @@ pub(crate) fn state(paths: &Paths) -> StoredLog {
     }
 }
 
+/// Returns the resources that the last stop of the cluster has left running in this boot.
+pub(crate) fn left_running(paths: &Paths) -> Vec<String> {
+    let text = std::fs::read_to_string(paths.left_running_file()).unwrap_or_default();
+    text.lines().map(str::to_owned).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -33,6 +33,9 @@ pub(crate) const TESTS: &[Scenario] = &[
         "a_node_that_boots_alone_waits_for_its_stopped_peer_only_if_that_has_continued",
         || World::with_fencing(2, stopped_peer),
     ),
+    scenario("no_command_gives_up_a_node_that_is_up_and_has_left_resources_running", || {
+        World::with_fencing(2, left_running)
+    }),
     scenario("a_local_restore_uses_the_backup_only_if_no_node_has_a_configuration", || {
         World::with_cluster(2, 1, restored_locally)
     }),
@@ -122,6 +125,23 @@ fn stopped_peer(world: &mut World) -> TestResult {
             format!("ser2 must be fenced exactly if it has continued, which is {continues}")
         })?;
     }
+    world.check_never_active_twice()
+}
+
+fn left_running(world: &mut World) -> TestResult {
+    world.run_ok(0, "pcs resource create one ocf:test:journal")?;
+    world.run_ok(1, "pcs cluster stop")?;
+    world.wait_started_on(0, "one", 0)?;
+    world.run_ok(0, "pcs property set maintenance-mode=true")?;
+    world.run_ok(0, "pcs cluster stop --force")?;
+    world.power.set_broken(true)?;
+    world.run_ok(1, "pcs cluster start")?;
+    world.until_output(1, "pcs status", &["WITHOUT quorum"])?;
+    let why = ["ser1 is up, and has left one running", "pcs stonith confirm ser1"];
+    world.expect_failure(1, "pcs quorum unblock --force", &why)?;
+    world.power.set_broken(false)?;
+    world.run_ok(1, "pcs quorum unblock --force")?;
+    world.wait_started_on(1, "one", 1)?;
     world.check_never_active_twice()
 }
 
@@ -221,7 +241,7 @@ fn lost_for_ever(world: &mut World) -> TestResult {
         world.crash(number)?;
     }
     world.until_output(0, "pcs status", &["WITHOUT quorum"])?;
-    world.expect_failure(0, "pcs quorum recover ser2 --force", &["ser3 is not here, too"])?;
+    world.expect_failure(0, "pcs quorum recover ser2 --force", &["ser3 is missing, too"])?;
     world.expect_failure(0, "pcs quorum recover ser1 ser2 ser3 --force", &["ser1 is not lost"])?;
     world.expect_output(
         0,

@@ -51,7 +51,7 @@ pub(super) enum Refusal {
     UnknownNode(String),
     #[error("{0} is not lost: its heartbeats arrive")]
     Member(String),
-    #[error("{0} is not here, too: name every node that is lost for ever, and start the others")]
+    #[error("{0} is missing, too: name every node that is lost for ever, and start the others")]
     Unnamed(String),
     #[error(
         "{node} is not off: {sign}. Repair the connection to {node}, stop it with 'pcs cluster stop \
@@ -76,6 +76,12 @@ pub(super) enum Refusal {
     )]
     Unconfirmed { node: String },
     #[error(
+        "{node} is up, and has left {} running. Stop that by hand or switch {node} off, type 'pcs \
+         stonith confirm {node}', and repeat this command",
+        resources.join(", ")
+    )]
+    LeftRunning { node: String, resources: Vec<String> },
+    #[error(
         "the members of this partition have {present} votes, fewer cannot be expected; nothing was done"
     )]
     TooFewVotes { present: u32 },
@@ -90,7 +96,7 @@ pub(super) enum Refusal {
 impl Refusal {
     pub(super) fn code(&self) -> ExitCode {
         match self {
-            Self::Member(_) | Self::Alive { .. } => ExitCode::Unsafe,
+            Self::Member(_) | Self::Alive { .. } | Self::LeftRunning { .. } => ExitCode::Unsafe,
             _ => ExitCode::Error,
         }
     }

@@ -10,11 +10,13 @@
 
 mod checks;
 
+use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use cib::Element;
 use model::ExitCode;
 use pcs::text::{plural, quoted};
+use status::diagnosis::HostReport;
 use status::fencings::Fencing;
 use status::live::{LiveInfo, WayBack};
 use status::time::Time;
@@ -64,6 +66,12 @@ fn age_warning(cib: &Element) -> String {
         }
         None => format!("Newer configuration {lost}"),
     }
+}
+
+/// Returns `true` if an operator has confirmed that an absent node is off.
+fn is_confirmed(info: &LiveInfo, node: &String) -> bool {
+    info.fenced_nodes().contains(node)
+        && info.last_fencing(node).is_some_and(Fencing::is_confirmation)
 }
 
 pub(crate) fn now() -> Time {
@@ -150,7 +158,7 @@ impl Session {
         // even have returned and left.
         let info = self.cluster()?.info()?;
         let checked = match info.view == view && info.missing_nodes() == missing {
-            true => self.check_lifeless(info, &unfenced),
+            true => self.check_word(info, &unfenced),
             false => Err(Refusal::MembersChanged),
         };
         checked.map_err(|why| request.refused(&why, "No node was given up"))?;
@@ -178,11 +186,7 @@ impl Session {
         }
         let checked = self.check_recovery(request.clone())?;
         let fenced = self.fence_missing(checked)?;
-        let is_confirmed = |node: &String| {
-            info.fenced_nodes().contains(node)
-                && info.last_fencing(node).is_some_and(Fencing::is_confirmation)
-        };
-        if let Some(node) = fenced.unfenced.iter().find(|node| !is_confirmed(node)) {
+        if let Some(node) = fenced.unfenced.iter().find(|node| !is_confirmed(&info, node)) {
             let why = Refusal::Unconfirmed { node: node.clone() };
             return Err(request.refused(&why, "The votes were not changed"));
         }
@@ -197,17 +201,36 @@ impl Session {
         let known = info.nodes.iter().find(|one| one.name == node).or_else(by_id);
         let names = Vec::from_iter(known.map(|one| one.name.clone()));
         self.check_lifeless(info, &names)
+            .map(drop)
             .map_err(|why| Error::Refused { message: why.to_string(), code: why.code() })
     }
 
-    fn check_lifeless(&self, mut info: LiveInfo, nodes: &[String]) -> Result<(), Refusal> {
+    /// Refuses the operator's word for `unfenced` nodes that run the cluster, or that have left
+    /// resources running and are not confirmed one by one.
+    fn check_word(&self, info: LiveInfo, unfenced: &[String]) -> Result<(), Refusal> {
+        let reports = self.check_lifeless(info.clone(), unfenced)?.into_iter();
+        let mut open = reports.filter(|(node, _)| !is_confirmed(&info, node));
+        match open.find(|(_, report)| !report.left_running.is_empty()) {
+            Some((node, report)) => {
+                Err(Refusal::LeftRunning { node, resources: report.left_running })
+            }
+            None => Ok(()),
+        }
+    }
+
+    /// Refuses if one of `nodes` evidently runs the cluster. Returns the reports of their pcsd.
+    fn check_lifeless(
+        &self,
+        mut info: LiveInfo,
+        nodes: &[String],
+    ) -> Result<BTreeMap<String, HostReport>, Refusal> {
         // The ages of the heartbeats in `info` refer to the time before the inquiry.
         let now = now();
-        ask_absent(self.host(), &mut info, Inquiry::Nodes(nodes));
+        let reports = ask_absent(self.host(), &mut info, Inquiry::Nodes(nodes));
         let mut living = info.living_nodes(now).into_iter();
         match living.find(|(name, _)| nodes.iter().any(|node| node == name)) {
             Some((node, sign)) => Err(Refusal::Alive { node: node.to_owned(), sign }),
-            None => Ok(()),
+            None => Ok(reports),
         }
     }
 

@@ -94,9 +94,10 @@ pub(crate) fn ask_absent(
 fn report(body: &str) -> Option<HostReport> {
     let daemon = serde_json::from_str::<HostState>(body).ok()?.services.remove("corosync")?;
     // An executor that has outlived its node daemon still has its resources.
-    let log = serde_json::from_str::<HostStatus>(body).ok().and_then(|status| status.log);
+    let status = serde_json::from_str::<HostStatus>(body).ok();
+    let (log, left_running) = status.map(|one| (one.log, one.left_running)).unwrap_or_default();
     let is_running = daemon.running || matches!(log, Some(StoredLog::InUse { .. }));
-    Some(HostReport { is_running, start_failure: daemon.start_failure })
+    Some(HostReport { is_running, start_failure: daemon.start_failure, left_running })
 }
 
 #[cfg(test)]

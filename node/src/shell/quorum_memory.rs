@@ -11,23 +11,28 @@ use nix::time::{ClockId, clock_gettime};
 
 use crate::core::QUORUM_MEMORY_MS;
 
-/// The file in `/run` with the last time at which this node had quorum.
+/// The files in `/run` that tell a later recovery how this node stood.
 #[derive(Debug)]
-pub(super) struct QuorumMemory(PathBuf);
+pub(super) struct QuorumMemory {
+    /// The file with the last time at which this node had quorum.
+    quorum: PathBuf,
+    left_running: PathBuf,
+}
 
 impl QuorumMemory {
     pub(super) fn new(paths: &Paths) -> Self {
-        Self(paths.run_dir().join("quorum"))
+        Self { quorum: paths.run_dir().join("quorum"), left_running: paths.left_running_file() }
     }
 
     /// Returns `true` if the previous daemon had quorum recently and did not leave gracefully.
     pub(super) fn is_recent(&self) -> bool {
-        let noted = std::fs::read_to_string(&self.0).ok().and_then(|text| text.parse::<u64>().ok());
+        let noted =
+            std::fs::read_to_string(&self.quorum).ok().and_then(|text| text.parse::<u64>().ok());
         noted.zip(since_boot_ms()).is_some_and(|(then, now)| now.abs_diff(then) <= QUORUM_MEMORY_MS)
     }
 
     fn met_file(&self) -> PathBuf {
-        self.0.with_file_name("met.json")
+        self.quorum.with_file_name("met.json")
     }
 
     /// Returns the voters that the previous daemon had met, in the form in which it saved them.
@@ -44,16 +49,25 @@ impl QuorumMemory {
         }
     }
 
+    /// Saves what this node leaves running, so that pcsd can warn a node that would give it up.
+    pub(super) fn save_left_running(&self, resources: &[model::ResourceId]) {
+        let text: String = resources.iter().flat_map(|id| [id.as_str(), "\n"]).collect();
+        let options = exec::files::FileOptions::RUNTIME;
+        if let Err(error) = exec::files::replace(&self.left_running, text.as_bytes(), options) {
+            tracing::warn!("cannot save the list of the resources that keep running: {error}");
+        }
+    }
+
     /// Records whether this node has quorum now.
     pub(super) fn note(&self, has_quorum: bool) {
         // Ignore errors. Without the file, a restarted daemon waits for its peer, which is safe.
         let _noted = match since_boot_ms().filter(|_| has_quorum) {
             Some(now) => exec::files::replace(
-                &self.0,
+                &self.quorum,
                 now.to_string().as_bytes(),
                 exec::files::FileOptions::RUNTIME,
             ),
-            None => std::fs::remove_file(&self.0),
+            None => std::fs::remove_file(&self.quorum),
         };
     }
 }
@@ -75,7 +89,7 @@ mod tests {
         assert!(memory.is_recent());
         memory.note(false);
         assert!(!memory.is_recent());
-        std::fs::write(&memory.0, "0").unwrap();
+        std::fs::write(&memory.quorum, "0").unwrap();
         assert_eq!(memory.is_recent(), since_boot_ms().unwrap() <= QUORUM_MEMORY_MS);
     }
 }

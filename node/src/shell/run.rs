@@ -503,7 +503,12 @@ impl Daemon {
                 Output::ServesWithoutQuorum(serves) => {
                     self.io.network.heartbeats().set_serves_without_quorum(serves);
                 }
-                Output::Leave { in_order } => self.leaving = Some(in_order),
+                Output::Leave { in_order } => {
+                    let me = self.core.settings().me;
+                    let left = self.core.controller().active_resources(self.clock.now(), me);
+                    self.io.storage.save_left_running(&left);
+                    self.leaving = Some(in_order);
+                }
             }
         }
         if reload {

@@ -108,6 +108,10 @@ impl Storage {
         self.quorum_memory.save_met(text);
     }
 
+    pub(super) fn save_left_running(&self, resources: &[model::ResourceId]) {
+        self.quorum_memory.save_left_running(resources);
+    }
+
     /// Discards the saved transient attributes, leases and quorum state. They are only meant for a
     /// restart after a crash.
     pub(super) fn discard_restart_state(&self) {

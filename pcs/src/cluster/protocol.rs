@@ -191,6 +191,9 @@ pub struct HostStatus {
     /// The state of the replicated log, if the request has the flag `log`. Older versions omit it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub log: Option<StoredLog>,
+    /// The resources that the stopped cluster has left running, if the request has the flag `log`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub left_running: Vec<String>,
 }
 
 /// The state of a host's copy of the replicated log.
@@ -223,7 +226,7 @@ impl From<HostState> for HostStatus {
     fn from(host: HostState) -> Self {
         let runs = |name: &str| host.services.get(name).is_some_and(|service| service.running);
         let node = RunningDaemons { corosync: runs("corosync"), pacemaker: runs("pacemaker") };
-        Self { host, node, log: None }
+        Self { host, node, log: None, left_running: Vec::new() }
     }
 }
 

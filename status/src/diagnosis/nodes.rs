@@ -20,6 +20,8 @@ pub struct HostReport {
     /// `true` if the node daemon is running.
     pub is_running: bool,
     pub start_failure: Option<StartFailure>,
+    /// The resources that the last stop of the cluster has left running.
+    pub left_running: Vec<String>,
 }
 
 /// The way in which an absent node left the cluster.
@@ -155,7 +157,7 @@ fn presence<'a>(
     let is_explained = reported.iter().any(explains)
         || (heard.is_some_and(|heard| heard.unreadable) && !reported.is_empty());
     match (heard.map_or(ContactState::Silent, |heard| heard.contact), host) {
-        (_, Some(HostReport { is_running: false, start_failure: Some(failure) })) => {
+        (_, Some(HostReport { is_running: false, start_failure: Some(failure), .. })) => {
             Presence::StartFailed(failure)
         }
         (_, Some(HostReport { is_running: false, .. })) => Presence::NotRunning,
@@ -349,11 +351,11 @@ mod tests {
         let kind = |host| problem(&info, host).kind;
         assert_eq!(kind(None), ProblemKind::NodeStopped);
         assert_eq!(kind(Some(HostReport::default())), ProblemKind::NodeStopped);
-        let running = HostReport { is_running: true, start_failure: None };
+        let running = HostReport { is_running: true, ..HostReport::default() };
         assert_eq!(kind(Some(running)), ProblemKind::NodeUnreachable);
         let failure =
             StartFailure { time: Time::from_unix_secs(2_000), reason: "no address".into() };
-        let failed = HostReport { is_running: false, start_failure: Some(failure) };
+        let failed = HostReport { start_failure: Some(failure), ..HostReport::default() };
         assert!(problem(&info, Some(failed)).message.ends_with("no address"));
     }
 
