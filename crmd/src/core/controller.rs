@@ -165,6 +165,7 @@ impl Controller {
             Event::LeaveWithdrawn { node } => self.leave_withdrawn(now, node, out),
             Event::Fenced { node, boot, proof } => self.fenced(now, node, boot, proof, out),
             Event::CutOff(record) => self.propose(now, record, out),
+            Event::BootSeen { node, boot } => self.records.note_boot(node, boot),
             Event::Listen { until } => self.listens_until = until,
             Event::BeingFenced(nodes) => self.set_being_fenced(now, nodes, out),
             Event::Unfenced { node, boot } => self.unfenced(now, node, boot, out),

@@ -50,8 +50,8 @@ pub struct NodeRecord {
     /// The node's boot ID. The record applies only to that boot.
     pub boot: BootId,
     pub state: RecordState,
-    /// The evidence for a `Fenced` state, such as the device or user that confirmed it. Empty for
-    /// other states.
+    /// The evidence for a `Fenced` state, such as the device or user that confirmed it. In the
+    /// `Active` state, the evidence for a storage fencing that another partition may have undone.
     pub proof: String,
     /// In the `Active` state, the watchdog that resets the host if it becomes isolated.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -117,7 +117,10 @@ impl Controller {
             let is_recorded = self.records.get(*node).is_some_and(|record| {
                 record.state == RecordState::Clean && self.view.has_boot(*node, record.boot)
             });
-            self.records.proposed(*node).is_none() && (is_recorded || self.leaves_as_lost(*node))
+            // A later plan may be stopping what the record lists, and then records the node again.
+            self.records.proposed(*node).is_none()
+                && !self.has_operation_on(*node)
+                && (is_recorded || self.leaves_as_lost(*node))
         };
         let mut members = self.cluster_view.members.keys();
         let all_leave = members.clone().all(|node| self.members.is_leaving(*node));

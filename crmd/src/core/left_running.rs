@@ -60,10 +60,11 @@ impl Controller {
         found
     }
 
-    /// Returns `true` if the status section shows a resource that may be active on a member.
-    pub fn may_run_resources(&self, now: Now, node: NodeId) -> bool {
-        let Some(member) = self.view.members.get(&node) else { return false };
-        !self.find_left_running(now, (node, member.boot), &mut None).is_empty()
+    /// Returns the resources that may be active on a member, according to the status section.
+    pub fn active_resources(&self, now: Now, node: NodeId) -> Vec<model::ResourceId> {
+        let Some(member) = self.view.members.get(&node) else { return Vec::new() };
+        let found = self.find_left_running(now, (node, member.boot), &mut None);
+        found.into_iter().map(|one| one.resource).collect()
     }
 
     /// Returns `true` if `id` is an instance of a promotable clone and no operation history shows a

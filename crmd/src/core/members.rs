@@ -244,7 +244,11 @@ impl Controller {
         // If the node is still a member, it rebooted before its loss was detected, so its resources
         // are gone.
         let has_rebooted = self.view.members.contains_key(&node);
-        let what = JournalEvent::Lost { node: member.name.clone(), orderly, reason: None };
+        // A daemon that has started since the record has not left in order, although it ran nothing.
+        let has_left = orderly
+            && record.and_then(|one| one.incarnation).is_none_or(|one| one == member.incarnation);
+        let what =
+            JournalEvent::Lost { node: member.name.clone(), orderly: has_left, reason: None };
         Self::journal(now, what, out);
         if orderly || has_rebooted || !self.config.options().fencing {
             self.fail_migrations_from(now, node, out);
@@ -262,7 +266,7 @@ impl Controller {
         if orderly {
             self.show_left_running(node, out);
         }
-        let what = if orderly { "left" } else { "is lost" };
+        let what = if has_left { "left" } else { "is lost" };
         // Plan immediately, so that recovery is not delayed.
         self.want_plan(now, Urgency::Now, format!("{} {what}", member.name));
     }
@@ -330,7 +334,11 @@ impl Controller {
 
     fn send_join(&mut self, node: NodeId, out: &mut Vec<Effect>) {
         self.arm_watchdog(node, out);
-        self.command(node, out, |authority| ExecutorCommand::Join { authority });
+        let authority = self.mandate.authorize();
+        if let Some(member) = self.members.get_mut(node) {
+            member.note_join_sequence(authority.sequence);
+        }
+        out.push(Effect::Executor { node, command: ExecutorCommand::Join { authority } });
     }
 
     /// Requests a member's history again and resends the status section, because messages may have
@@ -444,7 +452,7 @@ impl Controller {
         if member.boot() != boot {
             return; // the view will tell of the new boot, and then it is asked again
         }
-        let first = member.record_join_response(executor);
+        let first = member.record_join_response(executor, asked_at);
         let presence = Presence::Member(member.since());
         self.quarantined_node_joined(node);
         self.remote_joined(node);
@@ -481,7 +489,7 @@ impl Controller {
         let has_changed = adopted > 0
             || !status::same_history(before.as_deref(), self.history_of(node).as_deref());
         if first || has_changed {
-            self.note_empty_history(node, was_active && is_blank);
+            self.note_unprobed(node, was_active);
             // Discard any plan that is being computed, because it could start or promote a resource
             // that is active on this node.
             self.planning.discard_pending_plan();
@@ -557,7 +565,8 @@ impl Controller {
                 RecordState::Fenced => has_joined && !record.stays,
                 // Propose a new record if the node's watchdog has changed. Resources may start only
                 // after the replicated log names the current watchdog.
-                RecordState::Active => record.watchdog != watchdog,
+                RecordState::Active if record.proof.is_empty() => record.watchdog != watchdog,
+                RecordState::Active => has_joined,
                 RecordState::Condemned => false,
             };
             record.boot == boot && !begins_anew
@@ -585,7 +594,7 @@ impl Controller {
 
     /// Records that resources may run where another copy of the log may have started them.
     pub(super) fn records_outdated(&mut self, now: Now, is_promoted: bool, out: &mut Vec<Effect>) {
-        self.doubt_remotes(now, is_promoted, out);
+        self.doubt_remotes(now, is_promoted || self.config.options().ignores_quorum(), out);
         if is_promoted {
             for member in self.view.members.values().cloned().collect::<Vec<_>>() {
                 self.propose_active(now, member.id, member.boot, false, out);

@@ -108,7 +108,7 @@ impl Controller {
     }
 
     /// Returns the resources for which the configuration may allow a live migration.
-    fn migratable(&self) -> Vec<String> {
+    pub(super) fn migratable(&self) -> Vec<String> {
         self.config.document().map(|all| pengine::relations::migratable(all)).unwrap_or_default()
     }
 

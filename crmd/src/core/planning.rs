@@ -131,6 +131,14 @@ impl Controller {
         self.add_tickets(&mut document);
         document.set("have-quorum", if self.view.quorate { "1" } else { "0" });
         document.set("dc-uuid", self.identity.me.to_string());
+        if !self.view.quorate && document.get("epoch") == Some("0") {
+            // A node can be given resources before its copy of the configuration arrives. The
+            // scheduler would not stop them, because fencing is on by default and has no device.
+            let pair = Element::new("nvpair").with("id", "no-copy-fencing");
+            let pair = pair.with("name", "stonith-enabled").with("value", "false");
+            let set = Element::new("cluster_property_set").with("id", "no-copy").with_child(pair);
+            document.child_or_insert("configuration").child_or_insert("crm_config").push(set);
+        }
         if self.had_quorum && !self.view.quorate {
             // This attribute makes the scheduler apply `no-quorum-policy=fence` to this partition.
             document.set("no-quorum-panic", "1");

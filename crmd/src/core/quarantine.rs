@@ -8,7 +8,7 @@
 //! 1. While its history shows anything that may be active, its executor stops everything. The
 //!    scheduler sees the node as down, so it does not restart the copies that run elsewhere.
 //! 2. The scheduler sees the node in standby and probes the resources without history, which a
-//!    restarted executor may not know. The plan's unfencing is skipped.
+//!    restarted executor may not know, and those that may have migrated there. The plan's unfencing is skipped.
 //! 3. The replicated log records the node as active, and the next plan unfences it.
 //!
 //! A node that had a lockspace never reaches the last stage. Its kernel keeps locks and unwritten
@@ -16,7 +16,7 @@
 
 use std::collections::BTreeSet;
 
-use model::{ExecutorCommand, NodeId, Safeguard};
+use model::{ExecutorCommand, NodeId, ResourceId, Safeguard};
 
 use super::controller::Controller;
 use super::entry::{NodeRecord, RecordState};
@@ -31,9 +31,12 @@ impl Controller {
     /// unfenced.
     pub(super) fn is_quarantined(&self, node: NodeId) -> bool {
         let is_fenced = |record: &NodeRecord| {
-            record.state == RecordState::Fenced
-                && !record.stays
-                && self.view.has_boot(node, record.boot)
+            let was_cut_off = match record.state {
+                RecordState::Fenced => !record.stays,
+                RecordState::Active => !record.proof.is_empty(),
+                RecordState::Clean | RecordState::Condemned => false,
+            };
+            was_cut_off && self.view.has_boot(node, record.boot)
         };
         self.config.options().unfencing
             && Safeguard::UnfenceAfterStop.is_enabled()
@@ -98,6 +101,12 @@ impl Controller {
                 // Send a new join request. An executor that was told to stop everything (`GiveWay`)
                 // accepts no commands until it has joined again.
                 self.reconnected(now, node, out);
+                // A migration leaves no history on its target before the second half.
+                for resource in self.migratable().into_iter().map(ResourceId::from) {
+                    if self.resource_history(node, &resource).is_some() {
+                        self.forget_history(now, node, &resource, "plan", out);
+                    }
+                }
                 self.want_plan(
                     now,
                     Urgency::Now,
@@ -107,7 +116,9 @@ impl Controller {
             (Some(Stage::Probing { .. }), false) if self.lock_holders.contains(node) => {}
             (Some(Stage::Probing { unknown }), false) => {
                 let is_known = |id: &String| scheduler_input::has_history(self.status(), node, id);
-                let is_idle = !self.in_flight.iter().any(|(key, _)| key.node == node);
+                let is_idle = !self.in_flight.iter().any(|(key, _)| key.node == node)
+                    && !self.postponed_cleanups.keys().any(|(other, _)| *other == node)
+                    && self.migratable().iter().all(|id| is_known(id) || self.planning.is_idle());
                 if is_idle && unknown.as_ref().is_some_and(|unknown| unknown.iter().all(is_known)) {
                     self.quarantines.set(node, Stage::Released);
                     self.forget_unfencing(node, out);

@@ -64,9 +64,13 @@ impl Controller {
         let has_stopped_all = record.state == RecordState::Clean && record.left_running.is_empty();
         // The node runs nothing if it has rebooted, or if it stopped everything. The latter is not
         // trusted with `no-quorum-policy=ignore`, where resources start without an entry in the
-        // replicated log. A reboot is always trusted, because a persistent fault would otherwise
-        // get the node fenced after every boot.
-        let is_empty = has_rebooted || (has_stopped_all && !self.config.options().ignores_quorum());
+        // replicated log. A node that does so fences the others first, and they doubt its record
+        // when they boot. So a reboot is trusted except by the node itself. A persistent fault
+        // would otherwise get the node fenced after every boot.
+        let is_empty = match self.config.options().ignores_quorum() {
+            true => has_rebooted && node != self.identity.me,
+            false => has_rebooted || has_stopped_all,
+        };
         is_empty && self.records.proposed(node).is_none() && !self.unproven.contains(&node)
     }
 

@@ -12,6 +12,7 @@ mod peers;
 mod phase;
 mod pump;
 mod queries;
+mod ranking;
 mod recovery;
 mod snapshots;
 #[cfg(test)]
@@ -403,9 +404,7 @@ impl Consensus {
             Event::GoAlone { id, licence } => self.go_alone(id, licence, out),
             Event::Condemned { node, condemned } => self.condemn(node, condemned),
             Event::Unfencing(is_under_way) => self.set_unfencing(is_under_way),
-            Event::PromotedElsewhere { by, promotion } => {
-                self.promoted_elsewhere.insert(by, promotion);
-            }
+            Event::PromotedElsewhere { by, promotion } => self.note_promotion(by, promotion),
             Event::Version { admin_epoch, epoch } => {
                 // Never lower the recorded CIB version. Otherwise two nodes that compare their
                 // diverged logs could each conclude that the other wins, and both would discard

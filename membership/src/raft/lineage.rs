@@ -71,6 +71,11 @@ pub(super) fn promotion(lineage: &[Ancestor]) -> Option<&Ancestor> {
     lineage.windows(2).rfind(is_jump).map(|pair| &pair[1])
 }
 
+/// Returns the generation of the last promotion, or 0 if there was none.
+pub(super) fn promoted_at(lineage: &[Ancestor]) -> u64 {
+    promotion(lineage).map_or(0, |ancestor| ancestor.generation)
+}
+
 /// Returns the generation of the last promotion of a stored log, or 0 if there was none.
 pub fn last_promotion(log: &Base) -> u64 {
     let snapshot = log.snapshot.as_ref();

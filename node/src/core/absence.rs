@@ -62,7 +62,7 @@ impl NodeCore {
         }
     }
 
-    fn starts_without_log(&self) -> bool {
+    pub(super) fn starts_without_log(&self) -> bool {
         self.policy.ignores_quorum && !self.view.quorate
     }
 
@@ -84,8 +84,19 @@ impl NodeCore {
             && self.store.records().get(&member.id).is_none_or(|record| record.boot != member.boot)
     }
 
-    /// Returns `true` if a node may have started resources that its record does not show.
+    /// Returns `true` if a node must report or be fenced, whatever its record says.
+    ///
+    /// A watchdog does not end a node that has quorum, so only a device can resolve a doubt. A member
+    /// can report instead, and a partition without quorum waits for the operator anyway.
     pub(super) fn is_doubted(&self, record: &NodeRecord) -> bool {
+        let can_resolve = self.policy.has_fence_device
+            || self.view.members.contains_key(&record.node)
+            || self.starts_without_log();
+        can_resolve && self.may_be_outdated(record)
+    }
+
+    /// Returns `true` if a node may have started resources that its record does not show.
+    fn may_be_outdated(&self, record: &NodeRecord) -> bool {
         let (node, policy) = (record.node, &self.policy);
         let is_member = self.view.members.contains_key(&node);
         let may_have_ignored_quorum = || {
@@ -113,10 +124,8 @@ impl NodeCore {
                 || (self.sightings.never_continued(node)
                     && (!policy.ignores_quorum || self.sightings.is_only_suspected(node)))
         };
-        // A watchdog does not end a node that has quorum, so only a device can resolve a doubt.
         !is_cleared
             && policy.fencing
-            && policy.has_fence_device
             && node != self.settings.me
             && self.settings.nodelist.contains_key(&node)
             && !self.controller.is_arbitrator(node)
@@ -233,7 +242,7 @@ impl NodeCore {
             .store
             .records()
             .values()
-            .filter(|record| record.doubted != self.is_doubted(record));
+            .filter(|record| record.doubted != self.may_be_outdated(record));
         for record in outdated.cloned().collect::<Vec<_>>() {
             self.propose_record(now, NodeRecord { doubted: !record.doubted, ..record });
         }

@@ -165,8 +165,8 @@ impl NodeCore {
             let name = self.name_of(winner);
             let message = format!(
                 "the nodes changed the configuration apart from each other, and that of {name} counts; this node's \
-                 is kept in /var/lib/pacemaker/cib as cib-{why}-TIME.xml, and what was changed here alone in the \
-                 .patch file beside it: 'cibadmin --patch --xml-file FILE' applies it again"
+                 is kept in /var/lib/pacemaker/cib as the newest cib-{why}-*.xml; if a .patch file lies beside it, \
+                 'cibadmin --patch --xml-file FILE' applies again what was changed here alone"
             );
             self.warn(now, ProblemKind::ConfigurationDiverged, message, out);
         }
@@ -257,6 +257,10 @@ impl NodeCore {
         );
         let options = crmd::core::options::Options::read(&config, now.wall);
         let before = std::mem::replace(&mut self.policy, Policy::from(&options));
+        if !before.has_fence_device && !self.doubted_nodes().is_empty() {
+            // The first device makes old doubts count. The nodes' pcsd may clear them.
+            self.await_absent_nodes(now, self.policy.dc_deadtime_ms);
+        }
         let serves = self.policy.serves_without_quorum;
         if before.serves_without_quorum != serves {
             out.push(Output::ServesWithoutQuorum(serves));
@@ -497,7 +501,7 @@ impl NodeCore {
                 && may_judge
                 && self.withdrawal == Withdrawal::None)
                 || (!self.view.quorate
-                    && self.view.lowest() == Some(self.settings.me)
+                    && self.coordinator() == Some(self.settings.me)
                     && (self.withdrawal == Withdrawal::None || !self.policy.ignores_quorum))
                 || self.ticket_stand_in() == Some(self.settings.me)
             {

@@ -74,6 +74,12 @@ impl NodeCore {
                 self.notify_consensus(now, raft::Event::Condemned { node, condemned: true });
             }
         }
+        // A member that is being fenced can coordinate the partition, and then starts resources.
+        let hidden = self.view.members.values().filter(|one| !view.members.contains_key(&one.id));
+        let serving = hidden.filter(|_| self.starts_without_log()).map(|one| (one.id, one.boot));
+        for (node, boot) in serving.collect::<Vec<_>>() {
+            self.notify_controller(now, controller::Event::BootSeen { node, boot });
+        }
         if self.admitted.replace(&view) {
             self.notify_controller(now, controller::Event::View(view));
         }
@@ -433,7 +439,8 @@ impl NodeCore {
         }
     }
 
-    /// Returns `true` if a partition that was given up has undone the storage fencing in `record`.
+    /// Returns `true` if the node of a `Fenced` record was unfenced after this log's last promotion,
+    /// which only a partition that was given up does without a record. The nodes' clocks decide.
     pub(super) fn was_unfenced_apart(&self, record: &NodeRecord) -> bool {
         let promoted_at = || WallTime(0) + self.consensus.last_promotion();
         let target =

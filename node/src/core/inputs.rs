@@ -134,6 +134,10 @@ impl NodeCore {
                     // A DC treats a lease as forgotten if no member that has joined knows it.
                     self.send_leases(now, from, out);
                     self.send_links(now, from, out);
+                    if !self.view.quorate {
+                        // The sender must learn of a newer configuration before it can plan.
+                        self.respond_to_ping(from, out);
+                    }
                     // An earlier version would take the update of a DC for the whole status section.
                     if self.controller.duty() != Duty::Dc
                         && let Some(locks) = self.controller.shutdown_locks()

@@ -200,7 +200,11 @@ impl NodeCore {
             return; // for the others
         }
         let only_me = node == self.settings.me;
-        if only_me || self.duty() == Duty::Coordinator {
+        // A former DC may have had the request. This one must try to hand over first.
+        let must_hand_over = !self.leaving.has_request(node) || self.successor().is_some();
+        if only_me && self.duty() == Duty::Dc && must_hand_over {
+            self.leaving.deferred(node);
+        } else if only_me || self.duty() == Duty::Coordinator {
             self.complete_departure(now, node, out);
         } else {
             let id = self.requests.open(Pending::Leave(node));
@@ -275,7 +279,7 @@ impl NodeCore {
             !self.view.quorate || self.duty() == Duty::Coordinator || self.lost_voters().is_some();
         let is_unrecorded = lacks_dc
             && !self.is_recorded_clean(self.settings.me)
-            && self.controller.may_run_resources(now, self.settings.me);
+            && !self.controller.active_resources(now, self.settings.me).is_empty();
         if is_unrecorded && self.is_leaving() {
             let message = "this node leaves resources running, and cannot record that without a DC: the other nodes treat \
                  it as lost, and sbd, if it is enabled, keeps guarding this host";

@@ -71,7 +71,9 @@ impl NodeCore {
             if self.pings.may_judge() || self.controller.has_started_nothing(node) || is_doubted {
                 self.report_fault(now, node, Fault::Connection);
             }
-            self.notify_fencer(now, stonithd::core::Event::Unreachable { node });
+            if self.pings.may_judge() || self.view.members.len() == 2 {
+                self.notify_fencer(now, stonithd::core::Event::Unreachable { node });
+            }
             if self.dc() == Some(node) {
                 self.give_up_requests(now, node, out);
             }

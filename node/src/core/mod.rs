@@ -28,6 +28,7 @@ pub mod alerts;
 mod arbitrator;
 mod changes;
 mod controller_updates;
+mod coordinator;
 mod dc_confirmation;
 pub mod decisions;
 mod device_repair;

@@ -365,6 +365,7 @@ impl NodeCore {
             self.publish_unproven(now);
             self.offer_leadership(now);
             self.update_tickets(now, out);
+            self.publish_candidacy(out);
             self.update_duty(now, out);
             // A new DC must write them first, because any other change would discard them.
             self.write_decisions(now, out);
@@ -431,7 +432,7 @@ impl NodeCore {
                 let survivor = self.first_survivor().filter(|node| *node != self.settings.me);
                 survivor.or(leader.filter(|leader| self.view.members.contains_key(leader)))
             }
-            Duty::Member => self.view.lowest(),
+            Duty::Member => self.coordinator(),
         }
     }
 

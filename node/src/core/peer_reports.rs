@@ -23,6 +23,16 @@ pub(super) struct PeerReport {
     /// The number of the node's view, if its log lets no absent node run resources without a
     /// watchdog.
     pub(super) guarded_view: Option<u64>,
+    /// The node's claim to coordinate, if it has no quorum.
+    pub(super) candidacy: Option<Candidacy>,
+}
+
+/// The age of a node's configuration, in one view without quorum.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Candidacy {
+    pub(super) view: u64,
+    /// The last promotion of the log, `admin_epoch` and `epoch`.
+    pub(super) version: (u64, u64, u64),
 }
 
 /// The last report of each other node.

@@ -19,9 +19,6 @@ use super::interface::Output;
 use super::node_core::NodeCore;
 use super::state::{Met, Pending, Withdrawal};
 
-/// The tolerated difference between the wall clocks of two nodes.
-const CLOCK_ERROR_MS: u64 = 10_000;
-
 impl NodeCore {
     /// Returns the voters that this partition can continue without once they have ended.
     pub(super) fn lost_voters(&self) -> Option<BTreeSet<NodeId>> {
@@ -140,19 +137,16 @@ impl NodeCore {
     /// Fences the missing voters again whose proof is for another boot than this node has seen last.
     ///
     /// The coordinator needs no further proof, but it may not have met them. Only this node could then
-    /// hold the licence. It tries once in each view.
+    /// hold the licence. It tries once in each view, and again after each further proof.
     pub(super) fn fence_for_licence(&mut self, now: Now) {
         let is_follower = self.first_survivor().is_some_and(|node| node != self.settings.me);
         let Some(missing) = self.lost_voters().filter(|_| is_follower && self.is_survivor()) else {
             return;
         };
-        let view_ms = self.going_alone.view_age_ms(now.monotonic);
+        let mut proofs = self.fencer.records();
+        proofs.retain(|one| one.proves_off());
         let repetition = |node: NodeId| {
-            let proof = self.fencer.records().into_iter().find(|one| {
-                one.proves_off()
-                    && one.request.target.node == Some(node)
-                    && one.ended.is_some_and(|at| at + view_ms + CLOCK_ERROR_MS > now.wall)
-            })?;
+            let proof = proofs.iter().rfind(|one| one.request.target.node == Some(node))?;
             self.consensus.has_met(node).then(|| (node, proof.request.action.to_string()))
         };
         let unproven = missing.into_iter().filter(|node| self.fate(*node) != Fate::Ended);
@@ -161,7 +155,7 @@ impl NodeCore {
             && !self.policy.is_in_maintenance
             && self.withdrawal == Withdrawal::None
             && self.fencer.targets().next().is_none()
-            && self.going_alone.take_own_fencing()
+            && self.going_alone.take_own_fencing(proofs.len())
         {
             for (node, action) in fencings {
                 self.fence_for_plan(now, (node, self.controller.boot_to_fence(node)), &action, 0);

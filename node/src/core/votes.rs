@@ -199,7 +199,7 @@ impl NodeCore {
             gone.iter().map(|id| self.name_of(*id)).filter(|name| !is_named(name)).collect();
         if !unnamed.is_empty() {
             let text = format!(
-                "{} not here, too: name every node that is lost for ever, and start the others; nothing \
+                "{} missing, too: name every node that is lost for ever, and start the others; nothing \
                  was done",
                 if let [one] = unnamed.as_slice() {
                     format!("{one} is")

@@ -56,11 +56,11 @@ impl Controller {
                 && (all || was_fenced)
         };
         for node in self.remotes.listed().filter(is_doubted).map(|one| one.0).collect::<Vec<_>>() {
-            self.propose(
-                now,
-                NodeRecord::new(node, self.boot_to_fence(node), RecordState::Active),
-                out,
-            );
+            let record = NodeRecord::new(node, self.boot_to_fence(node), RecordState::Active);
+            // The node may just as well be cut off still, and then needs its quarantine.
+            let former = self.records.get(node).filter(|_| self.config.options().unfencing);
+            let proof = former.map(|one| one.proof.clone()).unwrap_or_default();
+            self.propose(now, NodeRecord { proof, ..record }, out);
             self.emit(StatusChange::ForgetNode { node }, out);
         }
         self.update_remote_states(now, out);
@@ -107,10 +107,10 @@ impl Controller {
         }
     }
 
-    /// Records that a remote node which may run resources has reported none, if `is_empty`.
-    pub(in crate::core) fn note_empty_history(&mut self, node: NodeId, is_empty: bool) {
+    /// Records that a remote node has sent a new history, which may be incomplete if it `was_active`.
+    pub(in crate::core) fn note_unprobed(&mut self, node: NodeId, was_active: bool) {
         if let Some(remote) = self.remotes.get_mut(node) {
-            remote.watch.is_unprobed |= is_empty;
+            remote.watch.is_unprobed |= was_active;
         }
     }
 

@@ -158,12 +158,11 @@ impl Controller {
     /// tell.
     fn is_missing(&self, node: NodeId) -> bool {
         let Some(remote) = self.remotes.get(node) else { return false };
-        let record = self.records.proposed(node).or_else(|| self.records.get(node));
         let exists = |container: &ResourceId| {
             self.view.members.keys().any(|host| is_active(self.status(), *host, container.as_str()))
         };
         !self.view.members.contains_key(&node)
-            && record.is_some_and(NodeRecord::may_run)
+            && !self.is_empty(node)
             && self.config.options().fencing
             && self.config.options().remotes.contains_key(&remote.name)
             && !self.is_in_maintenance(node)
@@ -411,17 +410,25 @@ impl Controller {
     /// Returns `true` if an absent remote node runs nothing and is not expected back at once,
     /// because it was confirmed off, has left, or does not respond.
     fn is_set_aside(&self, node: NodeId) -> bool {
-        let time = self.section.state_of(node).and_then(|state| state.get("node_fenced"));
         let has_mark = [RemoteMark::Closed, RemoteMark::Slow].map(|mark| self.has_mark(node, mark));
-        time.is_some_and(|time| time != "0") || (has_mark.contains(&true) && self.is_empty(node))
+        self.is_shown_fenced(node) || (has_mark.contains(&true) && self.is_empty(node))
     }
 
+    fn is_shown_fenced(&self, node: NodeId) -> bool {
+        let time = self.section.state_of(node).and_then(|state| state.get("node_fenced"));
+        time.is_some_and(|time| time != "0")
+    }
+
+    /// Returns `true` if a node is known to run nothing.
     pub(in crate::core) fn is_empty(&self, node: NodeId) -> bool {
-        !self
-            .records
-            .proposed(node)
-            .or_else(|| self.records.get(node))
-            .is_some_and(NodeRecord::may_run)
+        // Another partition that ignores quorum may have started resources without a record.
+        let is_doubted = self.ignores_missing_quorum()
+            && self.config.options().fencing
+            && self.remotes.get(node).is_some_and(|one| one.is_listed && one.container.is_none())
+            && !self.is_shown_fenced(node)
+            && !self.has_mark(node, RemoteMark::Closed);
+        let record = self.records.proposed(node).or_else(|| self.records.get(node));
+        !is_doubted && !record.is_some_and(NodeRecord::may_run)
     }
 
     /// Plans without an empty remote node once its connection has been starting for [`SLOW_MS`].

@@ -81,4 +81,31 @@ impl Controller {
         }
         held
     }
+
+    /// Returns the starts and promotions that must wait for the probes of a guest's resource.
+    ///
+    /// A guest without a connection looks off until then, for example after a cleanup.
+    pub(in crate::core) fn held_for_lost_guests(&self, runner: &Runner) -> BTreeSet<ActionId> {
+        let lost = self.remotes.listed().filter(|(node, _)| self.hides_resources(*node));
+        let containers: Vec<_> = lost.filter_map(|(_, one)| one.container.as_ref()).collect();
+        let (.., failed) = runner.counts();
+        if containers.is_empty() || failed > 0 {
+            return BTreeSet::new();
+        }
+        let is_probe = |key: &OperationKey| {
+            key.is_probe()
+                && containers.contains(&&key.resource)
+                && self.members.is_responsive(key.node)
+        };
+        let waiting = || runner.actions_in(ActionState::Waiting);
+        let probes =
+            waiting().filter(|one| OperationKey::of_action(one).is_some_and(|key| is_probe(&key)));
+        let needed = runner.graph().with_inputs(probes.map(|one| one.id).collect());
+        if needed.is_empty() && !self.in_flight.keys().any(is_probe) {
+            return BTreeSet::new();
+        }
+        let activates =
+            |one: &&GraphAction| one.runs(&AgentAction::Start) || one.runs(&AgentAction::Promote);
+        waiting().filter(activates).map(|one| one.id).filter(|id| !needed.contains(id)).collect()
+    }
 }

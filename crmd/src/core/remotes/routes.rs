@@ -42,9 +42,17 @@ impl Controller {
         Some(self.remotes.get(node)?.route.as_ref()?.router)
     }
 
-    /// Returns `true` if a member has a connection to this boot of a remote node.
-    pub fn is_connected(&self, node: NodeId, boot: BootId) -> bool {
+    /// Returns `true` if a member may have a connection to this boot of a remote node.
+    ///
+    /// A member that does not respond may hold a connection that it cannot report.
+    pub fn may_be_connected(&self, node: NodeId, boot: BootId) -> bool {
+        let hides_links = |member: &NodeId| {
+            !self.members.is_responsive(*member)
+                && !self.has_started_nothing(*member)
+                && !self.is_arbitrator(*member)
+        };
         self.view.has_boot(node, boot)
+            || (self.decides() && self.cluster_view.members.keys().any(hides_links))
     }
 
     /// Returns the connected remote nodes with their boots.

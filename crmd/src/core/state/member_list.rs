@@ -33,6 +33,8 @@ pub(in crate::core) struct MemberState {
     since: WallTime,
     /// The time at which the pending `Join` request was sent.
     asked: Option<Monotonic>,
+    /// The sequence number of the last `Join` request, until the response to it arrives.
+    open_join: Option<u64>,
     /// `true` if the member's operation history has been received.
     joined: bool,
     /// `true` if the join request has timed out.
@@ -72,7 +74,7 @@ impl MemberState {
 
     /// Returns `true` if the last join request has no response yet.
     pub(in crate::core) fn awaits_history(&self) -> bool {
-        self.asked.is_some()
+        self.asked.is_some() || self.open_join.is_some()
     }
 
     /// Returns `true` if the join request has timed out.
@@ -124,6 +126,10 @@ impl MemberState {
         self.asked = Some(now);
     }
 
+    pub(in crate::core) fn note_join_sequence(&mut self, sequence: u64) {
+        self.open_join = Some(sequence);
+    }
+
     /// Holds back commands for the member for `HOLD_MS`.
     pub(in crate::core) fn hold(&mut self, now: Monotonic) {
         self.held_until = Some(now + HOLD_MS);
@@ -143,10 +149,15 @@ impl MemberState {
         first
     }
 
-    /// Records a join response. Returns `true` if the member had not joined yet or was
+    /// Records the response to the join with the sequence number `asked_at`. Returns `true` if the member had not joined yet or was
     /// unresponsive.
-    pub(in crate::core) fn record_join_response(&mut self, executor: ExecutorId) -> bool {
+    pub(in crate::core) fn record_join_response(
+        &mut self,
+        executor: ExecutorId,
+        asked_at: u64,
+    ) -> bool {
         let first = !self.is_responsive();
+        self.open_join.take_if(|last| asked_at >= *last);
         if self.last_report.0 != Some(executor) {
             self.has_new_executor = self.last_report.0.is_some();
             self.last_report = (Some(executor), 0);
@@ -189,6 +200,7 @@ impl Members {
             incarnation: member.incarnation,
             since,
             asked: Some(now.monotonic),
+            open_join: None,
             joined: false,
             silent: false,
             fault: None,

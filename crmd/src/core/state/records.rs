@@ -49,13 +49,16 @@ impl Records {
                 known.push(record.boot);
             }
         }
-        for member in view.members.values() {
-            let known = self.boots.entry(member.id).or_default();
-            known.retain(|boot| *boot != member.boot);
-            known.push(member.boot);
-            let surplus = known.len().saturating_sub(BOOTS_MAX);
-            known.drain(..surplus);
-        }
+        view.members.values().for_each(|member| self.note_boot(member.id, member.boot));
+    }
+
+    /// Remembers `boot` as the latest one of a node.
+    pub(in crate::core) fn note_boot(&mut self, node: NodeId, boot: BootId) {
+        let known = self.boots.entry(node).or_default();
+        known.retain(|other| *other != boot);
+        known.push(boot);
+        let surplus = known.len().saturating_sub(BOOTS_MAX);
+        known.drain(..surplus);
     }
 
     /// Returns the latest known boot of a node.

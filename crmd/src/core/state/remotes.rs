@@ -54,8 +54,8 @@ impl Remote {
 pub(in crate::core) struct Watch {
     /// `true` if the last plan, or one whose operations on the connection still run, fences it.
     pub(in crate::core) is_unclean: bool,
-    /// `true` if the node may run resources and has joined without a history, as a restarted
-    /// executor does, until a plan has nothing left to probe there.
+    /// `true` if the node may run resources that its history lacks, as after a restart of its
+    /// executor, until a plan has nothing left to probe there.
     pub(in crate::core) is_unprobed: bool,
     /// `true` if the node has sent its history to this DC, and has been connected since.
     pub(in crate::core) has_joined: bool,

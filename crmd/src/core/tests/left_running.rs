@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use model::{BootId, NodeId, OpRecord};
 
-use crate::core::interface::{Cleanup, Event};
+use crate::core::interface::{Cleanup, Effect, Event};
 use crate::core::testing::{World, cluster_event, graph, operation, planned, record, with_nodes};
 
 /// The time after which a returning node is active although it reports no watchdog.
@@ -240,4 +240,24 @@ fn a_node_that_left_a_resource_running_and_returns_unresponsive_is_fenced() {
         fault: crate::core::interface::Fault::Executor,
     });
     assert!(plans(&mut world, "fence") && !world.controller.has_started_nothing(NodeId(3)));
+}
+
+#[test]
+fn a_node_does_not_leave_while_a_later_plan_stops_what_its_record_lists() {
+    let mut world = World::new();
+    configure(&mut world, WEB, true, true);
+    world.histories.insert(NodeId(3), vec![record("web", "start", 0, 0, 1)]);
+    world.set_view(&[1, 2, 3], true);
+    world.lead(1);
+    world.advance(WATCHDOG_WAIT_MS);
+    world.log = false;
+    world.graphs.push_back(graph(&cluster_event(1, "do_shutdown", 3)));
+    world.handle(Event::LeaveAsked { node: NodeId(3) });
+    world.graphs.push_back(graph(&operation(1, "stop", 3, 0, &[])));
+    configure(&mut world, WEB, true, false);
+    assert_eq!(world.sent(), ["stop web on ser3"]);
+    let clean = world.controller.records.proposed(NodeId(3)).unwrap().clone();
+    world.records.insert(NodeId(3), clean);
+    world.handle(Event::NodeRecords(world.records.clone()));
+    assert!(!world.effects.iter().any(|effect| matches!(effect, Effect::MayLeave { .. })));
 }

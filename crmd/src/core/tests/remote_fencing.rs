@@ -112,9 +112,9 @@ fn a_new_boot_joins_only_after_the_fence_agent_has_ended() {
     connect(&mut world, "far", 7, 1);
     world.handle(Event::BeingFenced([far].into()));
     connect(&mut world, "far", 8, 2);
-    assert!(!world.controller.is_connected(far, BootId(8)));
+    assert!(!world.controller.may_be_connected(far, BootId(8)));
     world.handle(Event::BeingFenced([].into()));
-    assert!(world.controller.is_connected(far, BootId(8)));
+    assert!(world.controller.may_be_connected(far, BootId(8)));
 }
 
 #[test]
@@ -122,11 +122,11 @@ fn a_fenced_node_returns_although_its_clock_has_gone_back() {
     let (mut world, far, _) = cluster();
     connect(&mut world, "far", 7, 1_000);
     world.handle(Event::Fenced { node: far, boot: Some(BootId(7)), proof: "off".to_owned() });
-    assert!(!world.controller.is_connected(far, BootId(7)));
+    assert!(!world.controller.may_be_connected(far, BootId(7)));
     connect(&mut world, "far", 7, 999);
-    assert!(!world.controller.is_connected(far, BootId(7)), "an older link to the fenced boot");
+    assert!(!world.controller.may_be_connected(far, BootId(7)), "an older link to the fenced boot");
     connect(&mut world, "far", 8, 5);
-    assert!(world.controller.is_connected(far, BootId(8)));
+    assert!(world.controller.may_be_connected(far, BootId(8)));
 }
 
 #[test]
@@ -154,4 +154,34 @@ fn a_restarted_executor_that_was_not_probed_does_not_leave_in_order() {
     let links = Links { incarnation: Incarnation(1), links: [].into() };
     world.handle(Event::RemoteLinks { router: NodeId(2), links });
     assert_eq!(world.records[&far].state, RecordState::Active);
+}
+
+#[test]
+fn a_node_that_another_partition_may_have_unfenced_is_still_probed_first() {
+    let (mut world, far, _) = cluster();
+    let resources = "<resources>\
+        <primitive id='far' class='ocf' provider='pacemaker' type='remote'/>\
+        <primitive id='disk' class='stonith' type='fence_scsi'><meta_attributes id='m'>\
+        <nvpair id='n' name='provides' value='unfencing'/></meta_attributes></primitive>\
+        </resources></configuration></cib>";
+    let text = CONFIG.split("<resources>").next().unwrap().to_owned() + resources;
+    let text = text.replace("false", "true");
+    world.handle(Event::Config(Arc::new(cib::parse(&text).unwrap())));
+    connect(&mut world, "far", 7, 1);
+    world.handle(Event::Fenced { node: far, boot: Some(BootId(7)), proof: "cut".to_owned() });
+    world.handle(Event::OutdatedRecords { is_promoted: true });
+    assert_eq!(world.records[&far].state, RecordState::Active);
+    world.histories.insert(far, vec![crate::core::testing::record("web", "start", 0, 0, 1)]);
+    connect(&mut world, "far", 7, 2);
+    assert!(world.controller.must_stay_cut_off(far));
+}
+
+#[test]
+fn a_member_that_does_not_respond_may_hold_a_connection() {
+    let (mut world, far, _) = cluster();
+    assert!(!world.controller.may_be_connected(far, BootId(7)));
+    world.histories.remove(&NodeId(2));
+    let fault = crate::core::interface::Fault::Connection;
+    world.handle(Event::Unresponsive { node: NodeId(2), fault });
+    assert!(world.controller.may_be_connected(far, BootId(7)));
 }

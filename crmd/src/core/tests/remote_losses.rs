@@ -390,3 +390,20 @@ fn without_quorum_a_connected_remote_node_stops_its_resources_despite_a_failed_c
     cluster.run(5_000);
     assert_eq!(cluster.sent_like("stop web"), ["stop web on far"]);
 }
+
+#[test]
+fn nothing_starts_before_the_resource_of_a_guest_without_a_connection_is_probed() {
+    let mut cluster = unprobed_guest();
+    cluster.release();
+    cluster.schedules = false;
+    cluster.forget_status();
+    for history in cluster.world.histories.values_mut() {
+        history.retain(|record| record.resource.as_str() != "vm");
+    }
+    cluster.forget_connection("inner");
+    cluster.constraints.clear();
+    cluster.configure(&[GUEST, WEB], &[("vm", "ser2"), ("web", "ser3")]);
+    (cluster.schedules, cluster.slow) = (true, vec!["monitor vm on ser2"]);
+    cluster.run(1_000);
+    assert_eq!(cluster.sent_like("start web"), [""; 0]);
+}

@@ -16,7 +16,7 @@ use super::recovery::Inquiry;
 use super::{Consensus, node_id};
 use crate::raft::convert;
 use crate::raft::event::{Effect, Offer, ResetReason};
-use crate::raft::lineage::{self, Relation, Weight};
+use crate::raft::lineage::{self, Relation};
 use crate::raft::record::{Ancestor, Context};
 use crate::raft::screening;
 use crate::raft::warning::LogWarning;
@@ -468,7 +468,7 @@ impl Consensus {
         let is_new = old.is_none_or(|(old, _)| old != token);
         // The handshake replaces the report of the peer's pcsd, because its log may have changed.
         if let Some(known) = self.promoted_elsewhere.get_mut(&from) {
-            *known = lineage::promotion(&greeting.lineage).map_or(0, |one| one.generation);
+            *known = lineage::promoted_at(&greeting.lineage);
         }
         if self.own.lineage.is_empty() || greeting.lineage.is_empty() {
             self.meet_empty(from, token, &greeting, out);
@@ -479,6 +479,11 @@ impl Consensus {
         }
         while self.commit_forgotten_generation(&greeting.lineage, out) {}
         match lineage::relate(&self.own.lineage, &greeting.lineage) {
+            Relation::Behind | Relation::Diverged { .. } if self.must_await_leader(&greeting) => {
+                self.peer(from).theirs = None;
+                self.note_promotion(from, lineage::promoted_at(&greeting.lineage));
+                self.greet_if(is_new, from, token, out);
+            }
             // A sole voter's generation never had other voters before, so this disk has missed the
             // promotion of the peer.
             Relation::Equal
@@ -550,56 +555,10 @@ impl Consensus {
         self.own.lineage.len() > known
     }
 
-    /// Returns the first criterion by which diverged logs are compared: the last promotion, then
-    /// `admin_epoch`. Both travel in one number, so that earlier versions choose the same winner.
-    fn rank(&self) -> u64 {
-        self.last_promotion().saturating_add(self.version.0)
-    }
-
-    /// Returns the reason for giving way if a peer's log was promoted without this node.
-    fn given_up_by(&self, theirs: &Greeting) -> Option<ResetReason> {
-        let promotion =
-            lineage::promotion(&theirs.lineage).filter(|one| !self.own.lineage.contains(one))?;
-        let was_promoted =
-            lineage::promotion(&self.own.lineage).is_some_and(|own| !theirs.lineage.contains(own));
-        let has_consented = promotion.witnesses.contains_key(&self.config.node.0) && !was_promoted;
-        (!has_consented).then_some(ResetReason::GivenUp {
-            has_changes: was_promoted || self.version.1 > promotion.salt,
-        })
-    }
-
     fn greet_if(&mut self, new: bool, to: NodeId, token: SessionToken, out: &mut Vec<Effect>) {
         if new {
             self.greet(to, Some(token), out);
         }
-    }
-
-    /// Returns `true` if this node must discard its log in favor of a peer's diverged log.
-    ///
-    /// A node without data loses. Otherwise the CIB version, the number of entries since the logs
-    /// diverged and the node ID decide. These values never decrease, so the two nodes cannot both
-    /// lose.
-    fn loses(&self, from: NodeId, theirs: &Greeting, fork: usize) -> bool {
-        let holds =
-            |blank: bool, untouched: bool| u8::from(!blank) + u8::from(!blank && !untouched);
-        let mine_holds = holds(self.blank, self.is_untouched());
-        let they_hold = holds(theirs.blank, theirs.untouched);
-        if mine_holds != they_hold {
-            return mine_holds < they_hold;
-        }
-        let mine = Weight {
-            admin_epoch: self.rank(),
-            epoch: self.version.1,
-            entries_since_fork: lineage::entries_since(&self.own.lineage, fork, self.own.writes),
-            node: self.config.node,
-        };
-        let other = Weight {
-            admin_epoch: theirs.admin_epoch,
-            epoch: theirs.epoch,
-            entries_since_fork: lineage::entries_since(&theirs.lineage, fork, theirs.writes),
-            node: from,
-        };
-        other.wins(&mine)
     }
 
     /// Completes the handshake with a peer whose log has the same history of forced voter changes.

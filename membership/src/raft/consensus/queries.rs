@@ -164,7 +164,7 @@ impl Consensus {
 
     /// Returns the generation of the log's last promotion, or 0 if there was none.
     pub fn last_promotion(&self) -> u64 {
-        lineage::promotion(&self.own.lineage).map_or(0, |ancestor| ancestor.generation)
+        lineage::promoted_at(&self.own.lineage)
     }
 
     /// Returns a node that is known to have promoted its log later than this one.

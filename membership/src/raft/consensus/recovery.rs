@@ -64,11 +64,15 @@ impl Consensus {
         !self.blank && self.phase.raw().is_some()
     }
 
-    /// Returns the other members, except those that are known to have no copy of the log.
+    /// Returns the other members, except those that are known to have no copy of this log.
     fn members_with_copy(&self) -> impl Iterator<Item = NodeId> {
         let lacks_copy = |node: &NodeId| {
             let greeting = self.peers.get(node).and_then(|peer| peer.greeting());
-            greeting.is_some_and(|greeting| greeting.blank || greeting.lineage.is_empty())
+            greeting.is_some_and(|greeting| {
+                let is_given_up =
+                    crate::raft::lineage::promoted_at(&greeting.lineage) < self.last_promotion();
+                greeting.blank || greeting.lineage.is_empty() || is_given_up
+            })
         };
         self.view
             .members
@@ -81,6 +85,10 @@ impl Consensus {
     /// leader. A member with an earlier version reports a newer copy only during the promotion.
     pub fn newest_copy(&self) -> NewestCopy {
         let mut newest = self.has_copy().then(|| (self.last_entry(), NewestCopy::Here));
+        if let Some(node) = self.members_with_copy().find(|one| self.superseded_by() == Some(*one))
+        {
+            return NewestCopy::On(node);
+        }
         for node in self.members_with_copy() {
             let peer = self.peers.get(&node).filter(|peer| peer.is_usable());
             let Some(greeting) = peer.and_then(|peer| peer.greeting()) else {

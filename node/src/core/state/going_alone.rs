@@ -23,8 +23,8 @@ pub(in crate::core) struct GoingAlone {
     view_since: Monotonic,
     /// `true` once that view has lasted for `dc-deadtime`.
     has_waited: bool,
-    /// `true` if this node has fenced in that view, although another one coordinates it.
-    has_fenced: bool,
+    /// The number of proofs when this node last fenced in that view, which another one coordinates.
+    fenced_with: Option<usize>,
     /// The recovery commands that wait for a DC, with their deadlines.
     commands: Vec<(ToolId, Monotonic)>,
     /// `true` if the membership layer has been notified that this node is the only voter.
@@ -50,7 +50,7 @@ impl GoingAlone {
     /// Starts afresh in a new view.
     pub(in crate::core) fn enter_view(&mut self, now: Monotonic) {
         (self.at, self.why_not) = (now, None);
-        (self.view_since, self.has_waited, self.has_fenced) = (now, false, false);
+        (self.view_since, self.has_waited, self.fenced_with) = (now, false, None);
     }
 
     pub(in crate::core) fn set_starts_alone(&mut self, starts_alone: bool) {
@@ -66,13 +66,9 @@ impl GoingAlone {
         self.has_waited = now.since(self.view_since) >= deadtime_ms;
     }
 
-    pub(in crate::core) fn view_age_ms(&self, now: Monotonic) -> u64 {
-        now.since(self.view_since)
-    }
-
-    /// Returns `true` once in each view, after it has lasted for `dc-deadtime`.
-    pub(in crate::core) fn take_own_fencing(&mut self) -> bool {
-        self.has_waited && !std::mem::replace(&mut self.has_fenced, true)
+    /// Returns `true` once for each number of `proofs` in a view that has lasted for `dc-deadtime`.
+    pub(in crate::core) fn take_own_fencing(&mut self, proofs: usize) -> bool {
+        self.has_waited && self.fenced_with.replace(proofs) != Some(proofs)
     }
 
     /// Returns `true` if this node may start without its peer, and has waited long enough for it.

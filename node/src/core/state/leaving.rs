@@ -195,6 +195,10 @@ impl Leaving {
         self.requests.insert(node, all).is_none()
     }
 
+    pub(in crate::core) fn has_request(&self, node: NodeId) -> bool {
+        self.requests.contains_key(&node)
+    }
+
     /// Records that a leaving node's resources have stopped. Returns `true` if it must wait for the
     /// others in a cluster-wide shutdown.
     pub(in crate::core) fn drain(&mut self, node: NodeId) -> bool {

@@ -3,6 +3,8 @@
 use crmd::core::interface::Duty;
 use model::{Generation, NodeId, Term};
 
+use crate::core::peer_reports::Candidacy;
+
 /// This node's role as last reported to the controller: DC, coordinator (a stand-in for the DC when
 /// the replicated log cannot be written) or ordinary member.
 #[derive(Debug, Default)]
@@ -15,6 +17,8 @@ pub(in crate::core) struct Mandate {
     is_survivor: bool,
     /// The DC, or the node that stood in for it, at the last check.
     last_dc: Option<NodeId>,
+    /// The claim to coordinate that the other members were last sent.
+    candidacy: Option<Candidacy>,
 }
 
 impl Mandate {
@@ -40,6 +44,15 @@ impl Mandate {
         let changed = (duty, log, is_survivor) != (self.duty, self.log, self.is_survivor);
         (self.duty, self.log, self.is_survivor) = (duty, log, is_survivor);
         changed
+    }
+
+    pub(in crate::core) fn candidacy(&self) -> Option<Candidacy> {
+        self.candidacy
+    }
+
+    /// Records this node's claim to coordinate. Returns `true` if it changed.
+    pub(in crate::core) fn note_candidacy(&mut self, candidacy: Option<Candidacy>) -> bool {
+        std::mem::replace(&mut self.candidacy, candidacy) != candidacy
     }
 
     /// Records the current DC. Returns `true` if it changed.

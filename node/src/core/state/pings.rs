@@ -32,6 +32,7 @@ struct Peer {
     /// The time of the peer's last response. If the peer has not responded yet, this is the time at
     /// which it became a member.
     responded_at: u64,
+    has_responded: bool,
 }
 
 /// Tracks ping responses with a clock that stops while this node is stalled.
@@ -88,7 +89,7 @@ impl Pings {
         });
         for member in view.members.values().filter(|member| member.id != me) {
             let (incarnation, responded_at) = (member.incarnation, self.clock_ms);
-            let new = Peer { incarnation, responded_at };
+            let new = Peer { incarnation, responded_at, has_responded: false };
             self.peers.entry(member.id).or_insert(new);
         }
     }
@@ -113,9 +114,14 @@ impl Pings {
 
     pub(in crate::core) fn peer_responded(&mut self, node: NodeId) {
         if let Some(peer) = self.peers.get_mut(&node) {
-            peer.responded_at = self.clock_ms;
+            (peer.responded_at, peer.has_responded) = (self.clock_ms, true);
             self.started.insert(node, peer.incarnation);
         }
+    }
+
+    /// Returns `true` if a member has not responded since it joined the view, and is not late yet.
+    pub(in crate::core) fn awaits_first_response(&self) -> bool {
+        self.peers.values().any(|peer| !peer.has_responded && !self.is_late(peer))
     }
 
     pub(in crate::core) fn is_executor_late(&self) -> bool {

@@ -2,10 +2,11 @@
 
 use membership::raft::last_promotion;
 use model::{Authority, Generation, NodeId};
+use status::live::WayBack;
 
 use super::way_back::{DEADTIME_MS, ONE, TWO, given_up, pair, remove, start_alone};
 use crate::core::Input;
-use crate::core::message::{Action, FenceParams};
+use crate::core::message::{Action, Caller, Change, FenceParams, ToolRequest};
 use crate::core::testing::{Cluster, FENCED};
 use crate::core::work::AT_ONCE_BYTES;
 
@@ -127,4 +128,131 @@ fn if_quorum_is_ignored_a_resource_does_not_stop_while_its_start_would_wait_for_
     assert_eq!(cluster.active_nodes("a").len(), 1);
     cluster.run(DEADTIME_MS);
     assert_eq!(cluster.active_nodes("a"), [all[2]]);
+}
+
+#[test]
+fn a_follower_that_learns_that_it_was_given_up_advises_a_command() {
+    let mut cluster = Cluster::with(3, FENCED, &["a"]);
+    let (dc, follower) = (cluster.dc(), cluster.follower());
+    let absent = NodeId(6 - dc.0 - follower.0);
+    cluster.devices_work = false;
+    cluster.power_off(absent);
+    cluster.view(&[dc, follower], true);
+    cluster.input(follower, Input::PromotedElsewhere { by: absent, promotion: 1 << 41 });
+    cluster.run(5_000);
+    assert!(cluster.core(follower).way_back().is_some());
+}
+
+#[test]
+fn a_boot_that_coordinates_during_the_fencing_of_its_predecessor_is_fenced_too() {
+    let properties = [FENCED, &[("no-quorum-policy", "ignore")]].concat();
+    let mut cluster = Cluster::with(5, &properties, &["a"]);
+    [1, 3, 4, 5].into_iter().for_each(|node| cluster.power_off(NodeId(node)));
+    cluster.slow_agents = Some(Vec::new());
+    cluster.view(&[TWO], false);
+    cluster.run(1_000);
+    cluster.start(ONE, false);
+    cluster.view(&[ONE, TWO], false);
+    cluster.view(&[TWO], false);
+    assert_eq!(cluster.core(TWO).controller().boot_to_fence(ONE), cluster.hosts[&ONE].boot);
+}
+
+#[test]
+fn without_a_device_a_booted_node_that_ignores_quorum_waits_for_the_operator() {
+    let properties = [FENCED, &[("no-quorum-policy", "ignore")]].concat();
+    let mut cluster = Cluster::with(2, &properties, &["a"]);
+    remove(&mut cluster, TWO, true);
+    let delete = Change {
+        action: "delete".to_owned(),
+        xml: "<primitive id='device'/>".to_owned(),
+        caller: Caller { user: "root".to_owned(), ..Caller::default() },
+        ..Change::default()
+    };
+    cluster.tool(ONE, ToolRequest::Change(delete));
+    cluster.run(1_000);
+    cluster.power_off(ONE);
+    start_alone(&mut cluster, ONE, false);
+    let core = cluster.core(ONE);
+    assert!(core.fencer().devices().is_empty() && core.is_doubted(&core.store().records()[&TWO]));
+}
+
+/// Returns three nodes, of which the first was given up and is off. The second and third node
+/// have continued in maintenance mode.
+fn recovered_without_first() -> Cluster {
+    let three = NodeId(3);
+    let mut cluster = Cluster::with(3, FENCED, &["a"]);
+    [ONE, TWO].into_iter().for_each(|node| cluster.power_off(node));
+    cluster.view(&[three], false);
+    cluster.act(three, Action::Recover { lost: vec!["n1".to_owned(), "n2".to_owned()] });
+    cluster.run(500);
+    cluster.view(&[three], true);
+    cluster.run(2_000);
+    cluster.start(TWO, false);
+    cluster.view(&[TWO, three], true);
+    let prefers = "<rsc_location id='l' rsc='a' node='n2' score='100'/>";
+    let maintenance = "<nvpair id='m' name='maintenance-mode' value='true'/>";
+    for xml in [
+        format!("<constraints>{prefers}</constraints>"),
+        format!(
+            "<crm_config><cluster_property_set id='p'>{maintenance}</cluster_property_set></crm_config>"
+        ),
+    ] {
+        cluster.change(three, &xml);
+        cluster.run(3_000);
+    }
+    assert_eq!(cluster.active_nodes("a"), [TWO]);
+    cluster
+}
+
+#[test]
+fn the_member_with_the_newest_configuration_coordinates() {
+    let mut cluster = recovered_without_first();
+    cluster.power_off(NodeId(3));
+    start_alone(&mut cluster, ONE, false);
+    cluster.view(&[ONE, TWO], false);
+    cluster.run(5_000);
+    assert_eq!([ONE, TWO].map(|node| cluster.core(node).dc()), [Some(TWO); 2]);
+    assert_eq!(cluster.active_nodes("a"), [TWO]);
+}
+
+#[test]
+fn a_node_that_was_given_up_keeps_its_log_until_it_can_get_another() {
+    let mut cluster = recovered_without_first();
+    cluster.power_off(NodeId(3));
+    cluster.start(ONE, false);
+    cluster.view(&[ONE, TWO], false);
+    cluster.run(2_000);
+    assert!(cluster.core(ONE).consensus().has_copy());
+    let elsewhere = WayBack::Elsewhere { node: "n2".to_owned() };
+    assert_eq!(
+        [ONE, TWO].map(|node| cluster.core(node).way_back()),
+        [Some(elsewhere), Some(WayBack::Recover)]
+    );
+    cluster.act(TWO, Action::Recover { lost: vec!["n3".to_owned()] });
+    cluster.run(500);
+    cluster.view(&[ONE, TWO], true);
+    cluster.run(3_000);
+    assert!(cluster.core(ONE).store().committed().find_id("m").is_some());
+}
+
+#[test]
+fn the_lowest_id_coordinates_if_its_messages_do_not_reach_the_newest_configuration() {
+    let mut cluster = recovered_without_first();
+    cluster.power_off(NodeId(3));
+    start_alone(&mut cluster, ONE, false);
+    cluster.held.extend([(ONE, TWO)]);
+    cluster.view(&[ONE, TWO], false);
+    cluster.run(15_000);
+    assert_eq!([ONE, TWO].map(|node| cluster.core(node).dc()), [Some(ONE); 2]);
+}
+
+#[test]
+fn a_node_without_quorum_stops_what_it_was_given_before_its_copy_of_the_log() {
+    let mut cluster = Cluster::with(3, FENCED, &["a"]);
+    let node = cluster.active_nodes("a")[0];
+    cluster.host(node).disk = None;
+    cluster.start(node, true);
+    cluster.view(&[node], false);
+    cluster.run(5_000);
+    assert_eq!(cluster.active_nodes("a"), []);
 }

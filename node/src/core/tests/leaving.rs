@@ -339,3 +339,18 @@ fn a_member_of_a_half_without_a_dc_leaves_as_lost_if_it_leaves_resources_running
     cluster.run(10_000);
     assert!(cluster.host(NodeId(4)).left && !cluster.host(NodeId(4)).left_in_order);
 }
+
+#[test]
+fn a_dc_that_has_not_tried_to_hand_over_does_not_release_itself() {
+    let mut cluster = Cluster::with(2, FENCED, &["a"]);
+    let (dc, other) = (cluster.dc(), cluster.follower());
+    // The transfer waits for the other node, and the request stands from an earlier DC.
+    cluster.held.insert((other, dc));
+    cluster.act(dc, Action::Leave { all: false });
+    let (now, mut out) = (cluster.clocks(), Vec::new());
+    cluster.host(dc).core.as_mut().unwrap().handle_node_drained(now, dc, &mut out);
+    assert!(!out.iter().any(|one| matches!(one, crate::core::Output::Leave { .. })));
+    cluster.held.clear();
+    cluster.run(5_000);
+    assert!(cluster.host(dc).left_in_order && cluster.core(other).consensus().is_sole_voter());
+}

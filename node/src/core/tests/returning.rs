@@ -295,3 +295,38 @@ fn the_dc_records_that_a_minority_has_cut_off_a_member() {
     assert_eq!(cluster.core(cluster.dc()).store().records()[&home].state, RecordState::Fenced);
     assert!(!actions_on(&cluster, home).contains(&"on"));
 }
+
+#[test]
+fn a_refresh_waits_for_the_response_to_each_join() {
+    let mut cluster = Cluster::with(3, FENCED, &["a"]);
+    let (dc, node) = (cluster.dc(), cluster.follower());
+    cluster.held.insert((node, dc));
+    for _ in 0..2 {
+        cluster.input(dc, Input::PeerUp(node));
+    }
+    cluster.deliver();
+    cluster.host(node).executor.done.clear();
+    cluster.act(dc, Action::Refresh(Default::default()));
+    cluster.held.clear();
+    cluster.run(2_000);
+    assert!(cluster.host(node).executor.done.iter().any(|one| one == "monitor a"));
+}
+
+#[test]
+fn a_node_that_was_cut_off_is_probed_for_what_may_have_migrated_there() {
+    let (mut cluster, home) = with_shared_disks(3);
+    let meta = "<meta_attributes id='v'><nvpair id='v-m' name='allow-migrate' value='true'/></meta_attributes>";
+    let machine = format!(
+        "<configuration><resources><primitive id='vm' class='ocf' provider='sim' type='Thing'>{meta}</primitive>\
+         </resources><constraints><rsc_location id='k' rsc='vm' node='n{home}' score='-1'/></constraints></configuration>"
+    );
+    cluster.change(cluster.dc(), &machine);
+    cluster.run(2_000);
+    cluster.host(home).stalled = true;
+    cluster.view(&without(&nodes(3), home), true);
+    cluster.run(5_000);
+    cluster.host(home).executor.active.insert("vm".into());
+    resume(&mut cluster, home, 3);
+    assert_eq!(actions_on(&cluster, home), ["reboot", "on"]);
+    assert!(!cluster.active_nodes("vm").contains(&home));
+}

@@ -514,6 +514,7 @@ fn a_half_continues_if_only_a_member_has_met_the_last_boot_of_a_missing_voter() 
     cluster.view(&[TWO, THREE, four], false);
     cluster.run(1_000);
     [THREE, four].into_iter().for_each(|node| cluster.power_off(node));
+    cluster.host(TWO).clock_error_ms = 3_600_000;
     cluster.view(&[ONE, TWO], true);
     cluster.run(2 * DEADTIME_MS);
     assert_eq!(cluster.active_nodes("a").len(), 1, "{:?}", cluster.fenced);

@@ -167,15 +167,12 @@ impl NodeCore {
 
     fn unlogged_revocation(&self, edit: &TicketEdit) -> Outcome {
         // A member sends its leases before its first response. A revocation ends only known leases.
-        let silent: Vec<NodeId> = self.pings.silent_peers().collect();
-        let here = self.view.members.keys().copied().filter(|node| !silent.contains(node));
-        if here
-            .clone()
-            .any(|node| node != self.settings.me && self.peer_reports.get(node).is_none())
-        {
+        if self.pings.awaits_first_response() {
             let text = "nodes are still joining, and may have a newer grant; try again in a moment";
             return Outcome::refused(ExitCode::TempFail, text);
         }
+        let silent: Vec<NodeId> = self.pings.silent_peers().collect();
+        let here = self.view.members.keys().copied().filter(|node| !silent.contains(node));
         let here: Vec<String> = here.map(|node| self.name_of(node)).collect();
         let cause =
             if self.view.quorate { "The log cannot be written" } else { "There is no quorum" };

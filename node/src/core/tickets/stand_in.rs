@@ -23,6 +23,7 @@ impl NodeCore {
             has_log,
             has_unlogged_loss: self.tickets.has_unlogged_loss(),
             guarded_view: self.guarded_view(),
+            candidacy: self.mandate.candidacy(),
         }
     }
 
