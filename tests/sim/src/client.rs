@@ -284,7 +284,9 @@ impl World {
             self.ticket_changed(node, change, outcome);
         }
         self.command_responded(node, &admin_request, outcome.code == ExitCode::Ok);
-        if outcome.code != ExitCode::Ok {
+        // A cleanup without quorum does not reach the other nodes.
+        let has_quorum = self.host(node).core.as_ref().is_some_and(|one| one.core.view().quorate);
+        if outcome.code != ExitCode::Ok || (admin_request == AdminRequest::Cleanup && !has_quorum) {
             return;
         }
         match &admin_request {

@@ -164,7 +164,9 @@ impl World {
             }
             Device::Storage => {
                 let now = self.now;
-                self.host(target).cut_off_at.get_or_insert(now);
+                let host = self.host(target);
+                host.cut_off_at.get_or_insert(now);
+                host.cut_off_in_boot = host.boots;
                 if std::mem::take(&mut self.host(target).has_storage) {
                     self.host(target).is_cut_off_unnoticed = true;
                     self.note(|| format!("n{target} is cut off from the storage"));

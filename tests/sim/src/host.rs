@@ -50,6 +50,8 @@ pub(crate) struct Host {
     pub(crate) has_storage: bool,
     /// The time at which a device revoked storage access, or `None` if access is not revoked.
     pub(crate) cut_off_at: Option<u64>,
+    /// The last boot in which a device has cut the host off from the storage.
+    pub(crate) cut_off_in_boot: u64,
     /// The value of `boots` when resources were last added to `lost_with`.
     pub(crate) lost_in_boot: u64,
     /// `true` if a fence device revoked this host's storage access, but no node has learned of it.
@@ -277,6 +279,7 @@ impl Host {
             supplies_off: BTreeSet::new(),
             has_storage,
             cut_off_at: None,
+            cut_off_in_boot: 0,
             lost_in_boot: 0,
             is_cut_off_unnoticed: false,
             sbd: Sbd::default(),

@@ -73,7 +73,8 @@ impl World {
             // Each later reboot of a member would make the others fence themselves again.
             let mut members = daemon.core.view().members.keys().filter_map(|id| self.hosts.get(id));
             if self.setting.no_quorum_policy == "suicide"
-                && members.any(|host| host.cut_off_at >= Some(host.switched_at))
+                && members
+                    .any(|host| host.cut_off_at.is_some() && host.cut_off_in_boot == host.boots)
             {
                 continue;
             }
@@ -212,6 +213,7 @@ impl World {
             }
             AdminRequest::Unblock | AdminRequest::Recover(_) if is_ok => {
                 self.counts.recoveries += 1;
+                self.operator.recovered_at = self.now;
                 self.write(node);
                 self.end_command();
             }

@@ -100,7 +100,12 @@ impl World {
         let is_removed = matches!(self.resizing.current, Some((id, Phase::Stop)) if id == node);
         let mut daemons = self.hosts.values().filter_map(|host| host.core.as_ref());
         let is_released = daemons.any(|daemon| {
-            daemon.core.store().records().get(&node).is_some_and(|record| !record.may_run())
+            daemon
+                .core
+                .store()
+                .records()
+                .get(&node)
+                .is_some_and(|record| !record.may_run() && record.left_running.is_empty())
         });
         let host = self.host(node);
         if !is_removed || !is_released || host.may_run_resources() {

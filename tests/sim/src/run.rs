@@ -98,7 +98,18 @@ fn note_logs(world: &mut World) {
         let log = daemon.core.consensus();
         let line =
             format!("n{node} ends with {log:?}, learners {:?}, {:?}", log.learners(), log.claim());
+        let (core, fencings) = (&daemon.core, daemon.core.fencer().records());
+        let proofs = fencings.iter().filter(|one| one.proves_off()).map(|one| &one.request.target);
+        let state = format!(
+            "n{node} ends with the DC {:?}, the advice {:?}, the newest voter {:?}, the proofs {:?} and the records {:?}",
+            core.dc(),
+            core.way_back(),
+            log.newest_present_voter(),
+            proofs.collect::<Vec<_>>(),
+            core.store().records().values(),
+        );
         world.note(|| line);
+        world.note(|| state);
     }
 }
 
@@ -121,10 +132,12 @@ fn run_phases(world: &mut World, steps: u64) -> u64 {
     {
         step += 1;
         world.run_until(world.now + STEP_MS);
+        if world.failure.is_none() {
+            world.supervise();
+        }
         if world.failure.is_some() {
             return 0;
         }
-        world.supervise();
         world.disturb();
     }
     recover(world)

@@ -195,12 +195,9 @@ impl World {
             return;
         }
         let now = self.now;
-        let hangs_since = self.host(node).hang.map_or(u64::MAX, |(_, since)| since);
         let mut peers = self.hosts.iter().filter(|(id, _)| **id != node);
         let peer_is_new = peers.any(|(_, peer)| {
-            peer.core.as_ref().is_some_and(|daemon| {
-                daemon.began > hangs_since && !can_act::has_half(&daemon.core)
-            })
+            peer.core.as_ref().is_some_and(|daemon| !can_act::has_half(&daemon.core))
         });
         let pair_waits =
             self.hosts.len() == 2 && (peer_is_new || !self.causes.lets_resources_stop());
@@ -214,6 +211,7 @@ impl World {
             && self.hosts.values().filter_map(|host| host.core.as_ref()).any(|daemon| {
                 daemon.core.fencer().targets().any(|target| target.node == Some(node))
             });
+        let recovered_at = self.operator.recovered_at;
         let host = self.host(node);
         let is_sole_dc = host.core.as_ref().is_some_and(|daemon| {
             daemon.core.consensus().is_sole_voter() && daemon.core.dc() == Some(node)
@@ -227,7 +225,11 @@ impl World {
             self.note(|| format!("the operator repairs the firewall of n{node}"));
             return self.unmute(&self.connections_of(node));
         }
-        let is_overdue = |since: u64| now - since.max(host.switched_at) >= OPERATOR_MS;
+        // A host that has booted since it was cut off usually needs only its unfencing.
+        let has_booted = host.powered && host.cut_off_in_boot != host.boots;
+        let patience_ms = if has_booted { 4 * OPERATOR_MS } else { OPERATOR_MS };
+        let is_overdue =
+            |since: u64| now - since.max(host.switched_at).max(recovered_at) >= patience_ms;
         let hangs_empty = host.active.is_empty()
             && host.hang.is_some_and(|(_, since)| now - since >= deadlines::EMPTY_NODE_MS);
         if hangs_empty || (host.powered && host.cut_off_at.is_some_and(is_overdue)) {

@@ -12,7 +12,8 @@
 //! - Maintenance mode prevents fencing.
 //! - A member is cut off from the storage or from sbd's disk, through which it would fence.
 //!
-//! A member with a full disk cannot store the entries of an election.
+//! A member with a full disk cannot store the entries of an election. One that knows that it was
+//! given up elects nobody, because the changes of the promoted node would be lost.
 //!
 //! `two_node` gives a node quorum as soon as it hears its peer. If the peer is lost before they have
 //! compared their logs, the node may lack acknowledged changes. Unless `wait_for_all=0` gives those
@@ -81,6 +82,7 @@ fn must_elect(world: &World, view: &View) -> bool {
             && !may_be_outdated
             && daemon.core.controller().duty() != Duty::Dc
             && !daemon.core.is_leaving()
+            && daemon.core.consensus().superseded_by().is_none()
             && daemon.frozen_until.max(daemon.stalled_until) <= world.now
             && match fencing {
                 Fencing::Watchdog => knows_watchdogs(&daemon.core),

@@ -12,8 +12,8 @@
 //!   be replaced: a DC that is the only Raft voter, or a node without which most copies of the log
 //!   are missing, because another disk was wiped.
 //! - The operator also repairs such a firewall in a two-node cluster that is in maintenance mode,
-//!   which prevents fencing, or whose other node has restarted and cannot know whether its Raft log
-//!   is current.
+//!   which prevents fencing, or whose other node has just restarted or joined, and cannot know
+//!   whether its Raft log is current.
 
 use std::collections::BTreeMap;
 
