@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use cib::Element;
+use model::remote::Greeting;
 use model::{AgentAction, NodeId, ResourceId};
 
 use crate::core::controller::Controller;
@@ -13,7 +14,7 @@ use crate::core::in_flight::{OperationKey, executing_node};
 use crate::core::interface::{Effect, Now};
 use crate::core::runner::{ActionState, Runner, StartOutcome};
 use crate::core::scheduler_input::is_active;
-use crate::core::state::Remote;
+use crate::core::state::{Remote, Route};
 use crate::core::status::{self, RemoteMark, StatusChange};
 use crate::core::task::Task;
 
@@ -210,8 +211,12 @@ impl Controller {
         node: NodeId,
         out: &mut Vec<Effect>,
     ) {
+        let boot = self.boot_to_fence(node);
         let Some(remote) = self.remotes.get_mut(node) else { return };
-        remote.fenced_link = remote.route.as_ref().map(|route| route.link.clone());
+        remote.fenced_link = remote.route.as_ref().map(|Route { link, .. }| Greeting {
+            boot: link.greeting.map_or(boot, |one| one.boot),
+            session: link.session,
+        });
         if self.view.members.contains_key(&node) {
             self.update_remotes(now, out);
         }

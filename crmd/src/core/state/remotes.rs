@@ -32,7 +32,7 @@ pub(in crate::core) struct Remote {
     /// `true` if the last route ended because its connection resource was stopped.
     pub(in crate::core) was_closed: bool,
     /// The link that the node had when it was last fenced. Its router may not have noticed that yet.
-    pub(in crate::core) fenced_link: Option<Link>,
+    pub(in crate::core) fenced_link: Option<model::remote::Greeting>,
     pub(in crate::core) watch: Watch,
 }
 
@@ -42,8 +42,7 @@ impl Remote {
     /// Sessions count from the node's clock, so those of a later boot may be lower.
     pub(in crate::core) fn predates_fencing(&self, link: &Link) -> bool {
         self.fenced_link.as_ref().is_some_and(|fenced| {
-            let boots = fenced.greeting.zip(link.greeting);
-            let is_same_boot = boots.is_none_or(|(one, other)| one.boot == other.boot);
+            let is_same_boot = link.greeting.is_none_or(|one| one.boot == fenced.boot);
             link.session == fenced.session || (link.session < fenced.session && is_same_boot)
         })
     }

@@ -185,3 +185,17 @@ fn a_member_that_does_not_respond_may_hold_a_connection() {
     world.handle(Event::Unresponsive { node: NodeId(2), fault });
     assert!(world.controller.may_be_connected(far, BootId(7)));
 }
+
+#[test]
+fn a_new_boot_with_an_earlier_clock_returns_although_the_fenced_link_had_no_greeting() {
+    let (mut world, far, _) = cluster();
+    connect(&mut world, "far", 7, 1_000);
+    let (state, session) = (LinkState::Displaced, Session(1_000));
+    let link =
+        Link { state, session, greeting: None, number: 1, is_leaving: false, watchdog: None };
+    let links = Links { incarnation: Incarnation(1), links: [("far".into(), link)].into() };
+    world.handle(Event::RemoteLinks { router: NodeId(2), links });
+    world.handle(Event::Fenced { node: far, boot: Some(BootId(7)), proof: "off".to_owned() });
+    connect(&mut world, "far", 8, 5);
+    assert!(world.controller.may_be_connected(far, BootId(8)));
+}
