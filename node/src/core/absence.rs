@@ -201,6 +201,17 @@ impl NodeCore {
             .collect()
     }
 
+    /// Returns `true` if a member may still run resources that a given-up partition has started.
+    fn is_giving_way(&self, node: NodeId) -> bool {
+        match node == self.settings.me {
+            true => self.executor.is_giving_way(),
+            false => {
+                self.pings.has_responded(node)
+                    && self.peer_reports.get(node).is_some_and(|report| report.is_giving_way)
+            }
+        }
+    }
+
     /// Tells the controller which nodes must join or be fenced, whatever their records say.
     pub(super) fn publish_unproven(&mut self, now: Now) {
         let voters = self.lost_voters().filter(|_| self.is_survivor()).unwrap_or_default();
@@ -214,8 +225,9 @@ impl NodeCore {
                 voters.contains(&record.node) && self.fate(record.node) != Fate::Ended;
             acts && !is_lost && (blocks_licence || self.is_doubted(record))
         };
-        let nodes: BTreeSet<NodeId> =
+        let mut nodes: BTreeSet<NodeId> =
             self.store.records().values().filter(is_unproven).map(|record| record.node).collect();
+        nodes.extend(self.view.members.keys().filter(|node| acts && self.is_giving_way(**node)));
         if self.sightings.note_unproven(&nodes) {
             self.notify_controller(now, crmd::core::Event::Unproven(nodes));
         }

@@ -8,7 +8,8 @@
 use std::cmp::Reverse;
 
 use cib::versions::Version;
-use model::NodeId;
+use crmd::core::{Event, Now};
+use model::{Member, NodeId};
 
 use super::interface::Output;
 use super::node_core::NodeCore;
@@ -27,6 +28,18 @@ impl NodeCore {
         let best =
             self.view.members.keys().try_fold(None, |best, node| Some(best.max(Some(rank(node)?))));
         best.flatten().map(|(_, Reverse(node))| node).or(self.view.lowest())
+    }
+
+    /// Tells the controller the boot of a coordinator that starts resources. It does not see a member
+    /// whose earlier boot is still being fenced.
+    pub(super) fn publish_coordinator_boot(&mut self, now: Now) {
+        let coordinator = self.starts_without_log().then(|| self.coordinator()).flatten();
+        if let Some(&Member { id: node, boot, .. }) =
+            coordinator.and_then(|node| self.view.members.get(&node))
+            && self.controller.boot_to_fence(node) != boot
+        {
+            self.notify_controller(now, Event::BootSeen { node, boot });
+        }
     }
 
     /// Tells the members how new this node's configuration is, if that or the view has changed.

@@ -181,6 +181,9 @@ impl NodeCore {
                 is_unfenced_pair,
                 has_served,
             )));
+            if self.executor.is_giving_way() {
+                self.others().into_iter().for_each(|node| self.respond_to_ping(node, out));
+            }
         }
         self.store = Store::default();
         self.publish_config(now, out);
@@ -489,7 +492,8 @@ impl NodeCore {
         }
         let log = (self.leadership.generation, self.leadership.term);
         // A new DC must first have applied every committed log entry.
-        let knows = self.mandate.is_of(log) || !(self.jobs.is_behind() || self.awaits_successor());
+        let knows = self.mandate.is_of(log)
+            || !(self.jobs.is_behind() || self.awaits_successor() || self.awaits_handshake(now));
         // Do not start acting for the cluster just after this node was stalled. The other node of a
         // two-node cluster may only seem lost.
         let may_judge =

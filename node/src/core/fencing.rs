@@ -74,12 +74,6 @@ impl NodeCore {
                 self.notify_consensus(now, raft::Event::Condemned { node, condemned: true });
             }
         }
-        // A member that is being fenced can coordinate the partition, and then starts resources.
-        let hidden = self.view.members.values().filter(|one| !view.members.contains_key(&one.id));
-        let serving = hidden.filter(|_| self.starts_without_log()).map(|one| (one.id, one.boot));
-        for (node, boot) in serving.collect::<Vec<_>>() {
-            self.notify_controller(now, controller::Event::BootSeen { node, boot });
-        }
         if self.admitted.replace(&view) {
             self.notify_controller(now, controller::Event::View(view));
         }

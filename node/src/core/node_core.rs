@@ -366,6 +366,7 @@ impl NodeCore {
             self.offer_leadership(now);
             self.update_tickets(now, out);
             self.publish_candidacy(out);
+            self.publish_coordinator_boot(now);
             self.update_duty(now, out);
             // A new DC must write them first, because any other change would discard them.
             self.write_decisions(now, out);

@@ -25,6 +25,8 @@ pub(super) struct PeerReport {
     pub(super) guarded_view: Option<u64>,
     /// The node's claim to coordinate, if it has no quorum.
     pub(super) candidacy: Option<Candidacy>,
+    /// `true` if the node may still run resources that a given-up partition has started.
+    pub(super) is_giving_way: bool,
 }
 
 /// The age of a node's configuration, in one view without quorum.

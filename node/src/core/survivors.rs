@@ -134,6 +134,14 @@ impl NodeCore {
         self.notify_consensus(now, raft::Event::GoAlone { id, licence });
     }
 
+    /// Returns `true` if this node is the only voter, and has not yet compared its log with that of
+    /// a new member. That log may be newer. The wait ends after one token.
+    pub(super) fn awaits_handshake(&self, now: Now) -> bool {
+        self.consensus.is_sole_voter()
+            && self.going_alone.view_age_ms(now.monotonic) < self.settings.token_ms
+            && !self.view.members.keys().all(|node| self.shares_log(*node))
+    }
+
     /// Fences the missing voters again whose proof is for another boot than this node has seen last.
     ///
     /// The coordinator needs no further proof, but it may not have met them. Only this node could then

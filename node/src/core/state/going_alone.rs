@@ -66,6 +66,10 @@ impl GoingAlone {
         self.has_waited = now.since(self.view_since) >= deadtime_ms;
     }
 
+    pub(in crate::core) fn view_age_ms(&self, now: Monotonic) -> u64 {
+        now.since(self.view_since)
+    }
+
     /// Returns `true` once for each number of `proofs` in a view that has lasted for `dc-deadtime`.
     pub(in crate::core) fn take_own_fencing(&mut self, proofs: usize) -> bool {
         self.has_waited && self.fenced_with.replace(proofs) != Some(proofs)

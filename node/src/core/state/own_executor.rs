@@ -25,6 +25,8 @@ pub(in crate::core) struct OwnExecutor {
     /// `true` if this node ran resources on its own before another node's replicated log replaced
     /// its log.
     has_served_alone: bool,
+    /// `true` while the executor stops what this node ran under a log that was given up.
+    is_giving_way: bool,
     /// The node whose `Join` command had the highest `Authority` (the rank of a DC's commands). If
     /// the local replicated log has stopped, that node is taken as the DC.
     dc: Option<(Authority, NodeId)>,
@@ -65,7 +67,8 @@ impl OwnExecutor {
     pub(in crate::core) fn joined(&mut self, authority: Authority) {
         let is_latest = self.dc.is_some_and(|(heard, _)| heard <= authority);
         if is_latest {
-            (self.pending_give_way, self.has_served_alone) = (None, false);
+            self.pending_give_way = None;
+            (self.has_served_alone, self.is_giving_way) = (false, false);
         }
     }
 
@@ -102,6 +105,7 @@ impl OwnExecutor {
             ExecutorCommand::GiveWay { keeps_authority, only: keeps_resources.then(Vec::new) };
         self.pending_give_way = Some(command.clone());
         self.has_served_alone = keeps_resources && has_served_alone;
+        self.is_giving_way |= !keeps_resources && has_served_alone;
         self.dc = None;
         self.highest_term = Default::default();
         command
@@ -116,6 +120,10 @@ impl OwnExecutor {
     /// Returns the pending `GiveWay` command, which must be resent to a reconnecting executor.
     pub(in crate::core) fn pending_give_way(&self) -> Option<ExecutorCommand> {
         self.pending_give_way.clone()
+    }
+
+    pub(in crate::core) fn is_giving_way(&self) -> bool {
+        self.is_giving_way
     }
 
     pub(in crate::core) fn has_served_alone(&self) -> bool {

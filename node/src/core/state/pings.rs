@@ -119,6 +119,11 @@ impl Pings {
         }
     }
 
+    /// Returns `true` if a member has responded since it joined the view.
+    pub(in crate::core) fn has_responded(&self, node: NodeId) -> bool {
+        self.peers.get(&node).is_some_and(|peer| peer.has_responded)
+    }
+
     /// Returns `true` if a member has not responded since it joined the view, and is not late yet.
     pub(in crate::core) fn awaits_first_response(&self) -> bool {
         self.peers.values().any(|peer| !peer.has_responded && !self.is_late(peer))

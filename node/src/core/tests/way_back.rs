@@ -220,6 +220,17 @@ fn an_older_disk_of_a_former_sole_voter_gives_way() {
 }
 
 #[test]
+fn a_sole_voter_that_boots_beside_a_member_takes_over_only_after_their_handshake() {
+    let mut cluster = given_up(true);
+    cluster.start(ONE, false);
+    cluster.held.extend([(ONE, TWO), (TWO, ONE)]);
+    cluster.view(&[ONE, TWO], true);
+    cluster.run(500);
+    assert!(cluster.core(ONE).consensus().leadership().acting);
+    assert_eq!(cluster.core(ONE).duty(), crmd::core::interface::Duty::Member);
+}
+
+#[test]
 fn a_voter_without_its_log_counts_neither_for_quorum_nor_for_elections() {
     let mut cluster = Cluster::with(3, FENCED, &["a"]);
     cluster.power_off(TWO);

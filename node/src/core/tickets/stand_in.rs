@@ -24,6 +24,7 @@ impl NodeCore {
             has_unlogged_loss: self.tickets.has_unlogged_loss(),
             guarded_view: self.guarded_view(),
             candidacy: self.mandate.candidacy(),
+            is_giving_way: self.executor.is_giving_way(),
         }
     }
 
