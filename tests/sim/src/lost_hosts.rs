@@ -15,6 +15,7 @@ impl World {
                 .hosts
                 .get(node)
                 .filter(|host| host.has_feature_level)
+                .filter(|host| host.core.as_ref().is_none_or(|one| one.core.consensus().has_copy()))
                 .and_then(|host| host.disk.read());
             self.setting.arbitrator != Some(*node) && log.is_some_and(|log| !log.blank)
         };

@@ -232,7 +232,8 @@ impl World {
         if let Some(command) = &mut self.operator.command {
             command.switched_off.insert(node);
             if self.setting.fencing == Fencing::Watchdog
-                && command.kind != CommandKind::Confirm
+                && (command.kind != CommandKind::Confirm
+                    || self.setting.no_quorum_policy == "ignore")
                 && !self.calm
             {
                 self.operator.kept_off.insert(node);

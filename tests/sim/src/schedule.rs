@@ -213,6 +213,14 @@ impl World {
             });
         let recovered_at = self.operator.recovered_at;
         let host = self.host(node);
+        // An unfencing that has overtaken the fencing does not change what `pcs status` advises.
+        let is_shown_cut_off = host.core.as_ref().is_some_and(|daemon| {
+            let record = daemon.core.store().records().get(&node);
+            record.is_some_and(|one| one.stays && one.boot == daemon.core.settings().boot)
+        });
+        if is_shown_cut_off && host.has_storage {
+            host.cut_off_at.get_or_insert(now);
+        }
         let is_sole_dc = host.core.as_ref().is_some_and(|daemon| {
             daemon.core.consensus().is_sole_voter() && daemon.core.dc() == Some(node)
         });

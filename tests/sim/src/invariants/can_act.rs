@@ -82,6 +82,7 @@ fn must_elect(world: &World, view: &View) -> bool {
             && !may_be_outdated
             && daemon.core.controller().duty() != Duty::Dc
             && !daemon.core.is_leaving()
+            && !is_set(&daemon.core, "maintenance-mode")
             && daemon.core.consensus().superseded_by().is_none()
             && daemon.frozen_until.max(daemon.stalled_until) <= world.now
             && match fencing {
@@ -108,12 +109,13 @@ pub(crate) fn has_half(core: &NodeCore) -> bool {
         .is_some_and(|claim| claim.judge(&[core.settings().me]).share == Share::Half)
 }
 
+fn is_set(core: &NodeCore, property: &str) -> bool {
+    let mut pairs = core.store().committed().descendants();
+    pairs.any(|pair| pair.get("name") == Some(property) && pair.get("value") == Some("true"))
+}
+
 /// Returns `true` if `core` may rely on the watchdogs of all missing nodes.
 pub(crate) fn knows_watchdogs(core: &NodeCore) -> bool {
-    let is_set =
-        core.store().committed().descendants().any(|pair| {
-            pair.get("name") == Some("have-watchdog") && pair.get("value") == Some("true")
-        });
     let (guaranteed, settings) = (core.fencer().self_fencing_nodes(), core.settings());
 
     let is_covered = |node: &NodeId| {
@@ -121,5 +123,5 @@ pub(crate) fn knows_watchdogs(core: &NodeCore) -> bool {
             || settings.arbitrators.contains(node)
             || guaranteed.contains(&core.name_of(*node))
     };
-    is_set && settings.nodelist.keys().all(is_covered)
+    is_set(core, "have-watchdog") && settings.nodelist.keys().all(is_covered)
 }

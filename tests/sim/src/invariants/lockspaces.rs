@@ -106,7 +106,8 @@ fn check_former_members(
         let is_kept = member.is_some_and(|member| member.directory == known.directory);
         let has_comm = host.dlm.kernel.comms.get(other).is_some_and(|c| c.identity == known.comm);
         if world.lockspaces.failed.contains(&instance) {
-            if !is_kept && has_comm {
+            // A node that a given-up partition has cut off from the storage can replay nothing.
+            if !is_kept && has_comm && host.has_storage {
                 return Err(format!("comms/{other} has stayed, so no journal is replayed"));
             }
             world.counts.journal_replays += u64::from(!is_kept);
