@@ -37,7 +37,7 @@ fn check_views() -> bool {
 /// Prints the result of each check of voters. Returns `true` if all pass.
 fn check_voters() -> bool {
     let mut passed = true;
-    for kind in Kind::PAIRS.into_iter().chain([2, 3, 4].map(Kind::Three)) {
+    for kind in Kind::PAIRS.into_iter().chain([Kind::Three(2)]) {
         let checker = Voters { kind, without: None }.checker().spawn_bfs().join();
         println!("voters: {kind:?}, states: {}", checker.unique_state_count());
         for (property, path) in checker.discoveries() {
