@@ -125,8 +125,8 @@ pub struct Options {
     /// `true` if the process exits after this run. The scheduler then leaks its working data,
     /// because freeing it takes about a tenth of the run time.
     pub is_last: bool,
-    /// `true` if a probe on a connected remote node, and the stop of a resource that moves there, may run before its
-    /// connection has moved. In Pacemaker's plans they wait, which can form a cycle.
+    /// `true` if a probe on a connected remote node, and the stop of a resource that moves there,
+    /// may run before its connection has moved. In Pacemaker's plans they wait, which can form a cycle.
     pub trusts_live_connections: bool,
 }
 
