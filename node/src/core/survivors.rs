@@ -135,10 +135,12 @@ impl NodeCore {
     }
 
     /// Returns `true` if this node is the only voter, and has not yet compared its log with that of
-    /// a new member. That log may be newer. The wait ends after one token.
+    /// a new member. That log may be newer. The wait ends after one token, unless an earlier boot of
+    /// this node is still being fenced: the member refuses the handshake until then.
     pub(super) fn awaits_handshake(&self, now: Now) -> bool {
+        let is_target = || self.fencer.targets().any(|one| one.node == Some(self.settings.me));
         self.consensus.is_sole_voter()
-            && self.going_alone.view_age_ms(now.monotonic) < self.settings.token_ms
+            && (self.going_alone.view_age_ms(now.monotonic) < self.settings.token_ms || is_target())
             && !self.view.members.keys().all(|node| self.shares_log(*node))
     }
 
