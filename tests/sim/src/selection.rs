@@ -24,6 +24,7 @@ enum Property {
     StartsAlone,
     Operator,
     LostHosts,
+    TwoLinks,
     UnfencedSplits,
 }
 
@@ -44,6 +45,7 @@ impl Selector {
             Property::StartsAlone => setting.starts_alone,
             Property::Operator => setting.advice_after_ms.is_some(),
             Property::LostHosts => setting.loses_hosts,
+            Property::TwoLinks => setting.links == 2,
             Property::UnfencedSplits => setting.splits_unfenced,
         }
     }
@@ -65,6 +67,7 @@ impl FromStr for Selector {
             ("starts-alone", Property::StartsAlone),
             ("operator", Property::Operator),
             ("lost-hosts", Property::LostHosts),
+            ("two-links", Property::TwoLinks),
             ("unfenced-splits", Property::UnfencedSplits),
         ];
         let (names, properties): (Vec<_>, Vec<_>) = kinds

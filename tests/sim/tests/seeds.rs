@@ -23,6 +23,7 @@ fn random_clusters_stay_safe_under_faults_and_recover() {
     let chosen = [
         ("ffsplit,4-nodes", 6),
         ("ticket", 6),
+        ("two-links,2-nodes", 8),
         ("remote,guest,power", 2),
         ("lost-hosts,failing,2-nodes", 4),
     ];
