@@ -264,18 +264,30 @@ fn only_the_dc_can_have_a_node_stop_everything() {
     assert_eq!(cluster.active_nodes("a"), [home]);
 }
 
-#[test]
-fn a_refresh_while_a_history_is_on_its_way_still_probes() {
+/// Asserts that a refresh probes a node whose responses to `joins` requests are still on their way.
+fn assert_refresh_probes(joins: usize) {
     let mut cluster = Cluster::with(3, FENCED, &["a"]);
     let (dc, node) = (cluster.dc(), cluster.follower());
     cluster.held.insert((node, dc));
-    cluster.input(dc, Input::PeerUp(node));
+    for _ in 0..joins {
+        cluster.input(dc, Input::PeerUp(node));
+    }
     cluster.deliver();
     cluster.host(node).executor.done.clear();
     cluster.act(dc, Action::Refresh(Default::default()));
     cluster.held.clear();
     cluster.run(2_000);
     assert!(cluster.host(node).executor.done.iter().any(|one| one == "monitor a"));
+}
+
+#[test]
+fn a_refresh_while_a_history_is_on_its_way_still_probes() {
+    assert_refresh_probes(1);
+}
+
+#[test]
+fn a_refresh_waits_for_the_response_to_each_join() {
+    assert_refresh_probes(2);
 }
 
 #[test]
@@ -294,22 +306,6 @@ fn the_dc_records_that_a_minority_has_cut_off_a_member() {
     resume(&mut cluster, alone, 3);
     assert_eq!(cluster.core(cluster.dc()).store().records()[&home].state, RecordState::Fenced);
     assert!(!actions_on(&cluster, home).contains(&"on"));
-}
-
-#[test]
-fn a_refresh_waits_for_the_response_to_each_join() {
-    let mut cluster = Cluster::with(3, FENCED, &["a"]);
-    let (dc, node) = (cluster.dc(), cluster.follower());
-    cluster.held.insert((node, dc));
-    for _ in 0..2 {
-        cluster.input(dc, Input::PeerUp(node));
-    }
-    cluster.deliver();
-    cluster.host(node).executor.done.clear();
-    cluster.act(dc, Action::Refresh(Default::default()));
-    cluster.held.clear();
-    cluster.run(2_000);
-    assert!(cluster.host(node).executor.done.iter().any(|one| one == "monitor a"));
 }
 
 #[test]
