@@ -8,7 +8,8 @@
 //! 1. While its history shows anything that may be active, its executor stops everything. The
 //!    scheduler sees the node as down, so it does not restart the copies that run elsewhere.
 //! 2. The scheduler sees the node in standby and probes the resources without history, which a
-//!    restarted executor may not know, and those that may have migrated there. The plan's unfencing is skipped.
+//!    restarted executor may not know, and those that may have migrated there. The plan's
+//!    unfencing is skipped.
 //! 3. The replicated log records the node as active, and the next plan unfences it.
 //!
 //! A node that had a lockspace never reaches the last stage. Its kernel keeps locks and unwritten

@@ -65,8 +65,8 @@ impl Controller {
         // The node runs nothing if it has rebooted, or if it stopped everything. The latter is not
         // trusted with `no-quorum-policy=ignore`, where resources start without an entry in the
         // replicated log. A node that does so fences the others first, and they doubt its record
-        // when they boot. So a reboot is trusted except by the node itself. A persistent fault
-        // would otherwise get the node fenced after every boot.
+        // when they boot. The node itself has no such doubt, so it never trusts its own reboot. The
+        // others do, because a persistent fault would otherwise get it fenced after every boot.
         let is_empty = match self.config.options().ignores_quorum() {
             true => has_rebooted && node != self.identity.me,
             false => has_rebooted || has_stopped_all,

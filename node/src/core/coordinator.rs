@@ -30,8 +30,8 @@ impl NodeCore {
         best.flatten().map(|(_, Reverse(node))| node).or(self.view.lowest())
     }
 
-    /// Tells the controller the boot of a coordinator that starts resources. It does not see a member
-    /// whose earlier boot is still being fenced.
+    /// Tells the controller the boot of a coordinator that starts resources. The controller's view
+    /// lacks that member while its earlier boot is still being fenced.
     pub(super) fn publish_coordinator_boot(&mut self, now: Now) {
         let coordinator = self.starts_without_log().then(|| self.coordinator()).flatten();
         if let Some(&Member { id: node, boot, .. }) =

@@ -149,8 +149,8 @@ impl MemberState {
         first
     }
 
-    /// Records the response to the join with the sequence number `asked_at`. Returns `true` if the member had not joined yet or was
-    /// unresponsive.
+    /// Records the response to the join with the sequence number `asked_at`. Returns `true` if the
+    /// member had not joined yet or was unresponsive.
     pub(in crate::core) fn record_join_response(
         &mut self,
         executor: ExecutorId,

@@ -31,7 +31,7 @@ pub(in crate::core) struct Remote {
     pub(in crate::core) last_router: Option<(NodeId, model::BootId)>,
     /// `true` if the last route ended because its connection resource was stopped.
     pub(in crate::core) was_closed: bool,
-    /// The link that the node had when it was last fenced. Its router may not have noticed that yet.
+    /// The node's boot and session when it was last fenced. Its router may not have noticed that yet.
     pub(in crate::core) fenced_link: Option<model::remote::Greeting>,
     pub(in crate::core) watch: Watch,
 }
