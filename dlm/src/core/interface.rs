@@ -22,6 +22,12 @@ pub enum Event {
     /// Send this at the start, after the queued uevents and before any [`Event::Node`], and
     /// whenever uevents may have been lost.
     Found(BTreeMap<String, bool>),
+    /// A program waits to release a lockspace, but its uevent was lost.
+    ///
+    /// The only trace of that request is a waiting thread, which does not name its lockspace. So
+    /// all running programs get a response. The kernel keeps a needless one for the next release,
+    /// which then does not wait; that lockspace is left afterwards.
+    LeaveLost,
     /// A message from the node daemon. Messages about POSIX locks are ignored.
     Node(FromNode),
     /// The connection to the node daemon broke.

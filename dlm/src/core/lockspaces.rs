@@ -18,6 +18,8 @@ use super::{hosts, lockspace_id};
 
 /// The interval at which requests and confirmations are repeated.
 const RETRY_MS: u64 = 250;
+/// The time that the kernel gets to report which lockspace [`Event::LeaveLost`] has released.
+const RELEASE_MS: u64 = 1_000;
 
 /// The part of a lockspace's state that a restart of the daemon discards.
 #[derive(Clone, Debug)]
@@ -47,6 +49,8 @@ pub struct Lockspaces {
     /// The requests that were sent and are not reflected in the table yet.
     requests: Vec<Request>,
     retry_at: Option<Monotonic>,
+    /// The time until which nothing starts, because a name may stand for a new lockspace by now.
+    held_until: Monotonic,
     reported: Option<Report>,
 }
 
@@ -57,7 +61,15 @@ impl Lockspaces {
         out.extend(names.clone().map(Effect::Stop));
         let progress = names.map(|name| (name, Progress::stopped())).collect();
         let requests = Vec::new();
-        Self { saved, progress, cluster: None, requests, retry_at: None, reported: None }
+        Self {
+            saved,
+            progress,
+            cluster: None,
+            requests,
+            retry_at: None,
+            held_until: Monotonic(0),
+            reported: None,
+        }
     }
 
     /// Handles one event and appends the resulting effects to `out`.
@@ -68,6 +80,7 @@ impl Lockspaces {
             Event::Offline(name) => self.offline(&name, out),
             Event::Removed(name) => self.release(&name, None, out),
             Event::Found(found) => self.found(&found, out),
+            Event::LeaveLost => self.finish_lost_leave(now, out),
             Event::Node(FromNode::Cluster(cluster)) => self.cluster = Some(*cluster),
             Event::Node(FromNode::Message { from, message }) => self.receive(from, message, out),
             Event::Node(FromNode::Refused { request, reason }) => {
@@ -115,6 +128,14 @@ impl Lockspaces {
         self.saved.lockspaces.is_empty()
             && self.saved.vanished.is_none()
             && self.requests.is_empty()
+    }
+
+    /// Returns `true` if `waiting` threads in the kernel are more than this daemon knows of, so that
+    /// [`Event::LeaveLost`] is due.
+    pub fn has_missed_leave(&self, waiting: impl FnOnce() -> usize) -> bool {
+        let all = &self.saved.lockspaces;
+        let awaited = all.values().filter(|one| one.phase != Phase::Joined).count();
+        awaited < all.len() && waiting() > awaited
     }
 
     pub fn report(&self) -> Report {
@@ -194,6 +215,14 @@ impl Lockspaces {
         }
     }
 
+    fn finish_lost_leave(&mut self, now: Monotonic, out: &mut Vec<Effect>) {
+        let joined = self.saved.lockspaces.iter().filter(|(_, one)| one.phase == Phase::Joined);
+        out.extend(
+            joined.map(|(name, _)| Effect::Finish { lockspace: name.clone(), result: Ok(()) }),
+        );
+        self.held_until = now + RELEASE_MS;
+    }
+
     fn receive(&mut self, from: NodeId, message: Message, out: &mut Vec<Effect>) {
         let Message::Stopped { lockspace, change, is_reply } = message else { return };
         let Some(progress) = self.progress.get_mut(&lockspace) else { return };
@@ -252,6 +281,10 @@ impl Lockspaces {
 
     /// Advances all paused lockspaces, and sends the requests that they need.
     fn advance_all(&mut self, now: Monotonic, cluster: &Cluster, out: &mut Vec<Effect>) {
+        if now < self.held_until {
+            self.retry_at = Some(self.held_until);
+            return;
+        }
         let is_due = self.retry_at.is_some_and(|at| now >= at);
         let mut requests = Vec::new();
         let paused = self.progress.iter().filter(|(_, one)| one.pause.is_some());

@@ -229,3 +229,18 @@ fn an_unmount_waits_for_a_current_table() {
     node.commit();
     assert_eq!(node.kernel, ["stop", "release", "finish Ok(())"]);
 }
+
+#[test]
+fn nothing_starts_until_the_kernel_has_reported_which_lockspace_a_lost_leave_released() {
+    let mut node = Node::running();
+    node.handle(Event::NodeDaemonLost);
+    assert!(!node.core.has_missed_leave(|| 0) && node.core.has_missed_leave(|| 1));
+    node.handle(Event::LeaveLost);
+    node.peer(Action::Leave);
+    assert_eq!(node.kernel[..2], ["stop", "finish Ok(())"]);
+    assert!(!node.kernel.iter().any(|effect| effect.starts_with("start")), "{:?}", node.kernel);
+
+    let mut out = Vec::new();
+    node.core.handle(node.core.next_deadline().unwrap(), Event::Tick, &mut out);
+    assert!(out.iter().any(|effect| matches!(effect, Effect::Start { .. })), "{out:?}");
+}

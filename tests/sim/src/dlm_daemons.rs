@@ -6,12 +6,11 @@
 use dlm::core::Lockspaces;
 use dlm::core::interface::{Effect, Event};
 use dlm::core::link::FromNode;
-use dlm::core::report::Phase;
 use model::{Monotonic, NodeId};
 use node::core::{DlmInput, Input};
 
 use crate::invariants::lockspaces;
-use crate::kernel::{Comm, Kernel, Lockspace, Program, address_of};
+use crate::kernel::{Comm, Lockspace, Program, address_of};
 use crate::state::dlm::{DlmDaemon, DlmEvent};
 use crate::step::Step;
 use crate::world::{SimEvent, World};
@@ -217,8 +216,10 @@ impl World {
         let noted = (!matches!(event, Event::Node(_) | Event::Tick)).then(|| event.clone());
         let mut effects = Vec::new();
         daemon.core.handle(now, event, &mut effects);
-        if matches!(noted, Some(Event::Found(_))) {
-            finish_lost_leave(&daemon.core, &dlm.kernel, &mut effects);
+        let waits = |one: &&Lockspace| matches!(one.program, Program::Joining | Program::Leaving);
+        let waiting = || dlm.kernel.lockspaces.values().filter(waits).count();
+        if matches!(noted, Some(Event::Found(_))) && daemon.core.has_missed_leave(waiting) {
+            daemon.core.handle(now, Event::LeaveLost, &mut effects);
         }
         daemon.effects = effects.into();
         if let Some(event) = noted {
@@ -273,18 +274,5 @@ impl World {
                 kernel.spaces.remove(&name);
             }
         }
-    }
-}
-
-/// Responds to all joined lockspaces if more programs wait than the state machine knows of, as the
-/// I/O layer does after a scan.
-fn finish_lost_leave(core: &Lockspaces, kernel: &Kernel, effects: &mut Vec<Effect>) {
-    let lockspaces = core.report().lockspaces.into_iter();
-    let (joined, awaited): (Vec<_>, Vec<_>) =
-        lockspaces.partition(|(_, one)| one.phase == Phase::Joined);
-    let waits = |one: &&Lockspace| matches!(one.program, Program::Joining | Program::Leaving);
-    if kernel.lockspaces.values().filter(waits).count() > awaited.len() {
-        let finish = |(lockspace, _)| Effect::Finish { lockspace, result: Ok(()) };
-        effects.extend(joined.into_iter().map(finish));
     }
 }

@@ -17,7 +17,6 @@ use model::{Monotonic, Paths};
 use crate::core::interface::{Effect, Event};
 use crate::core::link::{Cluster, FromNode, Message, Refusal, ToNode};
 use crate::core::plock::Output;
-use crate::core::report::Phase;
 use crate::core::saved::Saved;
 use crate::core::{Lockspaces, lockspace_id};
 use crate::shell::error::{ControlError, file_error};
@@ -289,24 +288,13 @@ impl Steering {
     }
 
     /// Lets a program continue whose request to leave was lost.
-    ///
-    /// The only trace of that request is a waiting thread, which does not name its lockspace. The
-    /// kernel keeps a needless response for the next release, which then does not wait; the core
-    /// leaves that lockspace afterwards.
-    pub(super) fn finish_lost_leave(&self, uevents: &Uevents) -> io::Result<()> {
-        let lockspaces = self.core.report().lockspaces.into_iter();
-        let (joined, awaited): (Vec<_>, Vec<_>) =
-            lockspaces.partition(|(_, one)| one.phase == Phase::Joined);
-        let is_waiting = || uevent::waiting_threads(&self.paths) > awaited.len();
-        if !joined.is_empty() && is_waiting() && uevents.is_empty()? {
-            tracing::warn!(
-                "the request to leave a lockspace was lost; letting the program continue"
-            );
-            for (name, _) in joined {
-                self.kernel.finish(name.as_ref(), Ok(()))?;
-            }
+    pub(super) fn finish_lost_leave(&mut self, uevents: &Uevents) -> io::Result<()> {
+        let waiting = || uevent::waiting_threads(&self.paths);
+        if !self.core.has_missed_leave(waiting) || !uevents.is_empty()? {
+            return Ok(());
         }
-        Ok(())
+        tracing::warn!("the request to leave a lockspace was lost; letting the program continue");
+        self.handle(Event::LeaveLost)
     }
 
     fn refuse_name(&self, name: &OsStr) -> io::Result<()> {
