@@ -38,7 +38,7 @@ impl Fencer {
         let Context { now, cluster, .. } = &self.context;
         if is_contradicted(&self.context, &record)
             && !record.was_stopped
-            && has_just_acted(&record, now.wall, cluster.token_ms())
+            && !record.devices.is_empty()
         {
             return self.recent_returns.defer(from, record, now.monotonic + 2 * cluster.token_ms());
         }
@@ -140,8 +140,9 @@ impl Fencer {
                 is_match(record) && (cuts_storage(catalog, record) || record.was_stopped)
             });
             let token_ms = cluster.token_ms();
-            let is_recent = |record: &Record| has_just_acted(record, now.wall, token_ms);
-            for record in history.lift(|record| is_match(record) && is_recent(record)) {
+            // The last heartbeats may still count. The time in the record cannot rule that out,
+            // because it is that of another node's clock.
+            for record in history.lift(|record| is_match(record) && !record.devices.is_empty()) {
                 self.recent_returns.add(record.id, now.monotonic + 2 * token_ms);
             }
             wrong.extend(
@@ -342,10 +343,4 @@ fn may_be_undone(context: &Context, proof: &Record) -> bool {
 /// Returns `true` if `unfencing` is still running or ended after `fencing` began.
 fn may_follow(unfencing: &Record, fencing: &Record) -> bool {
     unfencing.ended.is_none_or(|ended| ended > fencing.began)
-}
-
-/// Returns `true` if a device has acted so recently that the last heartbeats of its target can still
-/// count. The time in the record is that of another node's clock.
-fn has_just_acted(record: &Record, now: model::WallTime, token_ms: u64) -> bool {
-    !record.devices.is_empty() && record.ended.is_some_and(|at| at.0.abs_diff(now.0) < token_ms)
 }

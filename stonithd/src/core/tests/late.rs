@@ -368,8 +368,9 @@ fn an_unfencing_that_a_node_has_missed_voids_its_proof() {
 }
 
 #[test]
-fn the_record_of_a_recent_fencing_is_refuted_only_if_its_target_stays_a_member() {
-    for (age_ms, stays, is_refuted) in [(0, false, false), (0, true, true), (2_000, false, true)] {
+fn the_record_of_a_fencing_is_refuted_only_if_its_target_stays_a_member() {
+    // A recent record looks old if the clocks differ.
+    for (age_ms, stays, is_refuted) in [(0, false, false), (0, true, true), (2_000, false, false)] {
         let mut world = TestCluster::new(3, &config(ANY, ""));
         world.send_event(NodeId(2), Event::Token(1_000));
         // `n2` misses the fencing, and has not noticed the loss of `n3` yet.
