@@ -18,7 +18,11 @@ impl Group {
         let theirs = contact.last.installed.as_ref().map(|view| (view.number, view.digest));
         let wanted = (contact.last.proposal.number, contact.last.proposal.digest);
         let ours = self.installed.as_ref().map(|own| (own.stamp.number, own.stamp.digest));
-        let is_ahead = theirs == Some((self.proposal.number, self.proposal.digest));
+        // The number of the proposal may have grown since the peer installed the same members.
+        let is_ahead = theirs.is_some_and(|(number, digest)| {
+            digest == self.proposal.digest
+                && (number == self.proposal.number || ours.is_some_and(|ours| number > ours.0))
+        });
         ours.filter(|ours| {
             is_ahead || (*ours == wanted && theirs.is_none_or(|view| view.0 < ours.0))
         })
