@@ -110,25 +110,22 @@ impl Leases {
     }
 
     /// Returns the reports that end all leases of a ticket with the revocation `edit`. They include
-    /// the leases of grants that this node has not found in its log yet, and the lease of a grant in
-    /// `table` that only other nodes may still know.
+    /// the leases of grants that this node has not found in its log yet, and those in `logged`,
+    /// which only other nodes may still know.
     pub(super) fn revocations(
         &self,
         now: Monotonic,
         edit: &TicketEdit,
-        table: &TicketTable,
+        logged: impl Iterator<Item = LeaseId>,
     ) -> Vec<LeaseReport> {
         let leases = self.0.iter().filter(|(_, lease)| lease.ticket == edit.ticket);
         let known = leases.map(|(id, lease)| lease.report(*id, now));
-        let unknown = table
-            .get(&edit.ticket)
-            .filter(|record| record.attributes.is_granted() && !self.knows(record.lease))
-            .map(|record| LeaseReport {
-                id: record.lease,
-                ticket: edit.ticket.clone(),
-                remaining_ms: None,
-                end: None,
-            });
+        let unknown = logged.filter(|id| !self.knows(*id)).map(|id| LeaseReport {
+            id,
+            ticket: edit.ticket.clone(),
+            remaining_ms: None,
+            end: None,
+        });
         let end = Some(LeaseEnd::Revoked(edit.clone()));
         known.chain(unknown).map(|report| LeaseReport { end: end.clone(), ..report }).collect()
     }

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use cib::Element;
 use cib::acl::{self, Permissions};
 use crmd::core::Now;
+use crmd::core::entry::Entry;
 use crmd::core::interface::Duty;
 use crmd::core::ticket_entry::{LeaseId, TicketEntry};
 use model::ticket::{CHANGE_ACTION, EXPIRES, GRANTED, TicketEdit};
@@ -16,6 +17,7 @@ use crate::core::interface::Output;
 use crate::core::message::{Ask, Caller, Change, Outcome, Requester, ToolId};
 use crate::core::node_core::NodeCore;
 use crate::core::state::Pending;
+use crate::core::store;
 
 /// The maximum size of one change of a ticket, as JSON.
 const EDIT_BYTES_MAX: usize = 64 << 10;
@@ -105,9 +107,9 @@ impl NodeCore {
             self.require_current_level("tickets")?;
         }
         if edit.revokes() && !edit.only_if_new {
-            self.revoke(now, &change.caller, &edit, out);
+            let is_known = self.revoke(now, &change.caller, &edit, out);
             if !self.is_log_writable() {
-                return Err(self.unlogged_revocation(&edit));
+                return Err(self.unlogged_revocation(&edit, is_known));
             }
         }
         if self.duty() == Duty::Coordinator || self.dc().is_none() {
@@ -151,8 +153,15 @@ impl NodeCore {
         })
     }
 
-    /// Ends the leases of a ticket on all members, without waiting for the log.
-    fn revoke(&mut self, now: Now, caller: &Caller, edit: &TicketEdit, out: &mut Vec<Output>) {
+    /// Ends the leases of a ticket on all members, without waiting for the log. Returns `false` if
+    /// this node knows nothing of the ticket.
+    fn revoke(
+        &mut self,
+        now: Now,
+        caller: &Caller,
+        edit: &TicketEdit,
+        out: &mut Vec<Output>,
+    ) -> bool {
         let before = self.tickets.state_of(self.store.tickets(), &edit.ticket, now.monotonic);
         if let Some(before) = before.filter(|before| before.is_granted()) {
             let client = self.recorded_client(self.settings.me, caller);
@@ -160,12 +169,21 @@ impl NodeCore {
                 self.record_ticket_event(now, &edit.ticket, event, (&caller.user, &client), out);
             }
         }
-        let revocations =
-            self.tickets.leases().revocations(now.monotonic, edit, self.store.tickets());
+        let record = self.store.tickets().get(&edit.ticket);
+        let applied = record.filter(|one| one.attributes.is_granted()).map(|one| one.lease);
+        // After a boot, this node does not know which of its last entries are committed.
+        let unapplied = self.consensus.unapplied().filter_map(|data| match store::decode(data) {
+            Ok(Entry::Ticket(entry)) if entry.edit.ticket == edit.ticket => Some(entry.lease),
+            Ok(_) | Err(_) => None,
+        });
+        let logged = applied.into_iter().chain(unapplied);
+        let revocations = self.tickets.leases().revocations(now.monotonic, edit, logged);
+        let is_known = record.is_some() || !revocations.is_empty();
         self.merge_leases(now, revocations, out);
+        is_known
     }
 
-    fn unlogged_revocation(&self, edit: &TicketEdit) -> Outcome {
+    fn unlogged_revocation(&self, edit: &TicketEdit, is_known: bool) -> Outcome {
         // A member sends its leases before its first response. A revocation ends only known leases.
         if self.pings.awaits_first_response() {
             let text = "nodes are still joining, and may have a newer grant; try again in a moment";
@@ -176,6 +194,14 @@ impl NodeCore {
         let here: Vec<String> = here.map(|node| self.name_of(node)).collect();
         let cause =
             if self.view.quorate { "The log cannot be written" } else { "There is no quorum" };
+        if !is_known {
+            let text = format!(
+                "{cause}, and this node knows no grant of ticket {}; nothing was done. Other nodes \
+                 may have one, so revoke it there",
+                edit.ticket
+            );
+            return Outcome::refused(ExitCode::Quorum, text);
+        }
         let message = format!(
             "{cause}: ticket {} is revoked only on {}. Other nodes may still run its resources. \
              They follow when they are reached, unless they have a newer grant or renewal",

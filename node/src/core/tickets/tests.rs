@@ -330,8 +330,6 @@ fn a_rebooted_node_without_quorum_revokes_the_grant_in_its_log() {
     let mut cluster = site(UNFENCED, "stop");
     let (dc, lone) = (cluster.dc(), cluster.follower());
     cluster.grant(dc);
-    cluster.set_ticket(dc, &[("room", "7")]);
-    cluster.run(1_000);
     cluster.power_off(lone);
     cluster.view(&without(lone), true);
     cluster.held.extend(without(lone).into_iter().flat_map(|node| [(node, lone), (lone, node)]));
@@ -346,6 +344,22 @@ fn a_rebooted_node_without_quorum_revokes_the_grant_in_its_log() {
     cluster.view(&NODES, true);
     cluster.run(5_000);
     assert!(!cluster.runs() && NODES.into_iter().all(|node| !cluster.is_granted(node)));
+}
+
+#[test]
+fn a_node_that_has_missed_the_only_grant_refuses_to_revoke_it_without_quorum() {
+    let mut cluster = site(UNFENCED, "stop");
+    let (dc, lone) = (cluster.dc(), cluster.follower());
+    cluster.power_off(lone);
+    cluster.view(&without(lone), true);
+    cluster.run(1_000);
+    cluster.grant(dc);
+    cluster.held.extend(without(lone).into_iter().flat_map(|node| [(node, lone), (lone, node)]));
+    cluster.start(lone, false);
+    cluster.view(&[lone], false);
+    cluster.run(1_000);
+    let outcome = cluster.set_ticket(lone, &[(GRANTED, "false")]);
+    assert_eq!(outcome.code, ExitCode::Quorum, "{}", outcome.message);
 }
 
 /// Returns a pair with the arbitrator `n3` and a granted ticket.
@@ -624,4 +638,23 @@ fn a_node_that_has_not_heard_of_the_members_leases_does_not_confirm_a_revocation
     cluster.held.extend(without(late).into_iter().map(|node| (node, late)));
     cluster.view(&NODES, true);
     assert_eq!(cluster.set_ticket(late, &[(GRANTED, "false")]).code, ExitCode::TempFail);
+}
+
+#[test]
+fn a_grant_expires_in_time_although_the_dc_has_read_it_late() {
+    let mut cluster = site(UNFENCED, "stop");
+    let (dc, at) = (cluster.dc(), cluster.follower());
+    let expires = (cluster.clocks().wall.0 / 1_000 + 6).to_string();
+    cluster.host(dc).stalled = true;
+    cluster.submit_ticket(
+        at,
+        "root",
+        &TicketEdit::setting("T", &[(GRANTED, "true"), (EXPIRES, &expires)]),
+    );
+    cluster.run(2_500);
+    cluster.host(dc).stalled = false;
+    cluster.run(2_000);
+    assert!(cluster.runs());
+    cluster.run(1_700);
+    assert!(!cluster.runs());
 }

@@ -109,8 +109,8 @@ impl NodeCore {
             && self.leadership.leader.is_some()
     }
 
-    /// Announces an expiry if this node controls its partition, and proposes the end of the lease
-    /// to the log if this node is the DC.
+    /// Has the node that controls this partition announce an expiry, and proposes the end of the
+    /// lease to the log if this node is the DC.
     fn conclude_lease(
         &mut self,
         now: Now,
@@ -119,12 +119,16 @@ impl NodeCore {
         out: &mut Vec<Output>,
     ) {
         let client = format!("{}/controller", self.name_of(self.settings.me));
-        if end == LeaseEnd::Expired && self.duty() != Duty::Member {
-            let (id, end) = (lease, Some(LeaseEnd::Expired));
-            let report = LeaseReport { id, ticket: ticket.to_owned(), remaining_ms: None, end };
-            if !self.tickets.leases().has_ended(lease) {
-                self.share_leases(now, vec![report], out);
+        if end == LeaseEnd::Expired && !self.tickets.leases().has_ended(lease) {
+            let report = |remaining_ms, end| {
+                vec![LeaseReport { id: lease, ticket: ticket.to_owned(), remaining_ms, end }]
+            };
+            if self.duty() != Duty::Member {
+                self.share_leases(now, report(None, Some(LeaseEnd::Expired)), out);
                 self.record_ticket_event(now, ticket, TicketEvent::Expired, ("", &client), out);
+            } else if let Some(dc) = self.dc() {
+                // A node that has read the lease late also counts its time from too late.
+                self.send(dc, PeerMessage::TicketLeases(report(Some(0), None)), out);
             }
         }
         if self.duty() == Duty::Dc
