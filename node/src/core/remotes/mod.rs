@@ -179,9 +179,11 @@ impl NodeCore {
         report: ExecutorReport,
         out: &mut Vec<Output>,
     ) {
-        let log = (self.leadership.generation, self.leadership.term);
+        let (log, dc) = ((self.leadership.generation, self.leadership.term), self.dc());
         let Some(link) = self.remote_links.links.get_mut(&name) else { return };
-        let mut dc = link.joined_by.map(|(_, dc)| dc);
+        // A former DC's request may arrive after that of its successor in the same term.
+        let mut receivers: BTreeSet<NodeId> =
+            link.joined_by.map(|(_, dc)| dc).into_iter().chain(dc).collect();
         match &report {
             ExecutorReport::Refused { authority, highest, .. } => {
                 let join = link.joined_by.map(|(join, _)| join).filter(|join| join == authority);
@@ -196,7 +198,7 @@ impl NodeCore {
                     }
                     return;
                 }
-                dc = link.commander;
+                receivers = link.commander.into_iter().collect();
             }
             ExecutorReport::Result { report: number, record } if *number > link.alerted => {
                 link.alerted = *number;
@@ -208,8 +210,9 @@ impl NodeCore {
             ExecutorReport::Result { .. } | ExecutorReport::History { .. } => {}
         }
         // A report that reaches no DC is part of the history that the next one asks for.
-        if let Some(dc) = dc {
-            self.send_remote_message(now, dc, RemoteMessage::Report { name, report }, out);
+        for to in receivers {
+            let message = RemoteMessage::Report { name: name.clone(), report: report.clone() };
+            self.send_remote_message(now, to, message, out);
         }
     }
 
@@ -268,7 +271,7 @@ impl NodeCore {
             )
             | ToRemote::Watchdog(WatchdogCommand::Arm(_)) => {}
             // The executor cannot tell whether the other messages come from a former DC.
-            _ if link.joined_by.is_none_or(|(_, dc)| dc != from) => return,
+            _ if link.joined_by.is_none_or(|(_, dc)| dc != from && !is_dc) => return,
             ToRemote::Command(_) | ToRemote::MayLeave | ToRemote::Watchdog(_) => {}
         }
         link.commander = Some(from);

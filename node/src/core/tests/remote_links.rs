@@ -100,3 +100,17 @@ fn a_node_that_loses_the_quorum_ends_the_attempts_to_connect_for_good() {
     };
     assert!(matches!(error, LinkError::Rejected(_)), "{error}");
 }
+
+#[test]
+fn the_dc_gets_the_reports_although_another_member_has_asked_to_join_later() {
+    let mut cluster = connecting();
+    link_event(&mut cluster, LinkEvent::Up(GREETING));
+    let links = &mut cluster.host(ROUTER).core.as_mut().unwrap().remote_links.links;
+    let (authority, sender) = links.get_mut("far").unwrap().joined_by.as_mut().unwrap();
+    *sender = NodeId(2);
+    let (authority, boot, executor) = (*authority, GREETING.boot, ExecutorId(1));
+    let history = ExecutorReport::History { authority, boot, executor, records: Vec::new() };
+    let report = link_input(&cluster, LinkEvent::Message(FromRemote::Report(history)));
+    outputs(&mut cluster, report);
+    assert_eq!(cluster.core(ROUTER).times_noted("far joined"), 1);
+}
