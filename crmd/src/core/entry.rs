@@ -149,4 +149,10 @@ impl NodeRecord {
             RecordState::Clean | RecordState::Fenced => false,
         }
     }
+
+    /// Returns `true` if the node may run resources, although a partition that was given up may
+    /// have cut it off from its storage.
+    pub fn may_be_cut_off(&self) -> bool {
+        self.state == RecordState::Active && !self.proof.is_empty()
+    }
 }

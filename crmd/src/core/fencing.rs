@@ -276,6 +276,10 @@ impl Controller {
         }
     }
 
+    pub(super) fn is_unfenced(&self, node: NodeId) -> bool {
+        self.attributes.get(node, UNFENCED).is_some()
+    }
+
     /// Removes the attributes that mark a node as unfenced.
     pub(super) fn forget_unfencing(&mut self, node: NodeId, out: &mut Vec<Effect>) {
         for name in DIGESTS.map(|(_, attribute)| attribute).into_iter().chain([UNFENCED]) {

@@ -197,6 +197,18 @@ impl TransitionGraph {
         found
     }
 
+    /// Makes `first` wait for `second`, unless `second` needs it by way of other actions.
+    pub(super) fn reverse_order(&mut self, first: ActionId, second: ActionId) {
+        let place = |id| self.synapses.iter().position(|one| one.actions.contains(&id));
+        let Some((of_first, of_second)) = place(first).zip(place(second)) else { return };
+        let mut others = self.synapses[of_second].inputs.clone();
+        others.retain(|id| *id != first);
+        if !self.with_inputs(others.clone()).contains(&first) {
+            self.synapses[of_second].inputs = others;
+            self.synapses[of_first].inputs.push(second);
+        }
+    }
+
     /// Returns a numeric attribute of the root element, such as `batch-limit`.
     pub fn head_number(&self, name: &str) -> Option<i64> {
         self.head.get(name).and_then(|text| text.parse().ok())

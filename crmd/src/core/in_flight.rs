@@ -116,6 +116,8 @@ pub(super) struct InFlight {
 pub(super) enum Withdrawal {
     /// The next abort withdraws the operation.
     Possible,
+    /// Only maintenance mode withdraws the operation.
+    ForMaintenance,
     /// The executor was told not to begin the operation.
     Requested,
     /// The operation runs in any case.

@@ -142,6 +142,14 @@ impl Controller {
         self.section.state_of(node).is_some_and(pengine::lists_left_running)
     }
 
+    /// Returns `true` if a node that is away has left `resource` running.
+    pub(super) fn is_left_running(&self, resource: &model::ResourceId) -> bool {
+        self.records.all().any(|record| {
+            !self.view.members.contains_key(&record.node)
+                && record.left_running.iter().any(|one| one.resource == *resource)
+        })
+    }
+
     fn as_probe(&self, left: &LeftRunning) -> OpRecord {
         let rc = if left.promoted { OcfCode::RunningPromoted } else { OcfCode::Ok }.code();
         OpRecord {

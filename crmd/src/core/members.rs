@@ -560,12 +560,16 @@ impl Controller {
         }
         let watchdog = self.watchdog_of(node);
         let is_recorded = self.records.get(node).is_some_and(|record| {
+            let is_doubted = [record]
+                .into_iter()
+                .chain(self.records.proposed(node))
+                .any(NodeRecord::may_be_cut_off);
             let begins_anew = match record.state {
                 RecordState::Clean => true,
                 RecordState::Fenced => has_joined && !record.stays,
                 // Propose a new record if the node's watchdog has changed. Resources may start only
                 // after the replicated log names the current watchdog.
-                RecordState::Active if record.proof.is_empty() => record.watchdog != watchdog,
+                RecordState::Active if !is_doubted => record.watchdog != watchdog,
                 RecordState::Active => has_joined,
                 RecordState::Condemned => false,
             };
@@ -597,6 +601,7 @@ impl Controller {
         self.doubt_remotes(now, is_promoted || self.config.options().ignores_quorum(), out);
         if is_promoted {
             for member in self.view.members.values().cloned().collect::<Vec<_>>() {
+                self.doubt_access(now, &member, out);
                 self.propose_active(now, member.id, member.boot, false, out);
             }
         }

@@ -11,7 +11,7 @@ use cib::Element;
 use model::{AgentAction, NodeId, ResourceId};
 
 use super::controller::Controller;
-use super::entry::RecordState;
+use super::entry::{NodeRecord, RecordState};
 use super::graph::{ActionId, TransitionGraph};
 use super::history::{call_id, is_pending};
 use super::in_flight::{OperationKey, executing_node};
@@ -118,7 +118,9 @@ impl Controller {
         let members = self.view.members.keys().copied();
         let members: Vec<_> = members.filter(|node| self.members.is_responsive(*node)).collect();
         for resource in self.migratable().into_iter().map(ResourceId::from) {
-            let mut nodes = members.iter().chain(self.nodelist.keys());
+            // What a stopped node has left running may have been on its way elsewhere.
+            let others = self.nodelist.keys().filter(|node| !self.shows_left_running(**node));
+            let mut nodes = members.iter().chain(others);
             if self.remotes.any_id(resource.as_str()).is_some()
                 || nodes.any(|node| self.needs_stop(*node, &resource))
             {
@@ -228,8 +230,12 @@ impl Controller {
     /// Records a failure on the target of each unfinished migration from `source`, so that the next
     /// plan stops the resource there. Call this before the source's history ceases to count.
     pub(super) fn fail_migrations_from(&mut self, now: Now, source: NodeId, out: &mut Vec<Effect>) {
-        let has_left = self.records.get(source).is_none_or(|one| one.state == RecordState::Clean);
-        if !has_left && self.migrations.note_loss(source) && !self.migratable().is_empty() {
+        let is_empty =
+            |one: &NodeRecord| one.state == RecordState::Clean && one.left_running.is_empty();
+        if !self.records.get(source).is_none_or(is_empty)
+            && self.migrations.note_loss(source)
+            && !self.migratable().is_empty()
+        {
             self.want_plan(
                 now,
                 Urgency::Now,
@@ -314,8 +320,13 @@ impl Controller {
         reason: String,
         out: &mut Vec<Effect>,
     ) {
-        // A target without a history is probed.
-        let Some(mut record) = self.reported_failure(now, target, resource) else { return };
+        let Some(mut record) = self.reported_failure(now, target, resource) else {
+            // A target without a history is probed, unless it brings one when it joins.
+            if !self.members.is_responsive(target) {
+                self.postponed_cleanups.insert((target, resource.clone()), "plan");
+            }
+            return;
+        };
         record.exit_reason.clone_from(&reason);
         // A probe would take a partly received machine for a running one.
         self.postponed_cleanups.remove(&(target, resource.clone()));

@@ -71,8 +71,8 @@ impl Controller {
         under_way.details = operation.details();
         under_way.operation = Some(Box::new(operation));
         // A monitor is not withdrawn, because its cancellation would kill a run that has begun.
-        if key.runs_once() && !terms.must_run(action) {
-            under_way.withdrawal = Withdrawal::Possible;
+        if key.runs_once() {
+            under_way.withdrawal = terms.withdrawal(action);
         }
         if !is_held {
             self.send(now, key.node, &mut under_way, out);
@@ -208,10 +208,13 @@ impl Controller {
         if !self.transitions.take_abort() {
             return;
         }
-        let sent = self
-            .in_flight
-            .iter()
-            .filter(|(_, one)| one.withdrawal == Withdrawal::Possible && !one.is_held());
+        let is_due = |withdrawal| match withdrawal {
+            Withdrawal::Possible => true,
+            Withdrawal::ForMaintenance => self.config.options().maintenance,
+            Withdrawal::Requested | Withdrawal::Excluded => false,
+        };
+        let sent =
+            self.in_flight.iter().filter(|(_, one)| is_due(one.withdrawal) && !one.is_held());
         for key in sent.map(|(key, _)| key.clone()).collect::<Vec<_>>() {
             self.withdraw(&key, out);
         }

@@ -17,7 +17,7 @@
 
 use std::collections::BTreeSet;
 
-use model::{ExecutorCommand, NodeId, ResourceId, Safeguard};
+use model::{ExecutorCommand, Member, NodeId, ResourceId, Safeguard};
 
 use super::controller::Controller;
 use super::entry::{NodeRecord, RecordState};
@@ -34,7 +34,7 @@ impl Controller {
         let is_fenced = |record: &NodeRecord| {
             let was_cut_off = match record.state {
                 RecordState::Fenced => !record.stays,
-                RecordState::Active => !record.proof.is_empty(),
+                RecordState::Active => record.may_be_cut_off(),
                 RecordState::Clean | RecordState::Condemned => false,
             };
             was_cut_off && self.view.has_boot(node, record.boot)
@@ -50,6 +50,24 @@ impl Controller {
         let is_cut_off = self.config.options().unfencing && self.is_cut_off(node);
         let may_write = || self.may_run_anything(node) || self.lock_holders.contains(node);
         self.is_quarantined(node) || (is_cut_off && may_write())
+    }
+
+    /// Quarantines a member that is about to be unfenced, if a log that was given up may have
+    /// recorded its fencing.
+    pub(super) fn doubt_access(&mut self, now: Now, member: &Member, out: &mut Vec<Effect>) {
+        let record = self.records.get(member.id).filter(|record| {
+            let may_run = self.may_run_anything(member.id) || !record.left_running.is_empty();
+            record.boot == member.boot
+                && matches!(record.state, RecordState::Active | RecordState::Clean)
+                && may_run
+        });
+        if let Some(record) = record.cloned()
+            && self.config.options().unfencing
+            && !self.is_unfenced(member.id)
+        {
+            let proof = "a node that was given up may have cut it off".to_owned();
+            self.propose(now, NodeRecord { state: RecordState::Active, proof, ..record }, out);
+        }
     }
 
     /// Returns `true` if any resource may be active on a node. A resource counts as inactive only

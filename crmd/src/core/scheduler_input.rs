@@ -103,6 +103,7 @@ impl Controller {
         self.show_removed_guests(&mut section);
         self.show_forgotten_remotes(&mut section);
         self.undo_broken_moves(&mut section);
+        self.show_orphans_disconnected(&mut section);
         self.hide_monitors_of_failed_links(&mut section);
         for node in self.hidden_nodes() {
             status::apply(Arc::make_mut(&mut section), &StatusChange::ForgetHistory { node });

@@ -30,6 +30,9 @@ use crate::core::waiting::Waiting;
 const TAKEOVER_MS: u64 = 3_000;
 /// The time for which resources wait for the connection to a remote node that runs nothing.
 const SLOW_MS: u64 = 5_000;
+/// The minimum time for the first attempt to connect. The router's report may have to wait until
+/// its connection to the DC has moved to another link.
+const ATTEMPT_MS: u64 = 5_000;
 /// The time by which a fencing is postponed while the start of the connection has not been sent.
 const POSTPONE_MS: u64 = 250;
 
@@ -96,6 +99,7 @@ impl Controller {
             || self.is_in_maintenance(node)
             || !is_active(self.status(), router, resource.as_str())
             || self.is_moving(remote)
+            || self.is_orphaned(remote)
         {
             return;
         }
@@ -171,7 +175,6 @@ impl Controller {
     }
 
     fn time_absence(&mut self, now: Now, node: NodeId, is_missing: bool) {
-        let limit_ms = self.config.options().dc_deadtime_ms;
         let is_queued = is_missing && self.is_start_queued(node);
         let has_plan = self.planning.is_idle() && self.planning.failure().is_none();
         let search = match self.remotes.get(node) {
@@ -180,6 +183,8 @@ impl Controller {
             _ if has_plan => Search::Planned,
             _ => Search::Unplanned,
         };
+        let least_ms = if search == Search::Connecting { ATTEMPT_MS } else { 0 };
+        let limit_ms = self.config.options().dc_deadtime_ms.max(least_ms);
         let Some(Remote { name, watch, .. }) = self.remotes.get_mut(node) else { return };
         // The time begins again with each step, so that a slow DC fences no node that it has not
         // tried to reach.
@@ -242,18 +247,24 @@ impl Controller {
     }
 
     /// Returns the remote nodes that may run resources of which the scheduler knows nothing, and
-    /// that it would not fence: they were removed, or are in maintenance and have no history.
+    /// that it would not fence. They were removed, or they have no history and are in maintenance or
+    /// on a stopped host.
     fn unaccounted_remotes(&self) -> impl Iterator<Item = &Remote> {
         let options = self.config.options();
         let is_unaccounted = move |(node, remote): &(NodeId, &Remote)| {
+            let is_left_running =
+                || remote.container.as_ref().is_some_and(|id| self.is_left_running(id));
             let is_hidden = || match options.remotes.contains_key(&remote.name) {
-                true => self.is_in_maintenance(*node) && self.history_of(*node).is_none(),
+                true => {
+                    (self.is_in_maintenance(*node) || is_left_running())
+                        && self.history_of(*node).is_none()
+                }
                 false => !self.has_mark(*node, RemoteMark::Closed),
             };
             // The container of a bundle is no configured resource. What runs in it runs nowhere else.
             let may_hide_resources = |container: &ResourceId| {
                 let runs_on = |host: &NodeId| is_active(self.status(), *host, container.as_str());
-                self.view.members.keys().any(runs_on)
+                (self.view.members.keys().any(runs_on) || is_left_running())
                     && self
                         .config
                         .document()

@@ -10,8 +10,10 @@ use model::{AgentAction, NodeId, OcfCode, OpRecord, ResourceId};
 
 use crate::core::controller::Controller;
 use crate::core::history::find_mut;
-use crate::core::interface::{Effect, Now};
-use crate::core::scheduler_input::{history, history_mut, newest};
+use crate::core::interface::{Duty, Effect, Now};
+use crate::core::link::LinkState;
+use crate::core::scheduler_input::{history, history_mut, newest, show_success};
+use crate::core::state::Remote;
 use crate::core::status::StatusChange;
 
 impl Controller {
@@ -31,6 +33,29 @@ impl Controller {
                     // connection as active on its former router.
                     all.retain_children(|entry| !is_recurring(entry) || !has_succeeded(entry));
                 }
+            }
+        }
+    }
+
+    /// Returns `true` if a router that has since been lost took a remote node from a member.
+    ///
+    /// The member's connection is useless, but the remote node has not failed. This does not apply
+    /// to a guest, whose connection belongs on its host.
+    pub(super) fn is_orphaned(&self, remote: &Remote) -> bool {
+        self.duty() == Duty::Dc
+            && remote.container.is_none()
+            && remote.route.as_ref().is_some_and(|route| route.link.state == LinkState::Displaced)
+    }
+
+    /// Shows the connection to each orphaned remote node as stopped, so that it is started again.
+    pub(in crate::core) fn show_orphans_disconnected(&self, section: &mut Arc<Element>) {
+        for (node, remote) in self.remotes.listed() {
+            let is_due = self.is_orphaned(remote) && !self.is_moving(remote);
+            let Some(router) = self.router(node).filter(|_| is_due) else { continue };
+            let resource = remote.name.as_str();
+            let last = history(section, router, resource).and_then(|all| newest(all, |_| true));
+            if last.is_some_and(has_succeeded) {
+                show_success(Arc::make_mut(section), router, resource, "stop", &self.identity.uuid);
             }
         }
     }

@@ -40,6 +40,23 @@ impl Controller {
         }
     }
 
+    /// Lets a DC that fences itself do so before it fences the remote nodes that are connected to
+    /// it. The next DC may reach them again.
+    ///
+    /// The scheduler fences them if no other node can take their connections, and the DC last.
+    pub(in crate::core) fn spare_own_remotes(&self, graph: &mut TransitionGraph) {
+        let me = self.identity.me;
+        let fencings = graph.actions.values().filter(|one| one.is_fencing());
+        let fencings: Vec<_> =
+            fencings.filter_map(|one| Some((one.id, executing_node(one)?))).collect();
+        let Some((own, _)) = fencings.iter().find(|(_, node)| *node == me) else { return };
+        for (fencing, node) in &fencings {
+            if self.router(*node) == Some(me) && self.members.is_responsive(*node) {
+                graph.reverse_order(*fencing, *own);
+            }
+        }
+    }
+
     /// Returns the actions that would end a connected guest while its resource or its connection is
     /// being probed.
     ///

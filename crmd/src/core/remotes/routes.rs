@@ -270,13 +270,13 @@ impl Controller {
 
     /// Follows the shutdown request of a remote node that has joined.
     pub(super) fn follow_shutdown(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
-        let route = self.remotes.get(node).and_then(|remote| remote.route.as_ref());
-        if route.is_some_and(|route| route.link.is_leaving) {
+        let is_leaving = self.remotes.get(node).is_some_and(|remote| {
             // The scheduler probes nothing on a guest that leaves, and would take it for empty.
-            let is_unprobed = self.remotes.get(node).is_some_and(|one| one.watch.is_unprobed);
-            if !is_unprobed || self.is_in_maintenance(node) {
-                self.leave_asked(now, node, out);
-            }
+            remote.route.as_ref().is_some_and(|route| route.link.is_leaving)
+                && (!remote.watch.is_unprobed || self.is_in_maintenance(node))
+        });
+        if is_leaving {
+            self.leave_asked(now, node, out);
             if self.is_in_maintenance(node) && !self.may_be_armed(node) {
                 self.may_leave(now, node, out);
             }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use model::{BootId, NodeId, OpRecord};
+use model::{BootId, ExecutorCommand, NodeId, OpRecord};
 
 use crate::core::interface::{Cleanup, Effect, Event};
 use crate::core::testing::{World, cluster_event, graph, operation, planned, record, with_nodes};
@@ -260,4 +260,22 @@ fn a_node_does_not_leave_while_a_later_plan_stops_what_its_record_lists() {
     world.records.insert(NodeId(3), clean);
     world.handle(Event::NodeRecords(world.records.clone()));
     assert!(!world.effects.iter().any(|effect| matches!(effect, Effect::MayLeave { .. })));
+}
+
+#[test]
+fn a_promoted_log_stops_what_a_member_has_left_running_before_it_is_unfenced() {
+    let disk = "<primitive id='disk' class='stonith' type='fence_scsi'><meta_attributes id='m'>\
+        <nvpair id='n' name='provides' value='unfencing'/></meta_attributes></primitive>";
+    for is_promoted in [false, true] {
+        let mut world =
+            after_maintenance(&[WEB, disk].concat(), true, record("web", "start", 0, 0, 1));
+        world.set_view(&[1, 2, 3], true);
+        world.handle(Event::OutdatedRecords { is_promoted });
+        world.advance(WATCHDOG_WAIT_MS);
+        let stops_all = |(node, command): &(NodeId, ExecutorCommand)| {
+            *node == NodeId(3) && matches!(command, ExecutorCommand::GiveWay { .. })
+        };
+        assert_eq!(world.sent.iter().any(stops_all), is_promoted);
+        assert_eq!(world.controller.must_stay_cut_off(NodeId(3)), is_promoted);
+    }
 }

@@ -502,3 +502,19 @@ fn an_instance_is_told_once_of_two_fencings_whose_plan_was_aborted() {
     assert_eq!(cluster.next_calls(), "notify a on ser1");
     assert_eq!(replan(&mut cluster), "");
 }
+
+#[test]
+fn only_maintenance_mode_withdraws_a_queued_stop_for_a_lost_ticket() {
+    let constraints = "<rsc_ticket id='at' rsc='a' ticket='t' loss-policy='stop'/>";
+    for (maintenance, is_active) in [("true", true), ("false", false)] {
+        let mut cluster = cluster(constraints, "", "nothing");
+        cluster.world.handle(ticket(true));
+        enable(&mut cluster, "a");
+        cluster.queued = vec!["stop a"];
+        cluster.world.handle(ticket(false));
+        assert_eq!(cluster.next_calls(), "stop a on ser1");
+        cluster.properties.push(("maintenance-mode", maintenance));
+        assert_eq!([enable(&mut cluster, "a"), cluster.release()], ["", ""]);
+        assert_eq!(cluster.active.iter().any(|(_, id)| id == "a"), is_active);
+    }
+}

@@ -217,9 +217,13 @@ impl Cluster {
 
     /// Reports that the link to a remote node has failed.
     pub(super) fn fail_link(&mut self, name: &str) {
+        self.set_link_state(name, LinkState::Failed("its heartbeats have stopped".to_owned()));
+    }
+
+    pub(super) fn set_link_state(&mut self, name: &str, state: LinkState) {
         let router = self.world.controller.router(self.id(name)).unwrap();
         let link = self.links.get_mut(&router).unwrap().get_mut(name).unwrap();
-        link.state = LinkState::Failed("its heartbeats have stopped".to_owned());
+        link.state = state;
         self.report_links(router);
     }
 

@@ -8,7 +8,7 @@ use model::{BootId, Incarnation, NodeId};
 use crate::core::entry::RecordState;
 use crate::core::interface::{Effect, Event};
 use crate::core::link::{Link, LinkState, Links};
-use crate::core::testing::{CONFIG, World, graph, operation};
+use crate::core::testing::{CONFIG, World, fence_requests, graph, operation};
 
 /// Returns the DC of a cluster with the remote node `far` and the guest `inner` in `web`.
 fn cluster() -> (World, NodeId, NodeId) {
@@ -28,6 +28,10 @@ fn cluster() -> (World, NodeId, NodeId) {
 
 /// Reports that ser2 is connected to a boot of the node `name`.
 fn connect(world: &mut World, name: &str, boot: u128, session: u64) {
+    connect_to(world, NodeId(2), name, boot, session);
+}
+
+fn connect_to(world: &mut World, router: NodeId, name: &str, boot: u128, session: u64) {
     let (boot, session) = (BootId(boot), Session(session));
     world.boots.insert(world.controller.remote_id(name).unwrap(), boot);
     let link = Link {
@@ -39,7 +43,7 @@ fn connect(world: &mut World, name: &str, boot: u128, session: u64) {
         watchdog: None,
     };
     let links = Links { incarnation: Incarnation(1), links: [(name.into(), link)].into() };
-    world.handle(Event::RemoteLinks { router: NodeId(2), links });
+    world.handle(Event::RemoteLinks { router, links });
     world.advance(1_000);
 }
 
@@ -198,4 +202,16 @@ fn a_new_boot_with_an_earlier_clock_returns_although_the_fenced_link_had_no_gree
     world.handle(Event::Fenced { node: far, boot: Some(BootId(7)), proof: "off".to_owned() });
     connect(&mut world, "far", 8, 5);
     assert!(world.controller.may_be_connected(far, BootId(8)));
+}
+
+#[test]
+fn a_dc_fences_itself_before_the_remote_node_that_is_connected_to_it() {
+    let (mut world, ..) = cluster();
+    connect_to(&mut world, NodeId(1), "far", 7, 1);
+    let own = fencing(2, "crm_event", "1", "reboot").replace(
+        "<inputs/>",
+        "<inputs><trigger><crm_event id='1' operation='x' operation_key='x'/></trigger></inputs>",
+    );
+    carry_out(&mut world, &[fencing(1, "crm_event", "far", "reboot"), own]);
+    assert_eq!(fence_requests(&world), [world.boot(NodeId(1))]);
 }

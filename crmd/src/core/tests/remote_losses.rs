@@ -3,9 +3,10 @@
 use model::NodeId;
 
 use super::remote_cluster::{Cluster, FAR, GUEST, WEB};
-use crate::core::entry::RecordState;
+use crate::core::entry::{LeftRunning, RecordState};
 use crate::core::interface::{Cleanup, Duty, Effect, Event};
 use crate::core::journal::JournalEvent;
+use crate::core::link::LinkState;
 use crate::core::status::{RemoteMark, StatusChange};
 use crate::core::waiting::Waiting;
 
@@ -406,4 +407,65 @@ fn nothing_starts_before_the_resource_of_a_guest_without_a_connection_is_probed(
     (cluster.schedules, cluster.slow) = (true, vec!["monitor vm on ser2"]);
     cluster.run(1_000);
     assert_eq!(cluster.sent_like("start web"), [""; 0]);
+}
+
+#[test]
+fn a_connection_that_a_lost_router_has_displaced_is_started_again() {
+    let mut cluster = with_remote_node();
+    cluster.set_link_state("far", LinkState::Displaced);
+    assert_eq!(cluster.next_calls(), "start far on ser2");
+    cluster.run(2 * DEADTIME_MS);
+    assert!(!cluster.wants_fencing("far"));
+}
+
+#[test]
+fn the_first_attempt_to_connect_outlasts_a_short_deadtime() {
+    let mut cluster = with_remote_node();
+    cluster.properties = vec![("dc-deadtime", "1s")];
+    cluster.configure(&[FAR, WEB], &[("far", "ser2"), ("web", "far")]);
+    cluster.slow = vec!["start far"];
+    cluster.lose("ser2");
+    cluster.run(4_500);
+    assert!(!cluster.wants_fencing("far"));
+    cluster.run(1_500);
+    assert!(cluster.wants_fencing("far"));
+}
+
+#[test]
+fn a_guest_without_a_history_on_a_stopped_host_holds_starts() {
+    let mut cluster = with_guest();
+    let left = |record: &model::OpRecord| LeftRunning {
+        resource: record.resource.clone(),
+        agent: record.agent.clone(),
+        promoted: false,
+    };
+    let world = &mut cluster.world;
+    let machine = world.histories[&NodeId(2)].iter().find(|one| one.resource.as_str() == "vm");
+    let host = world.records.get_mut(&NodeId(2)).unwrap();
+    (host.state, host.left_running) = (RecordState::Clean, vec![left(machine.unwrap())]);
+    cluster.schedules = false;
+    cluster.lose("ser2");
+    cluster.world.handle(Event::NodeRecords(cluster.world.records.clone()));
+    cluster.forget_status();
+    cluster.replace_dc();
+    cluster.schedules = true;
+    cluster.run(2 * DEADTIME_MS);
+    assert!(cluster.sent_like("start web").is_empty(), "{:?}", cluster.sent);
+    assert!(waiting(&cluster).contains(&Waiting::UnknownRemoteNode { node: "inner".into() }));
+    cluster.confirm_off("ser2");
+    cluster.run(2_000);
+    assert_eq!(cluster.sent_like("start vm"), ["start vm on ser1"]);
+}
+
+#[test]
+fn a_guest_whose_leave_request_overtakes_its_blank_history_is_probed_first() {
+    let mut cluster = with_guest();
+    cluster.schedules = false;
+    cluster.ask_to_leave("inner");
+    let node = cluster.id("inner");
+    cluster.world.histories.insert(node, Vec::new());
+    cluster.world.handle(Event::Reconnected { node });
+    cluster.schedules = true;
+    let calls = cluster.next_calls();
+    assert!(calls.starts_with("stop web on inner"), "{calls}");
 }

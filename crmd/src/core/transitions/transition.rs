@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use model::AgentAction::{MigrateFrom, MigrateTo, Notify, Stop};
 
 use crate::core::graph::{ActionId, ActionKind, ActionRef, GraphAction, TransitionGraph};
+use crate::core::in_flight::Withdrawal;
 use crate::core::relations::Relations;
 use crate::core::runner::{ABORT_ALL, Runner};
 
@@ -58,10 +59,15 @@ impl Terms {
         self.overtaking.contains(&action.id)
     }
 
-    /// Returns `true` if an abort does not withdraw an action.
-    pub(in crate::core) fn must_run(&self, action: &GraphAction) -> bool {
-        self.urgent.contains(&action.id)
-            || (self.follow_ups.contains(&action.id) && !action.runs(&Stop))
+    /// Returns what an abort does to an action that has been sent.
+    pub(in crate::core) fn withdrawal(&self, action: &GraphAction) -> Withdrawal {
+        if self.follow_ups.contains(&action.id) && !action.runs(&Stop) {
+            Withdrawal::Excluded
+        } else if self.urgent.contains(&action.id) {
+            Withdrawal::ForMaintenance
+        } else {
+            Withdrawal::Possible
+        }
     }
 }
 
