@@ -20,7 +20,10 @@ impl World {
             self.setting.arbitrator != Some(*node) && log.is_some_and(|log| !log.blank)
         };
         let candidates: Vec<NodeId> = self.ids().into_iter().filter(can_serve).collect();
-        let is_ready = self.client.configured && self.schedule.restored_node.is_none();
+        // A promoted log that lacks the level wins over the survivor's.
+        let is_new =
+            self.operator.has_given_up && self.hosts.values().any(|host| !host.has_feature_level);
+        let is_ready = !is_new && self.client.configured && self.schedule.restored_node.is_none();
         let Some(survivor) = self.random.pick(&candidates).copied().filter(|_| is_ready) else {
             return false;
         };
@@ -39,6 +42,21 @@ impl World {
         // A revocation outside the log may have been known only to these hosts.
         self.ticket.loss.take_if(|loss| *loss == crate::state::ticket::Loss::UnloggedRevocation);
         true
+    }
+
+    /// Reboots the hosts that would fence themselves because the reboot of `node` costs them their
+    /// quorum, as the manual says. They would need their own reboot afterwards, and so on.
+    pub(crate) fn reboot_dependents(&mut self, node: NodeId) {
+        let has_losses = self.hosts.values().any(|host| host.is_gone);
+        if !has_losses || self.setting.no_quorum_policy != "suicide" || self.is_remote(node) {
+            return;
+        }
+        for other in self.ids() {
+            if other != node && self.host(other).powered {
+                self.causes.note(self.now, other, Harm::Serious);
+                self.reset(other, "the operator reboots it, too");
+            }
+        }
     }
 
     /// Boots the destroyed hosts with their old disks.

@@ -29,7 +29,10 @@ impl World {
 
     /// Returns `true` if the log of `node` may have to give way to that of another partition.
     pub(crate) fn may_be_superseded(&self, node: NodeId) -> bool {
-        self.hosts.get(&node).and_then(|host| host.core.as_ref()).is_some_and(|daemon| {
+        let daemon = |node: NodeId| self.hosts.get(&node)?.core.as_ref();
+        // A node with a full disk passes requests to the DC without comparing their logs.
+        let stopped = daemon(node).filter(|one| one.core.log_stopped().is_some());
+        daemon(stopped.and_then(|one| one.core.dc()).unwrap_or(node)).is_some_and(|daemon| {
             daemon.core.consensus().generation() < self.operator.promotion
                 || self.may_have_rival(daemon)
         })

@@ -205,7 +205,8 @@ impl World {
             **id != node
                 && peer.core.as_ref().is_none_or(|daemon| daemon.core.consensus().has_copy())
         };
-        let is_needed_copy = 2 * self.hosts.iter().filter(has_copy).count() < self.hosts.len();
+        let copies = self.hosts.iter().filter(has_copy).count();
+        let is_needed_copy = copies + 1 < self.hosts.len() && 2 * copies <= self.hosts.len();
         // A level switches the supplies off one after the other.
         let is_being_fenced = !self.host(node).supplies_off.is_empty()
             && self.hosts.values().filter_map(|host| host.core.as_ref()).any(|daemon| {
@@ -244,6 +245,7 @@ impl World {
             self.causes.mark_affected(node);
             self.causes.note_failure();
             self.reset(node, "the operator reboots it");
+            self.reboot_dependents(node);
         } else if !host.powered && is_overdue(0) && !host.is_gone && !is_being_fenced {
             host.supplies_off.clear();
             self.power_on(node);

@@ -8,7 +8,8 @@
 //! Exemptions, because the partition cannot confirm that the missing nodes are off:
 //! - The fence devices always fail, or a member's copy of the configuration has none yet.
 //! - The cluster has only watchdogs, and `have-watchdog` is not set or the log has no watchdog for a
-//!   missing node. That is so for a moment after its first start.
+//!   missing node. That is so for a moment after its first start, and with `no-quorum-policy=ignore`
+//!   after each boot.
 //! - Maintenance mode prevents fencing.
 //! - A member is cut off from the storage or from sbd's disk, through which it would fence.
 //!
@@ -110,18 +111,27 @@ pub(crate) fn has_half(core: &NodeCore) -> bool {
 }
 
 fn is_set(core: &NodeCore, property: &str) -> bool {
+    is_set_to(core, property, "true")
+}
+
+fn is_set_to(core: &NodeCore, property: &str, value: &str) -> bool {
     let mut pairs = core.store().committed().descendants();
-    pairs.any(|pair| pair.get("name") == Some(property) && pair.get("value") == Some("true"))
+    pairs.any(|pair| pair.get("name") == Some(property) && pair.get("value") == Some(value))
 }
 
 /// Returns `true` if `core` may rely on the watchdogs of all missing nodes.
 pub(crate) fn knows_watchdogs(core: &NodeCore) -> bool {
     let (guaranteed, settings) = (core.fencer().self_fencing_nodes(), core.settings());
-
+    // With `no-quorum-policy=ignore`, a boot that the log does not know may have started resources.
+    let is_boot_known = |node: &NodeId| {
+        let boot = core.controller().boot_to_fence(*node);
+        !is_set_to(core, "no-quorum-policy", "ignore")
+            || core.store().records().get(node).is_some_and(|record| record.boot == boot)
+    };
     let is_covered = |node: &NodeId| {
         core.view().members.contains_key(node)
             || settings.arbitrators.contains(node)
-            || guaranteed.contains(&core.name_of(*node))
+            || (guaranteed.contains(&core.name_of(*node)) && is_boot_known(node))
     };
     is_set(core, "have-watchdog") && settings.nodelist.keys().all(is_covered)
 }

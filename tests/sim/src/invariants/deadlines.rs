@@ -9,8 +9,8 @@
 //! - The simulated operator reboots a hung node that has no resources. If that node never joined,
 //!   the cluster ignores it instead of fencing it, because every boot could have the same fault.
 //! - If a firewall passes only a node's heartbeats, the operator repairs it for a node that cannot
-//!   be replaced: a DC that is the only Raft voter, or a node without which most copies of the log
-//!   are missing, because another disk was wiped.
+//!   be replaced: a DC that is the only Raft voter, or a node without which no majority has
+//!   the log, because another disk was wiped.
 //! - The operator also repairs such a firewall in a two-node cluster that is in maintenance mode,
 //!   which prevents fencing, or whose other node has just restarted or joined, and cannot know
 //!   whether its Raft log is current.

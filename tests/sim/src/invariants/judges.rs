@@ -8,6 +8,8 @@
 //!   have its own view until the two merge.
 //! - A view that follows a two-member view is not checked, because neither member can tell which
 //!   one is faulty.
+//! - Neither is a view whose members were all absent, because none of them is a witness. The others
+//!   have given them up, so they can only form a view and then merge.
 //! - A view may exclude a node that has no quorum anyway. That node must still not be fenced.
 //! - A view that is replaced before the main loop receives it is not checked. A resumed node passes
 //!   through such views while it processes old heartbeats.
@@ -42,7 +44,8 @@ impl Causes {
         lost: NodeId,
     ) -> Result<(), String> {
         let has_left = self.has(lost, Harm::Slight);
-        if !view.quorate || view.members.len() < 2 || has_left {
+        let has_witness = view.members.keys().any(|node| !self.has(*node, Harm::Absence));
+        if !view.quorate || view.members.len() < 2 || has_left || !has_witness {
             return Ok(());
         }
         self.check_judge(judge, lost, "forms a view with quorum without")
