@@ -12,6 +12,9 @@
 //!    unfencing is skipped.
 //! 3. The replicated log records the node as active, and the next plan unfences it.
 //!
+//! If the fencing may exist only in a log that was given up, the node may still have its storage.
+//! The scheduler then sees it in standby from the beginning, and stops its resources as usual.
+//!
 //! A node that had a lockspace never reaches the last stage. Its kernel keeps locks and unwritten
 //! data of file systems that the other nodes have recovered, so it must reboot.
 
@@ -42,6 +45,19 @@ impl Controller {
         self.config.options().unfencing
             && Safeguard::UnfenceAfterStop.is_enabled()
             && self.records.get(node).into_iter().chain(self.records.proposed(node)).any(is_fenced)
+    }
+
+    /// Returns `true` if the scheduler must see a quarantined member with its history. Otherwise it
+    /// sees the member as down.
+    pub(super) fn is_quarantined_in_standby(&self, node: NodeId) -> bool {
+        self.quarantines.stage(node).is_some_and(|stage| *stage != Stage::Stopping)
+            || self.may_have_storage(node)
+    }
+
+    /// Returns `true` if it is not certain that a quarantined member was cut off.
+    fn may_have_storage(&self, node: NodeId) -> bool {
+        let record = self.records.proposed(node).or_else(|| self.records.get(node));
+        record.is_some_and(NodeRecord::may_be_cut_off) && !self.is_cut_off(node)
     }
 
     /// Returns `true` if a member must not be unfenced yet. It may be running resources that are
@@ -103,6 +119,7 @@ impl Controller {
         let name = self.name(node);
         match (self.quarantines.stage(node), self.may_run_anything(node)) {
             (Some(Stage::Stopping), true) | (Some(Stage::Released), _) => {}
+            (None | Some(Stage::Probing { .. }), true) if self.may_have_storage(node) => {}
             (None | Some(Stage::Probing { .. }), true) => {
                 self.quarantines.set(node, Stage::Stopping);
                 self.command(node, out, |_| ExecutorCommand::GiveWay {

@@ -19,7 +19,7 @@ use super::controller::Controller;
 use super::entry::RecordState;
 use super::history::{call_id, find_mut, is_pending};
 use super::interface::Duty;
-use super::state::{QuarantineStage, SHUTDOWN, TERMINATE};
+use super::state::{SHUTDOWN, TERMINATE};
 use super::status::{self, Presence, StatusChange};
 use super::unresponsive::Treatment;
 
@@ -89,8 +89,7 @@ impl Controller {
         let is_out = |node: &NodeId| self.is_cut_off(*node) || self.is_quarantined(*node);
         for node in self.view.members.keys().copied().filter(is_out) {
             let section = Arc::make_mut(&mut section);
-            if self.quarantines.stage(node).is_some_and(|stage| *stage != QuarantineStage::Stopping)
-            {
+            if self.is_quarantined_in_standby(node) {
                 let (set, name, value) = (None, "standby".to_owned(), Some("true".to_owned()));
                 status::apply(section, &StatusChange::Attribute { node, set, name, value });
                 continue;

@@ -272,10 +272,14 @@ fn a_promoted_log_stops_what_a_member_has_left_running_before_it_is_unfenced() {
         world.set_view(&[1, 2, 3], true);
         world.handle(Event::OutdatedRecords { is_promoted });
         world.advance(WATCHDOG_WAIT_MS);
-        let stops_all = |(node, command): &(NodeId, ExecutorCommand)| {
-            *node == NodeId(3) && matches!(command, ExecutorCommand::GiveWay { .. })
-        };
-        assert_eq!(world.sent.iter().any(stops_all), is_promoted);
+        let stops_all =
+            |(_, one): &(NodeId, ExecutorCommand)| matches!(one, ExecutorCommand::GiveWay { .. });
+        assert!(!world.sent.iter().any(stops_all), "a plan stops it, and waits for that");
+        let (_, input) = world.plan_requests.last().unwrap();
+        let state =
+            input.child("status").unwrap().children().find(|one| one.id() == Some("3")).unwrap();
+        let has = |name, value| state.descendants().any(|one| one.get(name) == Some(value));
+        assert_eq!((has("name", "standby"), has("id", "web")), (is_promoted, true));
         assert_eq!(world.controller.must_stay_cut_off(NodeId(3)), is_promoted);
     }
 }

@@ -179,8 +179,8 @@ impl NodeCore {
                 ProblemKind::FencedNodeRunning,
                 &node,
                 format!(
-                    "{node} was fenced and has returned without a reboot. It is unfenced when all \
-                     its resources have stopped"
+                    "{node} may be cut off from its storage, and has not rebooted. It is unfenced \
+                     when all its resources have stopped"
                 ),
             )
             .with_remedy(Remedy::manual(format!("If one cannot be stopped, reboot {node}"))),

@@ -52,12 +52,7 @@ pub(crate) fn check_kept(
     loss: Loss,
     now: u64,
 ) -> Result<(), String> {
-    let is_idle = |host: &Host| {
-        host.core.as_ref().is_some_and(|daemon| {
-            let log = daemon.core.consensus();
-            daemon.job_ends_at < now && log.applied_index() == log.last_index()
-        })
-    };
+    let is_idle = |host: &Host| host.core.as_ref().is_some_and(|daemon| daemon.job_ends_at < now);
     match hosts.iter().find(|(_, host)| is_idle(host) && is_granted(host)) {
         Some((node, _)) => {
             Err(format!("invariant 16: n{node} has the ticket after this loss: {loss:?}"))
