@@ -218,8 +218,8 @@ impl NodeCore {
             nodes.extend(self.settings.nodelist.keys().copied().filter(may_run));
             // Log entries that wait to be applied may say that a node runs resources again.
             if self.jobs.is_behind() {
-                let known = self.small_quorum.indispensable();
-                claim.indispensable = known.map(|known| &nodes | known);
+                let known = self.small_quorum.indispensable(&claim.voters);
+                claim.indispensable = known.map(|known| &nodes | &known);
             } else {
                 claim.indispensable = Some(nodes);
             }

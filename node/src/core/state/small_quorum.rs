@@ -29,9 +29,14 @@ impl SmallQuorum {
         self.size = size;
     }
 
-    /// Returns the nodes that the last claim named as indispensable.
-    pub(in crate::core) fn indispensable(&self) -> Option<&BTreeSet<NodeId>> {
-        self.claim.as_ref()?.indispensable.as_ref()
+    /// Returns the nodes that the last claim named as indispensable, except for the voters that
+    /// are not among `voters` any more. A node that leaves is let go as soon as it is no voter.
+    pub(in crate::core) fn indispensable(
+        &self,
+        voters: &BTreeSet<NodeId>,
+    ) -> Option<BTreeSet<NodeId>> {
+        let claim = self.claim.as_ref()?;
+        Some(claim.indispensable.as_ref()? - &(&claim.voters - voters))
     }
 
     /// Records a claim. Returns `true` if more has changed than the index at which it was read.
@@ -65,5 +70,20 @@ impl SmallQuorum {
             now.since(*self.stopped_since.entry(*node).or_insert(now)) >= STOPPED_VOTER_MS
         };
         stopped.iter().copied().filter(is_long).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_removed_voter_ceases_to_be_indispensable_but_a_node_without_a_vote_does_not() {
+        let set = |nodes: &[u32]| nodes.iter().copied().map(NodeId).collect::<BTreeSet<_>>();
+        let (voters, indispensable) = (set(&[1, 2]), Some(set(&[1, 2, 3])));
+        let mut quorum = SmallQuorum::default();
+        quorum.note_claim(&LogClaim { voters, indispensable, ..LogClaim::default() });
+        assert_eq!(quorum.indispensable(&set(&[1, 2])), Some(set(&[1, 2, 3])));
+        assert_eq!(quorum.indispensable(&set(&[2])), Some(set(&[2, 3])));
     }
 }
