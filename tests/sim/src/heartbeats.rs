@@ -155,7 +155,9 @@ impl World {
             self.break_wire(node, other);
             self.reach_step(Step::LossSeen, node, other);
             let accused = self.host(other).core.as_ref().and_then(|daemon| daemon.group.view());
-            if is_current && had_witness && accused.is_some_and(|view| view.quorate) {
+            let is_in_use =
+                accused.is_some_and(|view| view.quorate) && self.setting.arbitrator != Some(other);
+            if is_current && had_witness && is_in_use {
                 let outcome = self.causes.check_view(node, view, other);
                 self.record_check(outcome);
             }

@@ -1,5 +1,7 @@
 //! Destroys hosts at the end of the faults, so that their return cannot help the others.
 
+use crmd::core::entry::NodeRecord;
+use crmd::core::waiting::Waiting;
 use model::NodeId;
 
 use crate::invariants::healthy_node::Harm;
@@ -44,11 +46,22 @@ impl World {
         true
     }
 
+    /// Returns `true` if a DC advises the reboot of a lock holder that may have been cut off.
+    pub(crate) fn is_told_to_reboot(&self, node: NodeId) -> bool {
+        self.hosts.iter().any(|(id, host)| {
+            let Some(core) = host.core.as_ref().map(|daemon| &daemon.core) else { return false };
+            let advice = || Waiting::StillHere { node: core.name_of(node).into() };
+            core.store().records().get(&node).is_some_and(NodeRecord::may_be_cut_off)
+                && core.controller().waiting(self.daemon_clocks(*id)).contains(&advice())
+        })
+    }
+
     /// Reboots the hosts that would fence themselves because the reboot of `node` costs them their
     /// quorum, as the manual says. They would need their own reboot afterwards, and so on.
     pub(crate) fn reboot_dependents(&mut self, node: NodeId) {
-        let has_losses = self.hosts.values().any(|host| host.is_gone);
-        if !has_losses || self.setting.no_quorum_policy != "suicide" || self.is_remote(node) {
+        let left = self.hosts.values().filter(|host| !host.is_gone).count();
+        let costs_quorum = left < self.hosts.len() && 2 * (left - 1) <= self.hosts.len();
+        if !costs_quorum || self.setting.no_quorum_policy != "suicide" || self.is_remote(node) {
             return;
         }
         for other in self.ids() {

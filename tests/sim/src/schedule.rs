@@ -213,13 +213,14 @@ impl World {
                 daemon.core.fencer().targets().any(|target| target.node == Some(node))
             });
         let recovered_at = self.operator.recovered_at;
+        let must_reboot = self.setting.fencing == Fencing::Storage && self.is_told_to_reboot(node);
         let host = self.host(node);
         // An unfencing that has overtaken the fencing does not change what `pcs status` advises.
         let is_shown_cut_off = host.core.as_ref().is_some_and(|daemon| {
             let record = daemon.core.store().records().get(&node);
             record.is_some_and(|one| one.stays && one.boot == daemon.core.settings().boot)
         });
-        if is_shown_cut_off && host.has_storage {
+        if (is_shown_cut_off || must_reboot) && host.has_storage {
             host.cut_off_at.get_or_insert(now);
         }
         let is_sole_dc = host.core.as_ref().is_some_and(|daemon| {
@@ -245,7 +246,9 @@ impl World {
             self.causes.mark_affected(node);
             self.causes.note_failure();
             self.reset(node, "the operator reboots it");
-            self.reboot_dependents(node);
+            if !hangs_empty {
+                self.reboot_dependents(node);
+            }
         } else if !host.powered && is_overdue(0) && !host.is_gone && !is_being_fenced {
             host.supplies_off.clear();
             self.power_on(node);

@@ -65,10 +65,14 @@ impl World {
         if !self.setting.has_ticket {
             return;
         }
+        let has_applied_log = |daemon: &crate::host::DaemonInstance| {
+            daemon.core.consensus().unapplied().next().is_none()
+        };
         let is_idle = self.schedule.faults_end_at <= self.now
             && self.client.is_done()
             && self.muted.is_empty()
             && self.cut.is_empty()
+            && self.hosts.values().filter_map(|host| host.core.as_ref()).all(has_applied_log)
             && !self.client.awaits_ticket_change()
             && convergence::is_idle(&self.hosts, |node| self.daemon_clocks(node));
         let since = self.ticket.idle_since.unwrap_or(self.now);

@@ -9,10 +9,12 @@
 //!   settled. After a further fault, the device may rightly choose the other half or none.
 //! - A node whose stop has failed is fenced for that reason, whichever half it is in.
 //! - With `no-quorum-policy=ignore`, both halves serve by request.
-//! - With `no-quorum-policy=suicide`, a node without quorum fences itself by request.
+//! - With `no-quorum-policy=suicide`, a half without quorum fences itself, and the other half may
+//!   hear of it. So only a node's own requests count.
 //! - A remote node belongs to neither half.
 
-use crate::host::Host;
+use model::NodeId;
+
 use crate::world::World;
 
 /// The time within which one half must have quorum. It covers the token and the longest time for
@@ -28,13 +30,13 @@ pub(crate) fn check(world: &mut World) -> Result<(), String> {
         let Some(daemon) = &host.core else { continue };
         has_quorum |= daemon.core.view().quorate && daemon.stalled_until <= world.now;
         let targets = daemon.core.fencer().targets().filter_map(|target| target.node);
-        let fences_itself = |host: &Host| {
-            world.setting.no_quorum_policy == "suicide"
-                && host.core.as_ref().is_some_and(|one| !one.core.view().quorate)
+        let is_own_wish = |target: NodeId| {
+            let records = daemon.core.fencer().records().into_iter();
+            let mut open =
+                records.filter(|one| !one.has_ended() && one.request.target.node == Some(target));
+            open.all(|one| one.id.by != *node) && world.setting.no_quorum_policy == "suicide"
         };
-        for target in
-            targets.filter(|one| world.hosts.get(one).is_some_and(|one| !fences_itself(one)))
-        {
+        for target in targets.filter(|one| world.hosts.contains_key(one) && !is_own_wish(*one)) {
             if split.half.contains(&target) != split.half.contains(node) {
                 split.check_target(target)?;
             }
