@@ -377,12 +377,16 @@ impl NodeCore {
             && (authority.generation, authority.term) == log
             && (highest.generation, highest.term) > log
         {
-            let reset = if self.duty() == Duty::Dc && self.consensus.is_sole_voter() {
-                // This log has no other DC. The term is that of a diverged log, whose DC was faster.
-                Some(self.executor.forget_authority())
-            } else {
-                self.executor.drop_stale_authority(*highest)
-            };
+            let is_only_dc = self.duty() == Duty::Dc && self.consensus.is_sole_voter();
+            let has_leader = self.view.quorate && self.leadership.leader.is_some();
+            let reset =
+                if is_only_dc || (has_leader && self.executor.note_refusal(now.monotonic, log)) {
+                    // This log has no other DC. The term is that of a diverged log, whose DC was faster,
+                    // or from which a coordinator has taken it.
+                    Some(self.executor.forget_authority())
+                } else {
+                    self.executor.drop_stale_authority(*highest)
+                };
             out.extend(reset.map(Output::Executor));
         }
         if let ExecutorReport::History { authority, .. } = &report {

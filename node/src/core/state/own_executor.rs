@@ -2,12 +2,16 @@
 
 use std::collections::BTreeMap;
 
-use model::{Authority, ExecutorCommand, ExecutorReport, Generation, NodeId, Term};
+use model::{Authority, ExecutorCommand, ExecutorReport, Generation, Monotonic, NodeId, Term};
 
 /// The maximum number of cached results that the DC has not acknowledged. Dropping older ones is
 /// safe: the executor keeps the latest result of every operation, and sends them all when a DC next
 /// joins it.
 const UNACKNOWLEDGED_MAX: usize = 16_384;
+
+/// The time after which a DC that the executor refuses cannot be a deposed one. It would have
+/// stepped down for lack of a majority.
+const REFUSED_MS: u64 = 10_000;
 
 /// The node daemon's view of its local executor.
 #[derive(Debug, Default)]
@@ -33,6 +37,8 @@ pub(in crate::core) struct OwnExecutor {
     /// The highest raft generation and term seen in any `Join` command from a DC. A node whose
     /// replicated log has stopped has no other way to learn of new terms.
     highest_term: (Generation, Term),
+    /// The term of a DC that the executor has refused, and the first time at which it did.
+    refused: Option<((Generation, Term), Monotonic)>,
 }
 
 impl OwnExecutor {
@@ -115,6 +121,18 @@ impl OwnExecutor {
     pub(in crate::core) fn forget_authority(&mut self) -> ExecutorCommand {
         (self.dc, self.highest_term) = Default::default();
         ExecutorCommand::GiveWay { keeps_authority: false, only: Some(Vec::new()) }
+    }
+
+    /// Records that the executor has refused the DC of the log's current `term`. Returns `true` if
+    /// that has lasted so long that the executor's higher term must be of another log.
+    pub(in crate::core) fn note_refusal(
+        &mut self,
+        now: Monotonic,
+        term: (Generation, Term),
+    ) -> bool {
+        let since = self.refused.filter(|(known, _)| *known == term).map_or(now, |(_, at)| at);
+        self.refused = Some((term, since)).filter(|_| now.since(since) < REFUSED_MS);
+        self.refused.is_none()
     }
 
     /// Returns the pending `GiveWay` command, which must be resent to a reconnecting executor.

@@ -5,7 +5,7 @@ use model::{ExecutorCommand, ExitCode, NodeId};
 
 use crate::core::interface::Input;
 use crate::core::message::{Action, FenceParams, PeerMessage};
-use crate::core::testing::{Cluster, FENCED};
+use crate::core::testing::{Cluster, FENCED, UNFENCED};
 
 fn nodes(count: u32) -> Vec<NodeId> {
     (1..=count).map(NodeId).collect()
@@ -325,4 +325,18 @@ fn a_node_that_was_cut_off_is_probed_for_what_may_have_migrated_there() {
     resume(&mut cluster, home, 3);
     assert_eq!(actions_on(&cluster, home), ["reboot", "on"]);
     assert!(!cluster.active_nodes("vm").contains(&home));
+}
+
+#[test]
+fn an_executor_forgets_the_term_of_another_log_once_the_dc_has_outlasted_it() {
+    let mut cluster = Cluster::with(3, UNFENCED, &["a"]);
+    let node = cluster.follower();
+    let foreign = model::Authority { generation: model::Generation(9), ..Default::default() };
+    cluster.host(node).executor.highest = foreign;
+    cluster.input(node, Input::ExecutorUp);
+    cluster.run(5_000);
+    assert_eq!(cluster.host(node).executor.highest, foreign, "the DC may be a deposed one");
+    cluster.run(15_000);
+    assert_eq!(cluster.host(node).executor.highest.generation, model::Generation(1));
+    assert_eq!(cluster.waiting(cluster.dc()), [""; 0]);
 }
