@@ -309,7 +309,10 @@ impl Controller {
             } else if self.is_quarantined(node) && self.lock_holders.contains(node) {
                 list.push(Waiting::StillHere { node: self.name(node) });
             } else if self.is_quarantined(node) {
-                list.push(Waiting::Quarantine { node: self.name(node) });
+                list.push(Waiting::Quarantine {
+                    node: self.name(node),
+                    is_doubt: self.may_have_storage(node),
+                });
             } else if self.duty() == Duty::Dc
                 && !self.is_being_fenced(node)
                 && !self.members.is_leaving(node)

@@ -55,7 +55,7 @@ impl Controller {
     }
 
     /// Returns `true` if it is not certain that a quarantined member was cut off.
-    fn may_have_storage(&self, node: NodeId) -> bool {
+    pub(super) fn may_have_storage(&self, node: NodeId) -> bool {
         let record = self.records.proposed(node).or_else(|| self.records.get(node));
         record.is_some_and(NodeRecord::may_be_cut_off) && !self.is_cut_off(node)
     }
@@ -72,10 +72,12 @@ impl Controller {
     /// recorded its fencing.
     pub(super) fn doubt_access(&mut self, now: Now, member: &Member, out: &mut Vec<Effect>) {
         let record = self.records.get(member.id).filter(|record| {
-            let may_run = self.may_run_anything(member.id) || !record.left_running.is_empty();
-            record.boot == member.boot
-                && matches!(record.state, RecordState::Active | RecordState::Clean)
-                && may_run
+            let may_run = match record.state {
+                RecordState::Active => true,
+                RecordState::Clean => !record.left_running.is_empty(),
+                RecordState::Fenced | RecordState::Condemned => false,
+            };
+            record.boot == member.boot && may_run
         });
         if let Some(record) = record.cloned()
             && self.config.options().unfencing

@@ -72,7 +72,12 @@ pub enum Waiting {
     /// and not its power.
     StillHere { node: NodeName },
     /// A node was fenced by cutting off its storage or network, and has rejoined without rebooting.
-    Quarantine { node: NodeName },
+    /// With `is_doubt`, only a partition that was given up can have fenced it.
+    Quarantine {
+        node: NodeName,
+        #[serde(default)]
+        is_doubt: bool,
+    },
     /// A node is shutting down, and its resources are being stopped.
     Leaving {
         node: NodeName,

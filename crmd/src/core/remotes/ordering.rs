@@ -99,26 +99,35 @@ impl Controller {
         held
     }
 
-    /// Returns the starts and promotions that must wait for the probes of a guest's resource.
+    /// Returns the starts and promotions that must wait for an operation on a guest's resource.
     ///
-    /// A guest without a connection looks off until then, for example after a cleanup.
+    /// A guest without a connection looks off until that is probed, for example after a cleanup. One
+    /// that was not probed itself looks empty, but is so only when it has stopped.
     pub(in crate::core) fn held_for_lost_guests(&self, runner: &Runner) -> BTreeSet<ActionId> {
-        let lost = self.remotes.listed().filter(|(node, _)| self.hides_resources(*node));
-        let containers: Vec<_> = lost.filter_map(|(_, one)| one.container.as_ref()).collect();
+        let guests = self.remotes.listed().filter(|(node, _)| !self.is_empty(*node));
+        let guests: Vec<_> = guests
+            .filter_map(|(node, one)| {
+                Some((one.container.as_ref()?, self.hides_resources(node), one.watch.is_unprobed))
+            })
+            .filter(|(_, is_lost, is_unprobed)| *is_lost || *is_unprobed)
+            .collect();
         let (.., failed) = runner.counts();
-        if containers.is_empty() || failed > 0 {
+        if guests.is_empty() || failed > 0 {
             return BTreeSet::new();
         }
-        let is_probe = |key: &OperationKey| {
-            key.is_probe()
-                && containers.contains(&&key.resource)
-                && self.members.is_responsive(key.node)
+        let is_awaited = |key: &OperationKey| {
+            self.members.is_responsive(key.node)
+                && guests.iter().any(|(container, is_lost, is_unprobed)| {
+                    **container == key.resource
+                        && ((*is_lost && key.is_probe())
+                            || (*is_unprobed && key.is(&AgentAction::Stop)))
+                })
         };
         let waiting = || runner.actions_in(ActionState::Waiting);
-        let probes =
-            waiting().filter(|one| OperationKey::of_action(one).is_some_and(|key| is_probe(&key)));
-        let needed = runner.graph().with_inputs(probes.map(|one| one.id).collect());
-        if needed.is_empty() && !self.in_flight.keys().any(is_probe) {
+        let awaited = waiting()
+            .filter(|one| OperationKey::of_action(one).is_some_and(|key| is_awaited(&key)));
+        let needed = runner.graph().with_inputs(awaited.map(|one| one.id).collect());
+        if needed.is_empty() && !self.in_flight.keys().any(is_awaited) {
             return BTreeSet::new();
         }
         let activates =

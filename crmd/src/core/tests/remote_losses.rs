@@ -469,3 +469,16 @@ fn a_guest_whose_leave_request_overtakes_its_blank_history_is_probed_first() {
     let calls = cluster.next_calls();
     assert!(calls.starts_with("stop web on inner"), "{calls}");
 }
+
+#[test]
+fn nothing_starts_until_a_guest_that_was_not_probed_has_stopped() {
+    let mut cluster = with_guest();
+    cluster.properties = vec![("stonith-enabled", "false")];
+    let disabled = "<nvpair id='off' name='target-role' value='Stopped'/></meta_attributes>";
+    cluster.schedules = false;
+    cluster.configure(&[&GUEST.replace("</meta_attributes>", disabled), WEB], &[]);
+    cluster.restart_executor("inner");
+    (cluster.schedules, cluster.slow) = (true, vec!["stop vm"]);
+    assert_eq!(cluster.next_calls(), "stop inner on ser2, stop vm on ser2");
+    assert!(cluster.release().starts_with("start web"));
+}

@@ -175,15 +175,18 @@ impl NodeCore {
                 ),
             )
             .with_remedy(Remedy::manual(format!("Reboot {node} to bring it back"))),
-            Waiting::Quarantine { node } => of_node(
-                ProblemKind::FencedNodeRunning,
-                &node,
-                format!(
-                    "{node} may be cut off from its storage, and has not rebooted. It is unfenced \
-                     when all its resources have stopped"
-                ),
-            )
-            .with_remedy(Remedy::manual(format!("If one cannot be stopped, reboot {node}"))),
+            Waiting::Quarantine { node, is_doubt } => {
+                let cause = match is_doubt {
+                    true => {
+                        "may have been fenced by a node that was given up, and counts as in standby"
+                    }
+                    false => "was fenced and has returned without a reboot",
+                };
+                let message =
+                    format!("{node} {cause}. It is unfenced when all its resources have stopped");
+                of_node(ProblemKind::FencedNodeRunning, &node, message)
+                    .with_remedy(Remedy::manual(format!("If one cannot be stopped, reboot {node}")))
+            }
             Waiting::Leaving { node, stuck } => leaving(node.as_str(), &stuck),
             Waiting::UnknownRemoteNode { node } => {
                 let message =
