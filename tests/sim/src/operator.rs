@@ -206,7 +206,13 @@ impl World {
     pub(crate) fn command_responded(&mut self, node: NodeId, request: &AdminRequest, is_ok: bool) {
         match *request {
             AdminRequest::FenceOff(target) => {
-                if !is_ok {
+                // The manual says to stop a node that was only cut off. One that continues by
+                // itself would unfence itself.
+                let daemon = self.hosts.get(&target).and_then(|host| host.core.as_ref());
+                let serves = daemon.is_some_and(|one| {
+                    one.core.is_safe_sole_voter() && one.core.leadership().acting
+                });
+                if !is_ok || (serves && self.setting.fencing == Fencing::Storage) {
                     self.switch_off_by_hand(target);
                 }
                 self.continue_command(Some(target));
