@@ -104,6 +104,7 @@ impl Protection {
             Self::Safeguard(Safeguard::AgreementDeadline | Safeguard::StableViewBeforeFencing) => {
                 setting.nodes > 3
             }
+            Self::Safeguard(Safeguard::PausedNodeListens) => setting.nodes == 2,
             Self::HalfHasMetOthers => setting.nodes.is_multiple_of(2) && setting.device.is_some(),
             _ => true,
         }
