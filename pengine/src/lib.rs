@@ -36,7 +36,9 @@ pub use read::arbitrators::{
     MARK as ARBITRATOR_MARK, is_marked as is_arbitrator, names as arbitrators,
 };
 pub use read::configuration::unfencing_provided;
-pub use read::node_status::{ABSENT_ATTRIBUTE, UNREACHABLE_ATTRIBUTE, lists_left_running};
+pub use read::node_status::{
+    ABSENT_ATTRIBUTE, QUARANTINE_ATTRIBUTE, UNREACHABLE_ATTRIBUTE, lists_left_running,
+};
 pub use read::remote_names::{all_history_ids, history_ids, remote_nodes};
 pub use report::attribute_names::AttributeNames;
 pub use report::fence_devices::{FenceDevice, read as fence_devices, unfencing_digests};

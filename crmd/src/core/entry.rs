@@ -153,6 +153,6 @@ impl NodeRecord {
     /// Returns `true` if the node may run resources, although a partition that was given up may
     /// have cut it off from its storage.
     pub fn may_be_cut_off(&self) -> bool {
-        self.state == RecordState::Active && !self.proof.is_empty()
+        matches!(self.state, RecordState::Active | RecordState::Clean) && !self.proof.is_empty()
     }
 }

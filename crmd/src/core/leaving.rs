@@ -74,7 +74,13 @@ impl Controller {
         if !is_lost {
             let left_running = self.find_left_running(now, (node, boot), status);
             let clean = NodeRecord::new(node, boot, RecordState::Clean);
-            self.propose(now, NodeRecord { left_running, incarnation, ..clean }, out);
+            // A doubt about the node's storage access lasts as long as its resources run.
+            let doubted = self
+                .records
+                .get(node)
+                .filter(|one| one.boot == boot && one.may_be_cut_off() && !left_running.is_empty());
+            let proof = doubted.map(|one| one.proof.clone()).unwrap_or_default();
+            self.propose(now, NodeRecord { left_running, incarnation, proof, ..clean }, out);
         }
         self.release_leavers(now, out);
     }

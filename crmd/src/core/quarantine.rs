@@ -37,8 +37,8 @@ impl Controller {
         let is_fenced = |record: &NodeRecord| {
             let was_cut_off = match record.state {
                 RecordState::Fenced => !record.stays,
-                RecordState::Active => record.may_be_cut_off(),
-                RecordState::Clean | RecordState::Condemned => false,
+                RecordState::Active | RecordState::Clean => record.may_be_cut_off(),
+                RecordState::Condemned => false,
             };
             was_cut_off && self.view.has_boot(node, record.boot)
         };
@@ -56,8 +56,10 @@ impl Controller {
 
     /// Returns `true` if it is not certain that a quarantined member was cut off.
     pub(super) fn may_have_storage(&self, node: NodeId) -> bool {
-        let record = self.records.proposed(node).or_else(|| self.records.get(node));
-        record.is_some_and(NodeRecord::may_be_cut_off) && !self.is_cut_off(node)
+        let proposed = self.records.proposed(node);
+        proposed.into_iter().chain(self.records.get(node)).any(NodeRecord::may_be_cut_off)
+            && proposed.is_none_or(|one| one.state != RecordState::Fenced)
+            && !self.is_cut_off(node)
     }
 
     /// Returns `true` if a member must not be unfenced yet. It may be running resources that are

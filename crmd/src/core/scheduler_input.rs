@@ -90,8 +90,10 @@ impl Controller {
         for node in self.view.members.keys().copied().filter(is_out) {
             let section = Arc::make_mut(&mut section);
             if self.is_quarantined_in_standby(node) {
-                let (set, name, value) = (None, "standby".to_owned(), Some("true".to_owned()));
-                status::apply(section, &StatusChange::Attribute { node, set, name, value });
+                for name in ["standby", pengine::QUARANTINE_ATTRIBUTE] {
+                    let (set, name, value) = (None, name.to_owned(), Some("true".to_owned()));
+                    status::apply(section, &StatusChange::Attribute { node, set, name, value });
+                }
                 continue;
             }
             let (name, presence) = (self.name(node), Presence::Down);

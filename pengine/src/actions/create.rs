@@ -10,6 +10,7 @@ use crate::basics::role::Role;
 use crate::basics::task;
 use crate::basics::task::Key;
 use crate::place::placing::Placed;
+use crate::read::node_status::QUARANTINE_ATTRIBUTE;
 use crate::state::action::{OrderingSide, relation::*};
 use crate::state::cluster::{Cluster, MultipleActive, Requires, Variant};
 use crate::state::flags_memo::FlagsMemo;
@@ -397,6 +398,7 @@ fn can_migrate(
         && !one.failed
         && !one.start_pending
         && clean(current)
+        && current.is_some_and(|node| cluster.attribute(node, QUARANTINE_ATTRIBUTE).is_none())
         && clean(home)
 }
 

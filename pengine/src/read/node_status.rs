@@ -18,6 +18,10 @@ use crate::state::cluster::{Cluster, QuorumPolicy};
 /// had no connection for too long. It is fenced without further attempts to connect.
 pub const UNREACHABLE_ATTRIBUTE: &str = "#unreachable";
 
+/// The node attribute with which the controller marks a node that may be cut off from its storage.
+/// Nothing migrates from there, because its memory may be older than its disk.
+pub const QUARANTINE_ATTRIBUTE: &str = "#quarantine";
+
 /// The attribute of a `node_state` with which the controller marks a remote node that runs nothing
 /// and is not expected back at once. Resources are placed without it until it has connected.
 pub const ABSENT_ATTRIBUTE: &str = "absent";

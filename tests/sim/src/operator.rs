@@ -206,8 +206,8 @@ impl World {
     pub(crate) fn command_responded(&mut self, node: NodeId, request: &AdminRequest, is_ok: bool) {
         match *request {
             AdminRequest::FenceOff(target) => {
-                // The manual says to stop a node that was only cut off. One that continues by
-                // itself would unfence itself.
+                // The manual says to switch one side off if both are told to continue alone,
+                // because each can unfence itself.
                 let daemon = self.hosts.get(&target).and_then(|host| host.core.as_ref());
                 let serves = daemon.is_some_and(|one| {
                     one.core.is_safe_sole_voter() && one.core.leadership().acting

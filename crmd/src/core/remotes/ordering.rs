@@ -8,6 +8,7 @@ use crate::core::controller::Controller;
 use crate::core::graph::{ActionId, GraphAction, TransitionGraph};
 use crate::core::in_flight::{OperationKey, executing_node};
 use crate::core::runner::{ActionState, Runner};
+use crate::core::scheduler_input::has_history;
 use crate::core::task::Task;
 
 impl Controller {
@@ -101,37 +102,57 @@ impl Controller {
 
     /// Returns the starts and promotions that must wait for an operation on a guest's resource.
     ///
-    /// A guest without a connection looks off until that is probed, for example after a cleanup. One
-    /// that was not probed itself looks empty, but is so only when it has stopped.
+    /// A guest without a connection looks off until that is probed, for example after a cleanup. A
+    /// guest that stops is not probed any more, so what it has no history of waits for its stop.
     pub(in crate::core) fn held_for_lost_guests(&self, runner: &Runner) -> BTreeSet<ActionId> {
-        let guests = self.remotes.listed().filter(|(node, _)| !self.is_empty(*node));
-        let guests: Vec<_> = guests
-            .filter_map(|(node, one)| {
-                Some((one.container.as_ref()?, self.hides_resources(node), one.watch.is_unprobed))
-            })
-            .filter(|(_, is_lost, is_unprobed)| *is_lost || *is_unprobed)
-            .collect();
         let (.., failed) = runner.counts();
-        if guests.is_empty() || failed > 0 {
-            return BTreeSet::new();
+        let mut held = BTreeSet::new();
+        for (node, guest) in self.remotes.listed().filter(|_| failed == 0) {
+            let Some(container) = &guest.container else { continue };
+            if self.hides_resources(node) {
+                let later =
+                    self.starts_after(runner, |key| key.resource == *container && key.is_probe());
+                held.extend(later.iter().map(|action| action.id));
+            }
+            // The container of a bundle is no configured resource. What runs in it runs nowhere else.
+            let is_configured = || {
+                self.config.document().is_some_and(|all| all.find_id(container.as_str()).is_some())
+            };
+            if guest.watch.is_unprobed && !self.is_empty(node) && is_configured() {
+                let may_run_there = |action: &&&GraphAction| {
+                    action.resource.as_ref().is_some_and(|one| {
+                        one.class != "stonith"
+                            && self.remotes.id(&one.id).is_none()
+                            && !has_history(self.status(), node, &one.id)
+                    })
+                };
+                let later = self.starts_after(runner, |key| {
+                    key.resource == *container && key.is(&AgentAction::Stop)
+                });
+                held.extend(later.iter().filter(may_run_there).map(|action| action.id));
+            }
         }
-        let is_awaited = |key: &OperationKey| {
-            self.members.is_responsive(key.node)
-                && guests.iter().any(|(container, is_lost, is_unprobed)| {
-                    **container == key.resource
-                        && ((*is_lost && key.is_probe())
-                            || (*is_unprobed && key.is(&AgentAction::Stop)))
-                })
-        };
+        held
+    }
+
+    /// Returns the waiting starts and promotions that can wait for the selected operations, or
+    /// nothing if no such operation is planned or running.
+    fn starts_after<'a>(
+        &self,
+        runner: &'a Runner,
+        is_selected: impl Fn(&OperationKey) -> bool,
+    ) -> Vec<&'a GraphAction> {
+        let is_awaited =
+            |key: &OperationKey| is_selected(key) && self.members.is_responsive(key.node);
         let waiting = || runner.actions_in(ActionState::Waiting);
         let awaited = waiting()
             .filter(|one| OperationKey::of_action(one).is_some_and(|key| is_awaited(&key)));
         let needed = runner.graph().with_inputs(awaited.map(|one| one.id).collect());
         if needed.is_empty() && !self.in_flight.keys().any(is_awaited) {
-            return BTreeSet::new();
+            return Vec::new();
         }
         let activates =
             |one: &&GraphAction| one.runs(&AgentAction::Start) || one.runs(&AgentAction::Promote);
-        waiting().filter(activates).map(|one| one.id).filter(|id| !needed.contains(id)).collect()
+        waiting().filter(activates).filter(|one| !needed.contains(&one.id)).collect()
     }
 }

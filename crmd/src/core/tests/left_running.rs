@@ -4,12 +4,15 @@ use std::sync::Arc;
 
 use model::{BootId, ExecutorCommand, NodeId, OpRecord};
 
+use crate::core::entry::RecordState;
 use crate::core::interface::{Cleanup, Effect, Event};
 use crate::core::testing::{World, cluster_event, graph, operation, planned, record, with_nodes};
 
 /// The time after which a returning node is active although it reports no watchdog.
 const WATCHDOG_WAIT_MS: u64 = 3_100;
 const WEB: &str = r#"<primitive id="web" class="ocf" provider="test" type="Dummy"/>"#;
+const DISK: &str = "<primitive id='disk' class='stonith' type='fence_scsi'><meta_attributes id='m'>\
+        <nvpair id='n' name='provides' value='unfencing'/></meta_attributes></primitive>";
 
 fn configure(world: &mut World, resources: &str, fencing: bool, maintenance: bool) {
     let text = with_nodes(&format!(
@@ -264,11 +267,9 @@ fn a_node_does_not_leave_while_a_later_plan_stops_what_its_record_lists() {
 
 #[test]
 fn a_promoted_log_stops_what_a_member_has_left_running_before_it_is_unfenced() {
-    let disk = "<primitive id='disk' class='stonith' type='fence_scsi'><meta_attributes id='m'>\
-        <nvpair id='n' name='provides' value='unfencing'/></meta_attributes></primitive>";
     for is_promoted in [false, true] {
         let mut world =
-            after_maintenance(&[WEB, disk].concat(), true, record("web", "start", 0, 0, 1));
+            after_maintenance(&[WEB, DISK].concat(), true, record("web", "start", 0, 0, 1));
         world.set_view(&[1, 2, 3], true);
         world.handle(Event::OutdatedRecords { is_promoted });
         world.advance(WATCHDOG_WAIT_MS);
@@ -282,4 +283,18 @@ fn a_promoted_log_stops_what_a_member_has_left_running_before_it_is_unfenced() {
         assert_eq!((has("name", "standby"), has("id", "web")), (is_promoted, true));
         assert_eq!(world.controller.must_stay_cut_off(NodeId(3)), is_promoted);
     }
+}
+
+#[test]
+fn a_doubt_about_the_storage_outlasts_a_restart_of_the_cluster_software() {
+    let mut world = after_maintenance(&[WEB, DISK].concat(), true, record("web", "start", 0, 0, 1));
+    world.set_view(&[1, 2, 3], true);
+    world.handle(Event::OutdatedRecords { is_promoted: true });
+    configure(&mut world, &[WEB, DISK].concat(), true, true);
+    leave(&mut world);
+    assert_eq!(world.records[&NodeId(3)].state, RecordState::Clean);
+    world.set_view(&[1, 2, 3], true);
+    world.advance(WATCHDOG_WAIT_MS);
+    assert!(world.controller.must_stay_cut_off(NodeId(3)));
+    assert!(!world.sent.iter().any(|(_, one)| matches!(one, ExecutorCommand::GiveWay { .. })));
 }

@@ -401,3 +401,16 @@ fn a_new_dc_looks_for_a_machine_that_a_stopped_source_has_left_running() {
     cluster.run(1_000);
     assert_eq!(cluster.sent_like("monitor vm on ser3").len(), 1, "{:?}", cluster.sent);
 }
+
+#[test]
+fn a_machine_does_not_migrate_from_a_node_that_may_be_cut_off() {
+    let disk = "<primitive id='disk' class='stonith' type='fence_scsi'><meta_attributes id='m'>\
+        <nvpair id='n' name='provides' value='unfencing'/></meta_attributes></primitive>";
+    let vm = primitive("vm", &[("allow-migrate", "true"), ("requires", "quorum")]);
+    let mut cluster = Cluster::new(&[&vm], &[("vm", "ser2")]);
+    cluster.world.records.get_mut(&NodeId(2)).unwrap().proof = "in doubt".to_owned();
+    cluster.world.handle(Event::NodeRecords(cluster.world.records.clone()));
+    cluster.configure(&[&vm, disk], &[("vm", "ser2")]);
+    let calls = cluster.next_calls();
+    assert!(calls.starts_with("stop vm on ser2, start vm on ser1"), "{calls}");
+}

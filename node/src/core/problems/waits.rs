@@ -184,8 +184,14 @@ impl NodeCore {
                 };
                 let message =
                     format!("{node} {cause}. It is unfenced when all its resources have stopped");
+                let remedy = match is_doubt {
+                    true => format!(
+                        "End maintenance mode and let the cluster manage all resources on {node}, or reboot it"
+                    ),
+                    false => format!("If one cannot be stopped, reboot {node}"),
+                };
                 of_node(ProblemKind::FencedNodeRunning, &node, message)
-                    .with_remedy(Remedy::manual(format!("If one cannot be stopped, reboot {node}")))
+                    .with_remedy(Remedy::manual(remedy))
             }
             Waiting::Leaving { node, stuck } => leaving(node.as_str(), &stuck),
             Waiting::UnknownRemoteNode { node } => {

@@ -11,7 +11,8 @@
 //! - Neither is a view whose members were all absent, because none of them is a witness. The others
 //!   have given them up, so they can only form a view and then merge.
 //! - A view may exclude a node that has no quorum anyway. That node must still not be fenced.
-//! - A view excludes an arbitrator in preference to another node, which would have to be fenced.
+//! - A view may exclude an arbitrator, which is never fenced. The ranking prefers that to the loss of
+//!   any other node.
 //! - A view that is replaced before the main loop receives it is not checked. A resumed node passes
 //!   through such views while it processes old heartbeats.
 
