@@ -54,7 +54,12 @@ pub(crate) fn check(
         if !host.has_storage && (host.cut_off_at.is_some() || runs_any) {
             return Err(format!("n{id} has no storage"));
         }
-        if life.core.store().records().get(id).is_some_and(|one| one.stays && one.boot == host.boot)
+        if life
+            .core
+            .store()
+            .records()
+            .get(id)
+            .is_some_and(|one| (one.stays || one.may_be_cut_off()) && one.boot == host.boot)
         {
             return Err(format!("n{id} counts as cut off"));
         }
