@@ -327,9 +327,22 @@ fn a_revocation_without_quorum_takes_effect_and_survives_a_reboot_of_its_node() 
 
 #[test]
 fn a_rebooted_node_without_quorum_revokes_the_grant_in_its_log() {
+    revoke_after_reboot(true);
+}
+
+#[test]
+fn a_rebooted_node_without_quorum_revokes_a_grant_that_is_its_last_entry() {
+    revoke_after_reboot(false);
+}
+
+fn revoke_after_reboot(has_later_entry: bool) {
     let mut cluster = site(UNFENCED, "stop");
     let (dc, lone) = (cluster.dc(), cluster.follower());
     cluster.grant(dc);
+    if has_later_entry {
+        cluster.set_ticket(dc, &[("room", "7")]);
+        cluster.run(1_000);
+    }
     cluster.power_off(lone);
     cluster.view(&without(lone), true);
     cluster.held.extend(without(lone).into_iter().flat_map(|node| [(node, lone), (lone, node)]));
