@@ -4,7 +4,6 @@ use model::{Generation, NodeId, Term};
 
 use super::overlap::ticket;
 use super::remote_cluster::{Cluster, GUEST, WEB, primitive};
-use crate::core::entry::{LeftRunning, RecordState};
 use crate::core::interface::{Cleanup, Duty, Effect, Event};
 
 const STEPS: [&str; 3] = ["migrate_to vm on ser2", "migrate_from vm on ser3", "stop vm on ser2"];
@@ -385,18 +384,7 @@ fn a_refresh_waits_for_a_second_half_that_batch_limit_delays() {
 #[test]
 fn a_new_dc_looks_for_a_machine_that_a_stopped_source_has_left_running() {
     let mut cluster = migrating(0);
-    let agent =
-        cluster.world.histories[&NodeId(2)].iter().find(|one| one.resource.as_str() == "vm");
-    let left =
-        LeftRunning { resource: "vm".into(), agent: agent.unwrap().agent.clone(), promoted: false };
-    let source = cluster.world.records.get_mut(&NodeId(2)).unwrap();
-    (source.state, source.left_running) = (RecordState::Clean, vec![left]);
-    cluster.schedules = false;
-    cluster.lose("ser2");
-    cluster.world.handle(Event::NodeRecords(cluster.world.records.clone()));
-    cluster.forget_status();
-    cluster.replace_dc();
-    cluster.schedules = true;
+    cluster.leave_vm_running();
     cluster.sent.clear();
     cluster.run(1_000);
     assert_eq!(cluster.sent_like("monitor vm on ser3").len(), 1, "{:?}", cluster.sent);

@@ -8,6 +8,7 @@ use model::{
     AgentAction, ExecStatus, ExecutorCommand, Incarnation, NodeId, NodeName, OpRecord, Operation,
 };
 
+use crate::core::entry::{LeftRunning, RecordState};
 use crate::core::in_flight::pending_record;
 use crate::core::interface::{Effect, Event, Severity};
 use crate::core::link::{Link, LinkState, Links};
@@ -186,6 +187,19 @@ impl Cluster {
         let lost = self.id(name).0;
         self.running.retain(|operation| operation.node != name);
         self.world.set_view(&[1, 5 - lost], true);
+    }
+
+    /// Records that ser2 has stopped and left `vm` running, and lets a restarted DC take over.
+    pub(super) fn leave_vm_running(&mut self) {
+        let mut history = self.world.histories[&NodeId(2)].iter();
+        let agent = history.find(|one| one.resource.as_str() == "vm").unwrap().agent.clone();
+        let left = LeftRunning { resource: "vm".into(), agent, promoted: false };
+        let record = self.world.records.get_mut(&NodeId(2)).unwrap();
+        (record.state, record.left_running) = (RecordState::Clean, vec![left]);
+        self.lose("ser2");
+        self.world.handle(Event::NodeRecords(self.world.records.clone()));
+        self.forget_status();
+        self.replace_dc();
     }
 
     pub(super) fn confirm_off(&mut self, name: &str) {

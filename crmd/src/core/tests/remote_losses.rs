@@ -3,7 +3,7 @@
 use model::NodeId;
 
 use super::remote_cluster::{Cluster, FAR, GUEST, WEB};
-use crate::core::entry::{LeftRunning, RecordState};
+use crate::core::entry::RecordState;
 use crate::core::interface::{Cleanup, Duty, Effect, Event};
 use crate::core::journal::JournalEvent;
 use crate::core::link::LinkState;
@@ -434,21 +434,7 @@ fn the_first_attempt_to_connect_outlasts_a_short_deadtime() {
 #[test]
 fn a_guest_without_a_history_on_a_stopped_host_holds_starts() {
     let mut cluster = with_guest();
-    let left = |record: &model::OpRecord| LeftRunning {
-        resource: record.resource.clone(),
-        agent: record.agent.clone(),
-        promoted: false,
-    };
-    let world = &mut cluster.world;
-    let machine = world.histories[&NodeId(2)].iter().find(|one| one.resource.as_str() == "vm");
-    let host = world.records.get_mut(&NodeId(2)).unwrap();
-    (host.state, host.left_running) = (RecordState::Clean, vec![left(machine.unwrap())]);
-    cluster.schedules = false;
-    cluster.lose("ser2");
-    cluster.world.handle(Event::NodeRecords(cluster.world.records.clone()));
-    cluster.forget_status();
-    cluster.replace_dc();
-    cluster.schedules = true;
+    cluster.leave_vm_running();
     cluster.run(2 * DEADTIME_MS);
     assert!(cluster.sent_like("start web").is_empty(), "{:?}", cluster.sent);
     assert!(waiting(&cluster).contains(&Waiting::UnknownRemoteNode { node: "inner".into() }));
