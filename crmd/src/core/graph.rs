@@ -197,7 +197,7 @@ impl TransitionGraph {
         found
     }
 
-    /// Makes `first` wait for `second`, unless `second` needs it by way of other actions.
+    /// Makes `first` wait for `second`, unless `second` depends on it through other actions.
     pub(super) fn reverse_order(&mut self, first: ActionId, second: ActionId) {
         let place = |id| self.synapses.iter().position(|one| one.actions.contains(&id));
         let Some((of_first, of_second)) = place(first).zip(place(second)) else { return };

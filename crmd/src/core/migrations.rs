@@ -118,7 +118,7 @@ impl Controller {
         let members = self.view.members.keys().copied();
         let members: Vec<_> = members.filter(|node| self.members.is_responsive(*node)).collect();
         for resource in self.migratable().into_iter().map(ResourceId::from) {
-            // What a stopped node has left running may have been on its way elsewhere.
+            // A resource that a stopped node has left running may have migrated to a member.
             let others = self.nodelist.keys().filter(|node| !self.shows_left_running(**node));
             let mut nodes = members.iter().chain(others);
             if self.remotes.any_id(resource.as_str()).is_some()
@@ -321,7 +321,7 @@ impl Controller {
         out: &mut Vec<Effect>,
     ) {
         let Some(mut record) = self.reported_failure(now, target, resource) else {
-            // A target without a history is probed, unless it brings one when it joins.
+            // An absent target may bring an outdated history when it joins, so probe it then.
             if !self.members.is_responsive(target) {
                 self.postponed_cleanups.insert((target, resource.clone()), "plan");
             }

@@ -130,8 +130,8 @@ impl Lockspaces {
             && self.requests.is_empty()
     }
 
-    /// Returns `true` if `waiting` threads in the kernel are more than this daemon knows of, so that
-    /// [`Event::LeaveLost`] is due.
+    /// Returns `true` if more threads wait in the kernel than this daemon knows of. The caller must
+    /// then send [`Event::LeaveLost`].
     pub fn has_missed_leave(&self, waiting: impl FnOnce() -> usize) -> bool {
         let all = &self.saved.lockspaces;
         let awaited = all.values().filter(|one| one.phase != Phase::Joined).count();

@@ -381,8 +381,7 @@ impl NodeCore {
             let has_leader = self.view.quorate && self.leadership.leader.is_some();
             let reset =
                 if is_only_dc || (has_leader && self.executor.note_refusal(now.monotonic, log)) {
-                    // This log has no other DC. The term is that of a diverged log, whose DC was faster,
-                    // or from which a coordinator has taken it.
+                    // This log has no other DC, so the higher term is that of a diverged log.
                     Some(self.executor.forget_authority())
                 } else {
                     self.executor.drop_stale_authority(*highest)

@@ -261,14 +261,10 @@ impl Controller {
                 }
                 false => !self.has_mark(*node, RemoteMark::Closed),
             };
-            // The container of a bundle is no configured resource. What runs in it runs nowhere else.
             let may_hide_resources = |container: &ResourceId| {
                 let runs_on = |host: &NodeId| is_active(self.status(), *host, container.as_str());
                 (self.view.members.keys().any(runs_on) || is_left_running())
-                    && self
-                        .config
-                        .document()
-                        .is_some_and(|all| all.find_id(container.as_str()).is_some())
+                    && self.hosts_any_resource(container)
             };
             options.fencing
                 && !self.view.members.contains_key(node)
@@ -277,6 +273,12 @@ impl Controller {
                 && remote.container.as_ref().is_none_or(may_hide_resources)
         };
         self.remotes.listed().filter(is_unaccounted).map(|(_, remote)| remote)
+    }
+
+    /// Returns `true` if the guest in `container` may run any resource. The container of a bundle
+    /// is not in the configuration, and runs only that bundle's resource.
+    pub(super) fn hosts_any_resource(&self, container: &ResourceId) -> bool {
+        self.config.document().is_some_and(|all| all.find_id(container.as_str()).is_some())
     }
 
     /// Returns the remote nodes that are connected, but do not respond to this DC.

@@ -103,7 +103,7 @@ impl Controller {
     /// Returns the starts and promotions that must wait for an operation on a guest's resource.
     ///
     /// A guest without a connection looks off until that is probed, for example after a cleanup. A
-    /// guest that stops is not probed any more, so what it has no history of waits for its stop.
+    /// guest that stops is not probed any more, so resources without a history there wait for its stop.
     pub(in crate::core) fn held_for_lost_guests(&self, runner: &Runner) -> BTreeSet<ActionId> {
         let (.., failed) = runner.counts();
         let mut held = BTreeSet::new();
@@ -114,11 +114,8 @@ impl Controller {
                     self.starts_after(runner, |key| key.resource == *container && key.is_probe());
                 held.extend(later.iter().map(|action| action.id));
             }
-            // The container of a bundle is no configured resource. What runs in it runs nowhere else.
-            let is_configured = || {
-                self.config.document().is_some_and(|all| all.find_id(container.as_str()).is_some())
-            };
-            if guest.watch.is_unprobed && !self.is_empty(node) && is_configured() {
+            if guest.watch.is_unprobed && !self.is_empty(node) && self.hosts_any_resource(container)
+            {
                 let may_run_there = |action: &&&GraphAction| {
                     action.resource.as_ref().is_some_and(|one| {
                         one.class != "stonith"
