@@ -2,7 +2,8 @@
 //!
 //! This module performs no I/O. Writes are ordered by Lamport time and then by the writer's node
 //! ID, so all members converge regardless of delivery order. A node's attributes are cleared when
-//! it reboots. A joining member receives all values from every other member.
+//! it reboots. A joining member receives all values from every other member, and the members
+//! exchange the writes of a daemon that has ended.
 //!
 //! An attribute that an agent sets reaches the DC before the agent's result, because both use the
 //! same ordered channel.
@@ -301,9 +302,16 @@ impl Attributes {
         let seen: BTreeMap<NodeId, (BootId, Incarnation)> =
             view.members.iter().map(|(id, m)| (*id, (m.boot, m.incarnation))).collect();
         let everything: Vec<AttributeChange> = self.everything().cloned().collect();
-        for (id, life) in &seen {
-            if *id != self.me && self.members.get(id) != Some(life) && !everything.is_empty() {
-                out.push(Effect::Send { to: *id, changes: everything.clone() });
+        // A daemon that has ended may have sent its last writes to only some of the members.
+        let has_ended = |change: &&AttributeChange| {
+            let author = NodeId(change.stamp.author);
+            self.members.get(&author).is_some_and(|life| seen.get(&author) != Some(life))
+        };
+        let orphaned: Vec<AttributeChange> = everything.iter().filter(has_ended).cloned().collect();
+        for (id, life) in seen.iter().filter(|(id, _)| **id != self.me) {
+            let changes = if self.members.get(id) == Some(life) { &orphaned } else { &everything };
+            if !changes.is_empty() {
+                out.push(Effect::Send { to: *id, changes: changes.clone() });
             }
         }
         self.members = seen;

@@ -164,6 +164,7 @@ impl Controller {
             Event::LeaveAsked { node } => self.leave_asked(now, node, out),
             Event::LeaveWithdrawn { node } => self.leave_withdrawn(now, node, out),
             Event::Fenced { node, boot, proof } => self.fenced(now, node, boot, proof, out),
+            Event::DoubtedNodeEnded(node) => self.doubted_node_ended(now, node, out),
             Event::CutOff(record) => self.propose(now, record, out),
             Event::BootSeen { node, boot } => self.records.note_boot(node, boot),
             Event::Listen { until } => self.listens_until = until,

@@ -182,6 +182,9 @@ pub enum Event {
     /// Another partition has fenced a member from its storage or network, or has undone that. The
     /// given record is not in the replicated log yet.
     CutOff(NodeRecord),
+    /// A node that may have continued alone was fenced, so it cannot tell which remote nodes it has
+    /// used. Sent to the DC before [`Event::Fenced`].
+    DoubtedNodeEnded(NodeId),
     /// A boot may start resources although it is not in the view of this controller.
     BootSeen { node: NodeId, boot: BootId },
     /// The nodes that are currently being fenced, by the fencer of any member.

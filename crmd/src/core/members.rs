@@ -87,15 +87,16 @@ impl Controller {
         self.members.reset(leaving.collect());
     }
 
-    /// Clears the `shutdown` attribute of nodes that left under the previous DC. For nodes known to
-    /// be down, clears all transient attributes.
+    /// Clears the `shutdown` attribute of nodes that left under the previous DC. The DC clears all
+    /// transient attributes of the nodes that are down. A coordinator's records may be outdated, and
+    /// its deletions would reach a node that has been running all along.
     fn clear_absent_shutdown_requests(&mut self, out: &mut Vec<Effect>) {
         let members = &self.view.members;
         let absent: Vec<NodeId> =
             self.attributes.nodes().filter(|node| !members.contains_key(node)).collect();
         for node in absent {
             self.members.remove(node);
-            if self.absence(node) == Presence::Down {
+            if self.duty() == Duty::Dc && self.absence(node) == Presence::Down {
                 self.clear_attributes(node, out);
             } else {
                 self.set_attribute(node, SHUTDOWN, None, out);
@@ -247,6 +248,8 @@ impl Controller {
         // A daemon that has started since the record has not left in order, although it ran nothing.
         let has_left = orderly
             && record.and_then(|one| one.incarnation).is_none_or(|one| one == member.incarnation);
+        let is_record_current = self.duty() == Duty::Dc
+            || record.is_some_and(|one| one.incarnation == Some(member.incarnation));
         let what =
             JournalEvent::Lost { node: member.name.clone(), orderly: has_left, reason: None };
         Self::journal(now, what, out);
@@ -255,6 +258,8 @@ impl Controller {
         }
         if orderly || has_rebooted {
             self.emit(StatusChange::ForgetHistory { node }, out);
+        }
+        if (orderly && is_record_current) || has_rebooted {
             self.clear_attributes(node, out);
         } else {
             self.set_attribute(node, SHUTDOWN, None, out);

@@ -67,21 +67,37 @@ impl NodeCore {
     }
 
     fn trusts_records(&self) -> bool {
-        // If quorum is ignored, another member may have seen unrecorded starts.
-        let counts =
-            |member: &&Member| member.id == self.settings.me || !self.policy.ignores_quorum;
+        // If quorum is ignored, another member may have seen unrecorded starts. An arbitrator is
+        // never active, so it relies on the members that have seen what it has seen.
+        let counts = |member: &&Member| {
+            member.id == self.settings.me
+                || !self.policy.ignores_quorum
+                || (self.is_arbitrator() && self.sightings.is_companion(member.id))
+        };
         let mut members = self.view.members.values().filter(counts);
         members.any(|member| self.continuity(member).trusts_records(self.starts_without_log()))
     }
 
-    /// Returns `true` if an absent node may have fenced a member, and relies on that although the
-    /// member has booted since. It then serves as soon as it has fenced the others, without quorum.
+    /// Returns `true` if an absent node may have fenced a member, and still relies on that.
+    ///
+    /// If quorum is ignored, that node serves as soon as it has fenced the others, too. A storage
+    /// device ends no boot, so the others may be given up without knowing, and undo their fencing
+    /// when they unfence the member.
     fn may_be_taken_for_off(&self, member: &Member) -> bool {
-        self.policy.ignores_quorum
+        let record = self.store.records().get(&member.id).filter(|one| one.boot == member.boot);
+        let is_back = match record {
+            None => self.policy.ignores_quorum || self.policy.unfencing,
+            Some(one) => {
+                self.policy.unfencing
+                    && !one.may_run()
+                    && !one.stays
+                    && one.incarnation != Some(member.incarnation)
+            }
+        };
+        is_back
             && self.policy.fencing
             && self.policy.has_fence_device
             && !self.settings.arbitrators.contains(&member.id)
-            && self.store.records().get(&member.id).is_none_or(|record| record.boot != member.boot)
     }
 
     /// Returns `true` if a node must report or be fenced, whatever its record says.
@@ -99,12 +115,9 @@ impl NodeCore {
     fn may_be_outdated(&self, record: &NodeRecord) -> bool {
         let (node, policy) = (record.node, &self.policy);
         let is_member = self.view.members.contains_key(&node);
-        let may_have_ignored_quorum = || {
-            self.has_returned(record)
-                || self.view.members.values().any(|member| self.may_be_taken_for_off(member))
-        };
         let may_have_served = !is_member
-            && ((policy.ignores_quorum && may_have_ignored_quorum())
+            && ((policy.ignores_quorum && self.has_returned(record))
+                || self.view.members.values().any(|member| self.may_be_taken_for_off(member))
                 || self.was_unfenced_apart(record));
         if !record.doubted && !may_have_served && self.trusts_records() {
             return false;
@@ -245,6 +258,17 @@ impl NodeCore {
         }
     }
 
+    /// Tells the DC's controller if a node that was just fenced has never answered its doubt.
+    pub(super) fn publish_end_of_doubt(&mut self, now: Now, node: NodeId) {
+        if self.duty() == Duty::Dc
+            && self.policy.has_fence_device
+            && !self.view.members.contains_key(&node)
+            && self.store.records().get(&node).is_some_and(|record| record.doubted)
+        {
+            self.notify_controller(now, crmd::core::Event::DoubtedNodeEnded(node));
+        }
+    }
+
     /// Writes new and ended doubts to the log, unless that could overwrite a newer record.
     pub(super) fn record_doubts(&mut self, now: Now) {
         if self.duty() != Duty::Dc || self.requests.has_record() {
@@ -265,7 +289,7 @@ impl NodeCore {
     pub(super) fn record_after_doubts(&mut self, now: Now, record: NodeRecord) {
         let is_unwritten =
             |one: &NodeRecord| one.node != record.node && !one.doubted && self.is_doubted(one);
-        let must_wait = self.policy.ignores_quorum
+        let must_wait = (self.policy.ignores_quorum || self.policy.unfencing)
             && record.may_run()
             && self.requests.has_record()
             && self.store.records().values().any(is_unwritten);

@@ -9,7 +9,7 @@ use crmd::core::attributes::{self, SetAttribute};
 use crmd::core::entry::{NodeRecord, RecordState, Watchdog};
 use crmd::core::{self as controller, Now};
 use membership::raft;
-use model::{BootId, ExitCode, NodeId, NodeName, View, WallTime};
+use model::{BootId, ExitCode, Member, NodeId, NodeName, View, WallTime};
 use status::problem::ProblemKind;
 use stonithd::core::{
     Action, ClientId, Effect, Event, Message, Record, Request, State, Target, WatchdogGuarantee,
@@ -65,7 +65,16 @@ impl NodeCore {
     pub(super) fn admit_members(&mut self, now: Now) {
         let targets: BTreeSet<NodeId> = self.fencer.targets().filter_map(|one| one.node).collect();
         let is_target = |node| targets.contains(&node);
-        let view = self.admitted.filter(self.view.clone(), self.settings.me, is_target);
+        let is_unjoined = |member: &Member| {
+            let is_earlier = |one: &Target| {
+                one.node == Some(member.id) && one.boot.is_some_and(|boot| boot != member.boot)
+            };
+            self.duty() == controller::interface::Duty::Member
+                && !self.is_active_member(member.id)
+                && self.fencer.targets().any(is_earlier)
+        };
+        let view =
+            self.admitted.filter(self.view.clone(), self.settings.me, is_target, is_unjoined);
         if self.consensus.voters().len() <= 2 || self.small_quorum.size().is_some() {
             // Block the raft messages of a member that is hidden from the controller because it is
             // being fenced. Otherwise it could sync with this log and continue alone, and this node
@@ -358,6 +367,7 @@ impl NodeCore {
                     // The controller must know the later boot first, so that it waits for its report.
                     self.admit_members(now);
                 }
+                self.publish_end_of_doubt(now, node);
                 let proof = record.proof.clone();
                 controller::Event::Fenced { node, boot: Some(boot), proof }
             }

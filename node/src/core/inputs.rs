@@ -98,7 +98,7 @@ impl NodeCore {
         for node in self.others().into_iter().filter(|node| !known.members.contains_key(node)) {
             self.exchange_events(node, out);
         }
-        self.sightings.note_view(&self.view);
+        self.sightings.note_view(&self.view, self.absent_nodes().is_empty());
         out.push(Output::Executor(self.executor_quorum()));
         if !lost.is_empty() {
             self.pending_requests.forget_nodes(&lost);

@@ -195,12 +195,15 @@ impl World {
             return;
         }
         let now = self.now;
-        let mut peers = self.hosts.iter().filter(|(id, _)| **id != node);
+        let voters = self.host(node).core.as_ref().map(|one| one.core.consensus().voters().clone());
+        let pair = voters.filter(|voters| voters.len() == 2 && voters.contains(&node));
+        let is_peer = |id: &NodeId| *id != node && pair.as_ref().is_none_or(|two| two.contains(id));
+        let mut peers = self.hosts.iter().filter(|(id, _)| is_peer(id));
         let peer_is_new = peers.any(|(_, peer)| {
             peer.core.as_ref().is_some_and(|daemon| !can_act::has_half(&daemon.core))
         });
-        let pair_waits =
-            self.hosts.len() == 2 && (peer_is_new || !self.causes.lets_resources_stop());
+        let pair_waits = (self.hosts.len() == 2 || pair.is_some())
+            && (peer_is_new || !self.causes.lets_resources_stop());
         let has_copy = |(id, peer): &(&NodeId, &Host)| {
             **id != node
                 && peer.core.as_ref().is_none_or(|daemon| daemon.core.consensus().has_copy())

@@ -203,3 +203,18 @@ fn members_agree_in_the_end_under_any_order_and_repetition() {
     assert_eq!(all(&members[0]), all(&members[1]));
     assert_eq!(all(&members[1]), all(&members[2]));
 }
+
+#[test]
+fn the_members_exchange_the_last_writes_of_a_daemon_that_has_ended() {
+    let all = view(&[(1, 1, 1), (2, 2, 1), (3, 3, 1)]);
+    for later in [view(&[(1, 1, 1), (3, 3, 1)]), view(&[(1, 1, 1), (2, 2, 2), (3, 3, 1)])] {
+        let [mut first, mut writer] = [1, 2].map(|id| Attributes::new(NodeId(id), 0));
+        step(&mut first, 0, Event::View(all.clone()));
+        step(&mut writer, 0, Event::View(all.clone()));
+        step(&mut first, 0, Event::Set(set(1, "own", Some("1"))));
+        let changes = broadcast(&step(&mut writer, 0, Event::Set(set(3, "score", Some("5")))));
+        step(&mut first, 0, Event::Received(changes.clone()));
+        let effects = step(&mut first, 1, Event::View(later));
+        assert!(effects.contains(&Effect::Send { to: NodeId(3), changes }), "{effects:?}");
+    }
+}

@@ -14,7 +14,7 @@ use crate::core::in_flight::{OperationKey, executing_node};
 use crate::core::interface::{Effect, Now};
 use crate::core::runner::{ActionState, Runner, StartOutcome};
 use crate::core::scheduler_input::is_active;
-use crate::core::state::{Remote, Route};
+use crate::core::state::{Remote, Route, Urgency};
 use crate::core::status::{self, RemoteMark, StatusChange};
 use crate::core::task::Task;
 
@@ -46,8 +46,13 @@ impl Controller {
     }
 
     /// Records that absent remote nodes may run resources, so that they must connect or be fenced.
-    /// A guest has ended with its host.
-    pub(in crate::core) fn doubt_remotes(&mut self, now: Now, all: bool, out: &mut Vec<Effect>) {
+    /// A guest has ended with its host. Returns `true` if there was such a node.
+    pub(in crate::core) fn doubt_remotes(
+        &mut self,
+        now: Now,
+        all: bool,
+        out: &mut Vec<Effect>,
+    ) -> bool {
         let is_doubted = |(node, remote): &(NodeId, &Remote)| {
             let was_fenced =
                 self.records.get(*node).is_some_and(|one| one.state == RecordState::Fenced);
@@ -56,7 +61,8 @@ impl Controller {
                 && self.is_empty(*node)
                 && (all || was_fenced)
         };
-        for node in self.remotes.listed().filter(is_doubted).map(|one| one.0).collect::<Vec<_>>() {
+        let doubted: Vec<_> = self.remotes.listed().filter(is_doubted).map(|one| one.0).collect();
+        for &node in &doubted {
             let record = NodeRecord::new(node, self.boot_to_fence(node), RecordState::Active);
             // The node may just as well be cut off still, and then needs its quarantine.
             let former = self.records.get(node).filter(|_| self.config.options().unfencing);
@@ -65,6 +71,20 @@ impl Controller {
             self.emit(StatusChange::ForgetNode { node }, out);
         }
         self.update_remote_states(now, out);
+        !doubted.is_empty()
+    }
+
+    /// Handles [`Event::DoubtedNodeEnded`](crate::core::Event::DoubtedNodeEnded).
+    pub(in crate::core) fn doubted_node_ended(
+        &mut self,
+        now: Now,
+        node: NodeId,
+        out: &mut Vec<Effect>,
+    ) {
+        if self.doubt_remotes(now, true, out) {
+            let reason = format!("{} may have used remote nodes", self.name(node));
+            self.want_plan(now, Urgency::Now, reason);
+        }
     }
 
     /// Records which remote nodes a new plan fences, and which need no more probes.

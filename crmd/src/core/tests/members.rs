@@ -7,6 +7,7 @@ use model::{
     Monotonic, NodeId, OpRecord, Term,
 };
 
+use crate::core::attributes::Changed;
 use crate::core::controller::Controller;
 use crate::core::entry::{NodeRecord, RecordState, Watchdog};
 use crate::core::interface::{Duty, Effect, Event, Identity};
@@ -676,4 +677,21 @@ fn a_stop_without_a_result_fails_on_a_member_that_does_not_respond() {
     assert_eq!(world.attribute(3, "fail-count-web#stop_0"), None);
     world.advance(1_000);
     assert_eq!(world.attribute(3, "fail-count-web#stop_0"), Some("INFINITY"));
+}
+
+#[test]
+fn only_the_dc_deletes_the_attributes_of_a_node_that_is_recorded_as_fenced() {
+    for (duty, deletes) in [(Duty::Coordinator, false), (Duty::Dc, true)] {
+        let mut world = World::formed();
+        let (node, boot) = (NodeId(2), Some(BootId(2)));
+        world.set_view(&[1], duty == Duty::Dc);
+        world.handle(Event::Fenced { node, boot, proof: "the agent says so".into() });
+        let (name, value) = ("score".to_owned(), Some("5".to_owned()));
+        world.handle(Event::Attribute(Changed { node, set: None, name, value }));
+        world.effects.clear();
+        world.handle(Event::TakeOver { duty, generation: Generation(1), term: Term(2) });
+        let is_deletion =
+            |effect: &Effect| matches!(effect, Effect::SetAttribute(set) if set.name == "score");
+        assert_eq!(world.effects.iter().any(is_deletion), deletes, "{duty:?}");
+    }
 }

@@ -215,3 +215,13 @@ fn a_dc_fences_itself_before_the_remote_node_that_is_connected_to_it() {
     carry_out(&mut world, &[fencing(1, "crm_event", "far", "reboot"), own]);
     assert_eq!(fence_requests(&world), [world.boot(NodeId(1))]);
 }
+
+#[test]
+fn a_remote_node_without_a_record_may_run_resources_once_a_doubted_node_is_fenced() {
+    let (mut world, far, inner) = cluster();
+    world.handle(Event::OutdatedRecords { is_promoted: false });
+    assert!(!world.records.contains_key(&far), "the doubted node may still join");
+    world.handle(Event::DoubtedNodeEnded(NodeId(3)));
+    assert_eq!(world.records[&far].state, RecordState::Active);
+    assert!(!world.records.contains_key(&inner), "a guest ends with its host");
+}

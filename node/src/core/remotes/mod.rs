@@ -80,11 +80,6 @@ impl NodeCore {
             Some(if is_final { LinkError::Rejected } else { LinkError::Unreachable }(
                 outcome.message,
             ))
-        } else if self.is_leaving() {
-            Some(LinkError::Rejected(format!(
-                "{} is leaving the cluster",
-                self.name_of(self.settings.me)
-            )))
         } else if !self.view.quorate && !self.policy.ignores_quorum {
             Some(self.quorum_error())
         } else {

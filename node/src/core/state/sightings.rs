@@ -21,13 +21,19 @@ pub(in crate::core) struct Sightings {
     /// The absent nodes that are doubted only because a member has booted. They have not served, since
     /// this node has been active throughout.
     suspected: BTreeSet<NodeId>,
+    /// The nodes that have been members ever since the last view with all nodes.
+    companions: BTreeSet<NodeId>,
     unproven: BTreeSet<NodeId>,
     saved: Option<Met>,
     is_unfencing: bool,
 }
 
 impl Sightings {
-    pub(in crate::core) fn note_view(&mut self, view: &View) {
+    pub(in crate::core) fn note_view(&mut self, view: &View, has_all_nodes: bool) {
+        if has_all_nodes {
+            self.companions = view.members.keys().copied().collect();
+        }
+        self.companions.retain(|node| view.members.contains_key(node));
         self.incarnations.extend(view.members.values().map(|one| (one.id, one.incarnation)));
         self.suspected.retain(|node| view.quorate && !view.members.contains_key(node));
     }
@@ -35,6 +41,11 @@ impl Sightings {
     /// Returns the last daemon of `node` that was a member.
     pub(in crate::core) fn incarnation(&self, node: NodeId) -> Option<Incarnation> {
         self.incarnations.get(&node).copied()
+    }
+
+    /// Returns `true` if `node` cannot have met an absent node without this one.
+    pub(in crate::core) fn is_companion(&self, node: NodeId) -> bool {
+        self.companions.contains(&node)
     }
 
     /// Records that an absent node has not run the cluster without this one.

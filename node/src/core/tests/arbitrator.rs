@@ -202,3 +202,16 @@ fn the_proof_of_an_arbitrator_ends_with_the_boot_of_the_node_that_it_was_with() 
     cluster.run(25_000);
     assert_eq!((cluster.fenced.len(), cluster.active_nodes("a")), (2, vec![survivor]));
 }
+
+#[test]
+fn if_quorum_is_ignored_an_arbitrator_does_not_doubt_a_node_that_it_has_seen_leave() {
+    let mut cluster = started();
+    let policy = "<nvpair id='q' name='no-quorum-policy' value='ignore'/>";
+    let set = format!("<cluster_property_set id='p'>{policy}</cluster_property_set>");
+    cluster.change(PAIR[0], &format!("<crm_config>{set}</crm_config>"));
+    cluster.run(1_000);
+    cluster.act(PAIR[1], Action::Leave { all: false });
+    cluster.run(3_000);
+    assert!(!cluster.core(ARBITRATOR).view().members.contains_key(&PAIR[1]));
+    assert_eq!(cluster.core(ARBITRATOR).doubted_nodes(), []);
+}

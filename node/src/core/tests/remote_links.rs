@@ -6,6 +6,7 @@ use model::remote::{
 };
 use model::{BootId, ExecutorId, ExecutorReport, NodeId};
 
+use crate::core::message::Action;
 use crate::core::testing::{Cluster, FENCED, TOKEN_MS};
 use crate::core::{Input, LinkEvent, Output, RemoteInput, RemoteOutput};
 
@@ -113,4 +114,16 @@ fn the_dc_gets_the_reports_although_another_member_has_asked_to_join_later() {
     let report = link_input(&cluster, LinkEvent::Message(FromRemote::Report(history)));
     outputs(&mut cluster, report);
     assert_eq!(cluster.core(ROUTER).times_noted("far joined"), 1);
+}
+
+#[test]
+fn a_node_that_is_leaving_still_connects_when_the_dc_orders_it() {
+    let mut cluster = connecting();
+    cluster.host(ROUTER).executor_ignores_commands = true;
+    cluster.act(ROUTER, Action::Leave { all: false });
+    let endpoint = Endpoint { host: "far".to_owned(), port: 3121 };
+    let request = Request::Connect { name: "far".into(), endpoint };
+    let outputs = outputs(&mut cluster, Input::Remote(RemoteInput::Request { id: 2, request }));
+    assert!(cluster.core(ROUTER).is_leaving());
+    assert!(outputs.iter().any(|one| matches!(one, RemoteOutput::Dial { .. })), "{outputs:?}");
 }

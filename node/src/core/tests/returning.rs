@@ -3,6 +3,7 @@
 use crmd::core::entry::RecordState;
 use model::{ExecutorCommand, ExitCode, NodeId};
 
+use super::way_back::DEADTIME_MS;
 use crate::core::interface::Input;
 use crate::core::message::{Action, FenceParams, PeerMessage};
 use crate::core::testing::{Cluster, FENCED, UNFENCED};
@@ -339,4 +340,43 @@ fn an_executor_forgets_the_term_of_another_log_once_the_dc_has_outlasted_it() {
     cluster.run(15_000);
     assert_eq!(cluster.host(node).executor.highest.generation, model::Generation(1));
     assert_eq!(cluster.waiting(cluster.dc()), [""; 0]);
+}
+
+#[test]
+fn nodes_that_may_be_given_up_cut_off_the_absent_node_again_before_a_returning_node_serves() {
+    let (mut cluster, home) = with_shared_disks(3);
+    let dc = cluster.dc();
+    let absent = NodeId(6 - dc.0 - home.0);
+    cluster.power_off(absent);
+    cluster.view(&[dc, home], true);
+    cluster.run(5_000);
+    assert_eq!(actions_on(&cluster, absent), ["reboot"]);
+    // The absent node may have cut off both others, and only this boot would be unfenced again.
+    cluster.power_off(home);
+    cluster.start(home, false);
+    cluster.view(&[dc, home], true);
+    cluster.run(DEADTIME_MS / 2);
+    assert_eq!(cluster.active_nodes("a"), []);
+    cluster.run(DEADTIME_MS);
+    assert_eq!(actions_on(&cluster, absent), ["reboot", "reboot"]);
+    assert_eq!(cluster.active_nodes("a"), [home]);
+}
+
+#[test]
+fn a_daemon_that_learns_late_of_a_fencing_does_not_admit_the_next_boot_of_its_target() {
+    let mut cluster = Cluster::with(3, FENCED, &["a"]);
+    let (dc, target) = (cluster.dc(), cluster.follower());
+    let late = NodeId(6 - dc.0 - target.0);
+    cluster.slow_agents = Some(Vec::new());
+    cluster.power_off(target);
+    cluster.view(&[dc, late], true);
+    cluster.run(1_000);
+    cluster.kill_daemon(late);
+    [late, target].into_iter().for_each(|node| cluster.start(node, false));
+    cluster.view(&nodes(3), true);
+    cluster.run(500);
+    assert_eq!(
+        cluster.core(late).admitted.members().collect::<Vec<_>>(),
+        without(&nodes(3), target)
+    );
 }

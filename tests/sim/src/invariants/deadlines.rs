@@ -11,8 +11,8 @@
 //! - If a firewall passes only a node's heartbeats, the operator repairs it for a node that cannot
 //!   be replaced: a DC that is the only Raft voter, or a node without which no majority has
 //!   the log, because another disk was wiped.
-//! - The operator also repairs such a firewall in a two-node cluster that is in maintenance mode,
-//!   which prevents fencing, or whose other node has just restarted or joined, and cannot know
+//! - The operator also repairs such a firewall between two voters in maintenance mode, which
+//!   prevents fencing, or if the other voter has just restarted or joined, and cannot know
 //!   whether its Raft log is current.
 
 use std::collections::BTreeMap;

@@ -3,7 +3,8 @@
 //!
 //! The checks read the kernels and the power of all hosts. A kernel may start a lockspace only if:
 //! - Each kernel that it leaves out has released the lockspace, has stopped it in order to leave, is
-//!   off, or is cut off from the storage. The last kind does not get the storage back.
+//!   off, or is cut off from the storage. The last kind does not get the storage back. Neither does
+//!   a kernel that leaves another one out while it is itself cut off.
 //! - The `comms` directory of each failed member was removed or made again. Otherwise no journal is
 //!   replayed.
 //! - The directories of each live member are still the same.
@@ -73,6 +74,8 @@ pub(crate) fn start(
 fn exclude_others(world: &mut World, node: NodeId, name: &str) -> Result<(), String> {
     let Some(own) = lockspace(&world.hosts, node, name) else { return Ok(()) };
     let (members, change) = (own.members.clone(), own.change);
+    let has_storage = world.host(node).has_storage;
+    let mut is_outside = false;
     for (other, host) in world.hosts.iter_mut().filter(|(id, _)| !members.contains_key(id)) {
         let Some(theirs) = host.dlm.kernel.lockspaces.get_mut(name) else { continue };
         // A kernel that has joined in a later change is no former member.
@@ -80,11 +83,18 @@ fn exclude_others(world: &mut World, node: NodeId, name: &str) -> Result<(), Str
         if !theirs.may_hold_locks() || !is_former {
             continue;
         }
-        if host.has_storage {
+        if host.has_storage && has_storage {
             return Err(format!("its former member n{other} has neither left nor is fenced"));
         }
-        theirs.is_excluded = true;
-        world.lockspaces.failed.insert(theirs.instance);
+        if host.has_storage {
+            is_outside = true;
+        } else {
+            theirs.is_excluded = true;
+            world.lockspaces.failed.insert(theirs.instance);
+        }
+    }
+    if let Some(own) = lockspace_mut(&mut world.hosts, node, name).filter(|_| is_outside) {
+        own.is_excluded = true;
     }
     Ok(())
 }

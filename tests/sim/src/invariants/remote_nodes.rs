@@ -9,7 +9,8 @@
 //!
 //! Invariant 9 covers remote nodes with one exemption: after several faults, a remote node may be
 //! fenced if no node with quorum had a connection to it for `dc-deadtime`. That time does not
-//! apply if the nodes that are left cannot connect, as in standby or with a hung executor.
+//! apply if the nodes that are left cannot connect, as in standby, with a hung executor or behind
+//! a firewall.
 
 use model::{AgentAction, NodeId, Operation, View};
 
@@ -58,7 +59,10 @@ pub(crate) fn excuse_long_absence(world: &mut World) {
         return;
     }
     let since = *world.remotes.unreached_since.get_or_insert(world.now);
-    let is_hopeless = world.now - since >= DC_DEADTIME_MS || world.causes.restricts_routers();
+    let mut running = world.hosts.iter().filter(|(_, host)| host.core.is_some());
+    let is_hopeless = world.now - since >= DC_DEADTIME_MS
+        || world.causes.restricts_routers()
+        || running.all(|(node, _)| world.muted.contains(&(*node, REMOTE)));
     if is_hopeless && world.causes.faults() > 1 {
         world.causes.mark_affected(REMOTE);
     }
