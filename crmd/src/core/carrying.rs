@@ -271,7 +271,7 @@ impl Controller {
         }
         // While a doubted node may still join, the start that follows a stop would wait for it.
         let awaits_doubted = now.monotonic < self.listens_until
-            && self.config.options().ignores_quorum()
+            && (self.config.options().ignores_quorum() || self.config.options().unfencing)
             && self.unproven.iter().any(|node| !self.view.members.contains_key(node));
         if awaits_doubted && key.changes_state() && !starts && !terms.is_urgent(action) {
             return StartOutcome::NotYet;

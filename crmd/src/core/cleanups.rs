@@ -205,7 +205,9 @@ impl Controller {
         }
         let awaits_fencing =
             self.config.options().fencing && self.absent_target(node, resource).is_some();
-        if awaits_fencing || self.is_reporting(node) || self.has_running_migration(now, resource) {
+        // A silent member may still send the history that it was asked for.
+        let awaits_history = self.members.get(node).is_some_and(|one| one.awaits_history());
+        if awaits_fencing || awaits_history || self.has_running_migration(now, resource) {
             self.postponed_cleanups.insert((node, resource.clone()), by);
             return false;
         }

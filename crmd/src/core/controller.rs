@@ -385,8 +385,14 @@ impl Controller {
     }
 
     fn apply_status_update(&mut self, now: Now, update: &StatusUpdate, out: &mut Vec<Effect>) {
-        if self.duty() == Duty::Member && self.section.follow(now.monotonic, update) {
+        if self.duty() != Duty::Member {
+            return;
+        }
+        if self.section.follow(now.monotonic, update) {
             out.push(Effect::WantSnapshot);
+        }
+        if self.remotes.forget_fenced_links() {
+            self.update_remotes(now, out);
         }
     }
 
@@ -480,7 +486,9 @@ impl Controller {
         if matters {
             self.want_plan(now, Urgency::Soon, reason);
         }
-        if stays && self.members.is_leaving(node) {
+        // A member that has seen a dismissed node go may delete the attribute first.
+        let is_dismissed = self.members.get(node).is_some_and(|one| one.is_dismissed());
+        if stays && self.members.is_leaving(node) && !is_dismissed {
             // Cancel the node's pending shutdown, because its `shutdown` attribute was deleted.
             // That means its daemon has restarted, and the new process does not know of the
             // request.

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use model::{BootId, NodeId, Safeguard};
+use model::{BootId, Member, NodeId, Safeguard};
 
 use super::controller::Controller;
 use super::entry::{NodeRecord, RecordState};
@@ -183,6 +183,30 @@ impl Controller {
         } else {
             self.propose(now, record, out);
         }
+    }
+
+    /// Records the end of a lost node's earlier boot, if its current boot has reported that it runs
+    /// nothing and was never given resources. Returns `true` in that case.
+    ///
+    /// This happens if a slow fence agent hits a boot that the DC saw before it learned of the
+    /// fencing.
+    pub(super) fn end_held_boot(
+        &mut self,
+        now: Now,
+        member: &Member,
+        out: &mut Vec<Effect>,
+    ) -> bool {
+        let node = member.id;
+        let is_held = self.members.get(node).is_some_and(|one| one.has_joined())
+            && !self.has_active_history(node)
+            && !self.is_absent_target(node);
+        let Some(earlier) = self.earlier_record(member).filter(|_| is_held) else { return false };
+        if earlier.may_run() {
+            let proof = format!("{} has started again since", member.name);
+            let fenced = NodeRecord::new(node, earlier.boot, RecordState::Fenced);
+            self.propose(now, NodeRecord { proof, ..fenced }, out);
+        }
+        true
     }
 
     /// Requests a new transition after a fencing or unfencing completed for an earlier boot of the

@@ -87,16 +87,17 @@ impl Controller {
         self.members.reset(leaving.collect());
     }
 
-    /// Clears the `shutdown` attribute of nodes that left under the previous DC. The DC clears all
-    /// transient attributes of the nodes that are down. A coordinator's records may be outdated, and
-    /// its deletions would reach a node that has been running all along.
+    /// Clears the `shutdown` attribute of nodes that left under the previous DC. For nodes known to
+    /// be down, clears all transient attributes. A coordinator knows that only of a node that has asked
+    /// to leave, because its records may be outdated.
     fn clear_absent_shutdown_requests(&mut self, out: &mut Vec<Effect>) {
         let members = &self.view.members;
         let absent: Vec<NodeId> =
             self.attributes.nodes().filter(|node| !members.contains_key(node)).collect();
         for node in absent {
             self.members.remove(node);
-            if self.duty() == Duty::Dc && self.absence(node) == Presence::Down {
+            let is_known = self.duty() == Duty::Dc || self.attributes.get(node, SHUTDOWN).is_some();
+            if is_known && self.absence(node) == Presence::Down {
                 self.clear_attributes(node, out);
             } else {
                 self.set_attribute(node, SHUTDOWN, None, out);
@@ -238,7 +239,8 @@ impl Controller {
         if self.remotes.contains(node) && !self.view.members.contains_key(&node) {
             return self.lose_route(now, member, out);
         }
-        let was_never_active = self.was_never_active(member);
+        let was_never_active =
+            self.end_held_boot(now, member, out) || self.was_never_active(member);
         self.forget_member(node);
         let record = self.records.get(node);
         let orderly = record.is_some_and(|r| !r.may_run() && r.boot == member.boot);
@@ -292,14 +294,17 @@ impl Controller {
     ///
     /// This never applies to a two-node cluster, where a node may run resources on its own.
     fn was_never_active(&self, member: &Member) -> bool {
-        let follows_fencing =
-            |record: &NodeRecord| record.state == RecordState::Fenced && record.boot != member.boot;
-        self.duty() == Duty::Dc
+        self.earlier_record(member).is_some_and(|record| record.state == RecordState::Fenced)
+            && !self.members.get(member.id).is_some_and(MemberState::has_joined)
+    }
+
+    /// Returns the record of an earlier boot, if the current one can get resources only by a new one.
+    pub(super) fn earlier_record(&self, member: &Member) -> Option<&NodeRecord> {
+        let needs_record = self.duty() == Duty::Dc
             && self.nodelist.len() > 2
             && !self.config.options().ignores_quorum()
-            && self.records.get(member.id).is_some_and(follows_fencing)
-            && self.records.proposed(member.id).is_none()
-            && !self.members.get(member.id).is_some_and(MemberState::has_joined)
+            && self.records.proposed(member.id).is_none();
+        self.records.get(member.id).filter(|record| needs_record && record.boot != member.boot)
     }
 
     pub(super) fn clear_attributes(&mut self, node: NodeId, out: &mut Vec<Effect>) {
@@ -477,6 +482,9 @@ impl Controller {
         }
         self.emit(StatusChange::History { node, boot, executor, records: records.clone() }, out);
         let adopted = self.reconcile_operations(now, node, &records, asked_at, out);
+        if first {
+            self.doubt_unrecorded_cut(now, node, out);
+        }
         self.propose_active(now, node, boot, first, out);
         if first && self.members.is_leaving(node) && self.attributes.get(node, SHUTDOWN).is_none() {
             // Restore the `shutdown` attribute. It is missing if the node asked to leave while its

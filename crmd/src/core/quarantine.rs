@@ -90,13 +90,29 @@ impl Controller {
         }
     }
 
+    /// Quarantines a member that has joined with active resources and needs an unfencing, if a
+    /// partition without quorum may have cut it off.
+    pub(super) fn doubt_unrecorded_cut(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
+        let is_doubted = self.duty() == Duty::Dc
+            && self.config.options().ignores_quorum()
+            && !self.is_quarantined(node)
+            && self.has_active_history(node);
+        if let Some(member) = self.view.members.get(&node).filter(|_| is_doubted).cloned() {
+            self.doubt_access(now, &member, out);
+        }
+    }
+
     /// Returns `true` if any resource may be active on a node. A resource counts as inactive only
     /// if its last operation shows that it is stopped.
     pub(super) fn may_run_anything(&self, node: NodeId) -> bool {
         let activates =
             self.in_flight.iter().any(|(key, _)| key.node == node && key.operation.may_activate());
-        activates
-            || self.history_of(node).is_some_and(|history| scheduler_input::may_be_active(&history))
+        activates || self.has_active_history(node)
+    }
+
+    /// Returns `true` if the last operation of any resource on a node does not show it as stopped.
+    pub(super) fn has_active_history(&self, node: NodeId) -> bool {
+        self.history_of(node).is_some_and(|history| scheduler_input::may_be_active(&history))
     }
 
     /// Advances the readmission of each node that was fenced from its storage and has returned

@@ -27,8 +27,9 @@ impl Controller {
         (node, boot): (NodeId, BootId),
         has_joined: bool,
     ) -> bool {
-        let is_empty = self.records.get(node).is_some_and(|one| one.boot != boot || !one.may_run());
-        let is_expected = self.has_watchdog_property() && !self.remotes.contains(node);
+        let is_empty = self.records.get(node).is_none_or(|one| one.boot != boot || !one.may_run());
+        let is_expected = self.has_watchdog_property()
+            && (!self.remotes.contains(node) || self.wants_watchdog(node));
         if !is_empty || !is_expected || self.watchdog_of(node).is_some() {
             return false;
         }

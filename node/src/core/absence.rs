@@ -18,6 +18,9 @@ use super::node_core::NodeCore;
 use super::state::Pending;
 use super::store;
 
+/// The time that the pcsd of an absent node gets before the node is cut off from the storage again.
+const PCSD_WAIT_MS: u64 = 5_000;
+
 impl NodeCore {
     /// Returns whether an absent node is off.
     pub(super) fn fate(&self, node: NodeId) -> Fate {
@@ -127,7 +130,9 @@ impl NodeCore {
         } else {
             let was_never_started = record.state == RecordState::Clean && record.boot == BootId(0);
             // A node that has just given up its own log may still be stopping its resources.
-            let is_back = self.shares_log(node) && self.view.has_boot(node, record.boot);
+            let is_back = self.shares_log(node)
+                && (node == self.settings.me || self.consensus.has_session(node))
+                && self.view.has_boot(node, record.boot);
             let is_trusted = !policy.startup_fencing
                 && !policy.ignores_quorum
                 && !self.going_alone.may_start_alone();
@@ -170,7 +175,8 @@ impl NodeCore {
         }
         if has_booted && self.trusts_records() && !former.members.is_empty() {
             // The absent nodes may be starting, too, or their pcsd may clear them.
-            self.await_absent_nodes(now, self.policy.dc_deadtime_ms);
+            let limit_ms = if self.policy.ignores_quorum { u64::MAX } else { PCSD_WAIT_MS };
+            self.await_absent_nodes(now, self.policy.dc_deadtime_ms.min(limit_ms));
             let records = self.store.records().values().filter(|record| !record.doubted);
             self.sightings.suspect(&absent, records.map(|record| record.node));
         }
@@ -260,10 +266,15 @@ impl NodeCore {
 
     /// Tells the DC's controller if a node that was just fenced has never answered its doubt.
     pub(super) fn publish_end_of_doubt(&mut self, now: Now, node: NodeId) {
+        // The proof may have arrived before a DC could record the doubt.
+        let was_doubted = |record: &NodeRecord| {
+            record.doubted || (self.policy.startup_fencing && !self.trusts_records())
+        };
         if self.duty() == Duty::Dc
             && self.policy.has_fence_device
-            && !self.view.members.contains_key(&node)
-            && self.store.records().get(&node).is_some_and(|record| record.doubted)
+            && self.absent_nodes().contains(&node)
+            && !self.controller.is_arbitrator(node)
+            && self.store.records().get(&node).is_some_and(was_doubted)
         {
             self.notify_controller(now, crmd::core::Event::DoubtedNodeEnded(node));
         }
@@ -271,13 +282,14 @@ impl NodeCore {
 
     /// Writes new and ended doubts to the log, unless that could overwrite a newer record.
     pub(super) fn record_doubts(&mut self, now: Now) {
-        if self.duty() != Duty::Dc || self.requests.has_record() {
+        if self.duty() != Duty::Dc {
             return;
         }
         let outdated = self
             .store
             .records()
             .values()
+            .filter(|record| self.requests.proposed_doubt(record.node).is_none())
             .filter(|record| record.doubted != self.may_be_outdated(record));
         for record in outdated.cloned().collect::<Vec<_>>() {
             self.propose_record(now, NodeRecord { doubted: !record.doubted, ..record });
@@ -287,12 +299,14 @@ impl NodeCore {
     /// Proposes a record of the controller, after the doubts that it could hide. The controller
     /// repeats a record that has to wait for them.
     pub(super) fn record_after_doubts(&mut self, now: Now, record: NodeRecord) {
-        let is_unwritten =
-            |one: &NodeRecord| one.node != record.node && !one.doubted && self.is_doubted(one);
+        let is_blocked = |one: &NodeRecord| {
+            one.node != record.node
+                && self.requests.proposed_doubt(one.node) == Some(false)
+                && self.is_doubted(one)
+        };
         let must_wait = (self.policy.ignores_quorum || self.policy.unfencing)
             && record.may_run()
-            && self.requests.has_record()
-            && self.store.records().values().any(is_unwritten);
+            && self.store.records().values().any(is_blocked);
         if !must_wait {
             self.record_doubts(now);
             self.propose_record(now, record);
@@ -300,7 +314,7 @@ impl NodeCore {
     }
 
     fn propose_record(&mut self, now: Now, record: NodeRecord) {
-        let id = self.requests.open(Pending::Record);
+        let id = self.requests.open(Pending::Record { node: record.node, doubted: record.doubted });
         let data = store::encode(&Entry::Node(record));
         self.notify_consensus(now, raft::Event::Propose { id, data });
     }

@@ -305,7 +305,11 @@ impl NodeCore {
             Some(Pending::Succession) => self.succession.end(),
             Some(Pending::OperatorContinue(wanted)) => self.complete_continue(now, wanted, out),
             Some(
-                Pending::Record | Pending::FeatureLevel | Pending::Lockspace(_) | Pending::GoAlone,
+                Pending::Record { .. }
+                | Pending::TicketUpkeep
+                | Pending::FeatureLevel
+                | Pending::Lockspace(_)
+                | Pending::GoAlone,
             )
             | None => {}
         }
@@ -346,7 +350,13 @@ impl NodeCore {
                 let outcome = self.continue_rejection(&reason);
                 out.push(Output::Reply { id: wanted.tool, outcome });
             }
-            Some(Pending::Record | Pending::FeatureLevel | Pending::Lockspace(_)) | None => {}
+            Some(
+                Pending::Record { .. }
+                | Pending::TicketUpkeep
+                | Pending::FeatureLevel
+                | Pending::Lockspace(_),
+            )
+            | None => {}
         }
     }
 

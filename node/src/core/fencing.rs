@@ -9,7 +9,7 @@ use crmd::core::attributes::{self, SetAttribute};
 use crmd::core::entry::{NodeRecord, RecordState, Watchdog};
 use crmd::core::{self as controller, Now};
 use membership::raft;
-use model::{BootId, ExitCode, Member, NodeId, NodeName, View, WallTime};
+use model::{BootId, ExitCode, NodeId, NodeName, View, WallTime};
 use status::problem::ProblemKind;
 use stonithd::core::{
     Action, ClientId, Effect, Event, Message, Record, Request, State, Target, WatchdogGuarantee,
@@ -65,16 +65,7 @@ impl NodeCore {
     pub(super) fn admit_members(&mut self, now: Now) {
         let targets: BTreeSet<NodeId> = self.fencer.targets().filter_map(|one| one.node).collect();
         let is_target = |node| targets.contains(&node);
-        let is_unjoined = |member: &Member| {
-            let is_earlier = |one: &Target| {
-                one.node == Some(member.id) && one.boot.is_some_and(|boot| boot != member.boot)
-            };
-            self.duty() == controller::interface::Duty::Member
-                && !self.is_active_member(member.id)
-                && self.fencer.targets().any(is_earlier)
-        };
-        let view =
-            self.admitted.filter(self.view.clone(), self.settings.me, is_target, is_unjoined);
+        let view = self.admitted.filter(self.view.clone(), self.settings.me, is_target);
         if self.consensus.voters().len() <= 2 || self.small_quorum.size().is_some() {
             // Block the raft messages of a member that is hidden from the controller because it is
             // being fenced. Otherwise it could sync with this log and continue alone, and this node
@@ -410,6 +401,7 @@ impl NodeCore {
                 known.state == RecordState::Fenced && Some(known.boot) == target.boot
             });
             if !is_known {
+                self.publish_end_of_doubt(now, node);
                 self.notify_controller(
                     now,
                     controller::Event::Fenced { node, boot: target.boot, proof },

@@ -94,6 +94,7 @@ impl Fencer {
             Event::Readmissions(counts) => self.context.history.set_readmissions(counts),
             Event::Wanted(nodes) => self.cancel_unwanted(&nodes, out),
             Event::VoidProofs(nodes) => self.void_proofs_of(&nodes),
+            Event::RemoteBoot { node, boot } => self.void_proofs_before(node, boot),
             Event::Confirm { target, client, user } => {
                 self.confirm(target, (client, user), false, out)
             }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cib::Element;
-use model::{Monotonic, NodeId, NodeName, View, WallTime};
+use model::{BootId, Monotonic, NodeId, NodeName, View, WallTime};
 use serde::{Deserialize, Serialize};
 
 use super::archive::Archive;
@@ -43,6 +43,9 @@ pub enum Event {
     /// The confirmations about these nodes no longer count, because they may have returned
     /// unnoticed.
     VoidProofs(BTreeSet<NodeId>),
+    /// A remote node has connected in this boot, so the confirmations for its earlier boots no longer
+    /// count.
+    RemoteBoot { node: NodeId, boot: BootId },
     /// An operator confirms that a node is off.
     Confirm { target: Target, client: String, user: Option<String> },
     /// A request to delete the finished fencings of one target or of all targets. Deleted fencings

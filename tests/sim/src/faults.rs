@@ -588,9 +588,14 @@ impl World {
         let mut ids = self.ids();
         ids.retain(|id| Some(*id) != self.resizing.newcomer);
         for node in ids.iter().copied() {
-            let reached =
-                ids.iter().filter(|to| !self.is_cut(node, **to) && !self.is_cut(**to, node));
-            if 2 * reached.count() <= ids.len() {
+            let is_reached = |to: &&NodeId| !self.is_cut(node, **to) && !self.is_cut(**to, node);
+            // A stopped node does not help its side, and a quorum device may choose the other one.
+            let is_counted =
+                |id: &&NodeId| self.setting.device.is_none() || self.hosts[*id].core.is_some();
+            let running: Vec<&NodeId> = ids.iter().filter(is_counted).collect();
+            if 2 * ids.iter().filter(is_reached).count() <= ids.len()
+                || 2 * running.iter().copied().filter(is_reached).count() <= running.len()
+            {
                 self.causes.mark_affected(node);
             }
         }

@@ -48,6 +48,12 @@ impl World {
         self.is_cut(from, to) || self.muted.contains(&(from, to))
     }
 
+    /// Returns `true` if a firewall blocks the connections of `node` to all its peers.
+    pub(crate) fn is_muted(&self, node: NodeId) -> bool {
+        self.hosts.len() > 1
+            && self.hosts.keys().all(|peer| *peer == node || self.muted.contains(&(node, *peer)))
+    }
+
     /// Sends a heartbeat to the nodes in `to`, with random loss, duplication and delay.
     pub(crate) fn send_heartbeat(
         &mut self,

@@ -141,12 +141,7 @@ impl World {
         let host = self.remotes.guest_host.filter(|_| remote == GUEST);
         // A router that exchanges only heartbeats has no connections either. That would rightly cost
         // a remote node its lease, so it is not simulated with sbd.
-        let is_muted = remote != GUEST
-            && !self.setting.fencing.has_sbd()
-            && self
-                .hosts
-                .keys()
-                .all(|peer| *peer == router || self.muted.contains(&(router, *peer)));
+        let is_muted = remote != GUEST && !self.setting.fencing.has_sbd() && self.is_muted(router);
         !is_muted && is_on(router) && is_on(remote) && passes(remote) && host.is_none_or(passes)
     }
 

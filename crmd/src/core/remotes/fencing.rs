@@ -65,7 +65,8 @@ impl Controller {
         for &node in &doubted {
             let record = NodeRecord::new(node, self.boot_to_fence(node), RecordState::Active);
             // The node may just as well be cut off still, and then needs its quarantine.
-            let former = self.records.get(node).filter(|_| self.config.options().unfencing);
+            let former = self.records.proposed(node).or_else(|| self.records.get(node));
+            let former = former.filter(|_| self.config.options().unfencing);
             let proof = former.map(|one| one.proof.clone()).unwrap_or_default();
             self.propose(now, NodeRecord { proof, ..record }, out);
             self.emit(StatusChange::ForgetNode { node }, out);

@@ -133,7 +133,7 @@ impl Controller {
     }
 
     /// Returns the waiting starts and promotions that can wait for the selected operations, or
-    /// nothing if no such operation is planned or running.
+    /// nothing if no such operation is planned, deferred or running.
     fn starts_after<'a>(
         &self,
         runner: &'a Runner,
@@ -145,7 +145,8 @@ impl Controller {
         let awaited = waiting()
             .filter(|one| OperationKey::of_action(one).is_some_and(|key| is_awaited(&key)));
         let needed = runner.graph().with_inputs(awaited.map(|one| one.id).collect());
-        if needed.is_empty() && !self.in_flight.keys().any(is_awaited) {
+        let mut others = self.in_flight.keys().chain(self.transitions.deferred());
+        if needed.is_empty() && !others.any(is_awaited) {
             return Vec::new();
         }
         let activates =

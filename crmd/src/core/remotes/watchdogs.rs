@@ -21,12 +21,7 @@ impl Controller {
     /// Asks a remote node to arm its watchdog, unless it must stay disarmed. Call this before each
     /// join request, so that the confirmation precedes the node's history.
     pub(in crate::core) fn arm_watchdog(&mut self, node: NodeId, out: &mut Vec<Effect>) {
-        // A guest is fenced through its resource.
-        let is_wanted = self
-            .remotes
-            .get(node)
-            .is_some_and(|remote| remote.container.is_none() && !self.must_disarm(node, remote));
-        if self.duty() != Duty::Dc || !is_wanted {
+        if self.duty() != Duty::Dc || !self.wants_watchdog(node) {
             // Messages may have been lost, so a request to disarm is sent again.
             if let Some(remote) = self.remotes.get_mut(node) {
                 remote.watch.arming = Arming::Unknown;
@@ -40,6 +35,12 @@ impl Controller {
             remote.watch.arming = Arming::Since(authority);
         }
         out.push(Effect::RemoteWatchdog { node, command: WatchdogCommand::Arm(authority) });
+    }
+
+    /// Returns `true` if a remote node should arm its watchdog. A guest is fenced through its resource.
+    pub(in crate::core) fn wants_watchdog(&self, node: NodeId) -> bool {
+        let remote = self.remotes.get(node);
+        remote.is_some_and(|remote| remote.container.is_none() && !self.must_disarm(node, remote))
     }
 
     /// Returns the watchdog that the record of a connected remote node should have.

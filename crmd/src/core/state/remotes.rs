@@ -138,6 +138,12 @@ impl Remotes {
         self.nodes.values_mut().for_each(|remote| remote.watch = Watch::default());
     }
 
+    /// Forgets which links this node has fenced, because another node decides now and may keep them.
+    /// Returns `true` if there was one.
+    pub(in crate::core) fn forget_fenced_links(&mut self) -> bool {
+        self.nodes.values_mut().filter_map(|remote| remote.fenced_link.take()).count() > 0
+    }
+
     /// Stores a router's report, unless one of a later run of its daemon is known.
     pub(in crate::core) fn note_links(&mut self, router: NodeId, links: Links) {
         if self.reports.get(&router).is_none_or(|known| known.incarnation <= links.incarnation) {

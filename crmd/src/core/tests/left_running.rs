@@ -298,3 +298,22 @@ fn a_doubt_about_the_storage_outlasts_a_restart_of_the_cluster_software() {
     assert!(world.controller.must_stay_cut_off(NodeId(3)));
     assert!(!world.sent.iter().any(|(_, one)| matches!(one, ExecutorCommand::GiveWay { .. })));
 }
+
+#[test]
+fn if_quorum_is_ignored_a_member_that_runs_resources_is_not_unfenced() {
+    let mut world = World::new();
+    let text = with_nodes(&format!(
+        "<cib><configuration><crm_config><cluster_property_set id='o'>\
+         <nvpair id='q' name='no-quorum-policy' value='ignore'/></cluster_property_set></crm_config>\
+         <nodes/><resources>{WEB}{DISK}</resources><constraints/></configuration></cib>"
+    ));
+    world.handle(Event::Config(Arc::new(cib::parse(&text).unwrap())));
+    world.histories.insert(NodeId(3), vec![record("web", "start", 0, 0, 1)]);
+    world.set_view(&[1, 2, 3], true);
+    world.lead(1);
+    world.advance(10);
+    assert!(!world.controller.must_stay_cut_off(NodeId(3)), "its boot was not recorded before");
+    world.lead(2);
+    world.advance(10);
+    assert!(world.controller.must_stay_cut_off(NodeId(3)));
+}

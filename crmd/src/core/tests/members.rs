@@ -695,3 +695,33 @@ fn only_the_dc_deletes_the_attributes_of_a_node_that_is_recorded_as_fenced() {
         assert_eq!(world.effects.iter().any(is_deletion), deletes, "{duty:?}");
     }
 }
+
+#[test]
+fn the_deleted_shutdown_attribute_of_a_dismissed_node_does_not_make_it_active_again() {
+    let mut world = World::formed();
+    let node = NodeId(2);
+    world.graphs.push_back(graph(&cluster_event(1, "do_shutdown", 2)));
+    world.handle(Event::LeaveAsked { node });
+    world.advance(10);
+    assert!(world.effects.contains(&Effect::MayLeave { node }));
+    let name = "shutdown".to_owned();
+    world.handle(Event::Attribute(Changed { node, set: None, name, value: None }));
+    world.advance(1_000);
+    assert_eq!(world.records[&node].state, RecordState::Clean);
+}
+
+#[test]
+fn a_boot_that_is_lost_during_the_fencing_of_its_predecessor_is_not_fenced_again() {
+    for is_being_fenced in [false, true] {
+        let mut world = World::formed();
+        let node = NodeId(2);
+        let names = (1..=3).map(|id| (NodeId(id), format!("ser{id}").into()));
+        world.handle(Event::Nodelist(names.collect()));
+        world.handle(Event::BeingFenced([node].into_iter().filter(|_| is_being_fenced).collect()));
+        world.boots.insert(node, BootId(22));
+        world.set_view(&[1, 2], true);
+        world.advance(100);
+        world.set_view(&[1], true);
+        assert_eq!(world.records[&node].may_run(), !is_being_fenced);
+    }
+}

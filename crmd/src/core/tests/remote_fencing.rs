@@ -8,6 +8,7 @@ use model::{BootId, Incarnation, NodeId};
 use crate::core::entry::RecordState;
 use crate::core::interface::{Effect, Event};
 use crate::core::link::{Link, LinkState, Links};
+use crate::core::status::{StatusChange, StatusUpdate};
 use crate::core::testing::{CONFIG, World, fence_requests, graph, operation};
 
 /// Returns the DC of a cluster with the remote node `far` and the guest `inner` in `web`.
@@ -162,22 +163,26 @@ fn a_restarted_executor_that_was_not_probed_does_not_leave_in_order() {
 
 #[test]
 fn a_node_that_another_partition_may_have_unfenced_is_still_probed_first() {
-    let (mut world, far, _) = cluster();
-    let resources = "<resources>\
+    for is_committed in [true, false] {
+        let (mut world, far, _) = cluster();
+        let resources = "<resources>\
         <primitive id='far' class='ocf' provider='pacemaker' type='remote'/>\
         <primitive id='disk' class='stonith' type='fence_scsi'><meta_attributes id='m'>\
         <nvpair id='n' name='provides' value='unfencing'/></meta_attributes></primitive>\
         </resources></configuration></cib>";
-    let text = CONFIG.split("<resources>").next().unwrap().to_owned() + resources;
-    let text = text.replace("false", "true");
-    world.handle(Event::Config(Arc::new(cib::parse(&text).unwrap())));
-    connect(&mut world, "far", 7, 1);
-    world.handle(Event::Fenced { node: far, boot: Some(BootId(7)), proof: "cut".to_owned() });
-    world.handle(Event::OutdatedRecords { is_promoted: true });
-    assert_eq!(world.records[&far].state, RecordState::Active);
-    world.histories.insert(far, vec![crate::core::testing::record("web", "start", 0, 0, 1)]);
-    connect(&mut world, "far", 7, 2);
-    assert!(world.controller.must_stay_cut_off(far));
+        let text = CONFIG.split("<resources>").next().unwrap().to_owned() + resources;
+        let text = text.replace("false", "true");
+        world.handle(Event::Config(Arc::new(cib::parse(&text).unwrap())));
+        connect(&mut world, "far", 7, 1);
+        world.log = is_committed;
+        world.handle(Event::Fenced { node: far, boot: Some(BootId(7)), proof: "cut".to_owned() });
+        world.log = true;
+        world.handle(Event::OutdatedRecords { is_promoted: true });
+        assert_eq!(world.records[&far].state, RecordState::Active);
+        world.histories.insert(far, vec![crate::core::testing::record("web", "start", 0, 0, 1)]);
+        connect(&mut world, "far", 7, 2);
+        assert!(world.controller.must_stay_cut_off(far));
+    }
 }
 
 #[test]
@@ -224,4 +229,16 @@ fn a_remote_node_without_a_record_may_run_resources_once_a_doubted_node_is_fence
     world.handle(Event::DoubtedNodeEnded(NodeId(3)));
     assert_eq!(world.records[&far].state, RecordState::Active);
     assert!(!world.records.contains_key(&inner), "a guest ends with its host");
+}
+
+#[test]
+fn a_former_dc_follows_its_successor_about_a_link_that_it_has_fenced() {
+    let (mut world, far, _) = cluster();
+    connect(&mut world, "far", 7, 1);
+    world.handle(Event::Fenced { node: far, boot: Some(BootId(7)), proof: "cut".to_owned() });
+    world.handle(Event::StepDown);
+    assert!(!world.controller.may_be_connected(far, BootId(7)));
+    let change = StatusChange::ForgetHistory { node: NodeId(2) };
+    world.handle(Event::Status(StatusUpdate { sequence: 1, change }));
+    assert!(world.controller.may_be_connected(far, BootId(7)));
 }

@@ -380,6 +380,23 @@ fn a_guest_that_is_disabled_before_it_is_probed_is_not_recorded_as_empty() {
 }
 
 #[test]
+fn starts_wait_for_the_stop_of_an_unprobed_guest_while_that_is_deferred() {
+    let mut cluster = unprobed_guest();
+    cluster.slow.push("monitor vm");
+    let (node, resource) = (Some(NodeId(1)), Some("vm".into()));
+    cluster.world.handle(Event::Cleanup(Cleanup { node, resource, ..Cleanup::default() }));
+    cluster.run(100);
+    let disabled = GUEST.replace(
+        "<nvpair id='n'",
+        "<nvpair id='r' name='target-role' value='Stopped'/><nvpair id='n'",
+    );
+    cluster.slow.push("stop vm");
+    cluster.configure(&[&disabled, WEB], &[("vm", "ser2")]);
+    cluster.run(1_000);
+    assert_eq!(cluster.sent_like("start web"), [""; 0]);
+}
+
+#[test]
 fn without_quorum_a_connected_remote_node_stops_its_resources_despite_a_failed_connection() {
     let mut cluster = Cluster::new(&[FAR, WEB], &[("far", "ser1"), ("web", "far")]);
     cluster.schedules = false;

@@ -80,3 +80,20 @@ fn the_log_has_a_watchdog_only_while_it_is_armed() {
     report_link(&mut world, far, 3, Some(second));
     assert!(is_recorded(&world, far));
 }
+
+#[test]
+fn a_remote_node_that_has_just_booted_gets_time_to_arm_its_watchdog() {
+    let mut world = World::formed();
+    let option = "<nvpair id='w' name='have-watchdog' value='true'/></cluster_property_set>";
+    let far = "<primitive id='far' class='ocf' provider='pacemaker' type='remote'/></resources>";
+    let text = CONFIG.replace("</cluster_property_set>", option).replace("</resources>", far);
+    let text = text.replace("false", "true");
+    world.handle(Event::Config(Arc::new(cib::parse(&text).unwrap())));
+    let far = world.controller.remote_id("far").unwrap();
+    world.histories.insert(far, Vec::new());
+    report_link(&mut world, far, 1, None);
+    world.advance(1_000);
+    assert!(!world.records.contains_key(&far));
+    world.advance(3_000);
+    assert!(!is_recorded(&world, far), "it may have no sbd at all");
+}

@@ -84,7 +84,12 @@ impl Group {
                 let members: Vec<NodeId> = self.member_contacts().map(|(node, _)| node).collect();
                 self.bar(members);
             } else {
-                expired.retain(|(node, _)| !self.is_heard_by_another(now, *node));
+                // The last report of an overdue member is too old to confirm a loss.
+                let awaits_witness = self.member_contacts().any(|(_, contact)| {
+                    contact.is_overdue(now) && now < contact.deadline(token_ms)
+                });
+                expired
+                    .retain(|(node, _)| !awaits_witness && !self.is_heard_by_another(now, *node));
             }
         }
         expired.into_iter().map(|(node, _)| node).collect()

@@ -162,6 +162,12 @@ impl Consensus {
         !self.is_unfencing && self.peers.get(&node).is_some_and(|peer| peer.met)
     }
 
+    /// Returns `true` if a handshake has shown that `node` has this log's lineage, and the node has
+    /// not left since.
+    pub fn has_session(&self, node: NodeId) -> bool {
+        self.peers.get(&node).is_some_and(|peer| peer.is_usable())
+    }
+
     /// Returns the generation of the log's last promotion, or 0 if there was none.
     pub fn last_promotion(&self) -> u64 {
         lineage::promoted_at(&self.own.lineage)

@@ -152,12 +152,21 @@ impl NodeCore {
                 Some(Response::Connected(greeting.session))
             }
             LinkEvent::Down(error) => {
-                if link.is_new() {
+                let is_new = link.is_new();
+                if is_new {
                     self.remote_links.links.remove(&name);
                 } else {
                     link.ended(now.monotonic, self.settings.token_ms, &error);
                 }
-                Some(Response::Failed(error))
+                // Further attempts would delay this node's shutdown.
+                let gives_up = is_new && self.is_leaving();
+                let me = self.name_of(self.settings.me);
+                Some(Response::Failed(match gives_up {
+                    true => {
+                        LinkError::Rejected(format!("{error}, and {me} is leaving the cluster"))
+                    }
+                    false => error,
+                }))
             }
         };
         self.remote_links.touch();
@@ -369,6 +378,7 @@ impl NodeCore {
         for (node, boot) in self.controller.remote_boots().filter(is_new).collect::<Vec<_>>() {
             self.remote_boots.insert(node, boot);
             self.notify_attributes(now, attributes::Event::RemoteBoot { node, boot });
+            self.notify_fencer(now, stonithd::core::Event::RemoteBoot { node, boot });
         }
     }
 }

@@ -15,30 +15,21 @@ pub(in crate::core) struct Admitted {
 impl Admitted {
     /// Returns `view` without the nodes that joined while being fenced. The local node is never
     /// removed.
-    ///
-    /// A node that `is_unjoined` stays out even if it was admitted before. A daemon that has just
-    /// started learns of a fencing only after its first view.
     pub(in crate::core) fn filter(
         &self,
         mut view: View,
         me: NodeId,
         is_being_fenced: impl Fn(NodeId) -> bool,
-        is_unjoined: impl Fn(&Member) -> bool,
     ) -> View {
         let waits = |member: &Member| {
             member.id != me
                 && is_being_fenced(member.id)
-                && (!self.view.has_boot(member.id, member.boot) || is_unjoined(member))
+                && !self.view.has_boot(member.id, member.boot)
         };
         if Safeguard::HoldWhileFencing.is_enabled() {
             view.members.retain(|_, member| !waits(member));
         }
         view
-    }
-
-    #[cfg(test)]
-    pub(in crate::core) fn members(&self) -> impl Iterator<Item = NodeId> {
-        self.view.members.keys().copied()
     }
 
     /// Stores the view sent to the controller. Returns `true` if it has changed.

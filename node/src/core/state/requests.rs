@@ -19,8 +19,10 @@ pub(in crate::core) enum Pending {
         also: Vec<(Requester, Outcome)>,
         digest: String,
     },
-    /// A log entry from the controller that records whether a node may run resources.
-    Record,
+    /// A log entry that records whether a node may run resources.
+    Record { node: NodeId, doubted: bool },
+    /// The end of a ticket's grant, for which no tool waits.
+    TicketUpkeep,
     /// A higher feature level.
     FeatureLevel,
     /// A change of the members of a lockspace.
@@ -80,7 +82,8 @@ impl LogRequests {
     ) -> Option<&mut Vec<(Requester, Outcome)>> {
         self.open.values_mut().rev().find_map(|pending| match pending {
             Pending::Change { also, .. } => Some(also),
-            Pending::Record
+            Pending::Record { .. }
+            | Pending::TicketUpkeep
             | Pending::FeatureLevel
             | Pending::Lockspace(_)
             | Pending::Leave(_)
@@ -97,7 +100,8 @@ impl LogRequests {
             Pending::Change { requester: first, also, .. } => {
                 first == requester || also.iter().any(|(other, _)| other == requester)
             }
-            Pending::Record
+            Pending::Record { .. }
+            | Pending::TicketUpkeep
             | Pending::FeatureLevel
             | Pending::Lockspace(_)
             | Pending::Leave(_)
@@ -118,8 +122,11 @@ impl LogRequests {
         })
     }
 
-    /// Returns `true` if a node record is proposed and not applied yet.
-    pub(in crate::core) fn has_record(&self) -> bool {
-        self.open.values().any(|pending| matches!(pending, Pending::Record))
+    /// Returns the `doubted` flag of the last record of `node` that is not committed yet.
+    pub(in crate::core) fn proposed_doubt(&self, node: NodeId) -> Option<bool> {
+        self.open.values().rev().find_map(|pending| {
+            let Pending::Record { node: theirs, doubted } = pending else { return None };
+            (*theirs == node).then_some(*doubted)
+        })
     }
 }

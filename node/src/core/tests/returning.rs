@@ -265,8 +265,9 @@ fn only_the_dc_can_have_a_node_stop_everything() {
     assert_eq!(cluster.active_nodes("a"), [home]);
 }
 
-/// Asserts that a refresh probes a node whose responses to `joins` requests are still on their way.
-fn assert_refresh_probes(joins: usize) {
+/// Asserts that a refresh probes a node whose responses to `joins` requests are still on their way
+/// after `late_ms`.
+fn assert_refresh_probes(joins: usize, late_ms: u64) {
     let mut cluster = Cluster::with(3, FENCED, &["a"]);
     let (dc, node) = (cluster.dc(), cluster.follower());
     cluster.held.insert((node, dc));
@@ -274,6 +275,7 @@ fn assert_refresh_probes(joins: usize) {
         cluster.input(dc, Input::PeerUp(node));
     }
     cluster.deliver();
+    cluster.run(late_ms);
     cluster.host(node).executor.done.clear();
     cluster.act(dc, Action::Refresh(Default::default()));
     cluster.held.clear();
@@ -283,12 +285,17 @@ fn assert_refresh_probes(joins: usize) {
 
 #[test]
 fn a_refresh_while_a_history_is_on_its_way_still_probes() {
-    assert_refresh_probes(1);
+    assert_refresh_probes(1, 0);
 }
 
 #[test]
 fn a_refresh_waits_for_the_response_to_each_join() {
-    assert_refresh_probes(2);
+    assert_refresh_probes(2, 0);
+}
+
+#[test]
+fn a_refresh_waits_for_the_history_of_a_member_that_is_overdue() {
+    assert_refresh_probes(1, 1_000);
 }
 
 #[test]
@@ -355,28 +362,9 @@ fn nodes_that_may_be_given_up_cut_off_the_absent_node_again_before_a_returning_n
     cluster.power_off(home);
     cluster.start(home, false);
     cluster.view(&[dc, home], true);
-    cluster.run(DEADTIME_MS / 2);
+    cluster.run(1_000);
     assert_eq!(cluster.active_nodes("a"), []);
     cluster.run(DEADTIME_MS);
     assert_eq!(actions_on(&cluster, absent), ["reboot", "reboot"]);
     assert_eq!(cluster.active_nodes("a"), [home]);
-}
-
-#[test]
-fn a_daemon_that_learns_late_of_a_fencing_does_not_admit_the_next_boot_of_its_target() {
-    let mut cluster = Cluster::with(3, FENCED, &["a"]);
-    let (dc, target) = (cluster.dc(), cluster.follower());
-    let late = NodeId(6 - dc.0 - target.0);
-    cluster.slow_agents = Some(Vec::new());
-    cluster.power_off(target);
-    cluster.view(&[dc, late], true);
-    cluster.run(1_000);
-    cluster.kill_daemon(late);
-    [late, target].into_iter().for_each(|node| cluster.start(node, false));
-    cluster.view(&nodes(3), true);
-    cluster.run(500);
-    assert_eq!(
-        cluster.core(late).admitted.members().collect::<Vec<_>>(),
-        without(&nodes(3), target)
-    );
 }

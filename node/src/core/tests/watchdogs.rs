@@ -35,7 +35,7 @@ fn continues_without(cluster: &mut Cluster, lost: NodeId, size: usize) -> bool {
     cluster.view(&rest, true);
     cluster.run(20_000);
     let runs = |id: &&str| cluster.active_nodes(id).iter().any(|node| rest.contains(node));
-    cluster.core(dc).fencing_proof(lost).is_some() && ["a", "b", "c"].iter().all(runs)
+    cluster.waiting(dc).is_empty() && ["a", "b", "c"].iter().all(runs)
 }
 
 #[test]

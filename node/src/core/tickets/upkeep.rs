@@ -143,7 +143,7 @@ impl NodeCore {
                 client,
                 time: now.wall,
             };
-            self.propose_ticket_entry(now, entry, Pending::Record);
+            self.propose_ticket_entry(now, entry, Pending::TicketUpkeep);
         }
     }
 

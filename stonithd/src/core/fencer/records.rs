@@ -8,7 +8,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::{NodeId, View};
+use model::{BootId, NodeId, View};
 
 use super::Fencer;
 use crate::core::context::{Context, cuts_storage};
@@ -156,20 +156,23 @@ impl Fencer {
     }
 
     /// Invalidates the confirmations for earlier boots of the members. A node daemon that has not seen
-    /// the later boot would take them for current. That matters only with `no-quorum-policy=ignore`,
-    /// because the log otherwise has each boot that runs resources.
+    /// the later boot would take them for current, because its log need not have that boot: the log
+    /// may have been given up, or the node may have served without quorum.
     pub(super) fn void_proofs_of_earlier_boots(&mut self) {
-        let Context { cluster, catalog, history, .. } = &mut self.context;
-        if catalog
-            .property("no-quorum-policy")
-            .is_some_and(|policy| policy.eq_ignore_ascii_case("ignore"))
-        {
-            history.lift(|record| {
-                let Target { node, boot, .. } = record.request.target;
-                node.and_then(|node| cluster.view().members.get(&node))
-                    .is_some_and(|member| boot != Some(member.boot))
-            });
-        }
+        let Context { cluster, history, .. } = &mut self.context;
+        history.lift(|record| {
+            let Target { node, boot, .. } = record.request.target;
+            node.and_then(|node| cluster.view().members.get(&node))
+                .is_some_and(|member| boot != Some(member.boot))
+        });
+    }
+
+    /// Invalidates the confirmations for the other boots of a remote node.
+    pub(super) fn void_proofs_before(&mut self, node: NodeId, boot: BootId) {
+        self.context.history.lift(|record| {
+            let target = &record.request.target;
+            target.node == Some(node) && target.boot != Some(boot)
+        });
     }
 
     /// Invalidates the confirmations for `nodes`.

@@ -306,7 +306,7 @@ fn satisfying_record<'a>(context: &'a Context, request: &Request) -> Option<&'a 
         request.tolerance_ms > 0
             && record.state == State::Done
             && !record.refuted
-            && !record.lifted
+            && (!record.lifted || record.request.target.boot != request.target.boot)
             && record.request.action == request.action
             && record.request.target.name == request.target.name
             && record.ended.is_some_and(|at| at + request.tolerance_ms >= context.now.wall)

@@ -49,8 +49,8 @@ fn stonith_timeout_is_the_default_timeout_of_a_device() {
 }
 
 #[test]
-fn a_later_boot_voids_a_confirmation_if_quorum_is_ignored() {
-    let mut world = cluster(&[("f", "pcmk_host_check=none")], "no-quorum-policy", "ignore");
+fn a_later_boot_voids_a_confirmation() {
+    let mut world = cluster(&[("f", "pcmk_host_check=none")], "no-quorum-policy", "stop");
     world.fence(1, request(4, Action::Reboot, true));
     world.run(1_000);
     world.boots.insert(NodeId(4), BootId(44));
@@ -60,4 +60,15 @@ fn a_later_boot_voids_a_confirmation_if_quorum_is_ignored() {
     world.fence(2, request(4, Action::Reboot, true));
     world.run(1_000);
     assert_eq!(world.used.len(), 2, "{:?}", world.used);
+}
+
+#[test]
+fn a_later_boot_of_a_remote_node_voids_a_confirmation() {
+    let mut world = cluster(&[("f", "pcmk_host_check=none")], "no-quorum-policy", "stop");
+    let request = request(4, Action::Reboot, true);
+    world.fence(1, request.clone());
+    world.run(1_000);
+    assert!(world.fencers[&NodeId(2)].proof(&request.target).is_some());
+    world.send_event(NodeId(2), Event::RemoteBoot { node: NodeId(4), boot: BootId(44) });
+    assert_eq!(world.fencers[&NodeId(2)].proof(&request.target), None);
 }

@@ -8,8 +8,8 @@
 //!   have its own view until the two merge.
 //! - A view that follows a two-member view is not checked, because neither member can tell which
 //!   one is faulty.
-//! - Neither is a view whose members were all absent, because none of them is a witness. The others
-//!   have given them up, so they can only form a view and then merge.
+//! - Neither is a view whose members were all absent or restarted, because none of them is a
+//!   witness. They can only form a view and then merge with the others.
 //! - A view may exclude a node that has no quorum anyway. That node must still not be fenced.
 //! - A view may exclude an arbitrator, which is never fenced. The ranking prefers that to the loss of
 //!   any other node.
@@ -46,7 +46,9 @@ impl Causes {
         lost: NodeId,
     ) -> Result<(), String> {
         let has_left = self.has(lost, Harm::Slight);
-        let has_witness = view.members.keys().any(|node| !self.has(*node, Harm::Absence));
+        let is_witness =
+            |node: &NodeId| !self.has(*node, Harm::Absence) && !self.has(*node, Harm::Restart);
+        let has_witness = view.members.keys().any(is_witness);
         if !view.quorate || view.members.len() < 2 || has_left || !has_witness {
             return Ok(());
         }

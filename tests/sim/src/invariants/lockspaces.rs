@@ -65,6 +65,7 @@ pub(crate) fn start(
         .and_then(|former| {
             exclude_others(world, node, name)?;
             check_former_members(world, node, name, &former)?;
+            readmit_members(world, node, name);
             meet_members(&mut world.hosts, node, name)
         })
         .map_err(|why| format!("invariant 17: n{node} starts {name}, but {why}"))
@@ -132,6 +133,17 @@ fn check_former_members(
     Ok(())
 }
 
+/// Forgets the failure of the members that only a log that was given up has left out. They still
+/// must not get the storage back.
+fn readmit_members(world: &mut World, node: NodeId, name: &str) {
+    let own = lockspace(&world.hosts, node, name).filter(|_| world.operator.has_given_up);
+    for other in own.into_iter().flat_map(|own| own.members.keys()) {
+        if let Some(theirs) = lockspace(&world.hosts, *other, name) {
+            world.lockspaces.failed.remove(&theirs.instance);
+        }
+    }
+}
+
 /// Lets the kernel of `node` recover with each member that runs, and checks that they agree.
 fn meet_members(hosts: &mut Hosts, node: NodeId, name: &str) -> Result<(), String> {
     let Some(own) = lockspace(hosts, node, name) else { return Ok(()) };
@@ -182,8 +194,11 @@ pub(crate) fn check_refusal(world: &World, node: NodeId, reason: &Refusal) -> Re
         Refusal::FencingDisabled => world.setting.fencing == Fencing::Disabled,
         Refusal::Arbitrator => world.setting.arbitrator == Some(node),
         Refusal::OlderNodes(_) => {
-            lacks_level(&world.hosts)
-                || world.now < world.lockspaces.lacked_level_at + REFUSAL_TRANSIT_MS
+            // A refusal waits for a node that is paused.
+            let daemon = world.hosts.get(&node).and_then(|host| host.core.as_ref());
+            let resumed_at = daemon.map_or(0, |one| one.frozen_until.max(one.stalled_until));
+            let sent_by = world.lockspaces.lacked_level_at.max(resumed_at);
+            lacks_level(&world.hosts) || world.now < sent_by + REFUSAL_TRANSIT_MS
         }
         // A boot that was expelled stays refused, even if it has its storage back.
         Refusal::Fenced if was_expelled(&world.hosts, node) => true,

@@ -62,7 +62,7 @@ pub(crate) fn excuse_long_absence(world: &mut World) {
     let mut running = world.hosts.iter().filter(|(_, host)| host.core.is_some());
     let is_hopeless = world.now - since >= DC_DEADTIME_MS
         || world.causes.restricts_routers()
-        || running.all(|(node, _)| world.muted.contains(&(*node, REMOTE)));
+        || running.all(|(node, _)| world.is_muted(*node));
     if is_hopeless && world.causes.faults() > 1 {
         world.causes.mark_affected(REMOTE);
     }

@@ -154,6 +154,21 @@ fn of_two_isolated_nodes_that_lose_each_other_only_one_leaves() {
 }
 
 #[test]
+fn a_node_whose_cable_is_out_does_not_side_with_the_last_member_that_it_has_heard() {
+    let mut net = formed(3, 0);
+    net.crash(3);
+    net.cut_both(1, 3);
+    net.cut_one_way(1, 2);
+    net.start(3, true);
+    net.run(150);
+    net.heal();
+    [1, 3].into_iter().for_each(|other| net.cut_both(2, other));
+    net.run(4_000);
+    let views = net.views_seen(2);
+    assert!(views.iter().all(|(_, view)| view.members.len() != 2), "{views:?}");
+}
+
+#[test]
 fn isolated_nodes_lose_a_dead_member_after_one_token() {
     let mut net = formed(3, 0);
     isolate_briefly(&mut net, &[1, 2]);
