@@ -468,8 +468,11 @@ impl Controller {
         self.remote_joined(node);
         let was_active =
             self.records.get(node).is_some_and(|one| one.may_run() && one.boot == boot);
-        let is_blank = records.is_empty();
-        if is_blank && self.records.get(node).is_some_and(NodeRecord::may_run) {
+        // A new executor knows no earlier migration, even if another partition has probed there.
+        let is_new = |state| !status::is_reported_by(state, boot, executor);
+        let has_forgotten = records.is_empty()
+            || (self.history_of(node).is_some() && self.section.state_of(node).is_some_and(is_new));
+        if has_forgotten && self.records.get(node).is_some_and(NodeRecord::may_run) {
             self.fail_migrations_from(now, node, out);
         }
         self.migrations.note_history(node);

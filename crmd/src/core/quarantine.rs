@@ -90,13 +90,13 @@ impl Controller {
         }
     }
 
-    /// Quarantines a member that has joined with active resources and needs an unfencing, if a
-    /// partition without quorum may have cut it off.
+    /// Quarantines a cluster node that joins in an active boot and needs an unfencing, if a partition
+    /// without quorum may have cut it off. A remote node may never need one, so it shows nothing.
     pub(super) fn doubt_unrecorded_cut(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
         let is_doubted = self.duty() == Duty::Dc
             && self.config.options().ignores_quorum()
             && !self.is_quarantined(node)
-            && self.has_active_history(node);
+            && !self.remotes.contains(node);
         if let Some(member) = self.view.members.get(&node).filter(|_| is_doubted).cloned() {
             self.doubt_access(now, &member, out);
         }

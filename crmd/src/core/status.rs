@@ -279,10 +279,15 @@ fn set_presence(state: &mut Element, name: &NodeName, presence: Presence) {
     state.set("expected", expected);
 }
 
+/// Returns `true` if the history in a `node_state` element was reported by this executor.
+pub(super) fn is_reported_by(state: &Element, boot: BootId, executor: ExecutorId) -> bool {
+    state.get("boot-id") == Some(&boot.to_string())
+        && state.get("hands-id") == Some(&executor.to_string())
+}
+
 fn set_history(state: &mut Element, boot: BootId, executor: ExecutorId, records: &[OpRecord]) {
+    let same_incarnation = is_reported_by(state, boot, executor);
     let (boot, executor) = (boot.to_string(), executor.to_string());
-    let same_incarnation =
-        state.get("boot-id") == Some(&boot) && state.get("hands-id") == Some(&executor);
     let old = state.remove_child(|child| child.name() == "lrm");
     state.set("boot-id", boot);
     state.set("hands-id", executor);

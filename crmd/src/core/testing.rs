@@ -85,6 +85,8 @@ pub(crate) struct World {
     pub(crate) calls: i64,
     /// The boot ids of the nodes that have rebooted.
     pub(crate) boots: BTreeMap<NodeId, BootId>,
+    /// The IDs of the executors that have restarted.
+    pub(crate) executors: BTreeMap<NodeId, ExecutorId>,
 }
 
 impl World {
@@ -110,6 +112,7 @@ impl World {
             reports: BTreeMap::new(),
             calls: 0,
             boots: BTreeMap::new(),
+            executors: BTreeMap::new(),
         };
         world.handle(Event::Nodelist(
             (1..=3).map(|n| (NodeId(n), format!("ser{n}").as_str().into())).collect(),
@@ -152,7 +155,11 @@ impl World {
                             let report = ExecutorReport::History {
                                 authority,
                                 boot: self.boot(node),
-                                executor: ExecutorId(node.0.into()),
+                                executor: self
+                                    .executors
+                                    .get(&node)
+                                    .copied()
+                                    .unwrap_or(ExecutorId(node.0.into())),
                                 records: records.clone(),
                             };
                             events.push_back(Event::Executor { node, report });

@@ -300,7 +300,8 @@ impl NodeCore {
     /// repeats a record that has to wait for them.
     pub(super) fn record_after_doubts(&mut self, now: Now, record: NodeRecord) {
         let is_blocked = |one: &NodeRecord| {
-            one.node != record.node
+            !self.view.members.contains_key(&one.node)
+                && one.node != record.node
                 && self.requests.proposed_doubt(one.node) == Some(false)
                 && self.is_doubted(one)
         };

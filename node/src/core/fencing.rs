@@ -400,8 +400,8 @@ impl NodeCore {
             let is_known = known.is_some_and(|known| {
                 known.state == RecordState::Fenced && Some(known.boot) == target.boot
             });
+            self.publish_end_of_doubt(now, node);
             if !is_known {
-                self.publish_end_of_doubt(now, node);
                 self.notify_controller(
                     now,
                     controller::Event::Fenced { node, boot: target.boot, proof },

@@ -126,6 +126,19 @@ fn the_target_is_stopped_after_the_fencing_of_a_lost_source() {
 }
 
 #[test]
+fn the_target_is_stopped_if_the_source_returns_with_another_executor() {
+    let mut cluster = migrating(0);
+    cluster.lose("ser2");
+    cluster.run(100);
+    let probe = crate::core::testing::record("vm", "monitor", 0, 7, 1);
+    cluster.world.histories.insert(NodeId(2), vec![probe]);
+    cluster.world.executors.insert(NodeId(2), model::ExecutorId(22));
+    cluster.world.set_view(&[1, 2, 3], true);
+    let calls = cluster.next_calls();
+    assert!(calls.contains("stop vm on ser3"), "{calls}");
+}
+
+#[test]
 fn a_refresh_does_not_spare_the_target_of_a_lost_source_its_stop() {
     let mut cluster = migrating(0);
     let cleanup = Cleanup { resource: Some("vm".into()), ..Cleanup::default() };

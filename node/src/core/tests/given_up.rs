@@ -256,3 +256,30 @@ fn a_node_without_quorum_stops_what_it_was_given_before_its_copy_of_the_log() {
     cluster.run(5_000);
     assert_eq!(cluster.active_nodes("a"), []);
 }
+
+#[test]
+fn a_remote_node_is_doubted_if_a_missing_node_was_confirmed_off_before_there_was_a_dc() {
+    let three = NodeId(3);
+    let mut cluster = Cluster::with(3, FENCED, &[]);
+    let meta = "<meta_attributes id='m'><nvpair id='r' name='target-role' value='Stopped'/></meta_attributes>";
+    let far = format!(
+        "<primitive id='far' class='ocf' provider='pacemaker' type='remote'>{meta}</primitive>"
+    );
+    cluster.change(ONE, &format!("<resources>{far}</resources>"));
+    cluster.run(1_000);
+    cluster.power_off(three);
+    cluster.view(&[ONE, TWO], true);
+    cluster.run(5_000);
+    let far = cluster.core(ONE).controller().remote_id("far").unwrap();
+    let may_run = |cluster: &Cluster| {
+        cluster.core(ONE).store().records().get(&far).is_some_and(|record| record.may_run())
+    };
+    assert!(!may_run(&cluster));
+    [ONE, TWO].into_iter().for_each(|node| cluster.power_off(node));
+    start_alone(&mut cluster, ONE, false);
+    cluster.act(ONE, Action::ConfirmOff { target: "n3".to_owned() });
+    cluster.start(TWO, false);
+    cluster.view(&[ONE, TWO], true);
+    cluster.run(2_000);
+    assert!(may_run(&cluster));
+}

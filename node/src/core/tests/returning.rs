@@ -3,7 +3,6 @@
 use crmd::core::entry::RecordState;
 use model::{ExecutorCommand, ExitCode, NodeId};
 
-use super::way_back::DEADTIME_MS;
 use crate::core::interface::Input;
 use crate::core::message::{Action, FenceParams, PeerMessage};
 use crate::core::testing::{Cluster, FENCED, UNFENCED};
@@ -364,7 +363,35 @@ fn nodes_that_may_be_given_up_cut_off_the_absent_node_again_before_a_returning_n
     cluster.view(&[dc, home], true);
     cluster.run(1_000);
     assert_eq!(cluster.active_nodes("a"), []);
-    cluster.run(DEADTIME_MS);
+    cluster.run(6_000);
     assert_eq!(actions_on(&cluster, absent), ["reboot", "reboot"]);
     assert_eq!(cluster.active_nodes("a"), [home]);
+}
+
+#[test]
+fn a_resource_does_not_stop_for_a_returning_node_while_an_absent_node_is_doubted() {
+    let (mut cluster, home) = with_shared_disks(5);
+    let dc = cluster.dc();
+    let absent = without(&without(&nodes(5), home), dc)[0];
+    let rest = without(&nodes(5), absent);
+    [absent, home].into_iter().for_each(|node| cluster.power_off(node));
+    cluster.view(&without(&rest, home), true);
+    cluster.run(5_000);
+    cluster.start(home, false);
+    cluster.view(&rest, true);
+    cluster.run(3_000);
+    assert_eq!(cluster.active_nodes("a").len(), 1);
+    cluster.run(4_000);
+    assert_eq!(cluster.active_nodes("a"), [home]);
+}
+
+#[test]
+fn the_members_of_a_cluster_with_shared_disks_become_active_together_after_a_boot() {
+    let (mut cluster, _) = with_shared_disks(5);
+    nodes(5).into_iter().for_each(|node| cluster.power_off(node));
+    nodes(5).into_iter().for_each(|node| cluster.start(node, false));
+    cluster.view(&nodes(5), true);
+    cluster.run(1_500);
+    let dc = cluster.core(cluster.dc());
+    assert!(nodes(5).into_iter().all(|node| dc.is_active_member(node)));
 }
