@@ -589,9 +589,8 @@ impl World {
         ids.retain(|id| Some(*id) != self.resizing.newcomer);
         for node in ids.iter().copied() {
             let is_reached = |to: &&NodeId| !self.is_cut(node, **to) && !self.is_cut(**to, node);
-            // A stopped node does not help its side, and a quorum device may choose the other one.
-            let is_counted =
-                |id: &&NodeId| self.setting.device.is_none() || self.hosts[*id].core.is_some();
+            // A stopped node does not help its side, and the other side may need no majority.
+            let is_counted = |id: &&NodeId| self.hosts[*id].core.is_some();
             let running: Vec<&NodeId> = ids.iter().filter(is_counted).collect();
             if 2 * ids.iter().filter(is_reached).count() <= ids.len()
                 || 2 * running.iter().copied().filter(is_reached).count() <= running.len()

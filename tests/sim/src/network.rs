@@ -306,6 +306,7 @@ impl World {
                     .is_some_and(|host| matches!(host.hang, Some((Hang::Messages, _))))
             };
             if ![from, to].into_iter().any(hangs) && self.muted.remove(&(from, to)) {
+                self.unmuted_at = self.now;
                 self.release(from, to);
             }
         }

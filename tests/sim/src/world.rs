@@ -268,6 +268,8 @@ pub struct World {
     pub(crate) cut: BTreeMap<(NodeId, NodeId), u32>,
     /// The `(sender, receiver)` pairs between which only heartbeats get through.
     pub(crate) muted: BTreeSet<(NodeId, NodeId)>,
+    /// The time at which a direction was last removed from `muted`.
+    pub(crate) unmuted_at: u64,
     /// The running fence agents.
     pub(crate) agents: BTreeMap<u64, AgentRun>,
     pub(crate) devices_fail_until: u64,
@@ -331,6 +333,7 @@ impl World {
             wires: BTreeMap::new(),
             cut: BTreeMap::new(),
             muted: BTreeSet::new(),
+            unmuted_at: 0,
             agents: BTreeMap::new(),
             devices_fail_until: 0,
             qnetd: DeviceHost::default(),

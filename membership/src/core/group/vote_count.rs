@@ -75,7 +75,9 @@ impl Group {
             claims.entry(*member).or_insert(VoteClaim { votes, ..VoteClaim::default() });
         }
         let total: u32 = claims.values().map(|claim| claim.votes).sum();
-        let staying = claims.iter().filter(|(node, _)| !self.is_leaving(**node));
+        // A removed node stays a member until the others agree on a view without it.
+        let stays = |node: &NodeId| self.conf.nodes.contains_key(node) && !self.is_leaving(*node);
+        let staying = claims.iter().filter(|(node, _)| stays(node));
         let staying: u32 = staying.map(|(_, claim)| claim.votes).sum();
         if staying > self.history.expected {
             self.history.set_expected(staying);

@@ -5,7 +5,7 @@
 //! an operation or a fault began or ended.
 //!
 //! Exemptions: maintenance mode prevents the stop, and a resource whose stop failed stays active.
-//! Hung processes are covered by invariant 10.
+//! Hung processes and members without connections are covered by invariant 10.
 
 use crate::host::Host;
 use crate::setting::{DB, Fencing, RESOURCES};
@@ -37,7 +37,8 @@ pub(crate) fn check(world: &World) -> Result<(), String> {
         let busy_until = side.map(Host::busy_until).max().unwrap_or(u64::MAX);
         let busy_until = remotes.map(Host::executor_busy_until).fold(busy_until, u64::max);
         let since = busy_until.max(world.causes.last_fault_at()).max(daemon.view_at);
-        if world.now < since.saturating_add(limit_ms) {
+        let has_mute_member = daemon.core.view().members.keys().any(|one| world.is_muted(*one));
+        if has_mute_member || world.now < since.max(world.unmuted_at).saturating_add(limit_ms) {
             continue;
         }
         let may_remain = |id| demotes && id == DB && !host.is_promoted();

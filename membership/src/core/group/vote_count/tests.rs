@@ -205,3 +205,21 @@ fn a_late_quorum_holds_the_fencing_of_a_peer_only_if_that_is_heard() {
         assert_eq!((holds, net.full_view(1).quorate), (is_heard, true));
     }
 }
+
+#[test]
+fn a_node_that_is_removed_while_it_is_still_a_member_does_not_keep_its_vote() {
+    let mut net = Net::new(4, 1, VoteRules::default(), 3);
+    net.start_all();
+    net.run(2_000);
+    net.crash(4);
+    net.pause(3, 600);
+    net.conf.nodes.remove(&NodeId(4));
+    net.conf.version += 1;
+    for id in 1..=3 {
+        net.handle_event(id, Event::ConfChanged(Box::new(net.conf.clone())));
+    }
+    net.run(3_000);
+    net.crash(2);
+    net.run(2_000);
+    assert!(net.full_view(1).quorate && net.full_view(3).quorate);
+}
