@@ -485,15 +485,17 @@ impl Group {
     /// If this node and the peer may both be running the same resources, the peer is admitted
     /// immediately, because the resources stay active twice until the partitions merge. A node
     /// without quorum runs nothing and may soon be fenced, so it admits a quorate peer immediately
-    /// and any other peer after a short delay.
+    /// and any other peer after a short delay. A quorum device could use that delay to give its vote
+    /// to each of the two in turn, so there is none with a device.
     fn end_needless_holds(&mut self, now: Monotonic) {
         let (quorate, anyway) = (self.quorum.quorate, self.serves_without_quorum);
+        let has_device = self.conf.rules.device.is_some();
         for contact in self.peers.values_mut().filter_map(|peer| peer.contact.as_mut()) {
             let held_ms = now.since(contact.hears_us_since);
             let is_needless = match (quorate, contact.last.quorate) {
                 (true, theirs) => theirs,
                 (false, true) if Safeguard::IsolatedNodeAbstains.is_enabled() => true,
-                (false, _) => held_ms >= HOLD_MS_WITHOUT_QUORUM,
+                (false, _) => has_device || held_ms >= HOLD_MS_WITHOUT_QUORUM,
             };
             if contact.eligible_from > now && (is_needless || anyway) {
                 contact.eligible_from = now;

@@ -130,6 +130,8 @@ pub(crate) enum FileWrite {
     BeforeSplit(Arc<Element>),
     /// The standby and maintenance changes made without quorum. An empty string clears them.
     Decisions(String),
+    /// A marker that the writer drops when it has written the earlier decisions and revocations.
+    Marker(watch::Sender<()>),
     /// This node's transient attributes. The string is empty when the node leaves.
     Attributes(String),
     /// The number of the current membership view, from which the next run of the daemon continues
@@ -209,7 +211,7 @@ pub(crate) fn spawn_file_writer(
     };
     let thread = std::thread::Builder::new().name("papers".to_owned()).spawn(move || {
         // Lower this thread's priority (on Linux, the nice value is per thread). Compressing a
-        // large input is slow, and no request waits for these files.
+        // large input is slow, and only changes without quorum wait for these files.
         if let Err(error) = rustix::process::setpriority_process(None, WRITER_NICENESS) {
             tracing::debug!(%error, "papers are written as if they were urgent");
         }
@@ -298,6 +300,7 @@ impl Writer {
                     tracing::error!("cannot write {}: {error}", path.display());
                 }
             }
+            FileWrite::Marker(marker) => drop(marker),
             FileWrite::Archive { document, why } => archive(&self.cib_dir, &document, &why),
             FileWrite::BeforeSplit(document) => {
                 let path = self.cib_dir.join(BEFORE_SPLIT);
@@ -486,6 +489,20 @@ fn replace_hard_link(file: &Path, name: &Path) -> std::io::Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[tokio::test]
+    async fn a_marker_is_dropped_after_the_decisions_are_written() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = |name: &str| directory.path().join(name);
+        let (events, inputs) = (EventWriter::new(path("events")), Inputs::new(path("pengine")));
+        let writer =
+            spawn_file_writer(path(""), path("view"), path("attributes"), events, inputs).unwrap();
+        let (marker, mut written) = watch::channel(());
+        writer.sender.send(FileWrite::Decisions("[]".to_owned())).unwrap();
+        writer.sender.send(FileWrite::Marker(marker)).unwrap();
+        written.changed().await.unwrap_err();
+        assert_eq!(std::fs::read_to_string(path(DECISIONS)).unwrap(), "[]");
+    }
 
     #[test]
     fn each_document_of_a_quick_series_is_a_checkpoint_and_all_is_written_at_the_end() {

@@ -80,11 +80,31 @@ impl Publisher {
         self.waiting.remove(&id);
     }
 
-    /// Queues a response for the next publication.
-    pub(super) fn answer(&mut self, id: ToolId, outcome: Outcome) {
-        if let Some(reply) = self.waiting.remove(&id) {
-            self.answers.push((reply, outcome));
-        }
+    /// Queues a response for the next publication. With `unwritten`, the response also waits until
+    /// that channel closes, so that a crash cannot undo what it reports as done.
+    pub(super) fn answer(
+        &mut self,
+        id: ToolId,
+        outcome: Outcome,
+        unwritten: Option<watch::Receiver<()>>,
+    ) {
+        /// The longest wait, so that a disk that hangs does not block the tools.
+        const WRITE_TIMEOUT: Duration = Duration::from_secs(5);
+
+        let Some(reply) = self.waiting.remove(&id) else { return };
+        let Some(mut unwritten) = unwritten else { return self.answers.push((reply, outcome)) };
+        let (relay, published) = oneshot::channel();
+        self.answers.push((relay, outcome));
+        tokio::spawn(async move {
+            if tokio::time::timeout(WRITE_TIMEOUT, unwritten.changed()).await.is_err() {
+                tracing::warn!(
+                    "a change without quorum is not on disk yet, and a crash would undo it"
+                );
+            }
+            if let Ok(outcome) = published.await {
+                drop(reply.send(outcome));
+            }
+        });
     }
 
     /// Queues a journal event for the next publication.
@@ -154,7 +174,7 @@ mod tests {
         let mut lines = published.journal.subscribe();
         let (reply, mut answer) = oneshot::channel();
         publisher.register(ToolId(7), reply);
-        publisher.answer(ToolId(7), Outcome::done());
+        publisher.answer(ToolId(7), Outcome::done(), None);
         publisher.queue_event("done".to_owned());
         assert!(answer.try_recv().is_err() && lines.try_recv().is_err(), "told too early");
         assert_eq!(published.document.borrow().get("epoch"), Some("1"));
@@ -163,6 +183,20 @@ mod tests {
         assert_eq!(answer.try_recv(), Ok(Outcome::done()));
         assert_eq!(lines.try_recv().as_deref(), Ok("done"));
         assert_eq!(published.document.borrow().get("epoch"), Some("2"));
+    }
+
+    #[tokio::test]
+    async fn a_response_waits_for_a_change_that_is_not_on_disk() {
+        let (mut publisher, _published) = Publisher::new(parts("1"));
+        let (reply, mut answer) = oneshot::channel();
+        let (marker, unwritten) = watch::channel(());
+        publisher.register(ToolId(7), reply);
+        publisher.answer(ToolId(7), Outcome::done(), Some(unwritten));
+        publisher.publish(parts("2"));
+        tokio::task::yield_now().await;
+        assert!(answer.try_recv().is_err());
+        drop(marker);
+        assert_eq!(answer.await, Ok(Outcome::done()));
     }
 
     #[test]
@@ -180,7 +214,7 @@ mod tests {
         let (reply, _answer) = oneshot::channel();
         publisher.register(ToolId(7), reply);
         assert!(!publisher.take_due(at(14)));
-        publisher.answer(ToolId(7), Outcome::done());
+        publisher.answer(ToolId(7), Outcome::done(), None);
         assert!(publisher.take_due(at(14)));
         publisher.publish(parts("1"));
         assert!(!publisher.take_due(at(15)));

@@ -445,7 +445,9 @@ impl Daemon {
                 Output::KeepAttributes(text) => self.io.storage.write(FileWrite::Attributes(text)),
                 Output::KeepMet(text) => self.io.storage.save_met(&text),
                 Output::KeepTickets { file, text } => self.io.storage.save_tickets(file, text),
-                Output::KeepDecisions(text) => self.io.storage.write(FileWrite::Decisions(text)),
+                Output::KeepDecisions(text) => {
+                    self.io.storage.write_change(FileWrite::Decisions(text))
+                }
                 Output::Archive { document, why } => {
                     self.io.storage.write(FileWrite::Archive { document, why })
                 }
@@ -471,7 +473,9 @@ impl Daemon {
                     }
                     self.io.network.suspend_heartbeats(suspend);
                 }
-                Output::Reply { id, outcome } => self.io.publisher.answer(id, outcome),
+                Output::Reply { id, outcome } => {
+                    self.io.publisher.answer(id, outcome, self.io.storage.unwritten_change())
+                }
                 Output::Plan { plan, document, now } => {
                     self.io.planner.request(plan, document, now);
                 }

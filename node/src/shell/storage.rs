@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::mpsc::Sender;
 
 use cib::Element;
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, watch};
 
 use crate::core::NodeCore;
 use crate::core::host_facts::WriteFailure;
@@ -26,6 +26,8 @@ pub(super) struct Storage {
     bootstrap: Bootstrap,
     quorum_memory: QuorumMemory,
     tickets: TicketFiles,
+    /// The channel that closes when the last change without the log is on disk.
+    last_change: Option<watch::Receiver<()>>,
 }
 
 impl Storage {
@@ -46,6 +48,7 @@ impl Storage {
             bootstrap,
             quorum_memory,
             tickets,
+            last_change: None,
         }
     }
 
@@ -67,6 +70,19 @@ impl Storage {
         if self.files.send(file_write).is_err() {
             tracing::error!("cannot save a file: the thread that writes files has ended");
         }
+    }
+
+    /// Queues a file with changes that were made without the replicated log.
+    pub(super) fn write_change(&mut self, file_write: FileWrite) {
+        let (marker, written) = watch::channel(());
+        self.write(file_write);
+        self.write(FileWrite::Marker(marker));
+        self.last_change = Some(written);
+    }
+
+    /// Returns a channel that closes when those changes are on disk, or `None` if they are.
+    pub(super) fn unwritten_change(&self) -> Option<watch::Receiver<()>> {
+        self.last_change.clone().filter(|written| written.has_changed().is_ok())
     }
 
     pub(super) fn save_document(&mut self, document: Arc<Element>) {
@@ -95,12 +111,13 @@ impl Storage {
         }
     }
 
-    pub(super) fn save_tickets(&self, file: TicketFile, text: String) {
+    pub(super) fn save_tickets(&mut self, file: TicketFile, text: String) {
         match file {
             TicketFile::Leases => self.tickets.save_leases(&text),
-            TicketFile::Revocations => {
-                self.write(FileWrite::Revocations { path: self.tickets.revocations().into(), text })
-            }
+            TicketFile::Revocations => self.write_change(FileWrite::Revocations {
+                path: self.tickets.revocations().into(),
+                text,
+            }),
         }
     }
 

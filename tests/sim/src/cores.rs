@@ -463,6 +463,7 @@ impl World {
         let view = core.core.view();
         // A partition that ignores its lack of quorum cannot learn of a revocation elsewhere.
         let knows_ticket = view.quorate || !self.setting.ignores_quorum();
+        let has_expiry = knows_ticket || tickets::has_expiry(&core.core);
         let is_split = remote_nodes::is_split_unfenced(self, view);
         if let ExecutorCommand::Execute { operation, .. } = command {
             let outcome = safe_start::check(
@@ -484,7 +485,7 @@ impl World {
             {
                 self.record_exclusion(outcome);
             }
-            let is_known = |loss: &Loss| knows_ticket || *loss != Loss::Revocation;
+            let is_known = |loss: &Loss| knows_ticket || (*loss != Loss::Revocation && has_expiry);
             let loss = self.ticket.loss.filter(is_known);
             if let Some(loss) = loss.filter(|_| self.terms.is_newest(authority)) {
                 self.record_check(tickets::check_start(loss, self.now, operation));

@@ -6,6 +6,7 @@
 //! - A revocation that a partition acknowledges without the log cannot stop other partitions. It
 //!   must hold once all nodes have met again.
 //! - With `no-quorum-policy=ignore`, a revocation cannot stop a partition without quorum either.
+//!   Nor can an expiry that it has never learned.
 //! - A start by a former DC is not checked, because executors refuse it (invariant 4).
 
 use std::collections::BTreeMap;
@@ -26,6 +27,12 @@ pub(crate) fn is_granted(host: &Host) -> bool {
         cib::tickets::find(&document, TICKET)
             .is_some_and(|state| state.get("granted") == Some("true"))
     })
+}
+
+/// Returns `true` if a daemon's copy of the ticket has an expiry.
+pub(crate) fn has_expiry(core: &node::core::NodeCore) -> bool {
+    cib::tickets::find(&core.document(), TICKET)
+        .is_some_and(|state| state.get(model::ticket::EXPIRES).is_some())
 }
 
 /// Checks an operation that the current DC orders at `now`.

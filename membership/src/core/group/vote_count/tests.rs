@@ -223,3 +223,16 @@ fn a_node_that_is_removed_while_it_is_still_a_member_does_not_keep_its_vote() {
     net.run(2_000);
     assert!(net.full_view(1).quorate && net.full_view(3).quorate);
 }
+
+#[test]
+fn nodes_that_both_lack_the_vote_of_the_device_take_each_other_back_at_once() {
+    let mut net = with_device(2);
+    for round in 0..5 {
+        net.cut_both(1, 2);
+        net.run(1_500);
+        net.heal();
+        net.run(500);
+        let members = |net: &mut Net, id| net.host(id).group.view().map(|view| view.members.len());
+        assert_eq!([members(&mut net, 1), members(&mut net, 2)], [Some(2); 2], "round {round}");
+    }
+}
