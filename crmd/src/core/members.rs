@@ -298,7 +298,8 @@ impl Controller {
             && !self.members.get(member.id).is_some_and(MemberState::has_joined)
     }
 
-    /// Returns the record of an earlier boot, if the current one can get resources only by a new one.
+    /// Returns the member's record if it is for an earlier boot, and so proves that the current boot
+    /// has got no resources. In a pair, or if quorum is ignored, a node can serve without a record.
     pub(super) fn earlier_record(&self, member: &Member) -> Option<&NodeRecord> {
         let needs_record = self.duty() == Duty::Dc
             && self.nodelist.len() > 2

@@ -91,7 +91,8 @@ impl Controller {
     }
 
     /// Quarantines a cluster node that joins in an active boot and needs an unfencing, if a partition
-    /// without quorum may have cut it off. A remote node may never need one, so it shows nothing.
+    /// without quorum may have cut it off. Remote nodes are left out, because some are never
+    /// unfenced.
     pub(super) fn doubt_unrecorded_cut(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
         let is_doubted = self.duty() == Duty::Dc
             && self.config.options().ignores_quorum()
