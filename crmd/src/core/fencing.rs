@@ -284,6 +284,17 @@ impl Controller {
         }
     }
 
+    /// Shows a cluster node as lost if it has left the view before its record allowed it to run
+    /// resources. That record replaces any doubt about the node.
+    pub(super) fn show_if_lost(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
+        if self.nodelist.contains_key(&node) && !self.view.members.contains_key(&node) {
+            let (name, presence) = (self.name(node), Presence::Lost);
+            self.planning.discard_pending_plan();
+            self.want_plan(now, Urgency::Now, format!("{name} may be running"));
+            self.emit(StatusChange::Node { node, name, presence }, out);
+        }
+    }
+
     /// Handles a successful unfencing.
     pub(super) fn unfenced(&mut self, now: Now, node: NodeId, boot: BootId, out: &mut Vec<Effect>) {
         let Some(under_way) = self.fencings.get_mut(node, boot, false) else { return };

@@ -671,6 +671,9 @@ impl Controller {
             .cloned()
             .collect();
         for record in changed {
+            if record.may_run() && !old.get(&record.node).is_some_and(NodeRecord::may_run) {
+                self.show_if_lost(now, record.node, out);
+            }
             match record.state {
                 RecordState::Active => {
                     self.send_held(now, record.node, out);

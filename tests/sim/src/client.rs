@@ -126,9 +126,11 @@ impl Client {
         }
     }
 
-    /// Queues a cleanup of all failures.
+    /// Queues a cleanup of all failures, unless one is queued that has not been sent yet.
     pub(crate) fn clean_up(&mut self) {
-        self.todo.push_back(AdminRequest::Cleanup);
+        if self.todo.len() < 2 || self.todo.back() != Some(&AdminRequest::Cleanup) {
+            self.todo.push_back(AdminRequest::Cleanup);
+        }
     }
 
     /// Queues the requests that delete a removed node from the CIB.
@@ -334,7 +336,7 @@ impl World {
                 || self.setting.kind == Kind::Growing
                 || self.setting.loses_hosts)
         {
-            self.client.todo.push_back(AdminRequest::Cleanup);
+            self.client.clean_up();
         }
     }
 
@@ -342,7 +344,7 @@ impl World {
     /// only a plan after its recovery promotes the best instance again.
     pub(crate) fn clean_up_late_promotion(&mut self) {
         if self.calm {
-            self.client.todo.push_back(AdminRequest::Cleanup);
+            self.client.clean_up();
         }
     }
 
