@@ -19,6 +19,7 @@ use membership::raft::record::Record;
 use model::WallTime;
 
 use super::event_writer::EventWriter;
+use super::pending_change::{ChangeResult, UnsavedChange};
 use crate::core::host_facts::WriteFailure;
 
 /// An event from the thread that writes the replicated log.
@@ -128,19 +129,15 @@ pub(crate) enum FileWrite {
     Archive { document: Arc<Element>, why: String },
     /// The CIB at the time a two-node cluster split.
     BeforeSplit(Arc<Element>),
-    /// The standby and maintenance changes made without quorum. An empty string clears them.
-    Decisions(String),
-    /// A marker that the writer drops when it has written the earlier decisions and revocations.
-    Marker(watch::Sender<()>),
-    /// This node's transient attributes. The string is empty when the node leaves.
+    /// A file with changes that were made without the replicated log.
+    Change { path: PathBuf, text: String, result: watch::Sender<Option<ChangeResult>> },
+    /// This node's transient attributes. The string is empty when the node leaves in order.
     Attributes(String),
     /// The number of the current membership view, from which the next run of the daemon continues
     /// counting.
     View(u64),
     /// A journal event as one line.
     Event(String),
-    /// The revocations of tickets that are not in the replicated log yet.
-    Revocations { path: PathBuf, text: String },
     /// The fencing history.
     Fencings { path: PathBuf, archive: stonithd::core::Archive },
     /// A scheduler input.
@@ -292,15 +289,12 @@ impl Writer {
                     );
                 }
             }
-            FileWrite::Decisions(text) => {
-                let path = self.cib_dir.join(DECISIONS);
-                if let Err(error) =
-                    files::replace(&path, text.as_bytes(), FileOptions::CONFIGURATION)
-                {
-                    tracing::error!("cannot write {}: {error}", path.display());
-                }
+            FileWrite::Change { path, text, result } => {
+                let written = files::replace(&path, text.as_bytes(), FileOptions::CONFIGURATION)
+                    .map_err(|error| UnsavedChange::Failed { path, error: Arc::new(error) })
+                    .inspect_err(|error| tracing::error!("{error}"));
+                result.send_replace(Some(written));
             }
-            FileWrite::Marker(marker) => drop(marker),
             FileWrite::Archive { document, why } => archive(&self.cib_dir, &document, &why),
             FileWrite::BeforeSplit(document) => {
                 let path = self.cib_dir.join(BEFORE_SPLIT);
@@ -310,9 +304,6 @@ impl Writer {
                 {
                     tracing::error!("cannot write {}: {error}", path.display());
                 }
-            }
-            FileWrite::Revocations { path, text } => {
-                super::ticket_files::write_revocations(&path, &text);
             }
             FileWrite::Fencings { path, archive } => super::fencing_file::write(&path, &archive),
             FileWrite::Event(line) => {
@@ -488,20 +479,25 @@ fn replace_hard_link(file: &Path, name: &Path) -> std::io::Result<()> {
 
 #[cfg(test)]
 mod tests {
+    use super::super::pending_change::PendingChange;
     use super::*;
 
     #[tokio::test]
-    async fn a_marker_is_dropped_after_the_decisions_are_written() {
+    async fn the_writer_reports_whether_a_change_is_on_disk() {
         let directory = tempfile::tempdir().unwrap();
         let path = |name: &str| directory.path().join(name);
         let (events, inputs) = (EventWriter::new(path("events")), Inputs::new(path("pengine")));
         let writer =
             spawn_file_writer(path(""), path("view"), path("attributes"), events, inputs).unwrap();
-        let (marker, mut written) = watch::channel(());
-        writer.sender.send(FileWrite::Decisions("[]".to_owned())).unwrap();
-        writer.sender.send(FileWrite::Marker(marker)).unwrap();
-        written.changed().await.unwrap_err();
+        let write = |name: &str| {
+            let (write, pending) = PendingChange::new(path(name), "[]".to_owned());
+            writer.sender.send(write).unwrap();
+            pending.saved()
+        };
+        write(DECISIONS).await.unwrap();
         assert_eq!(std::fs::read_to_string(path(DECISIONS)).unwrap(), "[]");
+        let below_a_file = write("without-quorum.json/file").await;
+        assert!(matches!(below_a_file, Err(UnsavedChange::Failed { .. })));
     }
 
     #[test]

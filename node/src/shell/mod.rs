@@ -25,6 +25,7 @@ mod log_lines;
 mod move_over;
 mod network;
 mod peers;
+mod pending_change;
 mod permit;
 mod planner;
 mod publisher;

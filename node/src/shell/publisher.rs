@@ -8,10 +8,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use cib::Element;
+use model::ExitCode;
 use tokio::sync::{broadcast, oneshot, watch};
 use tokio::time::Instant;
 
 use super::catch_up::{CatchUp, CaughtUp};
+use super::pending_change::PendingChange;
 use crate::core::message::{Outcome, ToolId};
 use crate::core::{DocumentParts, LogProgress};
 
@@ -80,26 +82,21 @@ impl Publisher {
         self.waiting.remove(&id);
     }
 
-    /// Queues a response for the next publication. With `unwritten`, the response also waits until
-    /// that channel closes, so that a crash cannot undo what it reports as done.
-    pub(super) fn answer(
-        &mut self,
-        id: ToolId,
-        outcome: Outcome,
-        unwritten: Option<watch::Receiver<()>>,
-    ) {
-        /// The longest wait, so that a disk that hangs does not block the tools.
-        const WRITE_TIMEOUT: Duration = Duration::from_secs(5);
-
+    /// Queues a response for the next publication. A report of success also waits until `changes`
+    /// are on disk, so that a crash cannot undo what it reports as done.
+    pub(super) fn answer(&mut self, id: ToolId, outcome: Outcome, changes: &[PendingChange]) {
         let Some(reply) = self.waiting.remove(&id) else { return };
-        let Some(mut unwritten) = unwritten else { return self.answers.push((reply, outcome)) };
+        if changes.is_empty() || outcome.code != ExitCode::Ok {
+            return self.answers.push((reply, outcome));
+        }
         let (relay, published) = oneshot::channel();
         self.answers.push((relay, outcome));
+        let changes = changes.to_vec();
         tokio::spawn(async move {
-            if tokio::time::timeout(WRITE_TIMEOUT, unwritten.changed()).await.is_err() {
-                tracing::warn!(
-                    "a change without quorum is not on disk yet, and a crash would undo it"
-                );
+            for change in changes {
+                if let Err(error) = change.saved().await {
+                    return drop(reply.send(error.to_outcome()));
+                }
             }
             if let Ok(outcome) = published.await {
                 drop(reply.send(outcome));
@@ -154,6 +151,8 @@ impl Publisher {
 mod tests {
     use model::NodeId;
 
+    use super::super::disk::FileWrite;
+    use super::super::pending_change::UnsavedChange;
     use super::*;
 
     fn parts(epoch: &str) -> DocumentParts {
@@ -174,7 +173,7 @@ mod tests {
         let mut lines = published.journal.subscribe();
         let (reply, mut answer) = oneshot::channel();
         publisher.register(ToolId(7), reply);
-        publisher.answer(ToolId(7), Outcome::done(), None);
+        publisher.answer(ToolId(7), Outcome::done(), &[]);
         publisher.queue_event("done".to_owned());
         assert!(answer.try_recv().is_err() && lines.try_recv().is_err(), "told too early");
         assert_eq!(published.document.borrow().get("epoch"), Some("1"));
@@ -185,18 +184,28 @@ mod tests {
         assert_eq!(published.document.borrow().get("epoch"), Some("2"));
     }
 
-    #[tokio::test]
-    async fn a_response_waits_for_a_change_that_is_not_on_disk() {
-        let (mut publisher, _published) = Publisher::new(parts("1"));
-        let (reply, mut answer) = oneshot::channel();
-        let (marker, unwritten) = watch::channel(());
-        publisher.register(ToolId(7), reply);
-        publisher.answer(ToolId(7), Outcome::done(), Some(unwritten));
-        publisher.publish(parts("2"));
-        tokio::task::yield_now().await;
-        assert!(answer.try_recv().is_err());
-        drop(marker);
-        assert_eq!(answer.await, Ok(Outcome::done()));
+    #[tokio::test(start_paused = true)]
+    async fn a_change_is_done_only_when_it_is_on_disk() {
+        let error = Arc::new(std::io::ErrorKind::StorageFull.into());
+        let failure = UnsavedChange::Failed { path: "file".into(), error };
+        let cases = [
+            (Some(Ok(())), ExitCode::Ok),
+            (Some(Err(failure)), ExitCode::IoErr),
+            (None, ExitCode::IoErr),
+        ];
+        for (written, code) in cases {
+            let (mut publisher, _published) = Publisher::new(parts("1"));
+            let (reply, mut answer) = oneshot::channel();
+            let (write, change) = PendingChange::new("file".into(), String::new());
+            let FileWrite::Change { result, .. } = write else { panic!("another write") };
+            publisher.register(ToolId(7), reply);
+            publisher.answer(ToolId(7), Outcome::done(), &[change]);
+            publisher.publish(parts("2"));
+            tokio::task::yield_now().await;
+            assert!(answer.try_recv().is_err());
+            result.send_replace(written);
+            assert_eq!(answer.await.unwrap().code, code);
+        }
     }
 
     #[test]
@@ -214,7 +223,7 @@ mod tests {
         let (reply, _answer) = oneshot::channel();
         publisher.register(ToolId(7), reply);
         assert!(!publisher.take_due(at(14)));
-        publisher.answer(ToolId(7), Outcome::done(), None);
+        publisher.answer(ToolId(7), Outcome::done(), &[]);
         assert!(publisher.take_due(at(14)));
         publisher.publish(parts("1"));
         assert!(!publisher.take_due(at(15)));

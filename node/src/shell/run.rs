@@ -11,6 +11,7 @@ use crmd::core::journal::JournalEvent;
 
 use crate::core::host_facts::{FACTS_INTERVAL_MS, HostFacts, Incident};
 use crate::core::message::{Action, Caller, Outcome, ToolId, ToolRequest};
+use crate::core::tickets::TicketFile;
 use crate::core::work::JobDone;
 use crate::core::{Input, NodeCore, Output};
 use crate::wire::{MessageWriter, message_from_wire};
@@ -422,6 +423,7 @@ impl Daemon {
 
     fn carry_out(&mut self, outputs: Vec<Output>) {
         let mut snapshots = Vec::new();
+        let mut changes = Vec::new();
         let mut reload = false;
         let mut writer = MessageWriter::default();
         for output in outputs {
@@ -444,10 +446,13 @@ impl Daemon {
                 }
                 Output::KeepAttributes(text) => self.io.storage.write(FileWrite::Attributes(text)),
                 Output::KeepMet(text) => self.io.storage.save_met(&text),
-                Output::KeepTickets { file, text } => self.io.storage.save_tickets(file, text),
-                Output::KeepDecisions(text) => {
-                    self.io.storage.write_change(FileWrite::Decisions(text))
+                Output::KeepTickets { file: TicketFile::Leases, text } => {
+                    self.io.storage.save_leases(&text);
                 }
+                Output::KeepTickets { file: TicketFile::Revocations, text } => {
+                    changes.push(self.io.storage.save_revocations(text));
+                }
+                Output::KeepDecisions(text) => changes.push(self.io.storage.save_decisions(text)),
                 Output::Archive { document, why } => {
                     self.io.storage.write(FileWrite::Archive { document, why })
                 }
@@ -473,9 +478,7 @@ impl Daemon {
                     }
                     self.io.network.suspend_heartbeats(suspend);
                 }
-                Output::Reply { id, outcome } => {
-                    self.io.publisher.answer(id, outcome, self.io.storage.unwritten_change())
-                }
+                Output::Reply { id, outcome } => self.io.publisher.answer(id, outcome, &changes),
                 Output::Plan { plan, document, now } => {
                     self.io.planner.request(plan, document, now);
                 }

@@ -382,6 +382,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
             bootstrap,
             quorum_memory,
             ticket_files,
+            paths.cib_dir().join(DECISIONS),
         ),
         executor,
         dlm,

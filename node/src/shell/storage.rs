@@ -1,18 +1,19 @@
 //! The event loop's handle to everything that the daemon writes to disk.
 
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::mpsc::Sender;
 
 use cib::Element;
-use tokio::sync::{mpsc, watch};
+use tokio::sync::mpsc;
 
 use crate::core::NodeCore;
 use crate::core::host_facts::WriteFailure;
-use crate::core::tickets::TicketFile;
 
 use super::bootstrap::Bootstrap;
 use super::disk::{Batch, FileWrite, LogDone, WriteErrorReceiver};
 use super::fencing_file::FencingFile;
+use super::pending_change::PendingChange;
 use super::quorum_memory::QuorumMemory;
 use super::ticket_files::TicketFiles;
 
@@ -26,8 +27,8 @@ pub(super) struct Storage {
     bootstrap: Bootstrap,
     quorum_memory: QuorumMemory,
     tickets: TicketFiles,
-    /// The channel that closes when the last change without the log is on disk.
-    last_change: Option<watch::Receiver<()>>,
+    /// The file of the changes that were made without quorum.
+    decisions: PathBuf,
 }
 
 impl Storage {
@@ -38,6 +39,7 @@ impl Storage {
         bootstrap: Bootstrap,
         quorum_memory: QuorumMemory,
         tickets: TicketFiles,
+        decisions: PathBuf,
     ) -> Self {
         Self {
             log,
@@ -48,7 +50,7 @@ impl Storage {
             bootstrap,
             quorum_memory,
             tickets,
-            last_change: None,
+            decisions,
         }
     }
 
@@ -73,16 +75,18 @@ impl Storage {
     }
 
     /// Queues a file with changes that were made without the replicated log.
-    pub(super) fn write_change(&mut self, file_write: FileWrite) {
-        let (marker, written) = watch::channel(());
+    fn write_change(&self, path: PathBuf, text: String) -> PendingChange {
+        let (file_write, pending) = PendingChange::new(path, text);
         self.write(file_write);
-        self.write(FileWrite::Marker(marker));
-        self.last_change = Some(written);
+        pending
     }
 
-    /// Returns a channel that closes when those changes are on disk, or `None` if they are.
-    pub(super) fn unwritten_change(&self) -> Option<watch::Receiver<()>> {
-        self.last_change.clone().filter(|written| written.has_changed().is_ok())
+    pub(super) fn save_decisions(&self, text: String) -> PendingChange {
+        self.write_change(self.decisions.clone(), text)
+    }
+
+    pub(super) fn save_revocations(&self, text: String) -> PendingChange {
+        self.write_change(self.tickets.revocations().into(), text)
     }
 
     pub(super) fn save_document(&mut self, document: Arc<Element>) {
@@ -111,14 +115,8 @@ impl Storage {
         }
     }
 
-    pub(super) fn save_tickets(&mut self, file: TicketFile, text: String) {
-        match file {
-            TicketFile::Leases => self.tickets.save_leases(&text),
-            TicketFile::Revocations => self.write_change(FileWrite::Revocations {
-                path: self.tickets.revocations().into(),
-                text,
-            }),
-        }
+    pub(super) fn save_leases(&mut self, text: &str) {
+        self.tickets.save_leases(text);
     }
 
     pub(super) fn save_met(&self, text: &str) {
@@ -129,10 +127,8 @@ impl Storage {
         self.quorum_memory.save_left_running(resources);
     }
 
-    /// Discards the saved transient attributes, leases and quorum state. They are only meant for a
-    /// restart after a crash.
+    /// Discards the saved leases and quorum state. They are only meant for a restart after a crash.
     pub(super) fn discard_restart_state(&self) {
-        self.write(FileWrite::Attributes(String::new()));
         self.quorum_memory.note(false);
         self.tickets.discard_leases();
     }

@@ -67,10 +67,3 @@ impl TicketFiles {
         &self.revocations
     }
 }
-
-/// Writes the revocations durably. This blocks, so it runs on the thread that writes files.
-pub(super) fn write_revocations(path: &Path, text: &str) {
-    if let Err(error) = files::replace(path, text.as_bytes(), FileOptions::CONFIGURATION) {
-        tracing::error!("cannot write {}: {error}", path.display());
-    }
-}

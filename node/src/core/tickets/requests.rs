@@ -109,6 +109,10 @@ impl NodeCore {
         if edit.revokes() && !edit.only_if_new {
             let is_known = self.revoke(now, &change.caller, &edit, out);
             if !self.is_log_writable() {
+                // The file is written even if it is unchanged, because an earlier write may have
+                // failed.
+                let text = self.tickets.take_revocations();
+                out.push(Output::KeepTickets { file: super::TicketFile::Revocations, text });
                 return Err(self.unlogged_revocation(&edit, is_known));
             }
         }

@@ -212,13 +212,16 @@ impl Tickets {
             let file = SavedLeases { boot, leases: self.leases.reports(now) };
             files.push((TicketFile::Leases, serde_json::to_string(&file).unwrap_or_default()));
         }
-        let revocations = self.leases.unlogged_revocations(&self.table);
-        if revocations != self.saved_revocations {
-            let text = serde_json::to_string(&revocations).unwrap_or_default();
-            files.push((TicketFile::Revocations, text));
-            self.saved_revocations = revocations;
+        if self.leases.unlogged_revocations(&self.table) != self.saved_revocations {
+            files.push((TicketFile::Revocations, self.take_revocations()));
         }
         files
+    }
+
+    /// Returns the content of [`TicketFile::Revocations`], which the caller must write.
+    pub(super) fn take_revocations(&mut self) -> String {
+        self.saved_revocations = self.leases.unlogged_revocations(&self.table);
+        serde_json::to_string(&self.saved_revocations).unwrap_or_default()
     }
 
     /// Returns `true` if the end of `lease` is to be proposed now, and starts the retry timer.
