@@ -631,7 +631,7 @@ impl Consensus {
     pub(super) fn step_raft(&mut self, from: NodeId, bytes: &[u8], out: &mut Vec<Effect>) {
         use eraftpb::MessageType as Kind;
         let message = eraftpb::Message::decode(bytes).ok().filter(screening::is_well_formed);
-        let Some(message) = message
+        let Some(mut message) = message
             .filter(|m| node_id(m.from) == Some(from) && node_id(m.to) == Some(self.config.node))
         else {
             out.push(Effect::Warn(LogWarning::DamagedMessage { from }));
@@ -658,6 +658,11 @@ impl Consensus {
             return;
         }
         let Some(raw) = self.phase.raw_mut() else { return };
+        if kind == Kind::MsgHeartbeat && raw.raft.raft_log.last_term() != message.term {
+            // A restored disk may have other entries than this node has acknowledged. Only an entry
+            // of the leader's term proves that the logs agree.
+            message.commit = message.commit.min(raw.raft.raft_log.committed);
+        }
         let plausible = match kind {
             Kind::MsgRequestVote | Kind::MsgRequestPreVote => !blank,
             Kind::MsgAppend => !(blank && message.index == 0),

@@ -748,3 +748,22 @@ fn a_peer_reminds_a_restarted_node_that_it_is_the_sole_voter() {
     // The node that left the log is still running, so it is added again after a while.
     world.until_whole(20_000).expect("a pair again");
 }
+
+#[test]
+fn a_restored_disk_does_not_commit_an_entry_that_a_later_leader_has_replaced() {
+    let mut world = whole(3);
+    world.cut_off(0);
+    world.propose(0, 77);
+    world.run(3_000);
+    let backup = world.nodes[0].disk.clone();
+    world.heal();
+    world.until_whole(5_000).unwrap();
+    world.crash(0);
+    world.nodes[0].disk = backup;
+    world.run(2_000);
+    world.boot(0);
+    world.run(2_000);
+    let write = world.write(world.leader().unwrap());
+    world.run(2_000);
+    assert!(world.nodes.iter().all(|node| node.state == [write]));
+}
