@@ -369,6 +369,10 @@ impl Fencer {
             self.cancel_where(|fencing| is_unfencing(fencing.request()), Cancellation::NoQuorum);
         }
         self.fail_orphaned_records(None, out);
+        // The record of a fencing can arrive before its coordinator is a member.
+        for name in self.targets().map(|target| target.name.clone()).collect::<Vec<_>>() {
+            self.stop_unfencing(&name, |_| true, out);
+        }
         self.release_held(|context, request| !context.cluster.is_member(&request.target), out);
     }
 

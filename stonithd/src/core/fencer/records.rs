@@ -276,7 +276,7 @@ impl Fencer {
 
     /// Cancels the unfencings of a node that match `is_selected`. The node is considered fenced,
     /// and these unfencings would undo that.
-    fn stop_unfencing(
+    pub(super) fn stop_unfencing(
         &mut self,
         name: &str,
         is_selected: impl Fn(&Record) -> bool,

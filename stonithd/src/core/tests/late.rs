@@ -299,6 +299,23 @@ fn a_proof_that_arrives_during_an_unfencing_counts_for_nothing() {
 }
 
 #[test]
+fn an_unfencing_stops_when_a_node_joins_that_fences_its_target() {
+    let mut world = TestCluster::new(3, &config(ANY, ""));
+    world.unfence(false);
+    world.takes_ms = 5_000;
+    world.split(&[1, 2], &[3]);
+    world.fence(3, request(2, Action::Off, false));
+    world.run(1_000);
+    world.fence(1, request(2, Action::On, true));
+    world.run(1_000);
+    world.connect(1, 3);
+    world.connect(2, 3);
+    members(&mut world, &[1, 2, 3]);
+    world.run(1_000);
+    assert_eq!(world.outcomes(1), ["n2 stays: it is being fenced"]);
+}
+
+#[test]
 fn a_node_of_a_pair_stops_its_unfencing_when_it_loses_the_other_one() {
     let mut world = TestCluster::new(2, &config(ANY, ""));
     world.unfence(true);
