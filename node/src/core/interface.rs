@@ -233,8 +233,8 @@ pub enum Output {
     /// Save the configuration changes made without quorum for the next run of the daemon, replacing
     /// the saved ones. An empty string clears them.
     KeepDecisions(String),
-    /// Save this node's transient attributes for the next run of the daemon. They are discarded if
-    /// this node leaves gracefully.
+    /// Save this node's transient attributes for the next run of the daemon. An empty string
+    /// discards them.
     KeepAttributes(String),
     /// Save the voters that this node has met, for the next run of the daemon in this boot.
     KeepMet(String),

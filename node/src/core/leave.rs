@@ -321,6 +321,9 @@ impl NodeCore {
             let policy =
                 ExecutorPolicy { stop_without_daemon_ms: None, ..self.policy.executor_limits };
             out.push(Output::Executor(ExecutorCommand::Policy(policy)));
+            // Any other node stays active in the log, and keeps its attributes as after a crash.
+            // It would otherwise unfence itself without doubting the absent nodes.
+            out.push(Output::KeepAttributes(String::new()));
         }
         out.push(Output::Leave { in_order });
     }

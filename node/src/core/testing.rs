@@ -628,7 +628,6 @@ impl Cluster {
                 Output::Leave { in_order } => {
                     self.host(id).left = true;
                     self.host(id).left_in_order = in_order;
-                    self.host(id).attributes.clear();
                 }
                 Output::KeepTickets { file: TicketFile::Leases, text } => {
                     let (saved, saved_at) = &mut self.host(id).tickets;

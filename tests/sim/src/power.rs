@@ -135,7 +135,6 @@ impl World {
         }
         let Some(daemon) = self.daemon_of(node, life) else { return };
         daemon.left_in_order = Some(in_order);
-        self.host(node).kept_attributes.clear();
         self.host(node).kept_leases.0.clear();
         self.host(node).had_quorum = None;
         // Announce the departure only after a short delay, so that the daemon's last messages go
