@@ -55,6 +55,15 @@ impl Controller {
                 Some(_) | None => {}
             }
         }
+        if verb == "on" && self.remotes.contains(node) && self.may_run_anything(node) {
+            let was_quarantined = self.is_quarantined(node);
+            self.doubt_unrecorded_cut(now, node, out);
+            if self.is_quarantined(node) && !was_quarantined {
+                let reason = format!("{} may have been cut off", self.name(node));
+                self.want_plan(now, Urgency::Now, reason);
+                return StartOutcome::Failed;
+            }
+        }
         if let Some(began) = self.defer_unfencing(node).filter(|_| verb == "on") {
             return began;
         }

@@ -486,7 +486,7 @@ impl Controller {
         }
         self.emit(StatusChange::History { node, boot, executor, records: records.clone() }, out);
         let adopted = self.reconcile_operations(now, node, &records, asked_at, out);
-        if first {
+        if first && !self.remotes.contains(node) {
             self.doubt_unrecorded_cut(now, node, out);
         }
         self.propose_active(now, node, boot, first, out);
@@ -618,9 +618,10 @@ impl Controller {
         self.doubt_remotes(now, is_promoted || self.config.options().ignores_quorum(), out);
         if is_promoted {
             for member in self.view.members.values().cloned().collect::<Vec<_>>() {
-                self.doubt_access(now, &member, out);
+                self.doubt_access(now, member.id, out);
                 self.propose_active(now, member.id, member.boot, false, out);
             }
+            self.doubt_access_of_absent_remotes(now, out);
         }
     }
 

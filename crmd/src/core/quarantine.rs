@@ -20,7 +20,7 @@
 
 use std::collections::BTreeSet;
 
-use model::{ExecutorCommand, Member, NodeId, ResourceId, Safeguard};
+use model::{ExecutorCommand, NodeId, ResourceId, Safeguard};
 
 use super::controller::Controller;
 use super::entry::{NodeRecord, RecordState};
@@ -70,36 +70,36 @@ impl Controller {
         self.is_quarantined(node) || (is_cut_off && may_write())
     }
 
-    /// Quarantines a member that is about to be unfenced, if a log that was given up may have
-    /// recorded its fencing.
-    pub(super) fn doubt_access(&mut self, now: Now, member: &Member, out: &mut Vec<Effect>) {
-        let record = self.records.get(member.id).filter(|record| {
+    /// Quarantines a node that is about to be unfenced, if a log that was given up may have
+    /// recorded its fencing. An absent remote node is quarantined when it connects.
+    pub(super) fn doubt_access(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
+        let record = self.records.get(node).filter(|record| {
             let may_run = match record.state {
                 RecordState::Active => true,
                 RecordState::Clean => !record.left_running.is_empty(),
                 RecordState::Fenced | RecordState::Condemned => false,
             };
-            record.boot == member.boot && may_run
+            may_run && self.view.members.get(&node).is_none_or(|one| one.boot == record.boot)
         });
         if let Some(record) = record.cloned()
             && self.config.options().unfencing
-            && !self.is_unfenced(member.id)
+            && !self.is_unfenced(node)
         {
             let proof = "a node that was given up may have cut it off".to_owned();
             self.propose(now, NodeRecord { state: RecordState::Active, proof, ..record }, out);
         }
     }
 
-    /// Quarantines a cluster node that joins in an active boot and needs an unfencing, if a partition
-    /// without quorum may have cut it off. Remote nodes are left out, because some are never
-    /// unfenced.
+    /// Quarantines an active member that needs an unfencing, if a partition without quorum may have
+    /// cut it off. This is checked when a cluster node joins. Some remote nodes are never unfenced,
+    /// so for them it is checked when a plan unfences one that runs resources.
     pub(super) fn doubt_unrecorded_cut(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
-        let is_doubted = self.duty() == Duty::Dc
+        if self.duty() == Duty::Dc
             && self.config.options().ignores_quorum()
             && !self.is_quarantined(node)
-            && !self.remotes.contains(node);
-        if let Some(member) = self.view.members.get(&node).filter(|_| is_doubted).cloned() {
-            self.doubt_access(now, &member, out);
+            && self.view.members.contains_key(&node)
+        {
+            self.doubt_access(now, node, out);
         }
     }
 

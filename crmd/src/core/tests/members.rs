@@ -725,3 +725,18 @@ fn a_boot_that_is_lost_during_the_fencing_of_its_predecessor_is_not_fenced_again
         assert_eq!(world.records[&node].may_run(), !is_being_fenced);
     }
 }
+
+#[test]
+fn a_node_is_lost_if_its_record_becomes_active_after_it_has_gone() {
+    let mut world = World::formed();
+    let set_record = |world: &mut World, state| {
+        world.records.insert(NodeId(2), NodeRecord::new(NodeId(2), BootId(2), state));
+        world.handle(Event::NodeRecords(world.records.clone()));
+    };
+    world.log = false;
+    set_record(&mut world, RecordState::Clean);
+    world.set_view(&[1, 3], true);
+    assert_eq!(world.node_state(2), ("down".into(), "down".into()));
+    set_record(&mut world, RecordState::Active);
+    assert_eq!(world.node_state(2), ("down".into(), "member".into()));
+}

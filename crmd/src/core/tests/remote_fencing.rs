@@ -5,11 +5,11 @@ use std::sync::Arc;
 use model::remote::{Greeting, Session};
 use model::{BootId, Incarnation, NodeId};
 
-use crate::core::entry::RecordState;
+use crate::core::entry::{NodeRecord, RecordState};
 use crate::core::interface::{Effect, Event};
 use crate::core::link::{Link, LinkState, Links};
 use crate::core::status::{StatusChange, StatusUpdate};
-use crate::core::testing::{CONFIG, World, fence_requests, graph, operation};
+use crate::core::testing::{CONFIG, World, fence_requests, graph, operation, record};
 
 /// Returns the DC of a cluster with the remote node `far` and the guest `inner` in `web`.
 fn cluster() -> (World, NodeId, NodeId) {
@@ -25,6 +25,22 @@ fn cluster() -> (World, NodeId, NodeId) {
     world.histories.extend([(far, Vec::new()), (inner, Vec::new())]);
     world.advance(1_000);
     (world, far, inner)
+}
+
+/// Returns the DC of a cluster with the remote node `far` and a device that cuts off the storage.
+fn cluster_with_storage(no_quorum_policy: &str) -> (World, NodeId) {
+    let (mut world, far, _) = cluster();
+    let resources = "<resources>\
+        <primitive id='far' class='ocf' provider='pacemaker' type='remote'/>\
+        <primitive id='disk' class='stonith' type='fence_scsi'><meta_attributes id='m'>\
+        <nvpair id='n' name='provides' value='unfencing'/></meta_attributes></primitive>\
+        </resources></configuration></cib>";
+    let text = CONFIG.split("<resources>").next().unwrap().to_owned() + resources;
+    let options =
+        format!("\"true\"/><nvpair id='q' name='no-quorum-policy' value='{no_quorum_policy}'/>");
+    let text = text.replace("\"false\"/>", &options);
+    world.handle(Event::Config(Arc::new(cib::parse(&text).unwrap())));
+    (world, far)
 }
 
 /// Reports that ser2 is connected to a boot of the node `name`.
@@ -164,22 +180,14 @@ fn a_restarted_executor_that_was_not_probed_does_not_leave_in_order() {
 #[test]
 fn a_node_that_another_partition_may_have_unfenced_is_still_probed_first() {
     for is_committed in [true, false] {
-        let (mut world, far, _) = cluster();
-        let resources = "<resources>\
-        <primitive id='far' class='ocf' provider='pacemaker' type='remote'/>\
-        <primitive id='disk' class='stonith' type='fence_scsi'><meta_attributes id='m'>\
-        <nvpair id='n' name='provides' value='unfencing'/></meta_attributes></primitive>\
-        </resources></configuration></cib>";
-        let text = CONFIG.split("<resources>").next().unwrap().to_owned() + resources;
-        let text = text.replace("false", "true");
-        world.handle(Event::Config(Arc::new(cib::parse(&text).unwrap())));
+        let (mut world, far) = cluster_with_storage("stop");
         connect(&mut world, "far", 7, 1);
         world.log = is_committed;
         world.handle(Event::Fenced { node: far, boot: Some(BootId(7)), proof: "cut".to_owned() });
         world.log = true;
         world.handle(Event::OutdatedRecords { is_promoted: true });
         assert_eq!(world.records[&far].state, RecordState::Active);
-        world.histories.insert(far, vec![crate::core::testing::record("web", "start", 0, 0, 1)]);
+        world.histories.insert(far, vec![record("web", "start", 0, 0, 1)]);
         connect(&mut world, "far", 7, 2);
         assert!(world.controller.must_stay_cut_off(far));
     }
@@ -241,4 +249,29 @@ fn a_former_dc_follows_its_successor_about_a_link_that_it_has_fenced() {
     let change = StatusChange::ForgetHistory { node: NodeId(2) };
     world.handle(Event::Status(StatusUpdate { sequence: 1, change }));
     assert!(world.controller.may_be_connected(far, BootId(7)));
+}
+
+#[test]
+fn a_promoted_log_quarantines_an_active_remote_node_that_connects_later() {
+    for is_promoted in [false, true] {
+        let (mut world, far) = cluster_with_storage("stop");
+        world.records.insert(far, NodeRecord::new(far, BootId(7), RecordState::Active));
+        world.handle(Event::NodeRecords(world.records.clone()));
+        world.handle(Event::OutdatedRecords { is_promoted });
+        world.histories.insert(far, vec![record("web", "start", 0, 0, 1)]);
+        connect(&mut world, "far", 7, 1);
+        assert_eq!(world.controller.must_stay_cut_off(far), is_promoted);
+    }
+}
+
+#[test]
+fn an_active_remote_node_is_not_unfenced_if_quorum_is_ignored() {
+    for (policy, is_unfenced) in [("stop", true), ("ignore", false)] {
+        let (mut world, far) = cluster_with_storage(policy);
+        world.histories.insert(far, vec![record("web", "start", 0, 0, 1)]);
+        connect(&mut world, "far", 7, 1);
+        carry_out(&mut world, &[fencing(1, "crm_event", "far", "on")]);
+        assert_eq!(fence_requests(&world).contains(&BootId(7)), is_unfenced, "{policy}");
+        assert_eq!(world.controller.must_stay_cut_off(far), !is_unfenced);
+    }
 }
