@@ -257,7 +257,8 @@ pub enum Output {
     Dlm(dlm::core::link::FromNode),
     /// Act on a connection to a remote node.
     Remote(RemoteOutput),
-    /// Send a response to a tool.
+    /// Send a response to a tool. A success must wait for the decisions and revocations that the
+    /// same step has saved before it.
     Reply { id: ToolId, outcome: Outcome },
     /// Run the scheduler.
     Plan { plan: u64, document: Arc<Element>, now: WallTime },

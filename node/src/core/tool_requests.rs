@@ -466,6 +466,9 @@ impl NodeCore {
                 ),
                 Some(_) | None => outcome,
             };
+            if outcome.code == ExitCode::Ok {
+                self.save_decisions_again(out);
+            }
             out.push(Output::Reply { id, outcome });
         }
     }

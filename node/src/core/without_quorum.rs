@@ -116,6 +116,14 @@ impl NodeCore {
         self.update_controller_config(now);
     }
 
+    /// Saves the changes made without quorum again, so that a response in this step waits for the
+    /// disk. The coordinator sends a change before its response.
+    pub(super) fn save_decisions_again(&self, out: &mut Vec<Output>) {
+        if !self.unwritten.decisions.is_empty() && !self.can_write() {
+            out.push(Output::KeepDecisions(self.unwritten.decisions.text()));
+        }
+    }
+
     /// Returns `true` if the partition has quorum and a leader, so that the configuration is
     /// writable.
     fn can_write(&self) -> bool {

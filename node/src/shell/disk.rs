@@ -1,7 +1,7 @@
 //! The node daemon's disk writes. One thread writes the replicated log and another writes all other
 //! files, so that the event loop and heartbeats never wait for a disk.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::mpsc as std_mpsc;
@@ -131,7 +131,7 @@ pub(crate) enum FileWrite {
     BeforeSplit(Arc<Element>),
     /// A file with changes that were made without the replicated log.
     Change { path: PathBuf, text: String, result: watch::Sender<Option<ChangeResult>> },
-    /// This node's transient attributes. The string is empty when the node leaves in order.
+    /// This node's transient attributes. An empty string discards them.
     Attributes(String),
     /// The number of the current membership view, from which the next run of the daemon continues
     /// counting.
@@ -163,7 +163,7 @@ const BACKLOG_MAX: usize = 16;
 /// The number of previous CIB versions kept on disk.
 const DOCUMENTS_MAX: u64 = 100;
 
-/// The delay before a failed write of `cib.xml` is retried.
+/// The delay before a failed write of `cib.xml` or of a change is retried.
 const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The write options for auxiliary files such as `cib.xml.sig`, which need no sync of their own.
@@ -203,6 +203,7 @@ pub(crate) fn spawn_file_writer(
         file_writes,
         documents: VecDeque::new(),
         unwritten: None,
+        unsaved_changes: BTreeMap::new(),
         waiting: VecDeque::new(),
         ending: false,
     };
@@ -231,6 +232,8 @@ struct Writer {
     documents: VecDeque<Arc<Element>>,
     /// The newest CIB version, if writing it failed.
     unwritten: Option<Arc<Element>>,
+    /// The newest text of each file with changes without the log, if writing it failed.
+    unsaved_changes: BTreeMap<PathBuf, String>,
     waiting: VecDeque<(Severity, Arc<Element>, WallTime)>,
     /// `true` once the sender is dropped. The remaining files are then written without throttling.
     ending: bool,
@@ -239,12 +242,12 @@ struct Writer {
 impl Writer {
     fn run(&mut self) {
         loop {
-            let next = match &self.unwritten {
-                Some(_) => self.file_writes.recv_timeout(RETRY_INTERVAL),
-                None => {
-                    self.file_writes.recv().map_err(|_| std_mpsc::RecvTimeoutError::Disconnected)
-                }
+            let next = if self.unwritten.is_some() || !self.unsaved_changes.is_empty() {
+                self.file_writes.recv_timeout(RETRY_INTERVAL)
+            } else {
+                self.file_writes.recv().map_err(|_| std_mpsc::RecvTimeoutError::Disconnected)
             };
+            self.retry_changes();
             match next {
                 Ok(first) => {
                     self.take(first);
@@ -261,6 +264,23 @@ impl Writer {
             }
             while let Some((severity, input, now)) = self.waiting.pop_front() {
                 self.keep(severity, &input, now);
+            }
+        }
+    }
+
+    /// Writes a file with changes that were made without the log, or keeps it for a later attempt.
+    fn save_change(&mut self, path: PathBuf, text: String) -> ChangeResult {
+        self.unsaved_changes.remove(&path);
+        files::replace(&path, text.as_bytes(), FileOptions::CONFIGURATION).map_err(|error| {
+            self.unsaved_changes.insert(path.clone(), text);
+            UnsavedChange::Failed { path, error: Arc::new(error) }
+        })
+    }
+
+    fn retry_changes(&mut self) {
+        for (path, text) in std::mem::take(&mut self.unsaved_changes) {
+            if self.save_change(path.clone(), text).is_ok() {
+                tracing::info!("{} is saved now", path.display());
             }
         }
     }
@@ -290,9 +310,10 @@ impl Writer {
                 }
             }
             FileWrite::Change { path, text, result } => {
-                let written = files::replace(&path, text.as_bytes(), FileOptions::CONFIGURATION)
-                    .map_err(|error| UnsavedChange::Failed { path, error: Arc::new(error) })
-                    .inspect_err(|error| tracing::error!("{error}"));
+                let written = self.save_change(path, text);
+                if let Err(error) = &written {
+                    tracing::error!("{error}");
+                }
                 result.send_replace(Some(written));
             }
             FileWrite::Archive { document, why } => archive(&self.cib_dir, &document, &why),
@@ -498,6 +519,10 @@ mod tests {
         assert_eq!(std::fs::read_to_string(path(DECISIONS)).unwrap(), "[]");
         let below_a_file = write("without-quorum.json/file").await;
         assert!(matches!(below_a_file, Err(UnsavedChange::Failed { .. })));
+        std::fs::remove_file(path(DECISIONS)).unwrap();
+        drop(writer.sender);
+        writer.thread.join().unwrap();
+        assert!(path("without-quorum.json/file").exists(), "the write is retried");
     }
 
     #[test]

@@ -47,8 +47,8 @@ impl UnsavedChange {
     /// Returns the response that replaces the report of success.
     pub(super) fn to_outcome(&self) -> Outcome {
         let message = format!(
-            "the change is in effect, but a restart of this node may undo it: {self}. Repair the \
-             disk and repeat the command"
+            "the change is in effect, but a restart of this node may undo it: {self}. The node \
+             saves it as soon as the disk allows"
         );
         Outcome::refused(ExitCode::IoErr, message)
     }
