@@ -556,6 +556,9 @@ impl Group {
         let Choice { members: ids, score: worth, .. } = choice;
         self.track_agreement(now, all_want_it);
         self.highest = self.highest.max(number);
+        if self.proposal.digest != digest && !all_want_it {
+            self.await_newcomers(&ids, out);
+        }
         self.proposal = Proposal { number, digest, members: ids.clone(), score: worth };
         let holds = self
             .installed

@@ -197,3 +197,18 @@ fn a_restarted_daemon_that_is_dropped_while_it_is_heard_gets_a_token_to_return()
     assert_eq!(net.view(1), [1, 2]);
     assert_eq!(holds(&mut net, 1), [1_000]);
 }
+
+#[test]
+fn a_node_whose_quorum_depends_on_a_newcomer_holds_its_fencings() {
+    let mut net = formed(3);
+    net.crash(3);
+    net.run(3_000);
+    net.crash(2);
+    net.start(3, false);
+    net.run(950);
+    net.crash(3);
+    net.take_effects(1);
+    net.run(200);
+    assert_eq!(net.view(1), [1, 2]);
+    assert!(holds(&mut net, 1).iter().any(|ms| *ms > 1_000));
+}
