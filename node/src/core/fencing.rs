@@ -362,6 +362,8 @@ impl NodeCore {
                 let proof = record.proof.clone();
                 controller::Event::Fenced { node, boot: Some(boot), proof }
             }
+            // Another member may report an earlier unfencing, which a fencing has undone since.
+            State::Done if self.fencer.is_being_unfenced(node) => return,
             State::Done => controller::Event::Unfenced { node, boot },
             State::Failed(_) | State::Pending | State::Held(_) => return,
         };

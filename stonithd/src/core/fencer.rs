@@ -286,13 +286,13 @@ impl Fencer {
         self.context.history.proof_of(target).is_some_and(|record| record.devices.is_empty())
     }
 
-    /// Returns `true` while an unfencing of this node is under way.
-    pub fn is_being_unfenced(&self) -> bool {
+    /// Returns `true` while an unfencing of `node` is under way.
+    pub fn is_being_unfenced(&self, node: NodeId) -> bool {
         self.context.history.open().any(|record| {
             let request = &record.request;
             !request.action.ends_boot()
                 && record.completes.is_none()
-                && request.target.node == Some(self.me())
+                && request.target.node == Some(node)
         })
     }
 

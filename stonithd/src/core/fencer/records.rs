@@ -66,7 +66,7 @@ impl Fencer {
         }
         if history.is_outdated(&record) {
             record.lifted = true;
-        } else if !was_open && may_be_undone(&self.context, &record) {
+        } else if may_be_undone(&self.context, &record, was_open) {
             (record.lifted, record.returned) = (true, false);
             out.send_to_all(cluster.subscribers(), &Message::Records(vec![record.clone()]));
         }
@@ -328,13 +328,14 @@ fn is_contradicted(context: &Context, record: &Record) -> bool {
 }
 
 /// Returns `true` if another partition cut a node off from its storage while this partition may
-/// have unfenced that node.
-fn may_be_undone(context: &Context, proof: &Record) -> bool {
+/// have unfenced that node. If the fencing `was_open` here, only a running unfencing can undo it.
+fn may_be_undone(context: &Context, proof: &Record, was_open: bool) -> bool {
     let is_unfencing = |other: &Record| {
         other.request.action == Action::On
             && other.completes.is_none()
             && other.request.target.is_same(&proof.request.target)
             && may_follow(other, proof)
+            && !(was_open && other.has_ended())
     };
     let is_known = context.history.get(proof.id).is_some_and(|known| known.state == State::Done);
     !is_known

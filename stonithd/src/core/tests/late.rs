@@ -299,6 +299,21 @@ fn a_proof_that_arrives_during_an_unfencing_counts_for_nothing() {
 }
 
 #[test]
+fn a_fencing_from_outside_the_view_that_ends_during_an_unfencing_counts_for_nothing() {
+    let mut world = TestCluster::new(3, &config(ANY, ""));
+    world.unfence(false);
+    world.takes_ms = 5_000;
+    world.split(&[1, 2], &[3]);
+    world.fence(3, request(2, Action::Off, false));
+    world.run(1_000);
+    world.fence(1, request(2, Action::On, true));
+    world.connect(1, 3);
+    world.run(4_500);
+    assert_eq!(world.outcomes(3).len(), 1);
+    assert!(!world.fencers[&NodeId(1)].is_off(&target(2)));
+}
+
+#[test]
 fn an_unfencing_stops_when_a_node_joins_that_fences_its_target() {
     let mut world = TestCluster::new(3, &config(ANY, ""));
     world.unfence(false);
