@@ -28,6 +28,11 @@ const UNFENCED: &str = "#node-unfenced";
 const DIGESTS: [(&str, &str); 2] =
     [("digests-all", "#digests-all"), ("digests-secure", "#digests-secure")];
 
+/// Returns `true` for the name of a node attribute that an unfencing sets.
+pub fn marks_unfencing(name: &str) -> bool {
+    name == UNFENCED || DIGESTS.iter().any(|(_, attribute)| *attribute == name)
+}
+
 impl Controller {
     /// Requests the fencing or unfencing that a transition's action asks for, unless it is already
     /// in progress.
@@ -55,14 +60,8 @@ impl Controller {
                 Some(_) | None => {}
             }
         }
-        if verb == "on" && self.remotes.contains(node) && self.may_run_anything(node) {
-            let was_quarantined = self.is_quarantined(node);
-            self.doubt_unrecorded_cut(now, node, out);
-            if self.is_quarantined(node) && !was_quarantined {
-                let reason = format!("{} may have been cut off", self.name(node));
-                self.want_plan(now, Urgency::Now, reason);
-                return StartOutcome::Failed;
-            }
+        if verb == "on" && self.quarantine_suspect(now, node, out) {
+            return StartOutcome::Failed;
         }
         if let Some(began) = self.defer_unfencing(node).filter(|_| verb == "on") {
             return began;
@@ -247,9 +246,7 @@ impl Controller {
             // A device that only cuts off storage leaves the guests running.
             self.end_guests_of(now, node, out);
         }
-        if !self.members.is_responsive(node) || self.remotes.contains(node) {
-            self.fail_migrations_from(now, node, out);
-        }
+        self.fail_migrations_from(now, node, out);
         if self.remotes.contains(node) && (!is_here || self.view.has_boot(node, record.boot)) {
             self.mark_remote_off(now, node, out);
         } else if !is_here {

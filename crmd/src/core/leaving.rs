@@ -75,10 +75,13 @@ impl Controller {
             let left_running = self.find_left_running(now, (node, boot), status);
             let clean = NodeRecord::new(node, boot, RecordState::Clean);
             // A doubt about the node's storage access lasts as long as its resources run.
-            let doubted = self
-                .records
-                .get(node)
-                .filter(|one| one.boot == boot && one.may_be_cut_off() && !left_running.is_empty());
+            let unfencing = self.config.options().unfencing;
+            let is_cut = |one: &&NodeRecord| {
+                one.may_be_cut_off() || (unfencing && one.state == RecordState::Fenced)
+            };
+            let doubted = (self.records.proposed(node).into_iter().chain(self.records.get(node)))
+                .filter(|one| one.boot == boot && !left_running.is_empty())
+                .find(is_cut);
             let proof = doubted.map(|one| one.proof.clone()).unwrap_or_default();
             self.propose(now, NodeRecord { left_running, incarnation, proof, ..clean }, out);
         }

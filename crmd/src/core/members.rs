@@ -486,8 +486,8 @@ impl Controller {
         }
         self.emit(StatusChange::History { node, boot, executor, records: records.clone() }, out);
         let adopted = self.reconcile_operations(now, node, &records, asked_at, out);
-        if first && !self.remotes.contains(node) {
-            self.doubt_unrecorded_cut(now, node, out);
+        if first {
+            self.doubt_unrecorded_cut(node);
         }
         self.propose_active(now, node, boot, first, out);
         if first && self.members.is_leaving(node) && self.attributes.get(node, SHUTDOWN).is_none() {
@@ -621,7 +621,6 @@ impl Controller {
                 self.doubt_access(now, member.id, out);
                 self.propose_active(now, member.id, member.boot, false, out);
             }
-            self.doubt_access_of_absent_remotes(now, out);
         }
     }
 

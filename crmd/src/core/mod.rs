@@ -61,6 +61,7 @@ pub mod waiting;
 mod watchdog_wait;
 
 pub use controller::Controller;
+pub use fencing::marks_unfencing;
 pub use interface::{Effect, Event, Now};
 pub use scheduler_input::is_active;
 pub use state::{SHUTDOWN, TERMINATE};

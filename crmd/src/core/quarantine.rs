@@ -70,37 +70,57 @@ impl Controller {
         self.is_quarantined(node) || (is_cut_off && may_write())
     }
 
-    /// Quarantines a node that is about to be unfenced, if a log that was given up may have
-    /// recorded its fencing. An absent remote node is quarantined when it connects.
-    pub(super) fn doubt_access(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
-        let record = self.records.get(node).filter(|record| {
+    /// Returns the record of a member that needs an unfencing although it may run resources.
+    fn record_without_unfencing(&self, node: NodeId) -> Option<&NodeRecord> {
+        self.records.get(node).filter(|record| {
             let may_run = match record.state {
                 RecordState::Active => true,
                 RecordState::Clean => !record.left_running.is_empty(),
                 RecordState::Fenced | RecordState::Condemned => false,
             };
-            may_run && self.view.members.get(&node).is_none_or(|one| one.boot == record.boot)
-        });
-        if let Some(record) = record.cloned()
-            && self.config.options().unfencing
-            && !self.is_unfenced(node)
-        {
-            let proof = "a node that was given up may have cut it off".to_owned();
-            self.propose(now, NodeRecord { state: RecordState::Active, proof, ..record }, out);
-        }
+            may_run
+                && self.view.has_boot(node, record.boot)
+                && self.config.options().unfencing
+                && !self.is_unfenced(node)
+        })
     }
 
-    /// Quarantines an active member that needs an unfencing, if a partition without quorum may have
-    /// cut it off. This is checked when a cluster node joins. Some remote nodes are never unfenced,
-    /// so for them it is checked when a plan unfences one that runs resources.
-    pub(super) fn doubt_unrecorded_cut(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
-        if self.duty() == Duty::Dc
-            && self.config.options().ignores_quorum()
+    /// Quarantines a member that is about to be unfenced, because this log may lack its fencing.
+    /// Returns `false` if the member runs nothing or needs no unfencing.
+    pub(super) fn doubt_access(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) -> bool {
+        let Some(record) = self.record_without_unfencing(node).cloned() else { return false };
+        let proof = "it may have been cut off without a record".to_owned();
+        self.propose(now, NodeRecord { state: RecordState::Active, proof, ..record }, out);
+        true
+    }
+
+    /// Notes a node that joins in an active boot and needs an unfencing, because the record of its
+    /// fencing may never have reached the log. If quorum is ignored, that can also have happened to
+    /// a node that has left resources running.
+    pub(super) fn doubt_unrecorded_cut(&mut self, node: NodeId) {
+        let is_suspect = self.record_without_unfencing(node).is_some_and(|record| {
+            record.state == RecordState::Active || self.config.options().ignores_quorum()
+        });
+        let is_suspect = is_suspect && self.duty() == Duty::Dc && !self.is_quarantined(node);
+        self.quarantines.set_suspect(node, is_suspect);
+    }
+
+    /// Quarantines a node that a plan unfences, if it may have been cut off before it joined, and
+    /// returns `true` in that case. A node that is never unfenced keeps its resources.
+    pub(super) fn quarantine_suspect(
+        &mut self,
+        now: Now,
+        node: NodeId,
+        out: &mut Vec<Effect>,
+    ) -> bool {
+        let is_doubted = self.quarantines.take_suspect(node)
             && !self.is_quarantined(node)
-            && self.view.members.contains_key(&node)
-        {
-            self.doubt_access(now, node, out);
+            && self.doubt_access(now, node, out);
+        if is_doubted {
+            let reason = format!("{} may have been cut off", self.name(node));
+            self.want_plan(now, Urgency::Now, reason);
         }
+        is_doubted
     }
 
     /// Returns `true` if any resource may be active on a node. A resource counts as inactive only
@@ -143,6 +163,7 @@ impl Controller {
             (None | Some(Stage::Probing { .. }), true) if self.may_have_storage(node) => {}
             (None | Some(Stage::Probing { .. }), true) => {
                 self.quarantines.set(node, Stage::Stopping);
+                self.fail_migrations_from(now, node, out);
                 self.command(node, out, |_| ExecutorCommand::GiveWay {
                     keeps_authority: true,
                     only: None,

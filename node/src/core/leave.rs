@@ -30,7 +30,7 @@ use status::problem::ProblemKind;
 use super::interface::Output;
 use super::message::{Action, Ask, LockspaceMessage, Outcome, PeerMessage, Requester};
 use super::node_core::NodeCore;
-use super::state::{LEADERLESS_MS, Pending};
+use super::state::{KeptAttributes, LEADERLESS_MS, Pending};
 
 /// The time that a leaving node waits for a DC when too many voters are missing.
 const NO_DC_TIMEOUT_MS: u64 = 3_000;
@@ -321,10 +321,15 @@ impl NodeCore {
             let policy =
                 ExecutorPolicy { stop_without_daemon_ms: None, ..self.policy.executor_limits };
             out.push(Output::Executor(ExecutorCommand::Policy(policy)));
-            // Any other node stays active in the log, and keeps its attributes as after a crash.
-            // It would otherwise unfence itself without doubting the absent nodes.
-            out.push(Output::KeepAttributes(String::new()));
         }
+        // A node that stays active in the log does not doubt the absent nodes at its next start. It
+        // must not unfence itself then, because one of them may have cut it off.
+        let me = self.settings.me;
+        let kept = match self.is_recorded_clean(me) {
+            true => String::new(),
+            false => KeptAttributes::of_unfencing(&self.attributes, me),
+        };
+        out.push(Output::KeepAttributes(kept));
         out.push(Output::Leave { in_order });
     }
 

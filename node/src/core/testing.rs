@@ -71,7 +71,7 @@ pub(super) struct Host {
     pub(super) stalled: bool,
     /// The standby and maintenance changes made without quorum, as the daemon saved them.
     decisions: String,
-    attributes: String,
+    pub(super) attributes: String,
     met: String,
     /// The saved ticket state, and the time at which its leases were saved.
     tickets: (SavedTickets, u64),

@@ -23,8 +23,9 @@ impl World {
         };
         let candidates: Vec<NodeId> = self.ids().into_iter().filter(can_serve).collect();
         // A promoted log that lacks the level wins over the survivor's.
-        let is_new =
-            self.operator.has_given_up && self.hosts.values().any(|host| !host.has_feature_level);
+        let needs_level = self.setting.has_ticket || self.setting.has_remote;
+        let is_new = (self.operator.has_given_up || needs_level)
+            && self.hosts.values().any(|host| !host.has_feature_level);
         let is_ready = !is_new && self.client.configured && self.schedule.restored_node.is_none();
         let Some(survivor) = self.random.pick(&candidates).copied().filter(|_| is_ready) else {
             return false;

@@ -75,19 +75,6 @@ impl Controller {
         !doubted.is_empty()
     }
 
-    /// Records that a partition that was given up may have cut off the absent remote nodes.
-    pub(in crate::core) fn doubt_access_of_absent_remotes(
-        &mut self,
-        now: Now,
-        out: &mut Vec<Effect>,
-    ) {
-        let hosts = self.remotes.listed().filter(|(_, remote)| remote.container.is_none());
-        let absent = hosts.map(|one| one.0).filter(|node| !self.view.members.contains_key(node));
-        for node in absent.collect::<Vec<_>>() {
-            self.doubt_access(now, node, out);
-        }
-    }
-
     /// Handles [`Event::DoubtedNodeEnded`](crate::core::Event::DoubtedNodeEnded).
     pub(in crate::core) fn doubted_node_ended(
         &mut self,

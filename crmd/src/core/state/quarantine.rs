@@ -8,7 +8,11 @@ use model::NodeId;
 /// The readmission stage of each node that was fenced from its storage and has returned without a
 /// reboot. A new DC derives the stage again from the node's history.
 #[derive(Clone, Debug, Default)]
-pub(in crate::core) struct Quarantines(BTreeMap<NodeId, Stage>);
+pub(in crate::core) struct Quarantines {
+    stages: BTreeMap<NodeId, Stage>,
+    /// The nodes that are quarantined as soon as a plan unfences them.
+    suspects: BTreeSet<NodeId>,
+}
 
 /// A stage in the readmission of a node that was fenced from its storage and has returned without a
 /// reboot.
@@ -25,18 +29,31 @@ pub(in crate::core) enum Stage {
 
 impl Quarantines {
     pub(in crate::core) fn stage(&self, node: NodeId) -> Option<&Stage> {
-        self.0.get(&node)
+        self.stages.get(&node)
     }
 
     pub(in crate::core) fn set(&mut self, node: NodeId, stage: Stage) {
-        self.0.insert(node, stage);
+        self.stages.insert(node, stage);
     }
 
     pub(in crate::core) fn remove(&mut self, node: NodeId) {
-        self.0.remove(&node);
+        self.stages.remove(&node);
+    }
+
+    pub(in crate::core) fn set_suspect(&mut self, node: NodeId, is_suspect: bool) {
+        if is_suspect {
+            self.suspects.insert(node);
+        } else {
+            self.suspects.remove(&node);
+        }
+    }
+
+    /// Forgets that a node is a suspect, and returns whether it was one.
+    pub(in crate::core) fn take_suspect(&mut self, node: NodeId) -> bool {
+        self.suspects.remove(&node)
     }
 
     pub(in crate::core) fn nodes(&self) -> impl Iterator<Item = NodeId> {
-        self.0.keys().copied()
+        self.stages.keys().copied()
     }
 }

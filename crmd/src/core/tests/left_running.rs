@@ -300,20 +300,62 @@ fn a_doubt_about_the_storage_outlasts_a_restart_of_the_cluster_software() {
 }
 
 #[test]
-fn if_quorum_is_ignored_a_member_that_runs_resources_is_not_unfenced() {
+fn an_active_member_that_lacks_its_unfencing_is_quarantined() {
     let mut world = World::new();
-    let text = with_nodes(&format!(
-        "<cib><configuration><crm_config><cluster_property_set id='o'>\
-         <nvpair id='q' name='no-quorum-policy' value='ignore'/></cluster_property_set></crm_config>\
-         <nodes/><resources>{WEB}{DISK}</resources><constraints/></configuration></cib>"
-    ));
-    world.handle(Event::Config(Arc::new(cib::parse(&text).unwrap())));
+    configure(&mut world, &[WEB, DISK].concat(), true, false);
+    world.histories.insert(NodeId(3), vec![record("web", "start", 0, 0, 1)]);
+    world.set_view(&[1, 2, 3], true);
+    world.lead(1);
+    world.advance(WATCHDOG_WAIT_MS);
+    let is_unfenced = |world: &mut World| {
+        let unfencing = cluster_event(1, "stonith", 3)
+            .replace("</crm_event>", "<attributes CRM_meta_stonith_action='on'/></crm_event>");
+        world.effects.clear();
+        world.graphs.push_back(graph(&unfencing));
+        world.handle(Event::Replan { reason: "test".to_owned() });
+        world.advance(1_000);
+        world.effects.iter().any(|one| matches!(one, Effect::Fence { .. }))
+    };
+    assert!(is_unfenced(&mut world), "its boot was not recorded before");
+    world.lead(2);
+    world.advance(10);
+    assert!(!world.controller.must_stay_cut_off(NodeId(3)), "it may never be unfenced");
+    assert!(!is_unfenced(&mut world) && world.controller.must_stay_cut_off(NodeId(3)));
+}
+
+#[test]
+fn a_promotion_waits_for_a_probe_that_is_left_to_a_later_plan() {
+    let mut world = World::formed();
+    let on_other = |action: String| action.replace("web", "other");
+    world.graphs.push_back(graph(&on_other(operation(1, "start", 2, 0, &[]))));
+    world.handle(Event::Replan { reason: "test".to_owned() });
+    world.advance(1_000);
+    assert_eq!(world.sent(), ["start other on ser2"]);
+    let plan = [
+        operation(1, "promote", 1, 0, &[]),
+        on_other(operation(2, "stop", 2, 0, &[])),
+        operation(3, "monitor", 3, 0, &[2]),
+    ];
+    world.graphs.push_back(graph(&plan.concat()));
+    world.handle(Event::Replan { reason: "test".to_owned() });
+    world.advance(1_000);
+    assert!(world.graphs.is_empty());
+    assert_eq!(world.sent(), [""; 0]);
+}
+
+#[test]
+fn a_node_that_leaves_while_its_cut_is_being_recorded_is_quarantined_at_its_return() {
+    let mut world = World::new();
+    configure(&mut world, &[WEB, DISK].concat(), true, true);
     world.histories.insert(NodeId(3), vec![record("web", "start", 0, 0, 1)]);
     world.set_view(&[1, 2, 3], true);
     world.lead(1);
     world.advance(10);
-    assert!(!world.controller.must_stay_cut_off(NodeId(3)), "its boot was not recorded before");
-    world.lead(2);
-    world.advance(10);
-    assert!(world.controller.must_stay_cut_off(NodeId(3)));
+    world.log = false;
+    let boot = Some(world.boot(NodeId(3)));
+    world.handle(Event::Fenced { node: NodeId(3), boot, proof: "cut".to_owned() });
+    world.log = true;
+    leave(&mut world);
+    let record = &world.records[&NodeId(3)];
+    assert!(record.state == RecordState::Clean && record.may_be_cut_off(), "{record:?}");
 }

@@ -28,7 +28,7 @@ fn cluster() -> (World, NodeId, NodeId) {
 }
 
 /// Returns the DC of a cluster with the remote node `far` and a device that cuts off the storage.
-fn cluster_with_storage(no_quorum_policy: &str) -> (World, NodeId) {
+fn cluster_with_storage() -> (World, NodeId) {
     let (mut world, far, _) = cluster();
     let resources = "<resources>\
         <primitive id='far' class='ocf' provider='pacemaker' type='remote'/>\
@@ -36,9 +36,7 @@ fn cluster_with_storage(no_quorum_policy: &str) -> (World, NodeId) {
         <nvpair id='n' name='provides' value='unfencing'/></meta_attributes></primitive>\
         </resources></configuration></cib>";
     let text = CONFIG.split("<resources>").next().unwrap().to_owned() + resources;
-    let options =
-        format!("\"true\"/><nvpair id='q' name='no-quorum-policy' value='{no_quorum_policy}'/>");
-    let text = text.replace("\"false\"/>", &options);
+    let text = text.replace("false", "true");
     world.handle(Event::Config(Arc::new(cib::parse(&text).unwrap())));
     (world, far)
 }
@@ -180,7 +178,7 @@ fn a_restarted_executor_that_was_not_probed_does_not_leave_in_order() {
 #[test]
 fn a_node_that_another_partition_may_have_unfenced_is_still_probed_first() {
     for is_committed in [true, false] {
-        let (mut world, far) = cluster_with_storage("stop");
+        let (mut world, far) = cluster_with_storage();
         connect(&mut world, "far", 7, 1);
         world.log = is_committed;
         world.handle(Event::Fenced { node: far, boot: Some(BootId(7)), proof: "cut".to_owned() });
@@ -252,26 +250,18 @@ fn a_former_dc_follows_its_successor_about_a_link_that_it_has_fenced() {
 }
 
 #[test]
-fn a_promoted_log_quarantines_an_active_remote_node_that_connects_later() {
-    for is_promoted in [false, true] {
-        let (mut world, far) = cluster_with_storage("stop");
-        world.records.insert(far, NodeRecord::new(far, BootId(7), RecordState::Active));
-        world.handle(Event::NodeRecords(world.records.clone()));
-        world.handle(Event::OutdatedRecords { is_promoted });
+fn a_remote_node_that_was_active_before_is_quarantined_when_a_plan_unfences_it() {
+    for was_active in [false, true] {
+        let (mut world, far) = cluster_with_storage();
+        if was_active {
+            world.records.insert(far, NodeRecord::new(far, BootId(7), RecordState::Active));
+            world.handle(Event::NodeRecords(world.records.clone()));
+        }
         world.histories.insert(far, vec![record("web", "start", 0, 0, 1)]);
         connect(&mut world, "far", 7, 1);
-        assert_eq!(world.controller.must_stay_cut_off(far), is_promoted);
-    }
-}
-
-#[test]
-fn an_active_remote_node_is_not_unfenced_if_quorum_is_ignored() {
-    for (policy, is_unfenced) in [("stop", true), ("ignore", false)] {
-        let (mut world, far) = cluster_with_storage(policy);
-        world.histories.insert(far, vec![record("web", "start", 0, 0, 1)]);
-        connect(&mut world, "far", 7, 1);
+        assert!(!world.controller.must_stay_cut_off(far), "it may never be unfenced");
         carry_out(&mut world, &[fencing(1, "crm_event", "far", "on")]);
-        assert_eq!(fence_requests(&world).contains(&BootId(7)), is_unfenced, "{policy}");
-        assert_eq!(world.controller.must_stay_cut_off(far), !is_unfenced);
+        assert_eq!(fence_requests(&world).contains(&BootId(7)), !was_active);
+        assert_eq!(world.controller.must_stay_cut_off(far), was_active);
     }
 }

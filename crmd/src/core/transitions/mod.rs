@@ -242,6 +242,8 @@ impl Transitions {
         let deferred = self.busy.deferred(&mut graph, &terms, &recovery.in_doubt);
         let mut transition = Transition::new(terms, graph);
         transition.runner.skip(deferred.into_iter().collect());
+        let promotions = unprobed_promotions(&transition.runner);
+        transition.runner.skip(promotions);
         let is_outside = |action: &GraphAction| match action.base_id() {
             Some(id) => self.busy.set_of(id).is_none(),
             None => matches!(action.task, Task::Fence | Task::Shutdown),
@@ -360,4 +362,17 @@ impl Transitions {
         }
         by_set.into_values().collect()
     }
+}
+
+/// Returns the promotions of resources that have a skipped probe. The scheduler does not order a
+/// promotion after the probes, although they may find a promoted instance.
+fn unprobed_promotions(runner: &Runner) -> Vec<ActionId> {
+    let probes = runner.actions_in(ActionState::Skipped).filter(|one| one.is_probe());
+    let unprobed: BTreeSet<&str> = probes.filter_map(GraphAction::base_id).collect();
+    runner
+        .actions_in(ActionState::Waiting)
+        .filter(|one| one.runs(&AgentAction::Promote))
+        .filter(|one| one.base_id().is_some_and(|id| unprobed.contains(id)))
+        .map(|one| one.id)
+        .collect()
 }

@@ -4,6 +4,7 @@
 //! node that is alone would lose its promotion scores and demote its resources.
 
 use crmd::core::attributes::{AttributeChange, Attributes};
+use crmd::core::marks_unfencing;
 use model::{BootId, Monotonic, NodeId};
 
 /// The minimum interval between saves, because some agents change their attributes constantly.
@@ -26,6 +27,13 @@ impl KeptAttributes {
         let mut all: Vec<AttributeChange> = serde_json::from_str(text).unwrap_or_default();
         all.retain(|change| change.boot == Some(boot));
         all
+    }
+
+    /// Returns the text to save for only those attributes that mark this node as unfenced.
+    pub(in crate::core) fn of_unfencing(attributes: &Attributes, me: NodeId) -> String {
+        let is_mark = |one: &&AttributeChange| one.node == me && marks_unfencing(&one.name);
+        let marks: Vec<&AttributeChange> = attributes.all().filter(is_mark).collect();
+        serde_json::to_string(&marks).unwrap_or_default()
     }
 
     /// Returns this node's transient attributes as text to save, if they have changed and the

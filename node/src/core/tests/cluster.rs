@@ -509,10 +509,14 @@ pub(super) fn attribute(cluster: &Cluster, at: NodeId, of: NodeId, name: &str) -
 }
 
 fn attribute_change(of: NodeId, value: Option<&str>) -> ToolRequest {
+    named_attribute_change(of, "fail-count-a#monitor_0", value)
+}
+
+pub(super) fn named_attribute_change(of: NodeId, name: &str, value: Option<&str>) -> ToolRequest {
     let change = SetAttribute {
         node: of,
         set: None,
-        name: "fail-count-a#monitor_0".to_owned(),
+        name: name.to_owned(),
         value: value.map(str::to_owned),
         dampening_ms: None,
         private: false,

@@ -3,7 +3,7 @@
 use membership::core::log_claim::Share;
 use model::{ExitCode, NodeId};
 
-use super::cluster::attribute;
+use super::cluster::{attribute, named_attribute_change};
 use crate::core::Input;
 use crate::core::message::Action;
 use crate::core::testing::{Cluster, FENCED, UNFENCED};
@@ -353,4 +353,26 @@ fn a_dc_that_has_not_tried_to_hand_over_does_not_release_itself() {
     cluster.held.clear();
     cluster.run(5_000);
     assert!(cluster.host(dc).left_in_order && cluster.core(other).consensus().is_sole_voter());
+}
+
+#[test]
+fn only_a_node_that_stays_active_in_the_log_keeps_the_mark_of_its_unfencing() {
+    for has_quorum in [true, false] {
+        let mut cluster = Cluster::with(3, UNFENCED, &["a"]);
+        let node = cluster.follower();
+        for name in ["#node-unfenced", "other"] {
+            cluster.tool(node, named_attribute_change(node, name, Some("1")));
+        }
+        cluster.run(1_000);
+        if !has_quorum {
+            (1..=3).map(NodeId).filter(|one| *one != node).for_each(|one| cluster.power_off(one));
+            cluster.view(&[node], false);
+            cluster.run(1_000);
+        }
+        cluster.act(node, Action::Leave { all: false });
+        cluster.run(5_000);
+        let host = cluster.host(node);
+        assert!(host.left && !host.attributes.contains("other"));
+        assert_eq!(host.attributes.contains("#node-unfenced"), !has_quorum);
+    }
 }
