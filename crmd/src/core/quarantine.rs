@@ -223,9 +223,22 @@ impl Controller {
                 let planned = planned.filter(|key| key.node == node);
                 let unknown: BTreeSet<String> =
                     planned.map(|key| key.resource.to_string()).collect();
-                self.quarantines.set(node, Stage::Probing { unknown: Some(unknown) });
+                let unknown = Some(unknown).filter(|_| !self.is_link_probed(node, graph));
+                self.quarantines.set(node, Stage::Probing { unknown });
             }
         }
+    }
+
+    /// Returns `true` if the connection of a remote node is being probed on its router. The
+    /// scheduler then takes the node for offline, and plans its probes only after that result.
+    fn is_link_probed(&self, node: NodeId, graph: &TransitionGraph) -> bool {
+        let Some((remote, router)) = self.remotes.get(node).zip(self.router(node)) else {
+            return false;
+        };
+        let planned = graph.actions.values().filter_map(OperationKey::of_action);
+        planned.chain(self.in_flight.keys().cloned()).any(|key| {
+            key.node == router && key.is_probe() && key.resource.as_str() == remote.name.as_str()
+        })
     }
 
     /// Updates the set of nodes that are being fenced. No resources start on such a node until its

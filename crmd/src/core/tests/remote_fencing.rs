@@ -265,3 +265,17 @@ fn a_remote_node_that_was_active_before_is_quarantined_when_a_plan_unfences_it()
         assert_eq!(world.controller.must_stay_cut_off(far), was_active);
     }
 }
+
+#[test]
+fn a_plan_that_probes_the_connection_does_not_end_the_quarantine_of_a_remote_node() {
+    for probes_link in [false, true] {
+        let (mut world, far) = cluster_with_storage();
+        world.records.insert(far, NodeRecord::new(far, BootId(7), RecordState::Fenced));
+        world.handle(Event::NodeRecords(world.records.clone()));
+        world.advance(1_000);
+        let probe = operation(1, "monitor", 2, 0, &[]).replace("web", "far");
+        world.graphs.extend(probes_link.then(|| graph(&probe)));
+        connect(&mut world, "far", 7, 1);
+        assert_eq!(world.controller.must_stay_cut_off(far), probes_link);
+    }
+}
