@@ -213,8 +213,8 @@ impl Group {
         out.extend(ms.map(|ms| Effect::HoldFencing { ms }));
     }
 
-    /// Emits `Effect::HoldFencing` if the proposal `next` replaces half of the members by newcomers.
-    /// The quorum of the installed view is then outdated until they agree or are lost.
+    /// Emits `Effect::HoldFencing` if the proposal `next` drops members, and has a majority only
+    /// with newcomers. The quorum of the installed view is outdated until they agree or are lost.
     pub(super) fn await_newcomers(&self, next: &[NodeId], out: &mut Vec<Effect>) {
         let Some(view) = self.view().filter(|view| view.quorate) else { return };
         let kept = next.iter().filter(|node| view.members.contains_key(node)).count();
@@ -222,9 +222,9 @@ impl Group {
             .contacts()
             .filter(|(node, _)| next.contains(node) && !view.members.contains_key(node));
         let ms = newcomers.map(|(_, contact)| self.conf.token_ms + contact.overdue_ms()).max();
-        out.extend(
-            ms.filter(|_| 2 * kept <= view.members.len()).map(|ms| Effect::HoldFencing { ms }),
-        );
+        if kept < view.members.len() && 2 * kept <= self.conf.nodes.len() {
+            out.extend(ms.map(|ms| Effect::HoldFencing { ms }));
+        }
     }
 
     /// Emits `Effect::HoldFencing` if `next` lacks a node that is still heard and was a member
