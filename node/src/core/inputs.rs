@@ -296,6 +296,8 @@ impl NodeCore {
         }
         self.send_links(now, node, out);
         self.notify_fencer(now, stonithd::core::Event::Connected { node });
+        // A response may confirm one of these changes.
+        self.send_decisions(node, out);
         self.resend_responses(node, out);
         match self.duty() {
             Duty::Dc | Duty::Coordinator => {
@@ -319,7 +321,6 @@ impl NodeCore {
         }
         self.send_attributes(node, out);
         self.exchange_events(node, out);
-        self.send_decisions(node, out);
     }
 
     /// Resends the executor reports that the DC has not acknowledged.

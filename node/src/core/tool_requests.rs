@@ -453,7 +453,7 @@ impl NodeCore {
 
     /// Passes the DC's response to the tool that sent the request.
     pub(super) fn handle_dc_response(&mut self, id: u64, outcome: Outcome, out: &mut Vec<Output>) {
-        if let Some(id) = self.pending_requests.take_forwarded(id) {
+        if let Some((id, what)) = self.pending_requests.take_forwarded(id) {
             let outcome = match self.log_stopped() {
                 // Replace "configuration is outdated" with an error that does not suggest a retry.
                 // This node's log has stopped, so its configuration will never be updated.
@@ -466,7 +466,7 @@ impl NodeCore {
                 ),
                 Some(_) | None => outcome,
             };
-            if outcome.code == ExitCode::Ok {
+            if outcome.code == ExitCode::Ok && is_change(&what) {
                 self.save_decisions_again(out);
             }
             out.push(Output::Reply { id, outcome });
@@ -551,4 +551,8 @@ impl NodeCore {
             }
         })
     }
+}
+
+fn is_change(what: &Ask) -> bool {
+    matches!(what, Ask::Change(_) | Ask::Act(Action::Decide(_)))
 }

@@ -81,9 +81,9 @@ impl PendingRequests {
         self.forwarded.iter().map(|(id, asked)| (*id, &asked.what))
     }
 
-    /// Removes a forwarded request and returns the tool that sent it.
-    pub(in crate::core) fn take_forwarded(&mut self, id: u64) -> Option<ToolId> {
-        self.forwarded.remove(&id).map(|asked| asked.tool)
+    /// Removes a forwarded request and returns it with the tool that sent it.
+    pub(in crate::core) fn take_forwarded(&mut self, id: u64) -> Option<(ToolId, Ask)> {
+        self.forwarded.remove(&id).map(|asked| (asked.tool, asked.what))
     }
 
     /// Removes the forwarded requests whose deadline and grace period have passed, and returns
