@@ -482,6 +482,10 @@ impl Controller {
         let Changed { node, set, name, value } = changed;
         let stays = name == SHUTDOWN && value.is_none();
         let matters = self.config.options().attributes.affects_plan(&name);
+        if value.is_none() && super::marks_unfencing(&name) {
+            // A partition that has fenced the node has deleted the mark.
+            self.doubt_unrecorded_cut(node);
+        }
         self.emit(StatusChange::Attribute { node, set, name, value }, out);
         if matters {
             self.want_plan(now, Urgency::Soon, reason);

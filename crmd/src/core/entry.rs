@@ -150,8 +150,8 @@ impl NodeRecord {
         }
     }
 
-    /// Returns `true` if the node may run resources, although a partition that was given up may
-    /// have cut it off from its storage.
+    /// Returns `true` if the node may run resources, although it may have been cut off from its
+    /// storage without a record.
     pub fn may_be_cut_off(&self) -> bool {
         matches!(self.state, RecordState::Active | RecordState::Clean) && !self.proof.is_empty()
     }

@@ -178,8 +178,8 @@ impl Controller {
         self.in_flight.keys().any(|key| key.node == node && key.runs_once())
     }
 
-    /// Returns the resources that stayed promoted when their node shut down, and whose planned
-    /// probe on that node has not started. Such a probe may be waiting for the node's unfencing.
+    /// Returns the resources that may have stayed promoted on a node that was shut down or cut off,
+    /// and whose planned probe there has not started. It may be waiting for the node's unfencing.
     pub(super) fn left_promoted(&self, runner: &Runner) -> BTreeSet<String> {
         let is_probe_open = |node: NodeId, resource: &str| {
             runner.graph().actions.values().any(|action| {
@@ -191,7 +191,12 @@ impl Controller {
                     })
             })
         };
-        let mut found = BTreeSet::new();
+        let mut found: BTreeSet<String> = runner
+            .actions_in(ActionState::Waiting)
+            .filter_map(OperationKey::of_action)
+            .filter(|key| key.is_probe() && self.is_in_or_before_quarantine(key.node))
+            .map(|key| base_id(key.resource.as_str()).to_owned())
+            .collect();
         for record in self.records.all() {
             let promoted = record.left_running.iter().filter(|left| left.promoted);
             let ids = promoted.map(|left| base_id(left.resource.as_str()));

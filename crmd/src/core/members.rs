@@ -489,6 +489,9 @@ impl Controller {
         if first {
             self.doubt_unrecorded_cut(node);
         }
+        if first && self.is_cut_off(node) {
+            self.fail_migrations_from(now, node, out);
+        }
         self.propose_active(now, node, boot, first, out);
         if first && self.members.is_leaving(node) && self.attributes.get(node, SHUTDOWN).is_none() {
             // Restore the `shutdown` attribute. It is missing if the node asked to leave while its

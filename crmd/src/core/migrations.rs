@@ -116,7 +116,9 @@ impl Controller {
     /// the status section that a new DC begins with may be outdated or empty.
     fn probe_possible_targets(&mut self, now: Now, out: &mut Vec<Effect>) {
         let members = self.view.members.keys().copied();
-        let members: Vec<_> = members.filter(|node| self.members.is_responsive(*node)).collect();
+        let (members, silent): (Vec<_>, Vec<_>) =
+            members.partition(|node| self.members.is_responsive(*node));
+        self.migrations.doubt_again_for(silent);
         for resource in self.migratable().into_iter().map(ResourceId::from) {
             // A resource that a stopped node has left running may have migrated to a member.
             let others = self.nodelist.keys().filter(|node| !self.shows_left_running(**node));

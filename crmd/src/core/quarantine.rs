@@ -12,7 +12,7 @@
 //!    unfencing is skipped.
 //! 3. The replicated log records the node as active, and the next plan unfences it.
 //!
-//! If the fencing may exist only in a log that was given up, the node may still have its storage.
+//! If this log may merely lack the record of a fencing, the node may still have its storage.
 //! The scheduler then sees it in standby from the beginning, and stops its resources as usual.
 //!
 //! A node that had a lockspace never reaches the last stage. Its kernel keeps locks and unwritten
@@ -54,6 +54,11 @@ impl Controller {
             || self.may_have_storage(node)
     }
 
+    /// Returns `true` if a member's probes wait for an unfencing that needs a quarantine first.
+    pub(super) fn is_in_or_before_quarantine(&self, node: NodeId) -> bool {
+        self.is_quarantined(node) || self.quarantines.is_suspect(node)
+    }
+
     /// Returns `true` if it is not certain that a quarantined member was cut off.
     pub(super) fn may_have_storage(&self, node: NodeId) -> bool {
         let proposed = self.records.proposed(node);
@@ -86,7 +91,7 @@ impl Controller {
     }
 
     /// Quarantines a member that is about to be unfenced, because this log may lack its fencing.
-    /// Returns `false` if the member runs nothing or needs no unfencing.
+    /// Returns `false` if its record rules out resources, or if it needs no unfencing.
     pub(super) fn doubt_access(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) -> bool {
         let Some(record) = self.record_without_unfencing(node).cloned() else { return false };
         let proof = "it may have been cut off without a record".to_owned();
@@ -94,12 +99,12 @@ impl Controller {
         true
     }
 
-    /// Notes a node that joins in an active boot and needs an unfencing, because the record of its
+    /// Notes a member that needs an unfencing in an active boot, because the record of its
     /// fencing may never have reached the log. If quorum is ignored, that can also have happened to
     /// a node that has left resources running.
     pub(super) fn doubt_unrecorded_cut(&mut self, node: NodeId) {
         let is_suspect = self.record_without_unfencing(node).is_some_and(|record| {
-            record.state == RecordState::Active || self.config.options().ignores_quorum()
+            record.left_running.is_empty() || self.config.options().ignores_quorum()
         });
         let is_suspect = is_suspect && self.duty() == Duty::Dc && !self.is_quarantined(node);
         self.quarantines.set_suspect(node, is_suspect);
@@ -113,7 +118,10 @@ impl Controller {
         node: NodeId,
         out: &mut Vec<Effect>,
     ) -> bool {
-        let is_doubted = self.quarantines.take_suspect(node)
+        let is_cut =
+            self.records.proposed(node).is_some_and(|one| one.state == RecordState::Fenced);
+        let is_doubted = !is_cut
+            && self.quarantines.take_suspect(node)
             && !self.is_quarantined(node)
             && self.doubt_access(now, node, out);
         if is_doubted {
@@ -192,12 +200,21 @@ impl Controller {
                 );
             }
             (Some(Stage::Probing { .. }), false) if self.lock_holders.contains(node) => {}
-            (Some(Stage::Probing { unknown }), false) => {
+            (Some(Stage::Probing { unknown: None }), false) => {
+                if self.is_idle() && self.planning.failure().is_none() {
+                    self.want_plan(
+                        now,
+                        Urgency::Soon,
+                        format!("{name} is probed before it is unfenced"),
+                    );
+                }
+            }
+            (Some(Stage::Probing { unknown: Some(unknown) }), false) => {
                 let is_known = |id: &String| scheduler_input::has_history(self.status(), node, id);
                 let is_idle = !self.in_flight.iter().any(|(key, _)| key.node == node)
                     && !self.postponed_cleanups.keys().any(|(other, _)| *other == node)
                     && self.migratable().iter().all(|id| is_known(id) || self.planning.is_idle());
-                if is_idle && unknown.as_ref().is_some_and(|unknown| unknown.iter().all(is_known)) {
+                if is_idle && unknown.iter().all(is_known) {
                     self.quarantines.set(node, Stage::Released);
                     self.forget_unfencing(node, out);
                     self.admit(now, node, out);
@@ -223,22 +240,10 @@ impl Controller {
                 let planned = planned.filter(|key| key.node == node);
                 let unknown: BTreeSet<String> =
                     planned.map(|key| key.resource.to_string()).collect();
-                let unknown = Some(unknown).filter(|_| !self.is_link_probed(node, graph));
+                let unknown = Some(unknown).filter(|_| !self.omits_probes(node, graph));
                 self.quarantines.set(node, Stage::Probing { unknown });
             }
         }
-    }
-
-    /// Returns `true` if the connection of a remote node is being probed on its router. The
-    /// scheduler then takes the node for offline, and plans its probes only after that result.
-    fn is_link_probed(&self, node: NodeId, graph: &TransitionGraph) -> bool {
-        let Some((remote, router)) = self.remotes.get(node).zip(self.router(node)) else {
-            return false;
-        };
-        let planned = graph.actions.values().filter_map(OperationKey::of_action);
-        planned.chain(self.in_flight.keys().cloned()).any(|key| {
-            key.node == router && key.is_probe() && key.resource.as_str() == remote.name.as_str()
-        })
     }
 
     /// Updates the set of nodes that are being fenced. No resources start on such a node until its

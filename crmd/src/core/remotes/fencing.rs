@@ -103,12 +103,10 @@ impl Controller {
             }
         }
         let is_probed = |(node, remote): &(NodeId, &Remote)| {
-            let concerns = |key: OperationKey| {
-                (key.node == *node && key.is_probe())
-                    || (key.resource.as_str() == remote.name.as_str() && key.is(&AgentAction::Stop))
-            };
+            let concerns = |key: OperationKey| key.node == *node && key.is_probe();
             remote.watch.is_unprobed
                 && self.members.is_responsive(*node)
+                && !self.omits_probes(*node, graph)
                 && !self.in_flight.keys().cloned().any(concerns)
                 && !graph.actions.values().filter_map(OperationKey::of_action).any(concerns)
         };
@@ -117,6 +115,18 @@ impl Controller {
                 remote.watch.is_unprobed = false;
             }
         }
+    }
+
+    /// Returns `true` if a new plan may lack the probes of a remote node. The scheduler plans none
+    /// while it stops the connection, or takes it for stopped until its router has probed it.
+    pub(in crate::core) fn omits_probes(&self, node: NodeId, graph: &TransitionGraph) -> bool {
+        let Some(remote) = self.remotes.get(node) else { return false };
+        let planned = graph.actions.values().filter_map(OperationKey::of_action);
+        planned.chain(self.in_flight.keys().cloned()).any(|key| {
+            key.resource.as_str() == remote.name.as_str()
+                && (key.is(&AgentAction::Stop)
+                    || (key.is_probe() && Some(key.node) == self.router(node)))
+        })
     }
 
     /// Records that a complete plan has probed the connected remote nodes.

@@ -11,6 +11,8 @@ pub(in crate::core) struct Migrations {
     heard: BTreeSet<NodeId>,
     /// `true` if a node may have taken the only trace of a migration with it.
     is_in_doubt: bool,
+    /// The members that could not be probed for such a migration, because they did not respond.
+    unprobed: BTreeSet<NodeId>,
     /// The transition key of the last `migrate_to` of a resource after which its target was stopped.
     settled: BTreeMap<ResourceId, String>,
 }
@@ -18,6 +20,12 @@ pub(in crate::core) struct Migrations {
 impl Migrations {
     pub(in crate::core) fn note_history(&mut self, node: NodeId) {
         self.heard.insert(node);
+        self.is_in_doubt |= self.unprobed.remove(&node);
+    }
+
+    /// Renews the doubt when one of `nodes` reports its history.
+    pub(in crate::core) fn doubt_again_for(&mut self, nodes: impl IntoIterator<Item = NodeId>) {
+        self.unprobed.extend(nodes);
     }
 
     /// Records that the history of a node is gone. Returns `true` if it never reached this DC.

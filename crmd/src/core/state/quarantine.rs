@@ -48,6 +48,10 @@ impl Quarantines {
         }
     }
 
+    pub(in crate::core) fn is_suspect(&self, node: NodeId) -> bool {
+        self.suspects.contains(&node)
+    }
+
     /// Forgets that a node is a suspect, and returns whether it was one.
     pub(in crate::core) fn take_suspect(&mut self, node: NodeId) -> bool {
         self.suspects.remove(&node)

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use model::{BootId, ExecutorCommand, NodeId, OpRecord};
 
+use crate::core::attributes::Changed;
 use crate::core::entry::RecordState;
 use crate::core::interface::{Cleanup, Effect, Event};
 use crate::core::testing::{World, cluster_event, graph, operation, planned, record, with_nodes};
@@ -299,6 +300,17 @@ fn a_doubt_about_the_storage_outlasts_a_restart_of_the_cluster_software() {
     assert!(!world.sent.iter().any(|(_, one)| matches!(one, ExecutorCommand::GiveWay { .. })));
 }
 
+/// Returns `true` if a plan that unfences ser3 is carried out.
+fn is_unfenced(world: &mut World) -> bool {
+    let unfencing = cluster_event(1, "stonith", 3)
+        .replace("</crm_event>", "<attributes CRM_meta_stonith_action='on'/></crm_event>");
+    world.effects.clear();
+    world.graphs.push_back(graph(&unfencing));
+    world.handle(Event::Replan { reason: "test".to_owned() });
+    world.advance(1_000);
+    world.effects.iter().any(|one| matches!(one, Effect::Fence { .. }))
+}
+
 #[test]
 fn an_active_member_that_lacks_its_unfencing_is_quarantined() {
     let mut world = World::new();
@@ -307,15 +319,6 @@ fn an_active_member_that_lacks_its_unfencing_is_quarantined() {
     world.set_view(&[1, 2, 3], true);
     world.lead(1);
     world.advance(WATCHDOG_WAIT_MS);
-    let is_unfenced = |world: &mut World| {
-        let unfencing = cluster_event(1, "stonith", 3)
-            .replace("</crm_event>", "<attributes CRM_meta_stonith_action='on'/></crm_event>");
-        world.effects.clear();
-        world.graphs.push_back(graph(&unfencing));
-        world.handle(Event::Replan { reason: "test".to_owned() });
-        world.advance(1_000);
-        world.effects.iter().any(|one| matches!(one, Effect::Fence { .. }))
-    };
     assert!(is_unfenced(&mut world), "its boot was not recorded before");
     world.lead(2);
     world.advance(10);
@@ -358,4 +361,18 @@ fn a_node_that_leaves_while_its_cut_is_being_recorded_is_quarantined_at_its_retu
     leave(&mut world);
     let record = &world.records[&NodeId(3)];
     assert!(record.state == RecordState::Clean && record.may_be_cut_off(), "{record:?}");
+}
+
+#[test]
+fn an_active_member_that_loses_the_mark_of_its_unfencing_is_quarantined() {
+    let mut world = World::new();
+    configure(&mut world, &[WEB, DISK].concat(), true, false);
+    world.set_view(&[1, 2, 3], true);
+    world.lead(1);
+    world.advance(WATCHDOG_WAIT_MS);
+    for value in [Some("1".to_owned()), None] {
+        let name = "#node-unfenced".to_owned();
+        world.handle(Event::Attribute(Changed { node: NodeId(3), set: None, name, value }));
+    }
+    assert!(!is_unfenced(&mut world));
 }

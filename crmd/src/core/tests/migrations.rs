@@ -415,3 +415,20 @@ fn a_machine_does_not_migrate_from_a_node_that_may_be_cut_off() {
     let calls = cluster.next_calls();
     assert!(calls.starts_with("stop vm on ser2, start vm on ser1"), "{calls}");
 }
+
+#[test]
+fn a_member_that_reports_late_is_probed_for_a_migration_that_the_dc_never_saw() {
+    let mut cluster = migrating(0);
+    cluster.lose("ser2");
+    cluster.forget_status();
+    cluster.world.histories.remove(&NodeId(3));
+    cluster.replace_dc();
+    cluster.run(5_000);
+    cluster.confirm_off("ser2");
+    cluster.run(1_000);
+    cluster.sent.clear();
+    let probe = crate::core::testing::record("vm", "monitor", 0, 7, 1);
+    cluster.world.histories.insert(NodeId(3), vec![probe]);
+    cluster.run(10_000);
+    assert_eq!(cluster.sent[0], "monitor vm on ser3", "{:?}", cluster.sent);
+}

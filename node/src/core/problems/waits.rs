@@ -177,9 +177,7 @@ impl NodeCore {
             .with_remedy(Remedy::manual(format!("Reboot {node} to bring it back"))),
             Waiting::Quarantine { node, is_doubt } => {
                 let cause = match is_doubt {
-                    true => {
-                        "may have been fenced by a node that was given up, and counts as in standby"
-                    }
+                    true => "may have been cut off from its storage, and counts as in standby",
                     false => "was fenced and has returned without a reboot",
                 };
                 let message =

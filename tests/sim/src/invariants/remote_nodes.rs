@@ -9,8 +9,8 @@
 //!
 //! Invariant 9 covers remote nodes with one exemption: after several faults, a remote node may be
 //! fenced if no node with quorum had a connection to it for `dc-deadtime`. That time does not
-//! apply if the nodes that are left cannot connect, as in standby, with a hung executor or behind
-//! a firewall.
+//! apply if the nodes that are left cannot connect, as in standby, with a hung executor, behind a
+//! firewall or cut off from the storage.
 
 use model::{AgentAction, NodeId, Operation, View};
 
@@ -62,7 +62,7 @@ pub(crate) fn excuse_long_absence(world: &mut World) {
     let mut running = world.hosts.iter().filter(|(_, host)| host.core.is_some());
     let is_hopeless = world.now - since >= DC_DEADTIME_MS
         || world.causes.restricts_routers()
-        || running.all(|(node, _)| world.is_muted(*node));
+        || running.all(|(node, host)| world.is_muted(*node) || host.cut_off_at.is_some());
     if is_hopeless && world.causes.faults() > 1 {
         world.causes.mark_affected(REMOTE);
     }
