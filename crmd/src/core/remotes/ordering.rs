@@ -58,8 +58,8 @@ impl Controller {
         }
     }
 
-    /// Returns the actions that would end a connected guest while its resource or its connection is
-    /// being probed.
+    /// Returns the actions that would end a guest while its resource or its connection is being
+    /// probed.
     ///
     /// Both look stopped until then, for example after a restart of the host's executor. The
     /// scheduler concludes that the guest is off, and would start its resources elsewhere.
@@ -73,7 +73,8 @@ impl Controller {
         let fencings = actions().filter(|action| action.task == Task::Fence).filter(is_waiting);
         let mut held = BTreeSet::new();
         for (fencing, node) in fencings.filter_map(|one| Some((one.id, executing_node(one)?))) {
-            let guest = self.remotes.get(node).filter(|_| self.view.members.contains_key(&node));
+            let may_run = self.view.members.contains_key(&node) || self.hides_resources(node);
+            let guest = self.remotes.get(node).filter(|_| may_run);
             let Some((guest, container)) =
                 guest.and_then(|one| Some((one, one.container.as_ref()?)))
             else {
@@ -102,16 +103,20 @@ impl Controller {
 
     /// Returns the starts and promotions that must wait for an operation on a guest's resource.
     ///
-    /// A guest without a connection looks off until that is probed, for example after a cleanup. A
+    /// A guest looks off until that and its connection are probed, for example after a cleanup. A
     /// guest that stops is not probed any more, so resources without a history there wait for its stop.
     pub(in crate::core) fn held_for_lost_guests(&self, runner: &Runner) -> BTreeSet<ActionId> {
-        let (.., failed) = runner.counts();
         let mut held = BTreeSet::new();
-        for (node, guest) in self.remotes.listed().filter(|_| failed == 0) {
+        for (node, guest) in self.remotes.listed() {
             let Some(container) = &guest.container else { continue };
-            if self.hides_resources(node) {
-                let later =
-                    self.starts_after(runner, |key| key.resource == *container && key.is_probe());
+            if !self.is_empty(node) {
+                let (is_lost, router) = (self.hides_resources(node), self.router(node));
+                let later = self.starts_after(runner, |key| {
+                    let is_container = key.resource == *container;
+                    let is_link = key.resource.as_str() == guest.name.as_str();
+                    let is_on_router = Some(key.node) == router && (is_container || is_link);
+                    key.is_probe() && (is_on_router || (is_lost && is_container))
+                });
                 held.extend(later.iter().map(|action| action.id));
             }
             if guest.watch.is_unprobed && !self.is_empty(node) && self.hosts_any_resource(container)
@@ -142,7 +147,10 @@ impl Controller {
         let is_awaited =
             |key: &OperationKey| is_selected(key) && self.members.is_responsive(key.node);
         let waiting = || runner.actions_in(ActionState::Waiting);
+        // After a failure, a waiting operation may never begin.
+        let (.., failed) = runner.counts();
         let awaited = waiting()
+            .take_while(|_| failed == 0)
             .filter(|one| OperationKey::of_action(one).is_some_and(|key| is_awaited(&key)));
         let needed = runner.graph().with_inputs(awaited.map(|one| one.id).collect());
         let mut others = self.in_flight.keys().chain(self.transitions.deferred());

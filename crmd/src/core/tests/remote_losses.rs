@@ -427,6 +427,24 @@ fn nothing_starts_before_the_resource_of_a_guest_without_a_connection_is_probed(
 }
 
 #[test]
+fn without_fencing_nothing_starts_before_a_connected_guest_is_probed_on_its_host() {
+    let mut cluster = with_guest();
+    cluster.properties = vec![("stonith-enabled", "false")];
+    cluster.configure(&[GUEST, WEB], &[("vm", "ser2"), ("web", "inner")]);
+    cluster.next_calls();
+    (cluster.schedules, cluster.slow) = (false, vec!["monitor vm on ser2"]);
+    cluster.sent.clear();
+    cluster.world.histories.insert(NodeId(2), Vec::new());
+    cluster.world.executors.insert(NodeId(2), model::ExecutorId(22));
+    cluster.configure(&[GUEST, WEB], &[("vm", "ser2"), ("web", "ser3")]);
+    cluster.replace_dc();
+    cluster.schedules = true;
+    cluster.run(1_000);
+    assert_eq!(cluster.sent_like("monitor vm on ser2").len(), 1, "{:?}", cluster.sent);
+    assert_eq!(cluster.sent_like("start web"), [""; 0]);
+}
+
+#[test]
 fn a_connection_that_a_lost_router_has_displaced_is_started_again() {
     let mut cluster = with_remote_node();
     cluster.set_link_state("far", LinkState::Displaced);

@@ -6,7 +6,8 @@
 //! device.
 //!
 //! Exemptions, because the partition cannot confirm that the missing nodes are off:
-//! - The fence devices always fail, or a member's copy of the configuration has none yet.
+//! - The fence devices always fail, or a member's copy of the configuration has none yet and does
+//!   not disable fencing.
 //! - The cluster has only watchdogs, and `have-watchdog` is not set or the log has no watchdog for a
 //!   missing node. That is so for a moment after its first start, and with `no-quorum-policy=ignore`
 //!   after each boot.
@@ -88,7 +89,7 @@ fn must_elect(world: &World, view: &View) -> bool {
             && daemon.frozen_until.max(daemon.stalled_until) <= world.now
             && match fencing {
                 Fencing::Watchdog => knows_watchdogs(&daemon.core),
-                Fencing::Disabled => true,
+                Fencing::Disabled => is_set_to(&daemon.core, "stonith-enabled", "false"),
                 _ => !daemon.core.fencer().devices().is_empty(),
             }
             && host.hang.is_none()
