@@ -51,6 +51,7 @@ impl Controller {
         out: &mut Vec<Effect>,
     ) {
         let mut held = self.held_for_remotes(now, runner.graph());
+        held.extend(self.held_for_routers(runner.graph()));
         held.extend(self.held_for_guests(runner));
         held.extend(self.held_for_lost_guests(runner));
         held.extend(self.held_for_replicas(runner.graph()));

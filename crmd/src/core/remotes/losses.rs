@@ -20,9 +20,10 @@ use crate::core::interface::{Duty, Effect, Now};
 use crate::core::link::LinkState;
 use crate::core::runner::ActionState;
 use crate::core::scheduler_input::{history_mut, is_active, show_success};
-use crate::core::state::{Remote, Search, Urgency};
+use crate::core::state::{MemberState, Remote, Search, Urgency};
 use crate::core::status::{self, RemoteMark, StatusChange};
 use crate::core::task::Task;
+use crate::core::unresponsive::Treatment;
 use crate::core::waiting::Waiting;
 
 /// The time that a partition without quorum leaves the majority for taking over its remote nodes,
@@ -346,6 +347,28 @@ impl Controller {
                 && action.resource.as_ref().is_some_and(|resource| resource.class != "stonith")
                 && !needed.contains(&action.id)
         })
+    }
+
+    /// Returns the fencings of remote nodes that wait for a member whose executor is restarting.
+    /// That member may be the only one that can connect to them.
+    pub(in crate::core) fn held_for_routers(&self, graph: &TransitionGraph) -> BTreeSet<ActionId> {
+        let is_restarting = |(node, member): (NodeId, &MemberState)| {
+            member.is_silent()
+                && !self.remotes.contains(node)
+                && self.treatment(node, member) == Treatment::Wait
+        };
+        if self.duty() != Duty::Dc || !self.members.all().any(is_restarting) {
+            return BTreeSet::new();
+        }
+        let may_connect = |node: NodeId| {
+            let remote = self.remotes.get(node).filter(|_| !self.view.members.contains_key(&node));
+            remote.is_some_and(|one| one.container.is_none() && !one.watch.is_overdue)
+        };
+        let fencings = graph.actions.values().filter(|one| one.is_fencing());
+        fencings
+            .filter(|one| executing_node(one).is_some_and(may_connect))
+            .map(|one| one.id)
+            .collect()
     }
 
     /// Returns the starts of connections, and all actions that precede them.
