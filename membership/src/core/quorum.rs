@@ -176,6 +176,16 @@ impl VoteHistory {
         Some((*number, tie_winner(rules.auto_tie_breaker.as_ref()?, members)?))
     }
 
+    /// Gives up the tie breaker if `members` are fewer than half of the last quorate view, and the
+    /// rest of that view may have quorum by lowered expected votes. Nodes that join later could
+    /// otherwise make this side a half that has quorum, too.
+    pub fn forget_lost_tie(&mut self, rules: &VoteRules, members: &[NodeId]) {
+        let may_shrink = rules.last_man_standing_ms.is_some() || rules.allow_downscale;
+        self.last_quorate.take_if(|(_, last)| {
+            may_shrink && 2 * members.iter().filter(|node| last.contains(node)).count() < last.len()
+        });
+    }
+
     /// Sets the expected votes for a new view.
     ///
     /// Values announced by quorate members take precedence. The result is at least the sum of the

@@ -236,3 +236,26 @@ fn nodes_that_both_lack_the_vote_of_the_device_take_each_other_back_at_once() {
         assert_eq!([members(&mut net, 1), members(&mut net, 2)], [Some(2); 2], "round {round}");
     }
 }
+
+#[test]
+fn a_minority_gets_no_quorum_by_the_tie_breaker_while_the_last_men_stand() {
+    let rules = VoteRules {
+        last_man_standing_ms: Some(1_000),
+        auto_tie_breaker: Some(corosync_conf::TieBreaker::Lowest),
+        ..VoteRules::default()
+    };
+    let mut net = Net::new(4, 1, rules, 3);
+    net.start_all();
+    net.run(2_000);
+    net.crash(1);
+    net.run(4_000);
+    for (one, other) in [(1, 3), (1, 4), (2, 3), (2, 4)] {
+        net.cut_one_way(one, other);
+        net.cut_one_way(other, one);
+    }
+    net.run(3_000);
+    net.start(1, false);
+    net.run(2_000);
+    assert_eq!((net.view(2), net.view(3)), (vec![1, 2], vec![3, 4]));
+    assert_eq!([1, 2, 3].map(|id| net.full_view(id).quorate), [false, false, true]);
+}
