@@ -618,7 +618,6 @@ impl Group {
             }
         }
         self.history.last_man_standing_at = None;
-        self.history.forget_lost_tie(&self.conf.rules, &stamp.members);
         let claims = self.claims(&stamp.members);
         self.history.enter_view(&claims);
         let members = members.into_iter().map(|member| (member.id, member)).collect();

@@ -42,7 +42,8 @@ pub enum Share {
     NoLog,
     /// Fewer than half, or no majority because a member has lost its copy.
     Minority,
-    /// Exactly half, but a pending change of the voters may have made the others a majority.
+    /// Exactly half, but a pending change of the voters, or fewer expected votes, may have made the
+    /// others a majority.
     ChangingHalf,
     /// Exactly half, and this node cannot rule out that the other half has continued alone.
     DoubtfulHalf,

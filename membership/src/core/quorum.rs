@@ -176,14 +176,16 @@ impl VoteHistory {
         Some((*number, tie_winner(rules.auto_tie_breaker.as_ref()?, members)?))
     }
 
-    /// Gives up the tie breaker if `members` are fewer than half of the last quorate view, and the
-    /// rest of that view may have quorum by lowered expected votes. Nodes that join later could
-    /// otherwise make this side a half that has quorum, too.
-    pub fn forget_lost_tie(&mut self, rules: &VoteRules, members: &[NodeId]) {
+    /// Returns `true` if the nodes of the last quorate view that are missing from `members` may
+    /// have quorum, because the rules can have lowered the expected votes to those of that view.
+    pub fn may_be_outvoted(&self, rules: &VoteRules, members: &[NodeId]) -> bool {
         let may_shrink = rules.last_man_standing_ms.is_some() || rules.allow_downscale;
-        self.last_quorate.take_if(|(_, last)| {
-            may_shrink && 2 * members.iter().filter(|node| last.contains(node)).count() < last.len()
-        });
+        let Some((_, last)) = self.last_quorate.as_ref().filter(|_| may_shrink) else {
+            return false;
+        };
+        let missing = last.iter().filter(|node| !members.contains(node)).count();
+        let lacks_winner = self.tie(rules).is_some_and(|(_, winner)| !members.contains(&winner));
+        2 * missing > last.len() || (2 * missing == last.len() && lacks_winner)
     }
 
     /// Sets the expected votes for a new view.

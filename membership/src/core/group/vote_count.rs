@@ -7,7 +7,7 @@ use model::quorum_device::{DeviceAnswer, DeviceVote};
 use model::{Monotonic, NodeId};
 
 use super::super::event::Effect;
-use super::super::log_claim::LogVerdict;
+use super::super::log_claim::{LogVerdict, Share};
 use super::super::quorum::{Support, VoteClaim, compute_quorum, configured_votes};
 use super::Group;
 
@@ -200,7 +200,14 @@ impl Group {
     /// `wait_for_all` is the administrator's choice there.
     pub(super) fn judge_by_log(&self, members: &[NodeId]) -> Option<LogVerdict> {
         let is_pair = self.conf.rules.two_node && self.conf.nodes.len() == 2;
-        Some(self.log.as_ref().filter(|_| !is_pair)?.judge(members))
+        let mut verdict = self.log.as_ref().filter(|_| !is_pair)?.judge(members);
+        // Nodes that boot raise the expected votes, and could give quorum to the losing half too.
+        if matches!(verdict.share, Share::Half | Share::DoubtfulHalf)
+            && self.history.may_be_outvoted(&self.conf.rules, members)
+        {
+            verdict.share = Share::ChangingHalf;
+        }
+        Some(verdict)
     }
 
     /// Emits the effects that describe the quorum rules, if corosync.conf has changed them.

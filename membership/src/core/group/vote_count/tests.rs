@@ -238,24 +238,33 @@ fn nodes_that_both_lack_the_vote_of_the_device_take_each_other_back_at_once() {
 }
 
 #[test]
-fn a_minority_gets_no_quorum_by_the_tie_breaker_while_the_last_men_stand() {
-    let rules = VoteRules {
-        last_man_standing_ms: Some(1_000),
-        auto_tie_breaker: Some(corosync_conf::TieBreaker::Lowest),
-        ..VoteRules::default()
-    };
-    let mut net = Net::new(4, 1, rules, 3);
-    net.start_all();
-    net.run(2_000);
-    net.crash(1);
-    net.run(4_000);
-    for (one, other) in [(1, 3), (1, 4), (2, 3), (2, 4)] {
-        net.cut_one_way(one, other);
-        net.cut_one_way(other, one);
+fn a_node_that_boots_gives_no_quorum_to_the_side_that_has_lost_against_the_last_men() {
+    let cases: [(u32, &[u32], &[u32]); 2] = [(4, &[1, 2, 3, 4], &[3, 4]), (3, &[2, 3], &[2])];
+    for (nodes, voters, winners) in cases {
+        let rules = VoteRules {
+            last_man_standing_ms: Some(1_000),
+            auto_tie_breaker: Some(corosync_conf::TieBreaker::Lowest),
+            ..VoteRules::default()
+        };
+        let voters: BTreeSet<NodeId> = voters.iter().copied().map(NodeId).collect();
+        let claim = Box::new(LogClaim { met: voters.clone(), voters, ..LogClaim::default() });
+        let mut net = Net::new(nodes, 1, rules, 3);
+        net.start_all();
+        (1..=nodes).for_each(|id| net.handle_event(id, Event::Log(claim.clone())));
+        net.run(2_000);
+        net.crash(1);
+        net.run(4_000);
+        let losers: Vec<u32> = (1..=nodes).filter(|id| !winners.contains(id)).collect();
+        for (loser, winner) in losers.iter().flat_map(|one| winners.iter().map(move |w| (*one, *w)))
+        {
+            net.cut_one_way(loser, winner);
+            net.cut_one_way(winner, loser);
+        }
+        net.run(3_000);
+        net.start(1, false);
+        net.handle_event(1, Event::Log(claim));
+        net.run(2_000);
+        assert_eq!(net.view(1), losers);
+        assert!((1..=nodes).all(|id| net.full_view(id).quorate == winners.contains(&id)));
     }
-    net.run(3_000);
-    net.start(1, false);
-    net.run(2_000);
-    assert_eq!((net.view(2), net.view(3)), (vec![1, 2], vec![3, 4]));
-    assert_eq!([1, 2, 3].map(|id| net.full_view(id).quorate), [false, false, true]);
 }
