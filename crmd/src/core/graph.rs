@@ -183,6 +183,9 @@ impl TransitionGraph {
 
     /// Returns the actions in `open` and all actions that precede them.
     pub fn with_inputs(&self, mut open: Vec<ActionId>) -> BTreeSet<ActionId> {
+        if open.is_empty() {
+            return BTreeSet::new();
+        }
         let inputs: BTreeMap<ActionId, &[ActionId]> = self
             .synapses
             .iter()

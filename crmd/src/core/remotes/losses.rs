@@ -20,7 +20,7 @@ use crate::core::interface::{Duty, Effect, Now};
 use crate::core::link::LinkState;
 use crate::core::runner::ActionState;
 use crate::core::scheduler_input::{history_mut, is_active, show_success};
-use crate::core::state::{MemberState, Remote, Search, Urgency};
+use crate::core::state::{Remote, Search, Urgency};
 use crate::core::status::{self, RemoteMark, StatusChange};
 use crate::core::task::Task;
 use crate::core::unresponsive::Treatment;
@@ -349,15 +349,17 @@ impl Controller {
         })
     }
 
-    /// Returns the fencings of remote nodes that wait for a member whose executor is restarting.
-    /// That member may be the only one that can connect to them.
+    /// Returns the fencings of remote nodes that wait because no possible router responds, and the
+    /// executor of one is restarting. Nothing could be recovered before that ends.
     pub(in crate::core) fn held_for_routers(&self, graph: &TransitionGraph) -> BTreeSet<ActionId> {
-        let is_restarting = |(node, member): (NodeId, &MemberState)| {
-            member.is_silent()
-                && !self.remotes.contains(node)
-                && self.treatment(node, member) == Treatment::Wait
+        let routers = || {
+            let all = self.members.all();
+            all.filter(|(node, _)| !self.remotes.contains(*node) && !self.is_arbitrator(*node))
         };
-        if self.duty() != Duty::Dc || !self.members.all().any(is_restarting) {
+        if self.duty() != Duty::Dc
+            || routers().any(|(_, member)| !member.is_silent())
+            || !routers().any(|(node, member)| self.treatment(node, member) == Treatment::Wait)
+        {
             return BTreeSet::new();
         }
         let may_connect = |node: NodeId| {

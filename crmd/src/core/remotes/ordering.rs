@@ -106,21 +106,32 @@ impl Controller {
     /// A guest looks off until that and its connection are probed, for example after a cleanup. A
     /// guest that stops is not probed any more, so resources without a history there wait for its stop.
     pub(in crate::core) fn held_for_lost_guests(&self, runner: &Runner) -> BTreeSet<ActionId> {
-        let mut held = BTreeSet::new();
-        for (node, guest) in self.remotes.listed() {
-            let Some(container) = &guest.container else { continue };
-            if !self.is_empty(node) {
-                let (is_lost, router) = (self.hides_resources(node), self.router(node));
-                let later = self.starts_after(runner, |key| {
-                    let is_container = key.resource == *container;
-                    let is_link = key.resource.as_str() == guest.name.as_str();
-                    let is_on_router = Some(key.node) == router && (is_container || is_link);
-                    key.is_probe() && (is_on_router || (is_lost && is_container))
-                });
-                held.extend(later.iter().map(|action| action.id));
+        let guests = || {
+            let all = self.remotes.listed().filter(|(node, _)| !self.is_empty(*node));
+            all.filter_map(|(node, guest)| Some((node, guest, guest.container.as_ref()?)))
+        };
+        // The probes count on the router, and on all nodes for the container of a lost guest.
+        let mut probes: BTreeSet<(&str, Option<NodeId>)> = BTreeSet::new();
+        for (node, guest, container) in guests() {
+            probes.extend(self.hides_resources(node).then_some((container.as_str(), None)));
+            if let Some(router) = self.router(node) {
+                probes
+                    .extend([container.as_str(), guest.name.as_str()].map(|id| (id, Some(router))));
             }
-            if guest.watch.is_unprobed && !self.is_empty(node) && self.hosts_any_resource(container)
-            {
+        }
+        if guests().next().is_none() {
+            return BTreeSet::new();
+        }
+        // One search serves all guests, so that none holds a start that another one's probe needs.
+        let later = self.starts_after(runner, |key| {
+            key.is_probe()
+                && [None, Some(key.node)]
+                    .iter()
+                    .any(|at| probes.contains(&(key.resource.as_str(), *at)))
+        });
+        let mut held: BTreeSet<ActionId> = later.iter().map(|action| action.id).collect();
+        for (node, guest, container) in guests() {
+            if guest.watch.is_unprobed && self.hosts_any_resource(container) {
                 let may_run_there = |action: &&&GraphAction| {
                     action.resource.as_ref().is_some_and(|one| {
                         one.class != "stonith"

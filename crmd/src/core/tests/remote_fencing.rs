@@ -281,16 +281,16 @@ fn a_plan_that_probes_the_connection_does_not_end_the_quarantine_of_a_remote_nod
 }
 
 #[test]
-fn a_remote_node_is_not_fenced_while_a_member_that_could_connect_is_restarting() {
+fn a_remote_node_is_not_fenced_while_all_members_restart_their_executors() {
     let (mut world, far) = cluster_with_storage();
     world.records.insert(far, NodeRecord::new(far, BootId(7), RecordState::Active));
     world.handle(Event::NodeRecords(world.records.clone()));
-    let history = world.histories.remove(&NodeId(2)).unwrap();
+    let histories = std::mem::take(&mut world.histories);
     world.lead(2);
     world.advance(1_000);
     carry_out(&mut world, &[fencing(1, "crm_event", "far", "reboot")]);
     assert_eq!(fence_requests(&world), []);
-    world.histories.insert(NodeId(2), history);
+    world.histories = histories;
     world.advance(5_000);
     carry_out(&mut world, &[fencing(1, "crm_event", "far", "reboot")]);
     assert_eq!(fence_requests(&world), [BootId(7)]);
