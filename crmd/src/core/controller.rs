@@ -482,9 +482,8 @@ impl Controller {
         let Changed { node, set, name, value } = changed;
         let stays = name == SHUTDOWN && value.is_none();
         let matters = self.config.options().attributes.affects_plan(&name);
-        if value.is_none() && super::marks_unfencing(&name) {
-            // A partition that has fenced the node has deleted the mark.
-            self.doubt_unrecorded_cut(node);
+        if value.is_none() {
+            self.attribute_deleted(node, &name);
         }
         self.emit(StatusChange::Attribute { node, set, name, value }, out);
         if matters {

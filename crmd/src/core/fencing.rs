@@ -321,6 +321,14 @@ impl Controller {
         self.attributes.get(node, UNFENCED).is_some()
     }
 
+    /// Handles the deletion of a node attribute. A partition that has fenced the node deletes the
+    /// mark of its unfencing.
+    pub(super) fn attribute_deleted(&mut self, node: NodeId, name: &str) {
+        if marks_unfencing(name) {
+            self.doubt_unrecorded_cut(node);
+        }
+    }
+
     /// Removes the attributes that mark a node as unfenced.
     pub(super) fn forget_unfencing(&mut self, node: NodeId, out: &mut Vec<Effect>) {
         for name in DIGESTS.map(|(_, attribute)| attribute).into_iter().chain([UNFENCED]) {

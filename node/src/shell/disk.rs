@@ -19,7 +19,7 @@ use membership::raft::record::Record;
 use model::WallTime;
 
 use super::event_writer::EventWriter;
-use super::pending_change::{ChangeResult, UnsavedChange};
+use super::pending_change::{ChangeResult, ResultSender, UnsavedChange};
 use crate::core::host_facts::WriteFailure;
 
 /// An event from the thread that writes the replicated log.
@@ -130,7 +130,7 @@ pub(crate) enum FileWrite {
     /// The CIB at the time a two-node cluster split.
     BeforeSplit(Arc<Element>),
     /// A file with changes that were made without the replicated log.
-    Change { path: PathBuf, text: String, result: watch::Sender<Option<ChangeResult>> },
+    Change { path: PathBuf, text: String, result: ResultSender },
     /// This node's transient attributes. An empty string discards them.
     Attributes(String),
     /// The number of the current membership view, from which the next run of the daemon continues
@@ -511,7 +511,8 @@ mod tests {
         let writer =
             spawn_file_writer(path(""), path("view"), path("attributes"), events, inputs).unwrap();
         let write = |name: &str| {
-            let (write, pending) = PendingChange::new(path(name), "[]".to_owned());
+            let (result, pending) = PendingChange::new();
+            let write = FileWrite::Change { path: path(name), text: "[]".to_owned(), result };
             writer.sender.send(write).unwrap();
             pending.saved()
         };

@@ -8,7 +8,6 @@ use std::time::Duration;
 use model::ExitCode;
 use tokio::sync::watch;
 
-use super::disk::FileWrite;
 use crate::core::message::Outcome;
 
 /// The longest wait, so that a disk that hangs does not block the tool.
@@ -25,15 +24,18 @@ pub(crate) enum UnsavedChange {
 
 pub(crate) type ChangeResult = Result<(), UnsavedChange>;
 
+/// The channel on which the file writer reports the result of a write.
+pub(crate) type ResultSender = watch::Sender<Option<ChangeResult>>;
+
 /// A write that has been queued.
 #[derive(Clone, Debug)]
 pub(super) struct PendingChange(watch::Receiver<Option<ChangeResult>>);
 
 impl PendingChange {
-    /// Returns the request for the file writer, and the handle that waits for it.
-    pub(super) fn new(path: PathBuf, text: String) -> (FileWrite, Self) {
+    /// Returns the channel for the file writer, and the handle that waits for its result.
+    pub(super) fn new() -> (ResultSender, Self) {
         let (result, receiver) = watch::channel(None);
-        (FileWrite::Change { path, text, result }, Self(receiver))
+        (result, Self(receiver))
     }
 
     /// Waits until the file is on disk.

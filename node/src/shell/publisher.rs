@@ -151,7 +151,6 @@ impl Publisher {
 mod tests {
     use model::NodeId;
 
-    use super::super::disk::FileWrite;
     use super::super::pending_change::UnsavedChange;
     use super::*;
 
@@ -196,8 +195,7 @@ mod tests {
         for (written, code) in cases {
             let (mut publisher, _published) = Publisher::new(parts("1"));
             let (reply, mut answer) = oneshot::channel();
-            let (write, change) = PendingChange::new("file".into(), String::new());
-            let FileWrite::Change { result, .. } = write else { panic!("another write") };
+            let (result, change) = PendingChange::new();
             publisher.register(ToolId(7), reply);
             publisher.answer(ToolId(7), Outcome::done(), &[change]);
             publisher.publish(parts("2"));

@@ -76,8 +76,8 @@ impl Storage {
 
     /// Queues a file with changes that were made without the replicated log.
     fn write_change(&self, path: PathBuf, text: String) -> PendingChange {
-        let (file_write, pending) = PendingChange::new(path, text);
-        self.write(file_write);
+        let (result, pending) = PendingChange::new();
+        self.write(FileWrite::Change { path, text, result });
         pending
     }
 
