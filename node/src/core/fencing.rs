@@ -363,7 +363,7 @@ impl NodeCore {
                 controller::Event::Fenced { node, boot: Some(boot), proof }
             }
             // Another member may report an earlier unfencing, which a fencing has undone since.
-            State::Done if self.fencer.is_being_unfenced(node) => return,
+            State::Done if self.fencer.awaits_unfencing(node, boot) => return,
             State::Done => controller::Event::Unfenced { node, boot },
             State::Failed(_) | State::Pending | State::Held(_) => return,
         };

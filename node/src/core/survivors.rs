@@ -175,8 +175,8 @@ impl NodeCore {
 
     /// Tells the log when an unfencing of this node begins or ends.
     pub(super) fn publish_unfencing(&mut self, now: Now) {
-        let is_under_way = self.fencer.is_being_unfenced(self.settings.me)
-            && Safeguard::UnfencingVoidsLicence.is_enabled();
+        let is_under_way =
+            self.fencer.is_being_unfenced() && Safeguard::UnfencingVoidsLicence.is_enabled();
         if self.sightings.note_unfencing(is_under_way) {
             self.notify_consensus(now, raft::Event::Unfencing(is_under_way));
         }

@@ -286,13 +286,17 @@ impl Fencer {
         self.context.history.proof_of(target).is_some_and(|record| record.devices.is_empty())
     }
 
-    /// Returns `true` while an unfencing of `node` is under way.
-    pub fn is_being_unfenced(&self, node: NodeId) -> bool {
-        self.context.history.open().any(|record| {
-            let request = &record.request;
-            !request.action.ends_boot()
-                && record.completes.is_none()
-                && request.target.node == Some(node)
+    /// Returns `true` while an unfencing of this node is under way.
+    pub fn is_being_unfenced(&self) -> bool {
+        let mut open = self.context.history.open();
+        open.any(|one| one.is_unfencing() && one.request.target.node == Some(self.me()))
+    }
+
+    /// Returns `true` while a member is unfencing `node` in the given boot.
+    pub fn awaits_unfencing(&self, node: NodeId, boot: model::BootId) -> bool {
+        self.context.in_progress().any(|record| {
+            let target = &record.request.target;
+            record.is_unfencing() && (target.node, target.boot) == (Some(node), Some(boot))
         })
     }
 

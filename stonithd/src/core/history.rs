@@ -116,6 +116,11 @@ impl Record {
         self.state == State::Pending && self.request.action.ends_boot()
     }
 
+    /// Returns `true` for an `on` that is not the last step of a reboot.
+    pub(super) fn is_unfencing(&self) -> bool {
+        !self.request.action.ends_boot() && self.completes.is_none()
+    }
+
     /// Returns the record to save on disk. An unfinished fencing is saved only if a power supply may
     /// be off, and in the state that it has if its coordinator stops now.
     pub(super) fn for_archive(&self) -> Option<Self> {

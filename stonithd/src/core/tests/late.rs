@@ -508,3 +508,13 @@ fn an_operators_request_does_not_take_the_result_of_an_inherited_agent() {
     world.run(20_000);
     assert_eq!(world.used.len(), 2, "{:?}", world.outcomes(2));
 }
+
+#[test]
+fn the_unfencing_of_one_boot_is_not_awaited_for_another() {
+    let mut world = TestCluster::new(3, &config(ANY, ""));
+    world.unfence(false);
+    world.takes_ms = 5_000;
+    world.fence(1, request(2, Action::On, true));
+    let is_awaited = |boot| world.fencers[&NodeId(1)].awaits_unfencing(NodeId(2), BootId(boot));
+    assert_eq!([2, 22].map(is_awaited), [true, false]);
+}
