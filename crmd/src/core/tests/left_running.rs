@@ -300,6 +300,16 @@ fn a_doubt_about_the_storage_outlasts_a_restart_of_the_cluster_software() {
     assert!(!world.sent.iter().any(|(_, one)| matches!(one, ExecutorCommand::GiveWay { .. })));
 }
 
+/// Returns a new DC with a storage device, in whose cluster `web` runs on ser3.
+fn with_storage(maintenance: bool) -> World {
+    let mut world = World::new();
+    configure(&mut world, &[WEB, DISK].concat(), true, maintenance);
+    world.histories.insert(NodeId(3), vec![record("web", "start", 0, 0, 1)]);
+    world.set_view(&[1, 2, 3], true);
+    world.lead(1);
+    world
+}
+
 /// Returns `true` if a plan that unfences ser3 is carried out.
 fn is_unfenced(world: &mut World) -> bool {
     let unfencing = cluster_event(1, "stonith", 3)
@@ -313,11 +323,7 @@ fn is_unfenced(world: &mut World) -> bool {
 
 #[test]
 fn an_active_member_that_lacks_its_unfencing_is_quarantined() {
-    let mut world = World::new();
-    configure(&mut world, &[WEB, DISK].concat(), true, false);
-    world.histories.insert(NodeId(3), vec![record("web", "start", 0, 0, 1)]);
-    world.set_view(&[1, 2, 3], true);
-    world.lead(1);
+    let mut world = with_storage(false);
     world.advance(WATCHDOG_WAIT_MS);
     assert!(is_unfenced(&mut world), "its boot was not recorded before");
     world.lead(2);
@@ -348,11 +354,7 @@ fn a_promotion_waits_for_a_probe_that_is_left_to_a_later_plan() {
 
 #[test]
 fn a_node_that_leaves_while_its_cut_is_being_recorded_is_quarantined_at_its_return() {
-    let mut world = World::new();
-    configure(&mut world, &[WEB, DISK].concat(), true, true);
-    world.histories.insert(NodeId(3), vec![record("web", "start", 0, 0, 1)]);
-    world.set_view(&[1, 2, 3], true);
-    world.lead(1);
+    let mut world = with_storage(true);
     world.advance(10);
     world.log = false;
     let boot = Some(world.boot(NodeId(3)));

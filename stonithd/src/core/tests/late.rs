@@ -298,8 +298,8 @@ fn a_proof_that_arrives_during_an_unfencing_counts_for_nothing() {
     assert_eq!([1, 3].map(|node| world.fencers[&NodeId(node)].is_off(&target(2))), [false; 2]);
 }
 
-#[test]
-fn a_fencing_from_outside_the_view_that_ends_during_an_unfencing_counts_for_nothing() {
+/// Returns a split cluster in which n3 is cutting n2 off while n1 is unfencing it.
+fn opposed() -> TestCluster {
     let mut world = TestCluster::new(3, &config(ANY, ""));
     world.unfence(false);
     world.takes_ms = 5_000;
@@ -307,6 +307,12 @@ fn a_fencing_from_outside_the_view_that_ends_during_an_unfencing_counts_for_noth
     world.fence(3, request(2, Action::Off, false));
     world.run(1_000);
     world.fence(1, request(2, Action::On, true));
+    world
+}
+
+#[test]
+fn a_fencing_from_outside_the_view_that_ends_during_an_unfencing_counts_for_nothing() {
+    let mut world = opposed();
     world.connect(1, 3);
     world.run(4_500);
     assert_eq!(world.outcomes(3).len(), 1);
@@ -315,13 +321,7 @@ fn a_fencing_from_outside_the_view_that_ends_during_an_unfencing_counts_for_noth
 
 #[test]
 fn an_unfencing_stops_when_a_node_joins_that_fences_its_target() {
-    let mut world = TestCluster::new(3, &config(ANY, ""));
-    world.unfence(false);
-    world.takes_ms = 5_000;
-    world.split(&[1, 2], &[3]);
-    world.fence(3, request(2, Action::Off, false));
-    world.run(1_000);
-    world.fence(1, request(2, Action::On, true));
+    let mut world = opposed();
     world.run(1_000);
     world.connect(1, 3);
     world.connect(2, 3);
