@@ -53,7 +53,7 @@ impl Controller {
         let mut held = self.held_for_remotes(now, runner.graph());
         held.extend(self.held_for_routers(runner.graph()));
         held.extend(self.held_for_guests(runner));
-        held.extend(self.held_for_lost_guests(runner));
+        held.extend(self.starts_held_for_guests(runner));
         held.extend(self.held_for_replicas(runner.graph()));
         let final_stops = self.final_stops(runner.graph());
         let is_held = |this: &mut Self, action: &GraphAction, out: &mut Vec<Effect>| {

@@ -54,7 +54,7 @@ impl Controller {
             || self.may_have_storage(node)
     }
 
-    /// Returns `true` if a member's probes wait for an unfencing that needs a quarantine first.
+    /// Returns `true` if a member is quarantined, or will be when a plan unfences it.
     pub(super) fn is_in_or_before_quarantine(&self, node: NodeId) -> bool {
         self.is_quarantined(node) || self.quarantines.is_suspect(node)
     }
@@ -99,9 +99,11 @@ impl Controller {
         true
     }
 
-    /// Notes a member that needs an unfencing in an active boot, because the record of its
-    /// fencing may never have reached the log. If quorum is ignored, that can also have happened to
-    /// a node that has left resources running.
+    /// Marks a member as a suspect if it needs an unfencing although its boot is active. It may have
+    /// been fenced without a record in the log.
+    ///
+    /// A node that was stopped with running resources always needs an unfencing at its return, so
+    /// it is a suspect only if quorum is ignored.
     pub(super) fn doubt_unrecorded_cut(&mut self, node: NodeId) {
         let is_suspect = self.record_without_unfencing(node).is_some_and(|record| {
             record.left_running.is_empty() || self.config.options().ignores_quorum()

@@ -103,14 +103,19 @@ impl Controller {
 
     /// Returns the starts and promotions that must wait for an operation on a guest's resource.
     ///
-    /// A guest looks off until that and its connection are probed, for example after a cleanup. A
-    /// guest that stops is not probed any more, so resources without a history there wait for its stop.
-    pub(in crate::core) fn held_for_lost_guests(&self, runner: &Runner) -> BTreeSet<ActionId> {
+    /// After a cleanup, for example, a guest looks off until its resource and its connection are
+    /// probed. A guest that stops is not probed any more, so resources without a history there wait
+    /// for its stop.
+    pub(in crate::core) fn starts_held_for_guests(&self, runner: &Runner) -> BTreeSet<ActionId> {
         let guests = || {
             let all = self.remotes.listed().filter(|(node, _)| !self.is_empty(*node));
             all.filter_map(|(node, guest)| Some((node, guest, guest.container.as_ref()?)))
         };
-        // The probes count on the router, and on all nodes for the container of a lost guest.
+        if guests().next().is_none() {
+            return BTreeSet::new();
+        }
+        // The awaited probes, by resource and node. `None` stands for any node, because the host of
+        // a guest without a connection is unknown.
         let mut probes: BTreeSet<(&str, Option<NodeId>)> = BTreeSet::new();
         for (node, guest, container) in guests() {
             probes.extend(self.hides_resources(node).then_some((container.as_str(), None)));
@@ -118,9 +123,6 @@ impl Controller {
                 probes
                     .extend([container.as_str(), guest.name.as_str()].map(|id| (id, Some(router))));
             }
-        }
-        if guests().next().is_none() {
-            return BTreeSet::new();
         }
         // One search serves all guests, so that none holds a start that another one's probe needs.
         let later = self.starts_after(runner, |key| {
