@@ -22,6 +22,10 @@ const fn overdue_ms(interval_ms: u64) -> u64 {
 /// period.
 const MISS_MEMORY_TOKENS: u64 = 10;
 
+fn is_remembered(now: Monotonic, missed_at: Monotonic, token_ms: u64) -> bool {
+    now.since(missed_at) < MISS_MEMORY_TOKENS * token_ms
+}
+
 /// The maximum delay before a flapping peer is readmitted. The delay keeps a bad cable from
 /// changing the view constantly.
 const HOLD_MS_MAX: u64 = 10_000;
@@ -50,6 +54,8 @@ pub(super) struct Peer {
     /// The run of the peer's daemon that was last lost, the time of that loss, and the number of
     /// recent losses.
     flaps: Option<(Incarnation, Monotonic, u32)>,
+    /// `true` if this node missed the heartbeats of most members when it last lost the peer.
+    was_own_fault: bool,
 }
 
 /// One run of a peer's node daemon that has completed the challenge-and-echo handshake.
@@ -71,6 +77,8 @@ pub(super) struct Contact {
     is_renewed: bool,
     /// The last time at which the peer's heartbeats were overdue.
     missed_at: Option<Monotonic>,
+    /// The time at which the peer returned from a loss that was its own fault.
+    returned_at: Option<Monotonic>,
     /// The last heartbeat received.
     pub(super) last: Heartbeat,
     /// `true` if the peer's last heartbeat echoed this node's challenge.
@@ -143,15 +151,17 @@ impl Contact {
         !self.last.leaving && !self.is_overdue(now)
     }
 
-    /// Returns `true` if the peer's heartbeats are overdue or were overdue recently.
+    /// Returns `true` if the peer's heartbeats are overdue or were overdue recently, and the fault
+    /// may be local.
     pub(super) fn was_missed(&self, now: Monotonic, token_ms: u64) -> bool {
-        self.last_missed(now, token_ms).is_some()
+        self.is_overdue(now) || self.missed_at.is_some_and(|at| is_remembered(now, at, token_ms))
     }
 
     /// Returns the last time at which the peer's heartbeats were overdue, if that was recently.
     pub(super) fn last_missed(&self, now: Monotonic, token_ms: u64) -> Option<Monotonic> {
-        let is_recent = |at: &Monotonic| now.since(*at) < MISS_MEMORY_TOKENS * token_ms;
-        if self.is_overdue(now) { Some(now) } else { self.missed_at.filter(is_recent) }
+        let last = self.missed_at.or(self.returned_at);
+        let last = last.filter(|at| is_remembered(now, *at, token_ms));
+        if self.is_overdue(now) { Some(now) } else { last }
     }
 
     /// Restarts the token timeout after a pause of this node.
@@ -307,7 +317,7 @@ impl Peer {
         // its daemon.
         let lost_before =
             self.flaps.filter(|(incarnation, ..)| *incarnation == heartbeat.incarnation);
-        let missed_at = lost_before.map(|_| now);
+        let returned_at = lost_before.map(|_| now);
         let contact = Contact {
             boot: heartbeat.boot,
             incarnation: heartbeat.incarnation,
@@ -316,7 +326,8 @@ impl Peer {
             heard_at: now,
             grace_ms: 0,
             is_renewed: false,
-            missed_at,
+            missed_at: returned_at.filter(|_| self.was_own_fault),
+            returned_at,
             hears_us: true,
             hears_us_since: now,
             eligible_from: now + hold_ms,
@@ -366,6 +377,7 @@ impl Peer {
             _ => 0,
         };
         self.flaps = Some((contact.incarnation, now, times.saturating_add((!is_own_fault).into())));
+        self.was_own_fault = is_own_fault;
         Some(contact)
     }
 
@@ -411,11 +423,12 @@ impl Peer {
         self.flaps
             .map(|(_, at, times)| (now.since(at).min(FLAPS_FORGOTTEN_MS), times))
             .hash(hasher);
-        let Some(contact) = &self.contact else { return };
+        let Some(contact) = &self.contact else { return self.was_own_fault.hash(hasher) };
         contact.last.fingerprint(hasher);
         (now.since(contact.heard_at), contact.grace_ms, contact.is_renewed).hash(hasher);
         (age(contact.usable_since()), contact.eligible_from.since(now)).hash(hasher);
         contact.last_missed(now, token_ms).map(|at| now.since(at)).hash(hasher);
+        contact.was_missed(now, token_ms).hash(hasher);
         contact.presumed_until.map(|until| until.since(now)).hash(hasher);
     }
 

@@ -143,13 +143,21 @@ impl Group {
                     || !self.is_eligible(now, member, &self.peers[&member])
             })
         };
+        // The witness may hear the suspect again by now, but cannot take back a view without it.
+        let has_lost = |contact: &Contact, suspect: NodeId| {
+            let views = contact.last.installed.as_ref().zip(self.installed.as_ref());
+            !contact.last.is_mutual_with(suspect)
+                || views.is_some_and(|(theirs, ours)| {
+                    theirs.number > ours.stamp.number && !theirs.members.contains(&suspect)
+                })
+        };
         let is_lost_by_another = |suspect: &NodeId| {
             self.member_contacts().any(|(witness, contact)| {
                 suspects.is_steadier(witness, *suspect)
                     && !contact.is_presumed(now)
                     && self.is_eligible(now, witness, &self.peers[&witness])
                     && contact.last.is_mutual_with(self.me.node)
-                    && !contact.last.is_mutual_with(*suspect)
+                    && has_lost(contact, *suspect)
                     && is_credible(witness, contact)
             })
         };

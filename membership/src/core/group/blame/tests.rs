@@ -120,6 +120,17 @@ fn a_pause_of_about_one_token_evicts_no_healthy_node() {
     assert_eq!(failing_seed(pause), None);
 }
 
+#[test]
+fn the_earlier_loss_of_another_node_is_no_sign_of_a_local_fault() {
+    let mut net = formed(4, 0);
+    net.pause(1, 1_500);
+    net.run(4_000);
+    [1, 3, 4].into_iter().for_each(|peer| net.cut_both(2, peer));
+    net.run(800);
+    let now = net.now;
+    assert!(net.host(3).group.suspects(now).is_steadier(NodeId(1), NodeId(2)));
+}
+
 /// Drops all heartbeats sent to the given nodes for half a token timeout.
 fn isolate_briefly(net: &mut Net, nodes: &[u32]) {
     for node in nodes {
