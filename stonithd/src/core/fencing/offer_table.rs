@@ -92,6 +92,14 @@ impl OfferTable {
         self.all().any(|(_, offer)| offer.device == device && test(offer))
     }
 
+    /// Returns `true` if a member has verified `device`, and one other than the target can run it.
+    /// The target cannot report its own end, so it is used only when all members have responded.
+    pub(super) fn is_ready(&self, device: &str, request: &Request) -> bool {
+        let can_report = |node| Some(node) != request.target.node || !request.action.ends_boot();
+        self.any(device, |offer| offer.verified)
+            && self.all().any(|(node, offer)| offer.device == device && can_report(node))
+    }
+
     /// Returns the errors of agents that could not check the target. If `only` is set, returns only
     /// the errors of that device.
     pub(super) fn failures(&self, context: &Context, only: Option<&str>) -> Option<String> {

@@ -88,8 +88,8 @@ impl Selection {
         while let Some(devices) = levels.get(self.levels_tried) {
             let distrust_reason =
                 devices.iter().find_map(|device| distrust_reason(context, request, device));
-            let is_verified = devices.iter().all(|one| offers.any(one, |offer| offer.verified));
-            if distrust_reason.is_none() && !is_verified && !is_complete {
+            let is_ready = devices.iter().all(|one| offers.is_ready(one, request));
+            if distrust_reason.is_none() && !is_ready && !is_complete {
                 return Choice::Wait;
             }
             self.levels_tried += 1;
@@ -134,8 +134,8 @@ impl Selection {
                 None => candidates.push(device),
             }
         }
-        let verified = candidates.iter().find(|device| offers.any(device, |offer| offer.verified));
-        match verified.or(candidates.first().filter(|_| is_complete)) {
+        let ready = candidates.iter().find(|device| offers.is_ready(device, request));
+        match ready.or(candidates.first().filter(|_| is_complete)) {
             Some(&device) => {
                 self.devices_tried.insert(device.clone());
                 Choice::Devices(vec![device.clone()])

@@ -295,3 +295,17 @@ fn an_operator_releases_a_fencing_held_by_another_member() {
     world.run(1_000);
     assert_eq!(world.used[1..], ["f reboot n3 on n1"]);
 }
+
+#[test]
+fn a_target_that_answers_first_does_not_run_its_own_fence_agent() {
+    let mut world = TestCluster::new(3, &config(ANY, ""));
+    world.send_event(NodeId(1), Event::Arbitrator(true));
+    world.send_event(NodeId(2), Event::Active(vec!["f".to_owned()]));
+    world.cut_off = [NodeId(3)].into();
+    world.fence(1, request(2, Action::Reboot, true));
+    world.run(100);
+    world.cut_off.clear();
+    world.connect(1, 3);
+    world.run(1_000);
+    assert_eq!(world.used, ["f reboot n2 on n3"]);
+}
