@@ -44,15 +44,25 @@ impl Controller {
 
     /// Returns `true` if a member may have a connection to this boot of a remote node.
     ///
-    /// A member that does not respond may hold a connection that it cannot report.
+    /// Another member that does not respond may hold a connection that it cannot report. See
+    /// [`Self::has_responded_itself`] for this node.
     pub fn may_be_connected(&self, node: NodeId, boot: BootId) -> bool {
         let hides_links = |member: &NodeId| {
-            !self.members.is_responsive(*member)
+            *member != self.identity.me
+                && !self.members.is_responsive(*member)
                 && !self.has_started_nothing(*member)
                 && !self.is_arbitrator(*member)
         };
         self.view.has_boot(node, boot)
             || (self.decides() && self.cluster_view.members.keys().any(hides_links))
+    }
+
+    /// Returns `false` if this node decides, but its own executor does not respond.
+    ///
+    /// The caller must then look at this node's connections. To presume one would block the fencing
+    /// of the remote node, and with it that of this node, which comes last.
+    pub fn has_responded_itself(&self) -> bool {
+        !self.decides() || self.members.is_responsive(self.identity.me)
     }
 
     /// Returns the connected remote nodes with their boots.

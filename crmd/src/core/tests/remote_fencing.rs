@@ -202,6 +202,16 @@ fn a_member_that_does_not_respond_may_hold_a_connection() {
 }
 
 #[test]
+fn a_dc_whose_executor_hangs_presumes_no_connection_of_its_own() {
+    let (mut world, far, _) = cluster();
+    world.histories.remove(&NodeId(1));
+    let fault = crate::core::interface::Fault::Executor;
+    world.handle(Event::Unresponsive { node: NodeId(1), fault });
+    assert!(!world.controller.has_responded_itself());
+    assert!(!world.controller.may_be_connected(far, BootId(7)));
+}
+
+#[test]
 fn a_new_boot_with_an_earlier_clock_returns_although_the_fenced_link_had_no_greeting() {
     let (mut world, far, _) = cluster();
     connect(&mut world, "far", 7, 1_000);

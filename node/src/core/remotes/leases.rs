@@ -41,7 +41,9 @@ impl NodeCore {
     pub(in crate::core) fn publish_guarded_remotes(&mut self, now: Now) {
         let guarded = |record: &NodeRecord| {
             let name = record.watchdog.and(record.name.as_ref())?.clone();
-            let is_connected = self.controller.may_be_connected(record.node, record.boot);
+            let is_connected = self.controller.may_be_connected(record.node, record.boot)
+                || (!self.controller.has_responded_itself()
+                    && self.remote_links.links.get(&name).is_some_and(|link| link.is_up()));
             Some((record.node, GuardedRemote { name, is_connected }))
         };
         let nodes: BTreeMap<_, _> = self.store.records().values().filter_map(guarded).collect();
