@@ -89,7 +89,8 @@ impl NodeCore {
     fn licence(&self, now: Now, missing: &BTreeSet<NodeId>) -> Option<Licence> {
         let are_off = self.as_survivor().is_licensed(missing.iter().map(|node| self.fate(*node)));
         // Only the newest configuration says whether fencing is disabled.
-        let needs_no_proof = !self.policy.fencing && self.settings.may_go_alone;
+        let needs_no_proof =
+            !self.policy.fencing && self.settings.may_go_alone && !self.is_leaving();
         // A storage device may have failed because the others have cut this node off and continued.
         let is_by_word =
             |node: &NodeId| self.fencer.is_off_by_word(&self.target(&self.name_of(*node)));

@@ -180,6 +180,19 @@ fn a_cluster_shutdown_stops_all_nodes_and_keeps_the_voters() {
 }
 
 #[test]
+fn a_pair_without_fencing_keeps_both_voters_if_the_dc_leaves_first() {
+    let mut cluster = Cluster::with(2, UNFENCED, &["a"]);
+    let (dc, other) = (cluster.dc(), cluster.follower());
+    cluster.act(other, Action::Leave { all: true });
+    cluster.run(1_000);
+    cluster.power_off(dc);
+    cluster.view(&[other], true);
+    cluster.run(10_000);
+    assert!(cluster.hosts[&other].left);
+    assert_eq!(cluster.left_with[&other], 2);
+}
+
+#[test]
 fn a_dc_whose_first_successor_cannot_lead_leaves_all_the_same() {
     let mut cluster = Cluster::with(3, UNFENCED, &["a"]);
     let dc = cluster.dc();
