@@ -343,14 +343,14 @@ impl NodeCore {
         };
         if let Some(reason) = failure {
             if ends_boot {
-                self.notify_consensus(now, raft::Event::Condemned { node, condemned: false });
+                self.clear_condemned(now, node);
             }
             let event = controller::Event::FencingFailed { node, boot, ends_boot, reason };
             return self.notify_controller(now, event);
         }
         let event = match &record.state {
             State::Done if ends_boot => {
-                self.notify_consensus(now, raft::Event::Condemned { node, condemned: false });
+                self.clear_condemned(now, node);
                 if self.view.members.contains_key(&node)
                     && !self.view.has_boot(node, boot)
                     && self.may_have_served_apart(node)
@@ -470,16 +470,20 @@ impl NodeCore {
     /// either returned before this node became the only voter, or its fencing is on hold for an
     /// operator.
     pub(super) fn clear_condemned_members(&mut self, now: Now) {
-        let is_pending = |node: &NodeId| {
-            self.fencer.records().iter().any(|record| {
-                record.state == State::Pending
-                    && record.request.action.ends_boot()
-                    && record.request.target.node == Some(*node)
-            })
-        };
-        let free: Vec<NodeId> =
-            self.others().into_iter().filter(|node| !is_pending(node)).collect();
-        for node in free {
+        for node in self.others() {
+            self.clear_condemned(now, node);
+        }
+    }
+
+    /// Accepts raft messages from `node` again, unless a fencing of it is pending. A proof for an
+    /// earlier boot suffices only as long as no later boot has met this node.
+    fn clear_condemned(&mut self, now: Now, node: NodeId) {
+        let is_pending = self.fencer.records().iter().any(|record| {
+            record.state == State::Pending
+                && record.request.action.ends_boot()
+                && record.request.target.node == Some(node)
+        });
+        if !is_pending {
             self.notify_consensus(now, raft::Event::Condemned { node, condemned: false });
         }
     }

@@ -125,9 +125,9 @@ pub(crate) struct Cluster {
     pub(super) devices_work: bool,
     /// `true` if fence devices cut off storage and leave their targets running.
     pub(super) cuts_storage: bool,
-    /// If set, fence agents do not finish by themselves, and the node and number of each run are
-    /// collected here.
-    pub(super) slow_agents: Option<Vec<(NodeId, u64)>>,
+    /// If set, fence agents do not finish by themselves, and the node, number and call of each run
+    /// are collected here.
+    pub(super) slow_agents: Option<Vec<(NodeId, u64, stonithd::core::AgentCall)>>,
 }
 
 impl Cluster {
@@ -619,7 +619,7 @@ impl Cluster {
                     own.push(Input::FenceAgentDescribed { agent, traits });
                 }
                 Output::RunFenceAgent { run, call } => match &mut self.slow_agents {
-                    Some(running) => running.push((id, run)),
+                    Some(running) => running.push((id, run, call)),
                     None => {
                         own.push(Input::FenceAgentEnded { run, result: self.use_device(&call) })
                     }

@@ -87,7 +87,7 @@ fn the_survivor_of_the_pair_takes_over_after_one_fencing() {
         cluster.view(&[ARBITRATOR, survivor], true);
         cluster.run(1_000);
         let runs = cluster.slow_agents.take().unwrap();
-        let [(node, run)] = runs[..] else { panic!("{runs:?}") };
+        let [(node, run, _)] = runs[..] else { panic!("{runs:?}") };
         assert_eq!((node, cluster.dc()), (survivor, survivor));
         cluster.input(node, Input::FenceAgentEnded { run, result: Ok("Success".to_owned()) });
         cluster.run(1_000);

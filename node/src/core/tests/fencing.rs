@@ -406,6 +406,30 @@ fn the_survivor_of_a_pair_does_not_rely_on_the_fencing_of_an_earlier_boot() {
 }
 
 #[test]
+fn a_rebooted_peer_stays_out_of_the_log_while_an_inherited_agent_fences_its_earlier_boot() {
+    let mut cluster = Cluster::with(2, FENCED, &["a"]);
+    let (dc, other) = (cluster.dc(), cluster.follower());
+    cluster.slow_agents = Some(Vec::new());
+    cluster.power_off(other);
+    cluster.view(&[dc], true);
+    cluster.run(2_000);
+    cluster.start(other, false);
+    cluster.view(&[dc, other], true);
+    cluster.run(500);
+    let (_, run, call) = cluster.slow_agents.as_mut().unwrap().remove(0);
+    cluster.start(dc, false);
+    let origin = call.origin.unwrap();
+    cluster.input(dc, Input::FenceAgentInherited { run, origin, timeout_ms: 60_000 });
+    cluster.view(&[dc, other], true);
+    cluster.run(2_000);
+    // The agent's proof would not cover a boot that could continue alone.
+    assert!(!cluster.core(other).consensus().has_met(dc));
+    cluster.input(dc, Input::FenceAgentEnded { run, result: Ok("Success".to_owned()) });
+    cluster.run(10_000);
+    assert_eq!(cluster.active_nodes("a").len(), 1);
+}
+
+#[test]
 fn a_survivor_that_may_not_go_on_alone_fences_nobody_and_takes_its_peer_back() {
     let mut cluster = Cluster::with(2, FENCED, &["a"]);
     let both = [NodeId(1), NodeId(2)];

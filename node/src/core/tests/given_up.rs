@@ -100,7 +100,7 @@ fn a_sole_voter_admits_no_node_that_has_booted_during_its_fencing() {
     cluster.run(3_000);
     // The late confirmation is for the earlier boot, so it could not keep a new voter from a licence.
     assert!(cluster.core(ONE).consensus().is_sole_voter());
-    let (node, run) = cluster.slow_agents.take().unwrap()[0];
+    let (node, run, _) = cluster.slow_agents.take().unwrap()[0];
     cluster.input(node, Input::FenceAgentEnded { run, result: Ok("Success".to_owned()) });
     cluster.run(8_000);
     assert_eq!(cluster.core(ONE).consensus().voters().len(), 2);

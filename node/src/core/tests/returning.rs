@@ -55,7 +55,7 @@ fn a_node_that_reboots_while_its_device_is_slow_gets_no_resources_and_is_fenced_
             "the reboot is proof enough"
         );
 
-        let [(node, run)] = cluster.slow_agents.take().unwrap()[..] else { panic!("one agent") };
+        let [(node, run, _)] = cluster.slow_agents.take().unwrap()[..] else { panic!("one agent") };
         if is_hit {
             cluster.power_off(home);
         }
@@ -189,7 +189,7 @@ fn a_pair_continues_when_a_node_that_returned_during_its_fencing_is_lost_again()
     cluster.view(&rest, true);
     cluster.run(1_000);
     resume(&mut cluster, home, 2);
-    let [(node, run)] = cluster.slow_agents.take().unwrap()[..] else { panic!("one agent") };
+    let [(node, run, _)] = cluster.slow_agents.take().unwrap()[..] else { panic!("one agent") };
     cluster.input(node, Input::FenceAgentEnded { run, result: Ok("Success".to_owned()) });
     cluster.run(5_000);
     cluster.power_off(home);
@@ -246,7 +246,7 @@ fn a_node_that_returns_while_it_is_being_cut_off_from_the_disks_is_unfenced_befo
         cluster.view(&without(&nodes(count), home), true);
         cluster.run(1_000);
         resume(&mut cluster, home, count);
-        let [(node, run)] = cluster.slow_agents.take().unwrap()[..] else { panic!("one agent") };
+        let [(node, run, _)] = cluster.slow_agents.take().unwrap()[..] else { panic!("one agent") };
         cluster.input(node, Input::FenceAgentEnded { run, result: Ok("Success".to_owned()) });
         cluster.run(10_000);
         assert_eq!(actions_on(&cluster, home), ["on"], "{count} nodes");
