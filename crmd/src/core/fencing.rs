@@ -10,7 +10,7 @@ use model::{BootId, Member, NodeId, Safeguard};
 
 use super::controller::Controller;
 use super::entry::{NodeRecord, RecordState};
-use super::graph::{ActionKind, ActionRef, GraphAction, TransitionGraph};
+use super::graph::{ActionId, ActionKind, ActionRef, GraphAction, TransitionGraph};
 use super::in_flight::executing_node;
 use super::interface::{Duty, Effect, Now};
 use super::journal::JournalEvent;
@@ -87,6 +87,35 @@ impl Controller {
         let delay_ms = delay.unwrap_or(0).saturating_mul(1000);
         out.push(Effect::Fence { node, boot, action: verb, delay_ms });
         StartOutcome::InFlight
+    }
+
+    /// Reorders the fencings that `concurrent-fencing=false` has chained, so that none waits behind
+    /// one that cannot end.
+    ///
+    /// The fencing of a member may be held for an operator, and the watchdog of a remote node counts
+    /// only once each member responds. The DC stays last.
+    pub(super) fn order_serial_fencings(&self, graph: &mut TransitionGraph) {
+        let rank = |node: NodeId| match (self.remotes.contains(node), self.members.get(node)) {
+            _ if node == self.identity.me => 4,
+            (false, None) => 0,
+            (false, Some(member)) if !member.is_responsive() => 1,
+            (true, None) => 2,
+            (_, Some(_)) => 3,
+        };
+        let fencings = graph.actions.values().filter(|one| one.is_fencing());
+        let mut chain: Vec<_> =
+            fencings.filter_map(|one| Some((rank(executing_node(one)?), one.id))).collect();
+        let is_link = |id: &ActionId| chain.iter().any(|link| link.1 == *id);
+        let is_serial = chain.iter().filter(|(rank, _)| *rank < 4).any(|(_, id)| {
+            graph
+                .synapses
+                .iter()
+                .any(|one| one.actions.contains(id) && one.inputs.iter().any(is_link))
+        });
+        if is_serial {
+            chain.sort_unstable();
+            graph.chain(&chain.into_iter().map(|(_, id)| id).collect::<Vec<_>>());
+        }
     }
 
     /// Returns the outcome to give an unfencing action if the node must not be unfenced now,

@@ -212,6 +212,16 @@ impl TransitionGraph {
         }
     }
 
+    /// Replaces the orders among `actions`, so that each waits for the one before it.
+    pub(super) fn chain(&mut self, actions: &[ActionId]) {
+        for synapse in &mut self.synapses {
+            if let Some(place) = actions.iter().position(|id| synapse.actions.contains(id)) {
+                synapse.inputs.retain(|input| !actions.contains(input));
+                synapse.inputs.extend(actions[..place].last());
+            }
+        }
+    }
+
     /// Returns a numeric attribute of the root element, such as `batch-limit`.
     pub fn head_number(&self, name: &str) -> Option<i64> {
         self.head.get(name).and_then(|text| text.parse().ok())

@@ -204,6 +204,7 @@ impl Controller {
         }
         let Some(asked) = self.planning.take_asked(plan) else { return };
         self.free_connections(&mut graph);
+        self.order_serial_fencings(&mut graph);
         self.spare_own_remotes(&mut graph);
         self.order_guest_ends(&mut graph);
         self.stop_targets_first(&mut graph);

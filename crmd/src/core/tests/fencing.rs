@@ -404,3 +404,20 @@ fn a_slow_plan_is_void_when_a_member_has_joined_meanwhile() {
     world.handle(outdated);
     assert_eq!(world.sent(), [""; 0]);
 }
+
+#[test]
+fn a_lost_node_is_fenced_before_a_member_if_fencings_are_serial() {
+    let mut world = World::formed();
+    world.set_view(&[1, 2], true);
+    world.effects.clear();
+    let after_member = "<inputs><trigger><crm_event id=\"1\"/></trigger></inputs>";
+    let lost = cluster_event(2, "stonith", 3).replace("<inputs/>", after_member);
+    assert!(lost.contains(after_member));
+    world.graphs.push_back(graph(&[cluster_event(1, "stonith", 2), lost].concat()));
+    world.handle(Event::Replan { reason: "test".into() });
+    world.advance(10);
+    assert_eq!(fence_requests(&world), [BootId(3)]);
+    world.handle(Event::Fenced { node: NodeId(3), boot: Some(BootId(3)), proof: "off".into() });
+    world.advance(10);
+    assert_eq!(fence_requests(&world), [BootId(3), BootId(2)]);
+}
