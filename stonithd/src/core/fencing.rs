@@ -459,7 +459,7 @@ impl Fencing {
                 return FencingOutcome::with(State::Done);
             }
             Verdict::Unknown(why) => watchdogs.is_used().then_some(why),
-            Verdict::Wait if is_late && cluster.is_member(target) => {
+            Verdict::Wait if is_late && watchdogs.may_be_fed(cluster.view(), target) => {
                 Some(format!("the watchdog of {} has not reset it", target.name))
             }
             Verdict::Wait => return Transition::Wait(Phase::Selecting),

@@ -344,11 +344,11 @@ impl History {
         records.filter(|record| record.readmissions >= self.readmissions(&record.request.target))
     }
 
-    /// Forgets that the named node rejoined while it was cut off from storage, because it is being
-    /// unfenced.
-    pub(super) fn forget_return(&mut self, name: &str) {
+    /// Forgets that the target of each selected fencing rejoined while it was cut off from storage,
+    /// because it is being unfenced.
+    pub(super) fn forget_return(&mut self, is_selected: impl Fn(&Record) -> bool) {
         for HistoryEntry { record, .. } in self.records.values_mut() {
-            record.returned &= !record.request.target.is_named(name);
+            record.returned &= !is_selected(record);
         }
     }
 

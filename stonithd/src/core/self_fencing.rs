@@ -200,6 +200,14 @@ impl SelfFencing {
             .max_by_key(|one| one.ends_after_ms)
     }
 
+    /// Returns `true` if the target is a member, or a remote node that a member may be connected to.
+    pub(super) fn may_be_fed(&self, view: &View, target: &Target) -> bool {
+        target.node.is_some_and(|node| {
+            view.members.contains_key(&node)
+                || self.remotes.get(&node).is_some_and(|one| one.is_connected)
+        })
+    }
+
     /// Checks whether the target must have fenced itself by now.
     pub(super) fn verdict(&self, now: Monotonic, view: &View, target: &Target) -> Verdict {
         let name = &target.name;
@@ -220,7 +228,7 @@ impl SelfFencing {
             ));
         };
         let remote = self.remotes.get(&node);
-        if view.members.contains_key(&node) || remote.is_some_and(|one| one.is_connected) {
+        if self.may_be_fed(view, target) {
             // Keep waiting while the target is a member. It sees its own pending fencing and stops
             // feeding its watchdog.
             return Verdict::Wait;

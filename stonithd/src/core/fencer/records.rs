@@ -263,12 +263,10 @@ impl Fencer {
     fn lift_storage_fencings(&mut self, unfencing: &Record, out: &mut Outbox<'_>) {
         let Context { cluster, catalog, history, .. } = &mut self.context;
         let name = &unfencing.request.target.name;
-        history.forget_return(name);
-        let lifted = history.lift(|record| {
-            record.request.target.is_named(name)
-                && cuts_storage(catalog, record)
-                && may_follow(unfencing, record)
-        });
+        let is_undone =
+            |record: &Record| record.request.target.is_named(name) && may_follow(unfencing, record);
+        history.forget_return(is_undone);
+        let lifted = history.lift(|record| is_undone(record) && cuts_storage(catalog, record));
         if !lifted.is_empty() {
             out.send_to_all(cluster.others(), &Message::Records(lifted));
         }

@@ -309,3 +309,22 @@ fn a_target_that_answers_first_does_not_run_its_own_fence_agent() {
     world.run(1_000);
     assert_eq!(world.used, ["f reboot n2 on n3"]);
 }
+
+#[test]
+fn an_earlier_unfencing_does_not_hide_that_a_member_is_cut_off() {
+    let config = config(ANY, "");
+    let mut world = TestCluster::new(3, &config);
+    world.cuts_storage = true;
+    world.unfence(false);
+    world.fence(2, request(2, Action::On, false));
+    world.run(2_000);
+    members(&mut world, &[1, 3]);
+    world.fence(1, request(2, Action::Off, true));
+    world.run(2_000);
+    members(&mut world, &[1, 2, 3]);
+    world.restart(3, &config);
+    world.unfence(false);
+    members(&mut world, &[1, 2, 3]);
+    world.connect(1, 3);
+    assert!(world.fencers[&NodeId(3)].storage_fencing(&target(2)).is_some());
+}

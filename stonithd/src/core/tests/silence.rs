@@ -158,3 +158,20 @@ fn an_isolated_node_detects_that_its_self_fencing_failed() {
     assert_eq!(world.used, ["a off n1 on n1", "b off n1 on n1"]);
     assert!(world.outcomes(1)[0].contains("but n1 still answers"), "{:?}", world.outcomes(1));
 }
+
+#[test]
+fn the_wait_for_the_watchdog_of_a_connected_remote_node_has_a_deadline() {
+    use crate::core::{GuardedRemote, WatchdogGuarantee};
+
+    let mut world = TestCluster::new(2, &config(&[], ""));
+    let (node, request) = (NodeId(11), request(11, Action::Reboot, true));
+    let (boot, life) = (request.target.boot.unwrap(), model::Incarnation(1));
+    let guard = WatchdogGuarantee { node, boot, life, watchdog_ms: 2_000, ends_after_ms: 5_000 };
+    let remote = GuardedRemote { name: "n11".into(), is_connected: true };
+    world.send_event(NodeId(1), Event::WatchdogGuarantees(vec![guard]));
+    world.send_event(NodeId(1), Event::GuardedRemotes([(node, remote)].into()));
+    let timeout_ms = request.timeout_ms;
+    world.fence(1, request);
+    world.run(timeout_ms + 1_000);
+    assert!(world.outcomes(1).concat().contains("the watchdog of n11 has not reset it"));
+}
