@@ -457,12 +457,12 @@ impl NodeCore {
         self.notify_attributes(now, attributes::Event::Set(request));
     }
 
-    /// Accepts raft messages from all nodes again. Called when the survivors have become the only
-    /// voters, so that the fenced nodes can rejoin as new members.
+    /// Accepts raft messages again from all nodes that are not being fenced. Called when the survivors
+    /// have become the only voters, so that the fenced nodes can rejoin as new members.
     pub(super) fn clear_all_condemned(&mut self, now: Now) {
         let nodes: Vec<NodeId> = self.settings.nodelist.keys().copied().collect();
         for node in nodes {
-            self.notify_consensus(now, raft::Event::Condemned { node, condemned: false });
+            self.clear_condemned(now, node);
         }
     }
 
@@ -478,12 +478,7 @@ impl NodeCore {
     /// Accepts raft messages from `node` again, unless a fencing of it is pending. A proof for an
     /// earlier boot suffices only as long as no later boot has met this node.
     fn clear_condemned(&mut self, now: Now, node: NodeId) {
-        let is_pending = self.fencer.records().iter().any(|record| {
-            record.state == State::Pending
-                && record.request.action.ends_boot()
-                && record.request.target.node == Some(node)
-        });
-        if !is_pending {
+        if !self.fencer.targets().any(|one| one.node == Some(node)) {
             self.notify_consensus(now, raft::Event::Condemned { node, condemned: false });
         }
     }

@@ -43,7 +43,11 @@ impl NodeCore {
             let name = record.watchdog.and(record.name.as_ref())?.clone();
             let is_connected = self.controller.may_be_connected(record.node, record.boot)
                 || (!self.controller.has_responded_itself()
-                    && self.remote_links.links.get(&name).is_some_and(|link| link.is_up()));
+                    && self
+                        .remote_links
+                        .links
+                        .get(&name)
+                        .is_some_and(|link| link.reaches(record.boot)));
             Some((record.node, GuardedRemote { name, is_connected }))
         };
         let nodes: BTreeMap<_, _> = self.store.records().values().filter_map(guarded).collect();

@@ -135,6 +135,11 @@ impl RemoteLink {
         matches!(self.phase, Phase::Up)
     }
 
+    /// Returns `true` if the connection is up and leads to `boot`.
+    pub(in crate::core) fn reaches(&self, boot: model::BootId) -> bool {
+        self.is_up() && self.greeting.is_some_and(|(greeting, _)| greeting.boot == boot)
+    }
+
     pub(in crate::core) fn connected(&mut self, greeting: Greeting) {
         self.phase = Phase::Up;
         (self.session, self.greeting) = (Some(greeting.session), Some((greeting, self.attempt)));
