@@ -211,6 +211,7 @@ impl Controller {
             self.postponed_cleanups.insert((node, resource.clone()), by);
             return false;
         }
+        self.keep_cleared_history(node, resource);
         self.abandon_migration(node, resource);
         let target = self.migration_target(node, resource);
         self.emit(StatusChange::ForgetResource { node, resource: resource.clone() }, out);

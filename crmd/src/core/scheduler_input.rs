@@ -42,6 +42,7 @@ impl Controller {
     /// returned.
     pub(super) fn status_for_planning(&self) -> Arc<Element> {
         let mut section = Arc::clone(self.status());
+        self.show_cleared_histories(&mut section);
         for (node, member) in self.members.all().filter(|(_, member)| member.is_silent()) {
             let (presence, flag) = match self.treatment(node, member) {
                 Treatment::Wait => (Presence::Member(member.since()), Some("maintenance")),
@@ -192,6 +193,11 @@ pub fn is_active(section: &Element, node: NodeId, resource: &str) -> bool {
 /// Returns `true` if any resource in a node's `<lrm>` element may be active, which means that its
 /// last operation does not show it as stopped.
 pub(super) fn may_be_active(lrm: &Element) -> bool {
+    lrm.descendants().filter(|one| one.name() == "lrm_resource").any(shows_activity)
+}
+
+/// Returns `true` if the last operation in a resource's history does not show it as stopped.
+pub(super) fn shows_activity(history: &Element) -> bool {
     let is_stopped = |last: &Element| {
         let result = (last.get("operation").unwrap_or_default(), last.get("rc-code"));
         let is_probe = last.get("interval") == Some("0");
@@ -199,10 +205,8 @@ pub(super) fn may_be_active(lrm: &Element) -> bool {
         matches!(result, ("stop", Some("0")) | ("monitor", Some("7")))
             || (is_probe && result == ("monitor", Some("5")))
     };
-    lrm.descendants().filter(|one| one.name() == "lrm_resource").any(|history| {
-        history.children().any(is_pending)
-            || newest(history, indicates_role).is_some_and(|last| !is_stopped(last))
-    })
+    history.children().any(is_pending)
+        || newest(history, indicates_role).is_some_and(|last| !is_stopped(last))
 }
 
 /// Returns `true` if any operation of a resource has ended on a node.

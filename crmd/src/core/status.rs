@@ -325,6 +325,15 @@ pub(super) fn insert_histories(state: &mut Element, histories: impl IntoIterator
     state.content_mut().insert(0, cib::Content::from(lrm));
 }
 
+/// Adds the history of a resource to a node that has reported, unless the resource has one there.
+pub(super) fn add_history(status: &mut Element, node: NodeId, history: &Element) {
+    if let Some(resources) = find_resources(status, node)
+        && let Err(at) = search_history(resources, history.id().unwrap_or_default())
+    {
+        resources.content_mut().insert(at, cib::Content::from(history.clone()));
+    }
+}
+
 /// Copies details from a resource's `old` history in the status section to the history that was
 /// rebuilt from an executor's report.
 ///

@@ -6,9 +6,10 @@
 //!
 //! [`routes`] keeps the view, [`losses`] notices lost nodes, and [`fencing`] records their end.
 //! [`watchdogs`] arms and disarms their watchdogs, and [`ordering`] corrects the order of plans.
-//! [`migration`] handles the live migration of guests.
+//! [`migration`] handles the live migration of guests, and [`cleared`] cleanups that no probe follows.
 //! [`moves`] handles interrupted migrations of connections, and [`removed`] deleted nodes.
 
+mod cleared;
 mod events;
 mod fencing;
 mod losses;

@@ -56,6 +56,10 @@ pub(in crate::core) struct Watch {
     /// `true` if the node may run resources that its history lacks, as after a restart of its
     /// executor, until a plan has nothing left to probe there.
     pub(in crate::core) is_unprobed: bool,
+    /// The histories of possibly active resources that a cleanup has deleted.
+    pub(in crate::core) cleared: BTreeMap<ResourceId, cib::Element>,
+    /// `true` if the next plan must know those histories.
+    pub(in crate::core) shows_cleared: bool,
     /// `true` if the node has sent its history to this DC, and has been connected since.
     pub(in crate::core) has_joined: bool,
     /// The time at which the node is fenced, while it may run resources and has no connection.

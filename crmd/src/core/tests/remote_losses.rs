@@ -241,6 +241,22 @@ fn a_cleanup_keeps_the_history_of_what_carries_a_connected_node() {
 }
 
 #[test]
+fn a_refresh_does_not_hide_a_resource_on_a_disabled_remote_node_whose_router_is_cut_off() {
+    let mut cluster = with_remote_node();
+    let (router, proof) = (cluster.id("ser2"), "cut off".to_owned());
+    let boot = Some(cluster.world.boot(router));
+    let role = super::remote_cluster::meta_attributes("far", &[("target-role", "Stopped")]);
+    let disabled = FAR.replace("/>", &format!(">{role}</primitive>"));
+    cluster.configure(&[&disabled, WEB], &[("far", "ser2")]);
+    cluster.world.handle(Event::Fenced { node: router, boot, proof });
+    let resource = Some("web".into());
+    cluster.world.handle(Event::Cleanup(Cleanup { resource, ..Cleanup::default() }));
+    cluster.run(2_000);
+    assert_eq!(cluster.sent_like("start web"), [""; 0]);
+    assert!(cluster.wants_fencing("far"));
+}
+
+#[test]
 fn a_cleanup_during_a_migration_ends_no_node() {
     for (step, own, name) in [
         ("migrate_to far", FAR, "far"),

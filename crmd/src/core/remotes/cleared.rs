@@ -1,0 +1,79 @@
+//! Keeps a cleanup from hiding a resource on a remote node that the scheduler will not probe.
+//!
+//! The scheduler plans no probes on a node whose connection it takes for stopped, or on a guest
+//! that it stops. It would take a resource without a history for stopped there, and start it
+//! elsewhere. So the deleted history is kept until the resource has a new one, and a plan that
+//! lacks the probe is made again with it.
+
+use std::sync::Arc;
+
+use cib::Element;
+use model::{NodeId, ResourceId};
+
+use crate::core::controller::Controller;
+use crate::core::graph::TransitionGraph;
+use crate::core::in_flight::OperationKey;
+use crate::core::scheduler_input::{has_history, shows_activity};
+use crate::core::status;
+
+impl Controller {
+    /// Keeps the history that is about to be deleted, if the resource may be active on a remote node.
+    pub(in crate::core) fn keep_cleared_history(&mut self, node: NodeId, resource: &ResourceId) {
+        let history = self.resource_history(node, resource).filter(|one| shows_activity(one));
+        if let Some((mut history, remote)) = history.cloned().zip(self.remotes.get_mut(node)) {
+            // The cleanup ends the monitors.
+            history.retain_children(|entry| entry.get("interval") == Some("0"));
+            remote.watch.cleared.insert(resource.clone(), history);
+        }
+    }
+
+    /// Returns `true` if a new plan must be replaced by one that knows the deleted histories.
+    pub(in crate::core) fn needs_cleared_histories(&mut self, graph: &TransitionGraph) -> bool {
+        let mut is_needed = false;
+        let nodes = self.remotes.listed().filter(|(_, remote)| !remote.watch.cleared.is_empty());
+        for node in nodes.map(|(node, _)| node).collect::<Vec<_>>() {
+            let is_out = |router| self.is_cut_off(router) || self.is_quarantined(router);
+            let omits_probes = self.omits_probes(node, graph)
+                || !self.view.members.contains_key(&node)
+                || self.router(node).is_some_and(is_out);
+            let planned = graph.actions.values().filter_map(OperationKey::of_action);
+            let probes: Vec<_> = planned
+                .chain(self.in_flight.keys().cloned())
+                .filter(|key| key.node == node && key.is_probe())
+                .map(|key| key.resource)
+                .collect();
+            let (is_empty, section) = (self.is_empty(node), Arc::clone(self.status()));
+            let Some(remote) = self.remotes.get_mut(node) else { continue };
+            let watch = &mut remote.watch;
+            let was_shown = watch.shows_cleared;
+            watch.cleared.retain(|resource, _| {
+                !is_empty
+                    && !has_history(&section, node, resource.as_str())
+                    && (was_shown || omits_probes || probes.contains(resource))
+            });
+            let lacks_probe = watch.cleared.keys().any(|resource| !probes.contains(resource));
+            is_needed |= lacks_probe && !was_shown;
+            watch.shows_cleared |= lacks_probe;
+        }
+        if !is_needed {
+            // The next plan may be able to probe again.
+            for node in self.remotes.listed().map(|(node, _)| node).collect::<Vec<_>>() {
+                if let Some(remote) = self.remotes.get_mut(node) {
+                    remote.watch.shows_cleared = false;
+                }
+            }
+        }
+        is_needed
+    }
+
+    /// Adds the deleted histories that the scheduler must see to its input.
+    pub(in crate::core) fn show_cleared_histories(&self, section: &mut Arc<Element>) {
+        for (node, remote) in self.remotes.listed() {
+            if remote.watch.shows_cleared && !self.is_empty(node) {
+                for history in remote.watch.cleared.values() {
+                    status::add_history(Arc::make_mut(section), node, history);
+                }
+            }
+        }
+    }
+}
