@@ -64,6 +64,8 @@ impl Group {
                 Some(contact) if contact.last.leaving => ContactState::Leaving,
                 Some(contact) if contact.hears_us => ContactState::Mutual,
                 Some(_) => ContactState::OneWay,
+                // A peer that has never heard this daemon cannot complete the handshake.
+                None if peer.is_some_and(|peer| peer.is_deaf(now)) => ContactState::OneWay,
                 None => ContactState::Silent,
             },
             unreadable: self.warned.current(now).any(

@@ -265,3 +265,21 @@ fn a_token_of_150_ms_survives_loss_and_detects_a_crash_in_time() {
     net.run(155);
     assert_eq!(net.view(1), [1, 2]);
 }
+
+#[test]
+fn a_node_that_starts_unheard_reports_the_heartbeats_that_arrive() {
+    use model::group::ContactState;
+
+    let mut net = formed(2, 0);
+    net.cut_one_way(2, 1);
+    net.crash(2);
+    net.start(2, false);
+    let contact_after = |net: &mut Net, ms| {
+        net.run(ms);
+        let now = net.now;
+        net.host(2).group.status(now).nodes[0].contact
+    };
+    assert_eq!(contact_after(&mut net, 5_000), ContactState::OneWay);
+    net.crash(1);
+    assert_eq!(contact_after(&mut net, 2_000), ContactState::Silent);
+}
