@@ -118,7 +118,11 @@ impl Controller {
         let members = self.view.members.keys().copied();
         let (members, silent): (Vec<_>, Vec<_>) =
             members.partition(|node| self.members.is_responsive(*node));
-        self.migrations.doubt_again_for(silent);
+        // A lost node may return before it is fenced.
+        let is_lost =
+            |one: &&NodeRecord| one.may_run() && !self.view.members.contains_key(&one.node);
+        let lost: Vec<_> = self.records.all().filter(is_lost).map(|one| one.node).collect();
+        self.migrations.doubt_again_for(silent.into_iter().chain(lost));
         for resource in self.migratable().into_iter().map(ResourceId::from) {
             // A resource that a stopped node has left running may have migrated to a member.
             let others = self.nodelist.keys().filter(|node| !self.shows_left_running(**node));

@@ -11,7 +11,7 @@ pub(in crate::core) struct Migrations {
     heard: BTreeSet<NodeId>,
     /// `true` if a node may have taken the only trace of a migration with it.
     is_in_doubt: bool,
-    /// The members that could not be probed for such a migration, because they did not respond.
+    /// The nodes that could not be probed for such a migration, because they did not respond.
     unprobed: BTreeSet<NodeId>,
     /// The transition key of the last `migrate_to` of a resource after which its target was stopped.
     settled: BTreeMap<ResourceId, String>,

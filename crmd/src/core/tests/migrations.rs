@@ -432,3 +432,20 @@ fn a_member_that_reports_late_is_probed_for_a_migration_that_the_dc_never_saw() 
     cluster.run(10_000);
     assert_eq!(cluster.sent[0], "monitor vm on ser3", "{:?}", cluster.sent);
 }
+
+#[test]
+fn a_lost_node_that_returns_is_probed_for_a_migration_that_the_dc_never_saw() {
+    let mut cluster = migrating(0);
+    cluster.world.set_view(&[1], true);
+    cluster.forget_status();
+    cluster.replace_dc();
+    cluster.run(1_000);
+    cluster.confirm_off("ser2");
+    cluster.run(1_000);
+    cluster.sent.clear();
+    let probe = crate::core::testing::record("vm", "monitor", 0, 7, 1);
+    cluster.world.histories.insert(NodeId(3), vec![probe]);
+    cluster.world.set_view(&[1, 3], true);
+    cluster.run(10_000);
+    assert_eq!(cluster.sent[0], "monitor vm on ser3", "{:?}", cluster.sent);
+}
