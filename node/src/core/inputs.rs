@@ -57,6 +57,14 @@ impl NodeCore {
         self.going_alone.enter_view(now.monotonic);
     }
 
+    /// Returns `true` if the grace period after a stall delays an action against another node. Only
+    /// then do the times between further stalls add up.
+    pub(super) fn awaits_grace_period(&self) -> bool {
+        self.fencer.targets().next().is_some()
+            || self.lost_voters().is_some()
+            || self.remote_links.links.values().any(|link| !link.is_up())
+    }
+
     /// Holds back the fencing of absent nodes for `ms`. Without fencing, it holds back the starts.
     pub(super) fn await_absent_nodes(&mut self, now: Now, ms: u64) {
         self.listening.extend(now.monotonic, ms);

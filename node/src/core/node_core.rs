@@ -220,6 +220,9 @@ impl NodeCore {
     /// Handles one input and appends the resulting actions to `out`.
     pub fn handle(&mut self, now: Now, input: Input, out: &mut Vec<Output>) {
         let before = out.len();
+        if self.listening.follows_stall() && !self.awaits_grace_period() {
+            self.listening.forget_stall();
+        }
         self.listening.note_input(now.monotonic, self.settings.token_ms);
         if self.consensus.is_late(now.monotonic) && !matches!(input, Input::Tick) {
             // Give raft a tick before handling the input. This process has stalled, so another node

@@ -17,12 +17,15 @@ pub(in crate::core) struct Listening {
     /// The time of the last input. Ticks arrive several times per token timeout, so a longer gap
     /// indicates a stall.
     last_input: Option<Monotonic>,
+    /// The end of the grace period after a stall.
     until: Monotonic,
+    /// The end of the wait for other reasons. It does not shorten the grace period after a stall.
+    held_until: Monotonic,
 }
 
 impl Listening {
     pub(in crate::core) fn new() -> Self {
-        Self { last_input: None, until: Monotonic(0) }
+        Self { last_input: None, until: Monotonic(0), held_until: Monotonic(0) }
     }
 
     /// Records an input, and starts or extends the grace period if the event loop stalled for a
@@ -33,7 +36,10 @@ impl Listening {
         if gap_ms < token_ms {
             return;
         }
-        if self.is_active(last) {
+        if last < self.held_until {
+            self.held_until = self.held_until + gap_ms;
+        }
+        if last < self.until {
             // Extend the active grace period by the length of the stall instead of restarting it.
             // Otherwise a node that stalls repeatedly would never fence.
             self.until = self.until + gap_ms;
@@ -42,9 +48,20 @@ impl Listening {
         }
     }
 
+    /// Lets the next stall get a whole grace period. The current one still lasts until its end.
+    pub(in crate::core) fn forget_stall(&mut self) {
+        self.held_until = self.until();
+        self.until = Monotonic(0);
+    }
+
+    /// Returns `true` during the grace period after a stall.
+    pub(in crate::core) fn follows_stall(&self) -> bool {
+        self.last_input.is_some_and(|last| last < self.until)
+    }
+
     /// Starts a grace period of `ms` milliseconds, unless one is already active.
     pub(in crate::core) fn begin(&mut self, now: Monotonic, ms: u64) {
-        if !self.is_active(now) && Safeguard::PausedNodeListens.is_enabled() {
+        if now >= self.until && Safeguard::PausedNodeListens.is_enabled() {
             self.until = now + ms;
         }
     }
@@ -52,16 +69,16 @@ impl Listening {
     /// Extends the grace period to at least `ms` milliseconds from now.
     pub(in crate::core) fn extend(&mut self, now: Monotonic, ms: u64) {
         if Safeguard::PausedNodeListens.is_enabled() {
-            self.until = self.until.max(now + ms);
+            self.held_until = self.held_until.max(now + ms);
         }
     }
 
     pub(in crate::core) fn until(&self) -> Monotonic {
-        self.until
+        self.until.max(self.held_until)
     }
 
     pub(in crate::core) fn is_active(&self, now: Monotonic) -> bool {
-        now < self.until
+        now < self.until()
     }
 }
 
@@ -77,5 +94,17 @@ mod tests {
         }
         assert!(listening.is_active(Monotonic(6_999)));
         assert!(!listening.is_active(Monotonic(7_000)));
+    }
+
+    #[test]
+    fn a_standstill_at_the_end_of_another_wait_gets_a_whole_token() {
+        let mut listening = Listening::new();
+        listening.begin(Monotonic(0), 1_000);
+        listening.note_input(Monotonic(990), 1_000);
+        assert!(listening.follows_stall());
+        listening.forget_stall();
+        assert!(listening.is_active(Monotonic(999)));
+        listening.note_input(Monotonic(3_000), 1_000);
+        assert!(listening.is_active(Monotonic(3_999)));
     }
 }
