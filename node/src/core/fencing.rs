@@ -9,7 +9,7 @@ use crmd::core::attributes::{self, SetAttribute};
 use crmd::core::entry::{NodeRecord, RecordState, Watchdog};
 use crmd::core::{self as controller, Now};
 use membership::raft;
-use model::{BootId, ExitCode, NodeId, NodeName, View, WallTime};
+use model::{BootId, ExitCode, Member, NodeId, NodeName, View, WallTime};
 use status::problem::ProblemKind;
 use stonithd::core::{
     Action, ClientId, Effect, Event, Message, Record, Request, State, Target, WatchdogGuarantee,
@@ -46,6 +46,10 @@ impl NodeCore {
             Effect::Ended(record) => {
                 self.alert_of_fencing(now, &record, out);
                 self.fencing_ended(now, &record);
+                if self.fencer.targets().any(|one| one.node == record.request.target.node) {
+                    // The remaining fencing may not keep the node out.
+                    self.admit_members(now);
+                }
             }
             Effect::TargetsChanged => self.admit_members(now),
             Effect::Answer { client, result } => {
@@ -64,8 +68,8 @@ impl NodeCore {
     /// [`super::state::Admitted`].
     pub(super) fn admit_members(&mut self, now: Now) {
         let targets: BTreeSet<NodeId> = self.fencer.targets().filter_map(|one| one.node).collect();
-        let is_target = |node| targets.contains(&node);
-        let view = self.admitted.filter(self.view.clone(), self.settings.me, is_target);
+        let must_wait = |member: &Member| self.fencer.delays_join(member.id, member.boot);
+        let view = self.admitted.filter(self.view.clone(), self.settings.me, must_wait);
         if self.consensus.voters().len() <= 2 || self.small_quorum.size().is_some() {
             // Block the raft messages of a member that is hidden from the controller because it is
             // being fenced. Otherwise it could sync with this log and continue alone, and this node

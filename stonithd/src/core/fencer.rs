@@ -199,6 +199,18 @@ impl Fencer {
         fencings.map(|record| &record.request.target)
     }
 
+    /// Returns `true` if a node that joins in `boot` must wait for the end of a fencing.
+    ///
+    /// It need not wait for one that was requested for this boot while it was a member, and has not
+    /// begun. Its absence may be the only reason for that request.
+    pub fn delays_join(&self, node: NodeId, boot: model::BootId) -> bool {
+        self.context.in_progress().filter(|record| record.is_fencing()).any(|record| {
+            let target = &record.request.target;
+            target.node == Some(node)
+                && !(target.boot == Some(boot) && record.was_member && record.devices.is_empty())
+        })
+    }
+
     /// Returns the devices, sorted by descending priority.
     pub fn devices(&self) -> &[FenceDevice] {
         self.context.catalog.devices()

@@ -19,11 +19,11 @@ impl Admitted {
         &self,
         mut view: View,
         me: NodeId,
-        is_being_fenced: impl Fn(NodeId) -> bool,
+        is_being_fenced: impl Fn(&Member) -> bool,
     ) -> View {
         let waits = |member: &Member| {
             member.id != me
-                && is_being_fenced(member.id)
+                && is_being_fenced(member)
                 && !self.view.has_boot(member.id, member.boot)
         };
         if Safeguard::HoldWhileFencing.is_enabled() {

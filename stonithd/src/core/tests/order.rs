@@ -328,3 +328,17 @@ fn an_earlier_unfencing_does_not_hide_that_a_member_is_cut_off() {
     world.connect(1, 3);
     assert!(world.fencers[&NodeId(3)].storage_fencing(&target(2)).is_some());
 }
+
+#[test]
+fn a_queued_fencing_of_a_member_does_not_delay_the_join_of_that_boot() {
+    let mut world = TestCluster::new(4, &config(ANY, ""));
+    world.takes_ms = 5_000;
+    world.fence(1, request(4, Action::Off, true));
+    world.run(100);
+    world.fence(1, request(3, Action::Reboot, true));
+    world.run(100);
+    let waits = |node, boot| world.fencers[&NodeId(1)].delays_join(NodeId(node), boot);
+    assert!(waits(4, target(4).boot.unwrap()), "its device has begun");
+    assert!(waits(3, model::BootId(99)));
+    assert!(!waits(3, target(3).boot.unwrap()));
+}
