@@ -285,6 +285,8 @@ pub enum WayBack {
     SilentMember { node: String },
     /// No member has a usable copy of the log.
     NoCopy,
+    /// All members are arbitrators, so another node must start first.
+    OnlyArbitrators,
     /// A way that a newer version has sent and that this version does not know.
     #[serde(other)]
     Other,

@@ -162,6 +162,10 @@ impl LiveInfo {
             WayBack::NoCopy => "no node here has the configuration: if no other node returns, \
                                 restore a backup with 'pcs config restore'"
                 .to_owned(),
+            WayBack::OnlyArbitrators => {
+                "no node that can run resources is here: start one, and look at its status"
+                    .to_owned()
+            }
             WayBack::Other => return None,
         })
     }

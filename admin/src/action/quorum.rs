@@ -20,6 +20,7 @@ impl Action {
             WayBack::Elsewhere { .. }
             | WayBack::SilentMember { .. }
             | WayBack::NoCopy
+            | WayBack::OnlyArbitrators
             | WayBack::Other => None,
         }
     }

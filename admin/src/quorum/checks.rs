@@ -192,6 +192,7 @@ mod tests {
             (Some(WayBack::Unblock), [true; 3]),
             (Some(WayBack::Elsewhere { node: "n3".into() }), [false; 3]),
             (Some(WayBack::NoCopy), [false; 3]),
+            (Some(WayBack::OnlyArbitrators), [false; 3]),
             (None, [true, true, false]),
         ] {
             info.log.way_back = sent;

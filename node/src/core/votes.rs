@@ -30,12 +30,11 @@ impl NodeCore {
                 consensus.has_voter_majority()
             }
         };
-        if self.has_only_arbitrators()
-            || self.has_dc()
-            || (quorate && can_elect)
-            || consensus.is_replacing()
-        {
+        if self.has_dc() || (quorate && can_elect) || consensus.is_replacing() {
             return None;
+        }
+        if self.has_only_arbitrators() {
+            return (members > 0).then_some(WayBack::OnlyArbitrators);
         }
         let is_licensed_by_fencing = self
             .lost_voters()
