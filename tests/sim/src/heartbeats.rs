@@ -87,6 +87,7 @@ impl World {
                     self.after(1, SimEvent::Input { node, life, input });
                 }
                 Effect::Listen { ms } => {
+                    self.note(|| format!("n{node} listens for {ms} ms"));
                     let input = Box::new(Input::Listen { ms });
                     self.after(1, SimEvent::Input { node, life, input });
                 }

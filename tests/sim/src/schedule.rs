@@ -191,6 +191,7 @@ impl World {
     /// - Reboots a host that stays without storage, or that hangs and has no resources.
     /// - Repairs the firewall of a node that no other node can replace.
     fn repair(&mut self, node: NodeId) {
+        let devices = crate::devices::Device::all_of(self.setting.fencing);
         if self.operator.command.is_some() {
             return;
         }
@@ -243,7 +244,8 @@ impl World {
         let patience_ms = if has_booted { 4 * OPERATOR_MS } else { OPERATOR_MS };
         let is_overdue =
             |since: u64| now - since.max(host.switched_at).max(recovered_at) >= patience_ms;
-        let hangs_empty = host.active.is_empty()
+        let is_device = |id: &model::ResourceId| devices.iter().any(|one| one.id() == id.as_str());
+        let hangs_empty = host.active.iter().all(is_device)
             && host.hang.is_some_and(|(_, since)| now - since >= deadlines::EMPTY_NODE_MS);
         if hangs_empty || (host.powered && host.cut_off_at.is_some_and(is_overdue)) {
             self.causes.mark_affected(node);

@@ -6,8 +6,9 @@
 //! Exemptions:
 //! - The time limit counts from the end of the last other fault, which may have disabled quorum or
 //!   the fence device. It also restarts with the node daemon, whose startup may take a minute.
-//! - The simulated operator reboots a hung node that has no resources. If that node never joined,
-//!   the cluster ignores it instead of fencing it, because every boot could have the same fault.
+//! - The simulated operator reboots a hung node that has no resources, apart from fence devices. If
+//!   that node never joined, the cluster ignores it instead of fencing it, because every boot could
+//!   have the same fault.
 //! - If a firewall passes only a node's heartbeats, the operator repairs it for a node that cannot
 //!   be replaced: a DC that is the only Raft voter, or a node without which no majority has
 //!   the log, because another disk was wiped.
