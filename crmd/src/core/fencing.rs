@@ -102,7 +102,9 @@ impl Controller {
             (true, None) => 2,
             (_, Some(_)) => 3,
         };
-        let fencings = graph.actions.values().filter(|one| one.is_fencing());
+        // The fencing of a guest is a pseudo-action, which waits for that of its host.
+        let is_real = |one: &&GraphAction| one.kind == ActionKind::Cluster && one.is_fencing();
+        let fencings = graph.actions.values().filter(is_real);
         let mut chain: Vec<_> =
             fencings.filter_map(|one| Some((rank(executing_node(one)?), one.id))).collect();
         let is_link = |id: &ActionId| chain.iter().any(|link| link.1 == *id);

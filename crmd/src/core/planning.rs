@@ -212,7 +212,11 @@ impl Controller {
         let (document, wall) = (Arc::clone(&asked.document), asked.wall);
         out.push(Effect::SaveInput { plan, severity, document, now: wall });
         self.planning.succeeded(now.monotonic, &asked);
-        if asked.is_void(now.monotonic) || self.needs_cleared_histories(&graph) {
+        let is_void = asked.is_void(now.monotonic);
+        if is_void {
+            self.hide_cleared_histories();
+        }
+        if is_void || self.needs_cleared_histories(&graph) {
             self.planning.want_again(self.plan_due_time(now, 0), asked);
             return;
         }

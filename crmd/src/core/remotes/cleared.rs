@@ -56,14 +56,18 @@ impl Controller {
             watch.shows_cleared |= lacks_probe;
         }
         if !is_needed {
-            // The next plan may be able to probe again.
-            for node in self.remotes.listed().map(|(node, _)| node).collect::<Vec<_>>() {
-                if let Some(remote) = self.remotes.get_mut(node) {
-                    remote.watch.shows_cleared = false;
-                }
-            }
+            self.hide_cleared_histories();
         }
         is_needed
+    }
+
+    /// Lets the next plan do without the deleted histories, because it may be able to probe.
+    pub(in crate::core) fn hide_cleared_histories(&mut self) {
+        for node in self.remotes.listed().map(|(node, _)| node).collect::<Vec<_>>() {
+            if let Some(remote) = self.remotes.get_mut(node) {
+                remote.watch.shows_cleared = false;
+            }
+        }
     }
 
     /// Adds the deleted histories that the scheduler must see to its input.

@@ -257,6 +257,14 @@ fn a_refresh_does_not_hide_a_resource_on_a_disabled_remote_node_whose_router_is_
 }
 
 #[test]
+fn a_guest_on_a_lost_host_does_not_make_fencings_serial() {
+    let mut cluster = with_guest();
+    cluster.world.set_view(&[1], true);
+    cluster.run(1_000);
+    assert_eq!(crate::core::testing::fence_requests(&cluster.world).len(), 2);
+}
+
+#[test]
 fn a_cleanup_during_a_migration_ends_no_node() {
     for (step, own, name) in [
         ("migrate_to far", FAR, "far"),
