@@ -54,6 +54,9 @@ pub struct Fencing {
     /// `true` if a reboot has left the target off, because no device switches it on again.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub stays_off: bool,
+    /// `true` if a device has only cut the target off from its storage or network.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub cuts_off: bool,
     /// The reason why the fencing was requested. Older versions record none.
     #[serde(default)]
     pub cause: Option<String>,

@@ -65,7 +65,12 @@ pub(super) fn live(core: &NodeCore, network: &Network, now: Now) -> LiveInfo {
             way_back: core.way_back().filter(|_| !is_removed),
         },
         busy: !core.controller().is_idle(),
-        fencings: core.fencer().records_with_archive().into_iter().map(fencing).collect(),
+        fencings: core
+            .fencer()
+            .records_with_archive()
+            .into_iter()
+            .map(|one| fencing(core, one))
+            .collect(),
         fencer: Some(fencer_info(core.fencer())),
         executor_connected: core.is_executor_connected(),
         leaving: core.is_leaving(),
@@ -107,7 +112,7 @@ fn fencer_info(fencer: &Fencer) -> FencerInfo {
 }
 
 /// Converts a fencing record for status output.
-fn fencing(record: &stonithd::core::Record) -> Fencing {
+fn fencing(core: &NodeCore, record: &stonithd::core::Record) -> Fencing {
     let (outcome, reason) = match &record.state {
         State::Pending => (Outcome::Pending, String::new()),
         State::Held(why) => (Outcome::Pending, why.clone()),
@@ -127,6 +132,7 @@ fn fencing(record: &stonithd::core::Record) -> Fencing {
         ended: record.ended.map(model::WallTime::secs),
         refuted: record.refuted,
         stays_off: record.stays_off,
+        cuts_off: core.fencer().only_cuts_off(record),
         cause: Some(record.request.reason.clone()).filter(|cause| !cause.is_empty()),
         user: record.request.user.clone(),
         start_time: Some(Time::from_unix_ms(record.began.0)),

@@ -232,6 +232,11 @@ fn describe(
             );
             (kind, text, start("If the cluster does not run there, start it"))
         }
+        (Presence::HostDown | Presence::Unknown, Exit::Fenced(fencing)) if fencing.cuts_off => {
+            let remedy =
+                Remedy::manual("Check its power and its network. It is unfenced when it returns");
+            (kind, format!("{departure}; it may still be running"), Some(remedy))
+        }
         (Presence::HostDown | Presence::Unknown, Exit::Fenced(fencing))
             if fencing.action == "off" || fencing.stays_off =>
         {
@@ -283,6 +288,7 @@ fn describe_exit(exit: Exit<'_>) -> (ProblemKind, Option<i64>, String) {
         }
         Exit::Fenced(fencing) => {
             let verb = match fencing.action.as_str() {
+                _ if fencing.cuts_off => "cut off",
                 "off" => "switched off",
                 "on" => "switched on",
                 _ if fencing.stays_off => "switched off and left off",
@@ -335,6 +341,8 @@ mod tests {
         assert!(text(fencing("off", &["power"], 1_002)).ends_with("stonith_admin --unfence n2"));
         let left_off = text(Fencing { stays_off: true, ..fencing("reboot", &["power"], 1_002) });
         assert!(left_off.contains("left off") && left_off.ends_with("--unfence n2"), "{left_off}");
+        let cut_off = text(Fencing { cuts_off: true, ..fencing("off", &["disk"], 1_002) });
+        assert!(cut_off.contains("cut off by") && !cut_off.contains("--unfence"), "{cut_off}");
         let confirmed = text(fencing("off", &[], 1_002));
         assert!(
             confirmed.contains("confirmed off by an operator") && !confirmed.contains("unfence")

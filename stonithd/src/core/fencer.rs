@@ -211,6 +211,11 @@ impl Fencer {
         })
     }
 
+    /// Returns `true` if `record` is a fencing by a device that leaves its target running.
+    pub fn only_cuts_off(&self, record: &Record) -> bool {
+        record.request.action.ends_boot() && cuts_storage(&self.context.catalog, record)
+    }
+
     /// Returns the devices, sorted by descending priority.
     pub fn devices(&self) -> &[FenceDevice] {
         self.context.catalog.devices()
