@@ -211,9 +211,11 @@ impl Fencer {
         })
     }
 
-    /// Returns `true` if `record` is a fencing by a device that leaves its target running.
+    /// Returns `true` if `record` is a fencing whose devices all leave its target running.
     pub fn only_cuts_off(&self, record: &Record) -> bool {
-        record.request.action.ends_boot() && cuts_storage(&self.context.catalog, record)
+        record.request.action.ends_boot()
+            && !record.devices.is_empty()
+            && record.devices.iter().all(|device| self.context.catalog.unfences(device))
     }
 
     /// Returns the devices, sorted by descending priority.

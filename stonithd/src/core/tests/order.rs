@@ -326,7 +326,11 @@ fn an_earlier_unfencing_does_not_hide_that_a_member_is_cut_off() {
     world.unfence(false);
     members(&mut world, &[1, 2, 3]);
     world.connect(1, 3);
-    assert!(world.fencers[&NodeId(3)].storage_fencing(&target(2)).is_some());
+    let fencer = &world.fencers[&NodeId(3)];
+    let mut record = fencer.storage_fencing(&target(2)).expect("the fencing is known").clone();
+    assert!(fencer.only_cuts_off(&record));
+    record.devices.push("power".to_owned());
+    assert!(!fencer.only_cuts_off(&record));
 }
 
 #[test]
