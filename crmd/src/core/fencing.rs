@@ -28,6 +28,16 @@ const UNFENCED: &str = "#node-unfenced";
 const DIGESTS: [(&str, &str); 2] =
     [("digests-all", "#digests-all"), ("digests-secure", "#digests-secure")];
 
+/// The kinds of targets, in the order in which serial fencings run.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Turn {
+    LostNode,
+    SilentMember,
+    LostRemote,
+    Member,
+    Dc,
+}
+
 /// Returns `true` for the name of a node attribute that an unfencing sets.
 pub fn marks_unfencing(name: &str) -> bool {
     name == UNFENCED || DIGESTS.iter().any(|(_, attribute)| *attribute == name)
@@ -96,11 +106,11 @@ impl Controller {
     /// only once each member responds. The DC stays last.
     pub(super) fn order_serial_fencings(&self, graph: &mut TransitionGraph) {
         let rank = |node: NodeId| match (self.remotes.contains(node), self.members.get(node)) {
-            _ if node == self.identity.me => 4,
-            (false, None) => 0,
-            (false, Some(member)) if !member.is_responsive() => 1,
-            (true, None) => 2,
-            (_, Some(_)) => 3,
+            _ if node == self.identity.me => Turn::Dc,
+            (false, None) => Turn::LostNode,
+            (false, Some(member)) if !member.is_responsive() => Turn::SilentMember,
+            (true, None) => Turn::LostRemote,
+            (_, Some(_)) => Turn::Member,
         };
         // The fencing of a guest is a pseudo-action, which waits for that of its host.
         let is_real = |one: &&GraphAction| one.kind == ActionKind::Cluster && one.is_fencing();
@@ -108,7 +118,7 @@ impl Controller {
         let mut chain: Vec<_> =
             fencings.filter_map(|one| Some((rank(executing_node(one)?), one.id))).collect();
         let is_link = |id: &ActionId| chain.iter().any(|link| link.1 == *id);
-        let is_serial = chain.iter().filter(|(rank, _)| *rank < 4).any(|(_, id)| {
+        let is_serial = chain.iter().filter(|(rank, _)| *rank != Turn::Dc).any(|(_, id)| {
             graph
                 .synapses
                 .iter()

@@ -77,7 +77,7 @@ pub(super) struct Contact {
     is_renewed: bool,
     /// The last time at which the peer's heartbeats were overdue.
     missed_at: Option<Monotonic>,
-    /// The time at which the peer returned from a loss that was its own fault.
+    /// The time at which the peer returned from a loss without a restart of its daemon.
     returned_at: Option<Monotonic>,
     /// The last heartbeat received.
     pub(super) last: Heartbeat,

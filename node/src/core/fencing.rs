@@ -47,7 +47,7 @@ impl NodeCore {
                 self.alert_of_fencing(now, &record, out);
                 self.fencing_ended(now, &record);
                 if self.fencer.targets().any(|one| one.node == record.request.target.node) {
-                    // The remaining fencing may not keep the node out.
+                    // The targets are unchanged, but the node may no longer have to wait.
                     self.admit_members(now);
                 }
             }

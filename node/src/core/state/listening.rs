@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn a_standstill_at_the_end_of_another_wait_gets_a_whole_token() {
+    fn a_standstill_gets_a_whole_token_if_nothing_has_waited_for_the_last_one() {
         let mut listening = Listening::new();
         listening.begin(Monotonic(0), 1_000);
         listening.note_input(Monotonic(990), 1_000);
