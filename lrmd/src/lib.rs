@@ -28,6 +28,7 @@ use std::process::ExitCode;
 
 pub use paths::{AUTHORITY_FILE, Paths};
 pub use shell::{Config, LrmdError, serve};
+pub use state_files::unstopped_resources;
 
 /// Runs the executor (`systole lrmd`) until it receives a termination signal.
 pub fn main(options: &Options) -> ExitCode {

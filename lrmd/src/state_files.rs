@@ -1,6 +1,7 @@
 //! Executor state in `/run/systole` that survives a restart: operations in progress, the parameters
 //! that resources were started with, and the newest DC election term seen.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::io;
 use std::os::unix::fs::DirBuilderExt as _;
@@ -8,6 +9,7 @@ use std::path::{Path, PathBuf};
 
 use exec::files::{self, FileOptions};
 use exec::{Finished, Program};
+use model::AgentAction::{MigrateFrom, Start};
 use model::{Authority, Operation, ResourceId};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
@@ -194,6 +196,20 @@ pub(crate) fn stored_start_parameters(paths: &Paths) -> Vec<(ResourceId, Started
     }
     all.sort_by(|a: &(ResourceId, Started), b| a.0.cmp(&b.0));
     all
+}
+
+/// Returns the resources that an executor has started or found in this boot and has not stopped.
+/// Fence devices are left out, because they have no running service.
+pub fn unstopped_resources(paths: &Paths) -> BTreeSet<ResourceId> {
+    let calls = leftover_operations(paths).unwrap_or_default().into_iter();
+    let operations = calls.filter_map(|(_, call)| Some(call.request().ok()??.operation));
+    let starting = operations.filter(|one| matches!(one.action, Start | MigrateFrom));
+    let started = stored_start_parameters(paths).into_iter().map(|(id, one)| (id, one.agent));
+    started
+        .chain(starting.map(|one| (one.resource, one.agent)))
+        .filter(|(_, agent)| agent.class != "stonith")
+        .map(|(id, _)| id)
+        .collect()
 }
 
 /// Stores the newest DC election term seen, so that a restarted executor still rejects commands

@@ -31,15 +31,39 @@ pub(crate) fn state(paths: &Paths) -> StoredLog {
     }
 }
 
-/// Returns the resources that the last stop of the cluster has left running in this boot.
+/// Returns the resources that the cluster's daemons have left running in this boot.
+///
+/// An orderly stop saves that list. After any other end, the executor's files show them.
 pub(crate) fn left_running(paths: &Paths) -> Vec<String> {
-    let text = std::fs::read_to_string(paths.left_running_file()).unwrap_or_default();
-    text.lines().map(str::to_owned).collect()
+    match std::fs::read_to_string(paths.left_running_file()) {
+        Ok(text) => text.lines().map(str::to_owned).collect(),
+        Err(_) if is_in_use(paths) => Vec::new(),
+        Err(_) => {
+            let executor = lrmd::Paths { run: paths.run_dir(), ..lrmd::Paths::default() };
+            lrmd::unstopped_resources(&executor).iter().map(ToString::to_string).collect()
+        }
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn killed_daemons_leave_what_the_executor_has_started() {
+        let root = tempfile::tempdir().unwrap();
+        let paths = Paths::under(Some(root.path().into()));
+        let started = paths.run_dir().join("started");
+        std::fs::create_dir_all(&started).unwrap();
+        for (id, agent) in [("web", "ocf:heartbeat:apache"), ("ipmi", "stonith:fence_ipmilan")] {
+            let agent: model::AgentSpec = agent.parse().unwrap();
+            let record = serde_json::json!([id, agent, {}]).to_string();
+            std::fs::write(started.join(format!("{id}.json")), record).unwrap();
+        }
+        assert_eq!(left_running(&paths), ["web"]);
+        std::fs::write(paths.left_running_file(), "").unwrap();
+        assert!(left_running(&paths).is_empty(), "the list of an orderly stop is more exact");
+    }
 
     #[test]
     fn a_damaged_log_or_a_running_executor_is_not_idle() {

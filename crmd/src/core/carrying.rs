@@ -52,6 +52,7 @@ impl Controller {
     ) {
         let mut held = self.held_for_remotes(now, runner.graph());
         held.extend(self.held_for_routers(runner.graph()));
+        held.extend(self.held_for_connection_probes(runner.graph()));
         held.extend(self.held_for_guests(runner));
         held.extend(self.starts_held_for_guests(runner));
         held.extend(self.held_for_replicas(runner.graph()));

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Element;
-use model::{ExecutorCommand, NodeId, ResourceId};
+use model::{AgentAction, ExecutorCommand, NodeId, ResourceId};
 
 use super::controller::Controller;
 use super::graph::GraphAction;
@@ -103,12 +103,15 @@ impl Controller {
     }
 
     /// Returns `true` if an active resource could not be probed at once after a cleanup. It would
-    /// look stopped, and have no monitor.
+    /// look stopped, and have no monitor. A pending operation shows it as active, unless it is a stop.
     fn would_hide(&self, busy: &Busy, node: NodeId, resource: &ResourceId) -> bool {
         busy.contains(base_id(resource.as_str()))
             && self.members.is_responsive(node)
             && is_active(self.status(), node, resource.as_str())
-            && !self.in_flight.of(node, resource).any(|(key, _)| key.changes_state())
+            && !self
+                .in_flight
+                .of(node, resource)
+                .any(|(key, _)| key.changes_state() && !key.is(&AgentAction::Stop))
     }
 
     /// Returns the nodes and resources that a cleanup request selects, each with `true` if its

@@ -407,6 +407,7 @@ impl Controller {
                 out,
             );
         }
+        self.search_again(node);
         let attempts = self.config.options().fencing_attempts;
         self.fencings.fail(now.monotonic, node, !ends_boot, reason, attempts);
         self.fail_action(under_way.and_then(|under_way| under_way.action));

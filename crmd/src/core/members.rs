@@ -612,7 +612,9 @@ impl Controller {
         {
             let record = NodeRecord::new(node, boot, RecordState::Active);
             let left_running = self.unprobed(node, boot);
-            self.propose(now, NodeRecord { watchdog, left_running, ..record }, out);
+            let doubt = self.has_unknown_boot(node, boot).then_some("it may have used this boot");
+            let proof = doubt.unwrap_or_default().to_owned();
+            self.propose(now, NodeRecord { watchdog, left_running, proof, ..record }, out);
         }
     }
 

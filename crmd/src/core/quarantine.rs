@@ -72,7 +72,8 @@ impl Controller {
     pub fn must_stay_cut_off(&self, node: NodeId) -> bool {
         let is_cut_off = self.config.options().unfencing && self.is_cut_off(node);
         let may_write = || self.may_run_anything(node) || self.lock_holders.contains(node);
-        self.is_quarantined(node) || (is_cut_off && may_write())
+        let may_be_cut_off = is_cut_off || self.quarantines.is_suspect(node);
+        self.is_quarantined(node) || (may_be_cut_off && may_write())
     }
 
     /// Returns the record of a member that needs an unfencing although it may run resources.

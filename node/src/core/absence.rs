@@ -12,7 +12,7 @@ use crmd::core::entry::{Entry, NodeRecord, RecordState};
 use crmd::core::interface::Duty;
 use membership::core::rules::{Continuity, Evidence, Fate, Recorded};
 use membership::raft;
-use model::{BootId, Member, NodeId, View};
+use model::{BootId, Member, NodeId, ResourceId, View};
 
 use super::node_core::NodeCore;
 use super::state::Pending;
@@ -195,9 +195,12 @@ impl NodeCore {
         self.store.records().get(&node).is_some_and(|record| !record.may_run())
     }
 
-    /// Handles [`super::Input::NeverContinued`]. A lost node must be fenced anyway.
-    pub(super) fn note_never_continued(&mut self, node: NodeId) {
-        if self.is_recorded_empty(node) {
+    /// Handles [`super::Input::NeverContinued`]. A lost node must be fenced anyway, and so must one
+    /// that runs more than its record shows.
+    pub(super) fn note_never_continued(&mut self, node: NodeId, left_running: &[ResourceId]) {
+        let Some(record) = self.store.records().get(&node) else { return };
+        let is_known = |id: &ResourceId| record.left_running.iter().any(|one| one.resource == *id);
+        if !record.may_run() && left_running.iter().all(is_known) {
             self.sightings.note_never_continued(node);
         }
     }

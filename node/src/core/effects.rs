@@ -8,7 +8,7 @@ use crmd::core::interface::{Duty, RequiredEntry};
 use crmd::core::{self as controller, Now};
 use membership::raft::{self, Rejection, RequestId};
 use model::remote::ToRemote;
-use model::{ExitCode, NodeId};
+use model::{ExitCode, NodeId, Term};
 use status::problem::ProblemKind;
 
 use super::alerts::AlertEvent;
@@ -43,12 +43,6 @@ impl NodeCore {
             | raft::Effect::Restore { .. }
             | raft::Effect::NeedSnapshot { .. }
             | raft::Effect::ArchiveAndReset { .. } => {
-                if matches!(
-                    effect,
-                    raft::Effect::ArchiveAndReset { reason: raft::ResetReason::GivenUp { .. }, .. }
-                ) {
-                    self.surrender_locks(now, out);
-                }
                 self.with_store(now, StoreOperation::Effect(effect), out);
             }
             raft::Effect::Leadership(leadership) => {
@@ -124,6 +118,10 @@ impl NodeCore {
                     {
                         *has_changes = true;
                     }
+                }
+                if matches!(reason, raft::ResetReason::GivenUp { .. } | raft::ResetReason::Diverged)
+                {
+                    self.surrender_locks(now, out);
                 }
                 self.reset(now, winner, reason, out);
             }
@@ -300,7 +298,12 @@ impl NodeCore {
                     self.respond(requester, outcome, out);
                 }
             }
-            Some(Pending::Leave(node)) => self.complete_departure(now, node, out),
+            // A daemon that has restarted meanwhile may run resources again.
+            Some(Pending::Leave(node, daemon)) => {
+                if daemon == self.incarnation_of(node) {
+                    self.complete_departure(now, node, out);
+                }
+            }
             Some(Pending::HandOver) => self.leaving.hand_over_ended(false),
             Some(Pending::Succession) => self.succession.end(),
             Some(Pending::OperatorContinue(wanted)) => self.complete_continue(now, wanted, out),
@@ -330,7 +333,7 @@ impl NodeCore {
                     self.respond(requester, refusal(&reason), out);
                 }
             }
-            Some(Pending::Leave(node)) => self.leave_refused(now, node, &reason),
+            Some(Pending::Leave(node, _)) => self.leave_refused(now, node, &reason),
             Some(Pending::Succession) => self.succession.end(),
             Some(Pending::HandOver) => {
                 self.leaving.hand_over_ended(matches!(reason, Rejection::Refused(_)));
@@ -529,7 +532,10 @@ impl NodeCore {
             return;
         }
         self.forget_leavers();
-        let (generation, term) = mandate.unwrap_or_else(|| log.max(self.executor.highest_term()));
+        // A coordinator borrows the term of the last DC. The term of the log may be a candidate's,
+        // and its executor would then refuse a DC that is elected in an earlier one.
+        let (generation, term) =
+            mandate.unwrap_or_else(|| (log.0, Term(0)).max(self.executor.highest_term()));
         let event = match duty {
             Duty::Member => controller::Event::StepDown,
             Duty::Coordinator | Duty::Dc => controller::Event::TakeOver { duty, generation, term },

@@ -133,7 +133,11 @@ pub enum Input {
     /// The rule for an even split has changed.
     EvenSplit(membership::core::quorum::EvenSplit),
     /// The cluster does not run on an absent node, and its copy of the log was not promoted.
-    NeverContinued(NodeId),
+    NeverContinued {
+        node: NodeId,
+        /// The resources that its daemons have left running.
+        left_running: Vec<model::ResourceId>,
+    },
     /// The pcsd of an absent node reports a later promotion of its log, which began this generation.
     PromotedElsewhere { by: NodeId, promotion: u64 },
     /// This node was paused, or its peers dropped it from the membership. For `ms` milliseconds, it

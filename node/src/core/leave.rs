@@ -24,7 +24,7 @@ use crmd::core::entry::RecordState;
 use crmd::core::interface::Duty;
 use crmd::core::{self as controller, Now};
 use membership::raft::{self, Rejection};
-use model::{ExecutorCommand, ExecutorPolicy, NodeId, Safeguard, View};
+use model::{ExecutorCommand, ExecutorPolicy, Incarnation, NodeId, Safeguard, View};
 use status::problem::ProblemKind;
 
 use super::interface::Output;
@@ -207,9 +207,13 @@ impl NodeCore {
         } else if only_me || self.duty() == Duty::Coordinator {
             self.complete_departure(now, node, out);
         } else {
-            let id = self.requests.open(Pending::Leave(node));
+            let id = self.requests.open(Pending::Leave(node, self.incarnation_of(node)));
             self.notify_consensus(now, raft::Event::Leave { id, node });
         }
+    }
+
+    pub(super) fn incarnation_of(&self, node: NodeId) -> Option<Incarnation> {
+        self.view.members.get(&node).map(|member| member.incarnation)
     }
 
     /// In a cluster-wide shutdown, lets all members leave once all of them have stopped their

@@ -236,7 +236,9 @@ impl NodeCore {
             Input::SmallestQuorum(size) => self.small_quorum.set_size(size),
             Input::StartsAlone(starts_alone) => self.going_alone.set_starts_alone(starts_alone),
             Input::EvenSplit(rule) => self.even_split = rule,
-            Input::NeverContinued(node) => self.note_never_continued(node),
+            Input::NeverContinued { node, left_running } => {
+                self.note_never_continued(node, &left_running)
+            }
             Input::PromotedElsewhere { by, promotion } => self.note_promotion(now, by, promotion),
             Input::Listen { ms } => self.listening.begin(now.monotonic, ms),
             Input::HoldFencing { ms } => self.await_absent_nodes(now, ms),

@@ -236,7 +236,13 @@ impl NodeCore {
                 request.lost.clear();
                 false
             }
-            Some(WayBack::Fencing) => false,
+            // Only a node that has met the missing voters can continue once they are off.
+            Some(WayBack::Fencing) => {
+                !self.starts_alone()
+                    && !self.consensus.is_continuing_as_half()
+                    && self.consensus.why_not_alone(Licence::Unlicensed).is_some()
+                    && self.consensus.newest_copy() == NewestCopy::Here
+            }
             Some(WayBack::Elsewhere { node }) => {
                 return Some(Outcome::refused(ExitCode::Quorum, is_newer(&node)));
             }

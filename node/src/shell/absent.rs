@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use client::peers::{RemoteHost, send_request};
 use model::known_hosts::{DEFAULT_PORT, Destination, KnownHosts};
-use model::{NodeId, Paths};
+use model::{NodeId, Paths, ResourceId};
 use pcs::cluster::protocol::{HostStatus, Request, StoredLog};
 use tokio::net::TcpStream;
 use tokio::task::JoinSet;
@@ -29,13 +29,14 @@ pub(super) struct AbsentNode {
 }
 
 /// The result of one check.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct PcsdReport {
     pub(super) is_reachable: bool,
     /// `None` if pcsd has not responded, or if this host has no token for it.
     pub(super) runs_cluster: Option<bool>,
     /// The state of the log, if that was asked.
     log: Option<StoredLog>,
+    left_running: Vec<ResourceId>,
 }
 
 impl PcsdReport {
@@ -44,11 +45,12 @@ impl PcsdReport {
         // An older version reports no promotions, so it is enough that it does not run.
         let log =
             has_asked_log.then(|| status.log.unwrap_or(StoredLog::Idle { last_promotion: 0 }));
-        Self { is_reachable: true, runs_cluster: Some(is_running), log }
+        let left_running = status.left_running.iter().map(|id| id.as_str().into()).collect();
+        Self { is_reachable: true, runs_cluster: Some(is_running), log, left_running }
     }
 
     /// Returns the input for the state machine if this report says whether `node` has continued alone.
-    fn conclusion(self, node: NodeId, own_promotion: u64) -> Option<Input> {
+    fn conclusion(&self, node: NodeId, own_promotion: u64) -> Option<Input> {
         match self.log? {
             StoredLog::Idle { last_promotion } | StoredLog::InUse { last_promotion }
                 if last_promotion > own_promotion =>
@@ -56,7 +58,7 @@ impl PcsdReport {
                 Some(Input::PromotedElsewhere { by: node, promotion: last_promotion })
             }
             StoredLog::Idle { .. } if self.runs_cluster == Some(false) => {
-                Some(Input::NeverContinued(node))
+                Some(Input::NeverContinued { node, left_running: self.left_running.clone() })
             }
             StoredLog::Idle { .. } | StoredLog::InUse { .. } | StoredLog::Unknown => None,
         }
@@ -85,8 +87,8 @@ impl PcsdProbes {
     }
 
     /// Returns the result of the last check, or `None` if the node has not been checked yet.
-    pub(super) fn report(&self, node: NodeId) -> Option<PcsdReport> {
-        self.probes.get(&node)?.report
+    pub(super) fn report(&self, node: NodeId) -> Option<&PcsdReport> {
+        self.probes.get(&node)?.report.as_ref()
     }
 
     /// Collects finished checks and starts those that are due. Returns what the doubted nodes have
@@ -102,8 +104,8 @@ impl PcsdProbes {
         for (id, node) in absent {
             let probe = self.probes.entry(id).or_default();
             if let Some(Ok(report)) = probe.running.try_join_next() {
-                probe.report = Some(report);
                 inputs.extend(report.conclusion(id, own_promotion).filter(|_| node.is_doubted));
+                probe.report = Some(report);
             }
             if probe.running.is_empty() && (node.is_doubted || now >= probe.due) {
                 probe.due = now + CHECK_INTERVAL;
@@ -160,7 +162,7 @@ mod tests {
     #[test]
     fn only_a_stopped_node_without_a_later_promotion_has_never_continued() {
         for log in [Some(StoredLog::Idle { last_promotion: 7 }), None] {
-            assert!(matches!(conclusion(false, log, true), Some(Input::NeverContinued(_))));
+            assert!(matches!(conclusion(false, log, true), Some(Input::NeverContinued { .. })));
             assert!(
                 conclusion(true, log, true).is_none() && conclusion(false, log, false).is_none()
             );

@@ -137,7 +137,7 @@ impl Network {
     }
 
     /// Returns the last check of an absent node's pcsd, or `None` if it has not been probed.
-    pub(super) fn pcsd_report(&self, node: NodeId) -> Option<PcsdReport> {
+    pub(super) fn pcsd_report(&self, node: NodeId) -> Option<&PcsdReport> {
         self.pcsd_probes.report(node)
     }
 

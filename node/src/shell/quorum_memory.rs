@@ -58,6 +58,16 @@ impl QuorumMemory {
         }
     }
 
+    /// Removes the list of the last stop, because this daemon may start resources.
+    pub(super) fn forget_left_running(&self) {
+        match std::fs::remove_file(&self.left_running) {
+            Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
+                tracing::warn!("cannot remove {}: {error}", self.left_running.display());
+            }
+            _ => {}
+        }
+    }
+
     /// Records whether this node has quorum now.
     pub(super) fn note(&self, has_quorum: bool) {
         // Ignore errors. Without the file, a restarted daemon waits for its peer, which is safe.

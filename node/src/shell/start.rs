@@ -290,7 +290,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
             serde_json::to_string(&saved.ok()?).ok()
         });
     let quorum_memory = QuorumMemory::new(paths);
-    quorum_memory.save_left_running(&[]);
+    quorum_memory.forget_left_running();
     if is_written && conf.nodes.len() == 2 && quorum_memory.is_recent() {
         heartbeats.wait_for_all_satisfied();
     }

@@ -25,12 +25,23 @@ struct Handover {
     /// The member that last received the request, and the deadline for its acknowledgement.
     current: Option<(NodeId, Monotonic)>,
     asked: BTreeSet<NodeId>,
+    /// `true` if the cluster no longer wants the fencing.
+    is_withdrawn: bool,
 }
 
 impl Handovers {
     pub(super) fn add(&mut self, request: Request) {
+        self.0.retain(|known| !known.is_withdrawn);
         if !self.0.iter().any(|known| known.request.target.is_same(&request.target)) {
-            self.0.push(Handover { request, current: None, asked: BTreeSet::new() });
+            let asked = BTreeSet::new();
+            self.0.push(Handover { request, current: None, asked, is_withdrawn: false });
+        }
+    }
+
+    /// Withdraws the cluster's own requests. Each stays until its fencing is known and can be cancelled.
+    pub(super) fn withdraw(&mut self) {
+        for handover in &mut self.0 {
+            handover.is_withdrawn |= handover.request.by_cluster;
         }
     }
 
@@ -44,7 +55,8 @@ impl Handovers {
             if handover.current.is_some_and(may_answer) {
                 return false;
             }
-            let Some(next) = cluster.others().find(|node| !handover.asked.contains(node)) else {
+            let next = cluster.others().find(|node| !handover.asked.contains(node));
+            let Some(next) = next.filter(|_| !handover.is_withdrawn) else {
                 return true;
             };
             handover.asked.insert(next);
@@ -52,20 +64,26 @@ impl Handovers {
             out.send(next, Message::TakeOver(handover.request.clone()));
             false
         };
-        self.0.extract_if(.., is_exhausted).map(|handover| handover.request).collect()
+        let exhausted = self.0.extract_if(.., is_exhausted);
+        exhausted.filter(|one| !one.is_withdrawn).map(|one| one.request).collect()
     }
 
     /// Removes the requests whose target is fenced by `record`. Returns `true` if there were any.
-    pub(super) fn acknowledge(&mut self, record: &Record) -> bool {
-        let before = self.0.len();
+    pub(super) fn acknowledge(&mut self, record: &Record, out: &mut Outbox<'_>) -> bool {
         let Request { target, action, .. } = &record.request;
-        self.0.retain(|known| !(action.ends_boot() && known.request.target.is_same(target)));
-        self.0.len() < before
+        let is_met =
+            |known: &mut Handover| action.ends_boot() && known.request.target.is_same(target);
+        let met: Vec<Handover> = self.0.extract_if(.., is_met).collect();
+        if met.iter().any(|known| known.is_withdrawn) && !record.has_ended() {
+            out.send(record.id.by, Message::Needless { fencing: record.id });
+        }
+        !met.is_empty()
     }
 
     /// Resends the pending requests to a member that has reconnected.
     pub(super) fn resend(&self, node: NodeId, out: &mut Outbox<'_>) {
-        for handover in self.0.iter().filter(|one| one.current.is_some_and(|(to, _)| to == node)) {
+        let wanted = self.0.iter().filter(|one| !one.is_withdrawn);
+        for handover in wanted.filter(|one| one.current.is_some_and(|(to, _)| to == node)) {
             out.send(node, Message::TakeOver(handover.request.clone()));
         }
     }

@@ -139,9 +139,10 @@ impl World {
             {
                 self.note(|| format!("n{node} learns that n{other} has given it up"));
                 self.input(node, life, Input::PromotedElsewhere { by: other, promotion });
-            } else if self.host(other).core.is_none() {
+            } else if self.host(other).core.is_none() && self.host(other).executor.is_none() {
                 self.note(|| format!("n{node} learns that n{other} has never continued"));
-                self.input(node, life, Input::NeverContinued(other));
+                let left_running = self.host(other).active.iter().cloned().collect();
+                self.input(node, life, Input::NeverContinued { node: other, left_running });
             }
         }
     }

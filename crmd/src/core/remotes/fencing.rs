@@ -5,16 +5,16 @@ use std::sync::Arc;
 
 use cib::Element;
 use model::remote::Greeting;
-use model::{AgentAction, NodeId, ResourceId};
+use model::{AgentAction, BootId, NodeId, ResourceId};
 
 use crate::core::controller::Controller;
 use crate::core::entry::{NodeRecord, RecordState};
-use crate::core::graph::{GraphAction, TransitionGraph};
+use crate::core::graph::{ActionId, GraphAction, TransitionGraph};
 use crate::core::in_flight::{OperationKey, executing_node};
 use crate::core::interface::{Effect, Now};
 use crate::core::runner::{ActionState, Runner, StartOutcome};
-use crate::core::scheduler_input::is_active;
-use crate::core::state::{Remote, Route, Urgency};
+use crate::core::scheduler_input::{has_history, is_active};
+use crate::core::state::{QuarantineStage, Remote, Route, Search, Urgency};
 use crate::core::status::{self, RemoteMark, StatusChange};
 use crate::core::task::Task;
 
@@ -43,6 +43,48 @@ impl Controller {
             self.mark_remote_off(now, node, out);
         }
         Some(StartOutcome::Done)
+    }
+
+    /// Returns the fencings of responsive remote nodes that wait for a probe of their connection.
+    ///
+    /// After a restart of the router's executor, the scheduler takes the connection for stopped.
+    pub(in crate::core) fn held_for_connection_probes(
+        &self,
+        graph: &TransitionGraph,
+    ) -> BTreeSet<ActionId> {
+        let waits = |fencing: &GraphAction| {
+            let node = executing_node(fencing).filter(|node| self.members.is_responsive(*node))?;
+            let (router, connection) = (self.router(node)?, self.remotes.get(node)?.name.as_str());
+            let is_probe = |key: OperationKey| {
+                key.is_probe() && key.node == router && key.resource.as_str() == connection
+            };
+            let mut actions = graph.actions.values();
+            let probe = actions.find(|one| OperationKey::of_action(one).is_some_and(is_probe))?;
+            let is_due = self.members.is_responsive(router)
+                && !has_history(self.status(), router, connection)
+                && !graph.with_inputs(vec![probe.id]).contains(&fencing.id);
+            is_due.then_some(fencing.id)
+        };
+        graph.actions.values().filter(|one| one.is_fencing()).filter_map(waits).collect()
+    }
+
+    /// Lets the cluster connect to an overdue remote node that it could not fence and has not tried to
+    /// reach. The scheduler starts no connection before that fencing.
+    pub(in crate::core) fn search_again(&mut self, node: NodeId) {
+        let watch = self.remotes.get_mut(node).map(|remote| &mut remote.watch);
+        if let Some(watch) = watch.filter(|one| one.is_overdue && one.search < Search::Connecting) {
+            (watch.due, watch.is_overdue, watch.search) = (None, false, Search::Unplanned);
+        }
+    }
+
+    /// Returns `true` if a remote node has connected in another boot than its record names, and
+    /// needs an unfencing. A log that was given up may have used that boot.
+    pub(in crate::core) fn has_unknown_boot(&self, node: NodeId, boot: BootId) -> bool {
+        let is_doubted = |one: &NodeRecord| one.boot != boot && one.state != RecordState::Clean;
+        self.config.options().unfencing
+            && self.remotes.get(node).is_some_and(|remote| remote.container.is_none())
+            && self.records.get(node).is_some_and(is_doubted)
+            && self.quarantines.stage(node) != Some(&QuarantineStage::Released)
     }
 
     /// Records that absent remote nodes may run resources, so that they must connect or be fenced.

@@ -90,11 +90,13 @@ impl Controller {
 
     /// Returns the boot with which a remote node belongs in the view.
     ///
-    /// A new boot waits for the end of a fencing. The agent may still switch it off, and it would
-    /// then be fenced again.
+    /// A new boot waits until a fencing has ended and is recorded. The agent may still switch it off,
+    /// or the next plan may find the failed connection, and it would then be fenced again.
     pub(super) fn admitted_boot(&self, node: NodeId, remote: &Remote) -> Option<BootId> {
         let boot = remote.route.as_ref()?.link.greeting?.boot;
-        let is_target = self.is_being_fenced(node) || self.fencings.is_under_way(node);
+        let is_target = self.is_being_fenced(node)
+            || self.fencings.is_under_way(node)
+            || self.records.proposed(node).is_some_and(|one| one.state == RecordState::Fenced);
         let must_wait = is_target && boot != self.boot_to_fence(node);
         (!must_wait && self.link_failure(node, remote).is_none()).then_some(boot)
     }

@@ -269,7 +269,7 @@ fn a_remote_node_that_was_active_before_is_quarantined_when_a_plan_unfences_it()
         }
         world.histories.insert(far, vec![record("web", "start", 0, 0, 1)]);
         connect(&mut world, "far", 7, 1);
-        assert!(!world.controller.must_stay_cut_off(far), "it may never be unfenced");
+        assert!(!world.controller.is_quarantined(far), "it may never be unfenced");
         carry_out(&mut world, &[fencing(1, "crm_event", "far", "on")]);
         assert_eq!(fence_requests(&world).contains(&BootId(7)), !was_active);
         assert_eq!(world.controller.must_stay_cut_off(far), was_active);
@@ -304,4 +304,24 @@ fn a_remote_node_is_not_fenced_while_all_members_restart_their_executors() {
     world.advance(5_000);
     carry_out(&mut world, &[fencing(1, "crm_event", "far", "reboot")]);
     assert_eq!(fence_requests(&world), [BootId(7)]);
+}
+
+#[test]
+fn a_new_boot_joins_only_after_the_fencing_is_recorded() {
+    let (mut world, far, _) = cluster();
+    connect(&mut world, "far", 7, 1);
+    world.log = false;
+    world.handle(Event::Fenced { node: far, boot: Some(BootId(7)), proof: "off".to_owned() });
+    connect(&mut world, "far", 8, 2);
+    assert!(!world.controller.may_be_connected(far, BootId(8)));
+}
+
+#[test]
+fn a_boot_that_the_log_does_not_know_is_probed_before_it_is_unfenced() {
+    let (mut world, far) = cluster_with_storage();
+    connect(&mut world, "far", 7, 1);
+    world.handle(Event::Fenced { node: far, boot: Some(BootId(7)), proof: "cut".to_owned() });
+    world.histories.insert(far, vec![record("web", "start", 0, 0, 1)]);
+    connect(&mut world, "far", 8, 2);
+    assert!(world.controller.must_stay_cut_off(far));
 }

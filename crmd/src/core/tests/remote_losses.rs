@@ -527,3 +527,52 @@ fn nothing_starts_until_a_guest_that_was_not_probed_has_stopped() {
     assert_eq!(cluster.next_calls(), "stop inner on ser2, stop vm on ser2");
     assert!(cluster.release().starts_with("start web"));
 }
+
+#[test]
+fn a_disabled_remote_node_is_not_fenced_when_the_executor_of_its_router_restarts() {
+    let mut cluster = with_remote_node();
+    cluster.slow = vec!["stop web"];
+    let role = super::remote_cluster::meta_attributes("far", &[("target-role", "Stopped")]);
+    let disabled = FAR.replace("/>", &format!(">{role}</primitive>"));
+    cluster.configure(&[&disabled, WEB], &[("far", "ser2")]);
+    cluster.run(1_000);
+    cluster.world.histories.insert(cluster.id("ser2"), Vec::new());
+    cluster.replace_dc();
+    cluster.run(1_000);
+    cluster.release();
+    assert!(!cluster.wants_fencing("far"));
+    assert!(cluster.active.iter().any(|(node, id)| id == "web" && node != "far"));
+}
+
+#[test]
+fn a_refresh_waits_for_a_running_stop() {
+    let mut cluster = with_guest();
+    cluster.slow = vec!["stop web"];
+    cluster.configure(&[GUEST, WEB], &[("vm", "ser2"), ("web", "ser3")]);
+    cluster.run(1_000);
+    assert_eq!(cluster.sent_like("stop web").len(), 1);
+    let resource = Some("web".into());
+    cluster.world.handle(Event::Cleanup(Cleanup { resource, ..Cleanup::default() }));
+    assert!(crate::core::is_active(cluster.world.controller.status(), cluster.id("inner"), "web"));
+}
+
+#[test]
+fn a_remote_node_that_cannot_be_fenced_is_connected_once_that_is_possible() {
+    let mut cluster = with_remote_node();
+    let role = super::remote_cluster::meta_attributes("far", &[("target-role", "Stopped")]);
+    let disabled = FAR.replace("/>", &format!(">{role}</primitive>"));
+    cluster.schedules = false;
+    cluster.configure(&[&disabled, WEB], &[]);
+    cluster.lose("ser2");
+    cluster.confirm_off("ser2");
+    cluster.schedules = true;
+    cluster.run(2 * DEADTIME_MS);
+    assert!(cluster.wants_fencing("far"));
+    cluster.configure(&[FAR, WEB], &[("web", "far")]);
+    cluster.run(1_000);
+    let node = cluster.id("far");
+    let (boot, reason) = (cluster.world.boot(node), "it has no device".to_owned());
+    cluster.world.handle(Event::FencingFailed { node, boot, ends_boot: true, reason });
+    cluster.run(5_000);
+    assert_eq!(cluster.sent_like("start far").len(), 1);
+}

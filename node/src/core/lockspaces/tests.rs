@@ -165,7 +165,7 @@ fn a_join_waits_while_an_absent_node_may_have_continued_alone() {
     cluster.run(1_000);
     assert_eq!(ask(&mut cluster, node, JOIN), None);
     assert_eq!(members(&cluster, node), [0; 0]);
-    cluster.input(node, Input::NeverContinued(peer));
+    cluster.input(node, Input::NeverContinued { node: peer, left_running: Vec::new() });
     assert_eq!(ask(&mut cluster, node, JOIN), None);
     assert_eq!(members(&cluster, node), [1]);
 }

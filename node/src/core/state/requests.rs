@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use membership::raft::RequestId;
-use model::NodeId;
+use model::{Incarnation, NodeId};
 
 use crate::core::message::{Caller, Outcome, Requester, ToolId};
 
@@ -28,7 +28,7 @@ pub(in crate::core) enum Pending {
     /// A change of the members of a lockspace.
     Lockspace(dlm::core::table::Entry),
     /// A node's graceful departure.
-    Leave(NodeId),
+    Leave(NodeId, Option<Incarnation>),
     /// A leadership transfer before this node leaves.
     HandOver,
     /// A leadership transfer from an arbitrator to an ordinary node.
@@ -86,7 +86,7 @@ impl LogRequests {
             | Pending::TicketUpkeep
             | Pending::FeatureLevel
             | Pending::Lockspace(_)
-            | Pending::Leave(_)
+            | Pending::Leave(..)
             | Pending::HandOver
             | Pending::Succession
             | Pending::GoAlone
@@ -104,7 +104,7 @@ impl LogRequests {
             | Pending::TicketUpkeep
             | Pending::FeatureLevel
             | Pending::Lockspace(_)
-            | Pending::Leave(_)
+            | Pending::Leave(..)
             | Pending::HandOver
             | Pending::Succession
             | Pending::GoAlone

@@ -389,3 +389,25 @@ fn only_a_node_that_stays_active_in_the_log_keeps_the_mark_of_its_unfencing() {
         assert_eq!(host.attributes.contains("#node-unfenced"), !has_quorum);
     }
 }
+
+#[test]
+fn a_permission_to_leave_does_not_pass_to_the_next_daemon() {
+    let mut cluster = Cluster::with(2, UNFENCED, &["a", "b"]);
+    let (dc, leaver) = (cluster.dc(), cluster.follower());
+    cluster.act(leaver, Action::Leave { all: false });
+    let is_changing = |cluster: &Cluster| {
+        cluster.core(dc).consensus().claim().is_some_and(|claim| !claim.changing.is_empty())
+    };
+    for _ in 0..100 {
+        while !is_changing(&cluster) && cluster.deliver_one() {}
+        cluster.now += 10;
+        cluster.input(dc, crate::core::Input::Tick);
+    }
+    assert!(is_changing(&cluster));
+    cluster.start(leaver, false);
+    cluster.view(&[dc, leaver], true);
+    cluster.run(5_000);
+    cluster.act(leaver, Action::Leave { all: false });
+    cluster.run(5_000);
+    assert!(cluster.host(leaver).left_in_order, "{:?}", cluster.hosts[&leaver].warnings);
+}

@@ -130,7 +130,7 @@ fn a_stopped_node_that_has_never_continued_is_not_fenced() {
     cluster.power_off(ONE);
     start_alone(&mut cluster, ONE, true);
     assert_eq!(cluster.core(ONE).doubted_nodes(), [TWO]);
-    cluster.input(ONE, Input::NeverContinued(TWO));
+    cluster.input(ONE, Input::NeverContinued { node: TWO, left_running: Vec::new() });
     cluster.run(DEADTIME_MS);
     assert_eq!(cluster.active_nodes("a"), [ONE]);
     start_alone(&mut cluster, ONE, true);
@@ -467,7 +467,7 @@ fn if_quorum_is_ignored_a_boot_spares_a_node_whose_pcsd_reports_that_it_is_stopp
     cluster.view(&[ONE, TWO], true);
     cluster.run(1_000);
     assert_eq!(cluster.core(ONE).doubted_nodes(), [THREE]);
-    cluster.input(ONE, Input::NeverContinued(THREE));
+    cluster.input(ONE, Input::NeverContinued { node: THREE, left_running: Vec::new() });
     cluster.run(2 * DEADTIME_MS);
     assert_eq!((cluster.fenced.len(), cluster.active_nodes("a").len()), (0, 1));
 }
@@ -530,4 +530,49 @@ fn a_half_continues_if_only_a_member_has_met_the_last_boot_of_a_missing_voter() 
     cluster.run(2 * DEADTIME_MS);
     assert_eq!(cluster.active_nodes("a").len(), 1, "{:?}", cluster.fenced);
     assert_eq!(cluster.core(ONE).consensus().voters().len(), 2);
+}
+
+#[test]
+fn the_operator_continues_a_half_whose_coordinator_has_not_met_a_missing_voter() {
+    let (mut cluster, four) = (Cluster::with(4, FENCED, &["a"]), NodeId(4));
+    for node in [ONE, THREE] {
+        cluster.power_off(node);
+        cluster.start(node, false);
+    }
+    cluster.view(&[TWO, THREE, four], false);
+    cluster.run(1_000);
+    [THREE, four].into_iter().for_each(|node| cluster.power_off(node));
+    cluster.devices_work = false;
+    cluster.view(&[ONE, TWO], true);
+    cluster.run(2 * DEADTIME_MS);
+    assert_eq!(cluster.core(ONE).way_back(), Some(WayBack::Fencing));
+    let id = cluster.act(ONE, Action::Unblock);
+    cluster.run(DEADTIME_MS);
+    assert_eq!((cluster.code(id), cluster.active_nodes("a").len()), (Some(ExitCode::Ok), 1));
+}
+
+#[test]
+fn a_stopped_node_that_runs_more_than_its_record_shows_is_fenced() {
+    let mut cluster = pair();
+    remove(&mut cluster, TWO, true);
+    cluster.power_off(ONE);
+    start_alone(&mut cluster, ONE, true);
+    cluster.input(ONE, Input::NeverContinued { node: TWO, left_running: vec!["a".into()] });
+    cluster.run(DEADTIME_MS);
+    assert_eq!(cluster.fenced.len(), 1);
+}
+
+#[test]
+fn a_failed_candidacy_does_not_make_an_executor_refuse_the_next_dc() {
+    let mut cluster = Cluster::with(3, FENCED, &["a"]);
+    let (dc, term) = (cluster.dc(), cluster.core(cluster.dc()).leadership().term);
+    let rest: Vec<NodeId> = [ONE, TWO, THREE].into_iter().filter(|node| *node != dc).collect();
+    cluster.kill_daemon(dc);
+    rest.iter().for_each(|node| cluster.host(*node).disk_is_full = true);
+    cluster.view(&rest, true);
+    cluster.run(3_000);
+    let candidate = *rest.iter().find(|id| cluster.core(**id).leadership().term > term).unwrap();
+    cluster.view(&[candidate], false);
+    cluster.run(3_000);
+    assert_eq!(cluster.core(candidate).executor.highest_term().1, term);
 }

@@ -74,7 +74,8 @@ impl Fencer {
         if (record.refuted || record.lifted) && !was_open {
             return;
         }
-        let was_awaited = (is_news || record.proves_off()) && self.handovers.acknowledge(&record);
+        let was_awaited =
+            (is_news || record.proves_off()) && self.handovers.acknowledge(&record, out);
         if has_ended || (was_awaited && record.has_ended()) {
             self.fencing_ended(&record, out);
         }

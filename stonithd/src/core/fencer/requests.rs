@@ -150,7 +150,10 @@ impl Fencer {
 
     /// Cancels the automatic fencings whose target is not in `wanted`, the set of nodes that the
     /// scheduler's latest plan fences.
-    pub(super) fn cancel_unwanted(&self, wanted: &BTreeSet<NodeId>, out: &mut Outbox<'_>) {
+    pub(super) fn cancel_unwanted(&mut self, wanted: &BTreeSet<NodeId>, out: &mut Outbox<'_>) {
+        if !wanted.contains(&self.me()) {
+            self.handovers.withdraw();
+        }
         for record in self.context.history.open() {
             let Request { target, action, by_cluster, .. } = &record.request;
             let is_wanted = target.node.is_none_or(|node| wanted.contains(&node));

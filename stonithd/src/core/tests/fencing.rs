@@ -241,6 +241,18 @@ fn a_node_delegates_its_own_fencing_to_another_member() {
 }
 
 #[test]
+fn a_delegated_fencing_that_is_no_longer_wanted_does_not_run() {
+    let mut world = TestCluster::new(2, &config(ONE, ""));
+    world.cut_off.insert(NodeId(2));
+    world.fence(1, request(1, Action::Reboot, true));
+    world.send_event(NodeId(1), Event::Wanted([].into()));
+    world.cut_off.clear();
+    world.connect(1, 2);
+    world.run(20_000);
+    assert_eq!(world.used, [""; 0]);
+}
+
+#[test]
 fn a_second_line_in_a_parameter_never_reaches_an_agent() {
     let devices = [("f", "pcmk_host_check=none|ip=x&#10;action=on")];
     let mut world = TestCluster::new(2, &config(&devices, ""));

@@ -195,8 +195,10 @@ pub(crate) fn check_refusal(world: &World, node: NodeId, reason: &Refusal) -> Re
         Refusal::Arbitrator => world.setting.arbitrator == Some(node),
         Refusal::OlderNodes(_) => {
             // A refusal waits for a node that is paused.
-            let daemon = world.hosts.get(&node).and_then(|host| host.core.as_ref());
-            let resumed_at = daemon.map_or(0, |one| one.frozen_until.max(one.stalled_until));
+            let resumed_at = world.hosts.get(&node).map_or(0, |host| {
+                let daemon = host.core.as_ref().map(|one| one.frozen_until.max(one.stalled_until));
+                host.dlm.frozen_until.max(daemon.unwrap_or(0))
+            });
             let sent_by = world.lockspaces.lacked_level_at.max(resumed_at);
             lacks_level(&world.hosts) || world.now < sent_by + REFUSAL_TRANSIT_MS
         }
