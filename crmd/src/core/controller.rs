@@ -10,7 +10,8 @@ use std::sync::Arc;
 
 use cib::Element;
 use model::{
-    Authority, ExecutorCommand, ExecutorReport, Monotonic, NodeId, NodeName, ResourceId, View,
+    Authority, ExecutorCommand, ExecutorReport, Member, Monotonic, NodeId, NodeName, ResourceId,
+    View,
 };
 
 use super::attributes::{Changed, SetAttribute};
@@ -549,7 +550,10 @@ impl Controller {
                 value: value.to_owned(),
             })
             .collect();
-        let members = self.cluster_view.members.values().map(|member| (&member.id, &member.name));
+        // A node that has left and was removed can stay in the view for a moment.
+        let stays = |member: &&Member| !self.members.is_leaving(member.id);
+        let members = self.cluster_view.members.values().filter(stays);
+        let members = members.map(|member| (&member.id, &member.name));
         for (id, name) in self.nodelist.iter().chain(members) {
             let request_config_updates = RequiredEntry::Node { id: *id, name: name.clone() };
             if options.nodes.get(id) != Some(name) && !wishes.contains(&request_config_updates) {

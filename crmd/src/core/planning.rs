@@ -208,7 +208,6 @@ impl Controller {
         self.spare_own_remotes(&mut graph);
         self.order_guest_ends(&mut graph);
         self.stop_targets_first(&mut graph);
-        self.note_unclean_remotes(&graph);
         let (document, wall) = (Arc::clone(&asked.document), asked.wall);
         out.push(Effect::SaveInput { plan, severity, document, now: wall });
         self.planning.succeeded(now.monotonic, &asked);
@@ -220,6 +219,7 @@ impl Controller {
             self.planning.want_again(self.plan_due_time(now, 0), asked);
             return;
         }
+        self.note_unclean_remotes(&graph);
         self.planning.recheck(self.recheck_time(now, &graph), &asked);
         self.forget_needless_fencings(&graph, out);
         self.note_quarantine_probes(&graph);

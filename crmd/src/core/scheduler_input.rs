@@ -63,6 +63,18 @@ impl Controller {
                 status::apply(section, &StatusChange::Attribute { node, set, name, value });
             }
         }
+        // A removed node can return to the configuration after its state was deleted.
+        for &node in self.config.options().nodes.keys() {
+            if self.records.get(node).is_some_and(|record| !record.may_run())
+                && self.section.state_of(node).is_none()
+            {
+                let (name, presence) = (self.name(node), Presence::Down);
+                status::apply(
+                    Arc::make_mut(&mut section),
+                    &StatusChange::Node { node, name, presence },
+                );
+            }
+        }
         // A node can be lost before its request to leave or to be fenced is carried out.
         for node in self.attributes.nodes().filter(|node| !self.view.members.contains_key(node)) {
             for request in [SHUTDOWN, TERMINATE] {

@@ -267,6 +267,13 @@ fn an_added_or_removed_node_has_a_node_state_while_it_is_configured() {
     world.handle(config(&named));
     assert!(!is_known(&world));
 
+    // A late update can write the node into the configuration again.
+    world.handle(config(&with_it.replace("\"false\"", "\"true\"")));
+    world.advance(30_000);
+    let actions = crate::core::testing::planned(&world);
+    assert!(!actions.contains(&"fence ser4".to_owned()), "{actions:?}");
+    world.handle(config(&named));
+
     // Add node 4 again while the replicated log still has its old record.
     world.handle(list(&[1, 2, 3, 4]));
     assert_eq!(world.node_state(4), down());

@@ -576,3 +576,18 @@ fn a_remote_node_that_cannot_be_fenced_is_connected_once_that_is_possible() {
     cluster.run(5_000);
     assert_eq!(cluster.sent_like("start far").len(), 1);
 }
+
+#[test]
+fn a_discarded_plan_does_not_count_a_guest_as_probed() {
+    let mut cluster = with_guest();
+    cluster.schedules = false;
+    cluster.world.handle(Event::Replan { reason: "a test".to_owned() });
+    cluster.run(200);
+    cluster.queued.push("monitor web");
+    cluster.restart_executor("inner");
+    cluster.schedules = true;
+    cluster.run(200);
+    cluster.ask_to_leave("inner");
+    assert_eq!(cluster.next_calls(), "");
+    assert!(cluster.release().starts_with("stop web on inner"));
+}

@@ -85,7 +85,28 @@ impl Group {
                 }
             }
         }
+        // A member cannot take back a view that it has installed ahead of this node. That settles
+        // the dispute, even if the nodes that it has left out are heard again.
+        let left_out = self.left_out_by(&taken);
+        if !left_out.is_empty() {
+            all.views.retain(|node, _| !left_out.contains(node));
+            all.doubted = left_out;
+        }
         all
+    }
+
+    /// Returns the members that one of `contacts` has left out of a later view.
+    fn left_out_by(&self, contacts: &BTreeMap<NodeId, &Contact>) -> BTreeSet<NodeId> {
+        let Some(ours) = self.installed.as_ref().map(|own| &own.stamp) else {
+            return BTreeSet::new();
+        };
+        let members = contacts.iter().filter(|(node, _)| ours.members.contains(node));
+        let views = members.filter_map(|(_, contact)| contact.last.installed.as_ref());
+        views
+            .filter(|theirs| theirs.number > ours.number)
+            .flat_map(|theirs| ours.members.iter().filter(|node| !theirs.members.contains(node)))
+            .copied()
+            .collect()
     }
 
     /// Returns the newly arrived nodes that are not yet in contact with all members.
