@@ -55,8 +55,8 @@ mod tests {
         let paths = Paths::under(Some(root.path().into()));
         let started = paths.run_dir().join("started");
         std::fs::create_dir_all(&started).unwrap();
-        for (id, agent) in [("web", "ocf:heartbeat:apache"), ("ipmi", "stonith:fence_ipmilan")] {
-            let agent: model::AgentSpec = agent.parse().unwrap();
+        for (id, class) in [("web", "systemd"), ("ipmi", "stonith")] {
+            let agent = model::AgentSpec { class: class.into(), provider: None, kind: id.into() };
             let record = serde_json::json!([id, agent, {}]).to_string();
             std::fs::write(started.join(format!("{id}.json")), record).unwrap();
         }

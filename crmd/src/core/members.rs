@@ -607,7 +607,11 @@ impl Controller {
             };
             record.boot == boot && !gives_way
         });
-        let is_due = !is_recorded && !goes && !is_on_its_way && !self.awaits_admission(node);
+        // The new record would end a doubt, although the node may serve under another log.
+        let is_doubted = self.unproven.contains(&node)
+            && !self.members.get(node).is_some_and(MemberState::has_joined);
+        let is_due =
+            !(is_recorded || goes || is_on_its_way || is_doubted || self.awaits_admission(node));
         if self.duty() == Duty::Dc && is_due && !self.awaits_watchdog(now, (node, boot), has_joined)
         {
             let record = NodeRecord::new(node, boot, RecordState::Active);

@@ -532,6 +532,9 @@ impl NodeCore {
             return;
         }
         self.forget_leavers();
+        if let Some(term) = mandate {
+            self.executor.note_term(term);
+        }
         // A coordinator borrows the term of the last DC. The term of the log may be a candidate's,
         // and its executor would then refuse a DC that is elected in an earlier one.
         let (generation, term) =

@@ -36,9 +36,13 @@ impl NodeCore {
         if self.has_only_arbitrators() {
             return (members > 0).then_some(WayBack::OnlyArbitrators);
         }
-        let is_licensed_by_fencing = self
-            .lost_voters()
-            .is_some_and(|lost| lost.len() > 1 || self.can_outlive_peer() || self.starts_alone());
+        // In a larger half, a member that has met the missing voters may hold the licence. This node
+        // stops counting on that once it takes all of them for off.
+        let may_follow =
+            || consensus.is_continuing_as_half() || !self.unconfirmed_nodes().is_empty();
+        let is_licensed_by_fencing = self.lost_voters().is_some_and(|lost| {
+            (lost.len() > 1 && may_follow()) || self.can_outlive_peer() || self.starts_alone()
+        });
         if is_licensed_by_fencing && !self.is_fenced_from_storage() {
             return Some(WayBack::Fencing);
         }
@@ -236,13 +240,7 @@ impl NodeCore {
                 request.lost.clear();
                 false
             }
-            // Only a node that has met the missing voters can continue once they are off.
-            Some(WayBack::Fencing) => {
-                !self.starts_alone()
-                    && !self.consensus.is_continuing_as_half()
-                    && self.consensus.why_not_alone(Licence::Unlicensed).is_some()
-                    && self.consensus.newest_copy() == NewestCopy::Here
-            }
+            Some(WayBack::Fencing) => false,
             Some(WayBack::Elsewhere { node }) => {
                 return Some(Outcome::refused(ExitCode::Quorum, is_newer(&node)));
             }

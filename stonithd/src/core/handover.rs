@@ -31,14 +31,18 @@ struct Handover {
 
 impl Handovers {
     pub(super) fn add(&mut self, request: Request) {
-        self.0.retain(|known| !known.is_withdrawn);
+        // An operator's request replaces the cluster's, which could still be withdrawn.
+        self.0.retain(|known| {
+            !known.is_withdrawn && (request.by_cluster || !known.request.by_cluster)
+        });
         if !self.0.iter().any(|known| known.request.target.is_same(&request.target)) {
             let asked = BTreeSet::new();
             self.0.push(Handover { request, current: None, asked, is_withdrawn: false });
         }
     }
 
-    /// Withdraws the cluster's own requests. Each stays until its fencing is known and can be cancelled.
+    /// Withdraws the cluster's own requests. Each stays for a while, so that its fencing can be
+    /// cancelled when its record arrives.
     pub(super) fn withdraw(&mut self) {
         for handover in &mut self.0 {
             handover.is_withdrawn |= handover.request.by_cluster;
@@ -50,8 +54,11 @@ impl Handovers {
     pub(super) fn advance(&mut self, context: &Context, out: &mut Outbox<'_>) -> Vec<Request> {
         let Context { now, cluster, .. } = context;
         let is_exhausted = |handover: &mut Handover| {
-            let may_answer =
-                |(node, deadline)| cluster.is_present(node) && now.monotonic < deadline;
+            // A member that has stalled may still begin a withdrawn fencing.
+            let grace_ms = if handover.is_withdrawn { handover.request.timeout_ms } else { 0 };
+            let may_answer = |(node, deadline): (NodeId, Monotonic)| {
+                cluster.is_present(node) && now.monotonic < deadline + grace_ms
+            };
             if handover.current.is_some_and(may_answer) {
                 return false;
             }

@@ -71,6 +71,7 @@ impl World {
             took_up.push(Event::Recovered { call_id, operation, ran_ms: now - began });
         }
         self.note(|| format!("n{node} executor starts"));
+        self.host(node).changed_at = self.host(node).changed_at.max(now);
         if self.is_remote(node) {
             self.start_gateway(node, life);
         }

@@ -69,7 +69,7 @@ pub(crate) struct Host {
     pub(crate) stops_fail: bool,
     /// The resources whose last stop has failed.
     pub(crate) failed_stops: BTreeSet<ResourceId>,
-    /// The time at which the last start or stop ended.
+    /// The time at which the last start or stop ended, or the executor started.
     pub(crate) changed_at: u64,
     /// The highest `Authority` that an executor has accepted since the host booted, as tracked by
     /// the simulator. This number orders the commands of successive DCs.

@@ -120,6 +120,10 @@ impl World {
                 || (self.hosts.values().filter_map(|host| host.core.as_ref()))
                     .all(|daemon| can_act::knows_watchdogs(&daemon.core)))
             && self.have_all_device_vote()
+            && self.hosts.values().filter_map(|host| host.core.as_ref()).all(|daemon| {
+                let voters = daemon.core.consensus().voters();
+                daemon.core.view().members.keys().all(|node| voters.contains(node))
+            })
             && self.all_hosts().all(|(node, host)| host.is_undisturbed(needs_storage(*node)))
             && convergence::check_remote_nodes(self).is_ok()
             && convergence::is_idle(&self.hosts, |node| self.daemon_clocks(node));
@@ -197,6 +201,7 @@ impl World {
         }
         let now = self.now;
         let voters = self.host(node).core.as_ref().map(|one| one.core.consensus().voters().clone());
+        let has_removed_voter = voters.iter().flatten().any(|id| !self.hosts.contains_key(id));
         let pair = voters.filter(|voters| voters.len() == 2 && voters.contains(&node));
         let is_peer = |id: &NodeId| *id != node && pair.as_ref().is_none_or(|two| two.contains(id));
         let mut peers = self.hosts.iter().filter(|(id, _)| is_peer(id));
@@ -210,7 +215,8 @@ impl World {
                 && peer.core.as_ref().is_none_or(|daemon| daemon.core.consensus().has_copy())
         };
         let copies = self.hosts.iter().filter(has_copy).count();
-        let is_needed_copy = copies + 1 < self.hosts.len() && 2 * copies <= self.hosts.len();
+        let all = self.hosts.len() + usize::from(has_removed_voter);
+        let is_needed_copy = copies + 1 < all && 2 * copies <= all;
         // A level switches the supplies off one after the other.
         let is_being_fenced = !self.host(node).supplies_off.is_empty()
             && self.hosts.values().filter_map(|host| host.core.as_ref()).any(|daemon| {

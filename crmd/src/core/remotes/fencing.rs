@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use cib::Element;
+use cib::move_over::Mark;
 use model::remote::Greeting;
 use model::{AgentAction, BootId, NodeId, ResourceId};
 
@@ -69,21 +70,25 @@ impl Controller {
     }
 
     /// Lets the cluster connect to an overdue remote node that it could not fence and has not tried to
-    /// reach. The scheduler starts no connection before that fencing.
+    /// reach, if the connection may run. The scheduler starts no connection before that fencing.
     pub(in crate::core) fn search_again(&mut self, node: NodeId) {
         let watch = self.remotes.get_mut(node).map(|remote| &mut remote.watch);
-        if let Some(watch) = watch.filter(|one| one.is_overdue && one.search < Search::Connecting) {
+        let watch = watch.filter(|one| one.is_overdue && one.is_connection_planned);
+        if let Some(watch) = watch.filter(|one| one.search < Search::Connecting) {
             (watch.due, watch.is_overdue, watch.search) = (None, false, Search::Unplanned);
         }
     }
 
     /// Returns `true` if a remote node has connected in another boot than its record names, and
     /// needs an unfencing. A log that was given up may have used that boot.
+    ///
+    /// The records of a move from Pacemaker name no boot, and that node has never been cut off.
     pub(in crate::core) fn has_unknown_boot(&self, node: NodeId, boot: BootId) -> bool {
         let is_doubted = |one: &NodeRecord| one.boot != boot && one.state != RecordState::Clean;
         self.config.options().unfencing
             && self.remotes.get(node).is_some_and(|remote| remote.container.is_none())
             && self.records.get(node).is_some_and(is_doubted)
+            && self.config.document().is_none_or(|document| Mark::of(document).is_none())
             && self.quarantines.stage(node) != Some(&QuarantineStage::Released)
     }
 
@@ -142,6 +147,11 @@ impl Controller {
         for (node, is_unclean) in self.remotes.listed().map(is_unclean).collect::<Vec<_>>() {
             if let Some(remote) = self.remotes.get_mut(node) {
                 remote.watch.is_unclean = is_unclean;
+                remote.watch.is_connection_planned = is_unclean
+                    && graph.actions.values().any(|action| {
+                        action.runs(&AgentAction::Start)
+                            && action.base_id() == Some(remote.name.as_str())
+                    });
             }
         }
         let is_probed = |(node, remote): &(NodeId, &Remote)| {

@@ -55,6 +55,7 @@ impl Controller {
             if self.members.is_responsive(node) {
                 self.end_closing(node);
                 self.close_abandoned_move(now, node, out);
+                self.clear_former_routers(now, node, out);
                 self.follow_watchdog(now, node, out);
                 self.follow_shutdown(now, node, out);
             } else if may_judge && !self.view.members.contains_key(&node) {

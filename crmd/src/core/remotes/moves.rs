@@ -12,8 +12,8 @@ use crate::core::controller::Controller;
 use crate::core::history::find_mut;
 use crate::core::interface::{Duty, Effect, Now};
 use crate::core::link::LinkState;
-use crate::core::scheduler_input::{history, history_mut, newest, show_success};
-use crate::core::state::Remote;
+use crate::core::scheduler_input::{history, history_mut, is_active, newest, show_success};
+use crate::core::state::{Remote, Urgency};
 use crate::core::status::StatusChange;
 
 impl Controller {
@@ -86,6 +86,37 @@ impl Controller {
             ..record
         };
         self.emit(StatusChange::Operation { node: router, record, migration: None }, out);
+    }
+
+    /// Deletes the failures of a working connection on its former routers, which are then probed.
+    ///
+    /// The scheduler would fence the remote node for them, although they say nothing about it.
+    pub(super) fn clear_former_routers(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
+        let remote = self.remotes.get(node).filter(|one| one.container.is_none());
+        let Some((remote, router)) = remote.zip(self.router(node)) else { return };
+        let resource = ResourceId::from(remote.name.as_str());
+        let has_failed = |other: &NodeId| {
+            let last = history(self.status(), *other, resource.as_str())
+                .and_then(|all| newest(all, |entry| !is_recurring(entry) || !has_succeeded(entry)));
+            last.is_some_and(|last| {
+                !has_succeeded(last) && (is_recurring(last) || is_operation(last, "start"))
+            })
+        };
+        let members = self.cluster_view.members.keys().copied();
+        let former = members.filter(|other| *other != router && self.members.is_responsive(*other));
+        let former: Vec<NodeId> = former.filter(has_failed).collect();
+        if former.is_empty()
+            || self.is_moving(remote)
+            || !is_active(self.status(), router, resource.as_str())
+        {
+            return;
+        }
+        for other in former {
+            if self.forget_history(now, other, &resource, "plan", out) {
+                self.planning.discard_pending_plan();
+                self.want_plan(now, Urgency::Soon, format!("{resource} has another router"));
+            }
+        }
     }
 
     /// Returns `true` if a responsive member has completed the second half of a migration.

@@ -53,6 +53,8 @@ impl Remote {
 pub(in crate::core) struct Watch {
     /// `true` if the last plan, or one whose operations on the connection still run, fences it.
     pub(in crate::core) is_unclean: bool,
+    /// `true` if the last plan also starts the connection after that fencing.
+    pub(in crate::core) is_connection_planned: bool,
     /// `true` if the node may run resources that its history lacks, as after a restart of its
     /// executor, until a plan has nothing left to probe there.
     pub(in crate::core) is_unprobed: bool,

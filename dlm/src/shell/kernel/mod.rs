@@ -206,6 +206,10 @@ impl<F: Files> Kernel<F> {
     }
 
     pub(super) fn start(&self, lockspace: &str) -> io::Result<()> {
+        // A program may have replaced the lockspace with one that is not set up yet.
+        if self.has_id(lockspace.as_ref()) == Some(false) {
+            return Ok(());
+        }
         self.command(lockspace.as_ref(), "control", "1")
     }
 

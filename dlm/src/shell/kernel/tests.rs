@@ -181,6 +181,8 @@ fn commands_reach_a_lockspace_and_tolerate_its_absence() {
         fs::write(directory.join(file), "0\n").unwrap();
     }
     assert_eq!(kernel.lockspaces().unwrap(), [("data".into(), false)].into());
+    kernel.start("data").unwrap();
+    assert_eq!(read(&directory.join("control")).unwrap(), "0", "it has no number yet");
     kernel.set_id("data", 7).unwrap();
     kernel.start("data").unwrap();
     kernel.finish("data".as_ref(), Err(Errno::EPERM)).unwrap();

@@ -88,7 +88,7 @@ impl Group {
         // A member cannot take back a view that it has installed ahead of this node. That settles
         // the dispute, even if the nodes that it has left out are heard again.
         let left_out = self.left_out_by(&taken);
-        if !left_out.is_empty() {
+        if !left_out.is_empty() && Safeguard::StableViewBeforeFencing.is_enabled() {
             all.views.retain(|node, _| !left_out.contains(node));
             all.doubted = left_out;
         }

@@ -169,3 +169,22 @@ fn a_join_waits_while_an_absent_node_may_have_continued_alone() {
     assert_eq!(ask(&mut cluster, node, JOIN), None);
     assert_eq!(members(&cluster, node), [1]);
 }
+
+#[test]
+fn a_join_waits_while_a_silent_member_may_have_continued_alone() {
+    let mut cluster = Cluster::with(2, FENCED, &["a"]);
+    let [node, peer] = [1, 2].map(NodeId);
+    cluster.act(peer, ToolAction::Leave { all: false });
+    cluster.run(3_000);
+    cluster.power_off(node);
+    cluster.held.extend([(node, peer), (peer, node)]);
+    cluster.start(node, false);
+    for _ in 0..2 {
+        cluster.start(peer, false);
+        cluster.view(&[node, peer], true);
+        cluster.run(3_000);
+    }
+    assert_eq!(cluster.dc(), node);
+    assert_eq!(ask(&mut cluster, node, JOIN), None);
+    assert_eq!(members(&cluster, node), [0; 0]);
+}

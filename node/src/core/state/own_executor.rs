@@ -62,7 +62,7 @@ impl OwnExecutor {
 
     /// Records a `Join` command, with which node `from` takes control of the executor as the DC.
     pub(in crate::core) fn join(&mut self, authority: Authority, from: NodeId) {
-        self.highest_term = self.highest_term.max((authority.generation, authority.term));
+        self.note_term((authority.generation, authority.term));
         if self.dc.is_none_or(|(highest, _)| highest <= authority) {
             self.dc = Some((authority, from));
         }
@@ -87,6 +87,11 @@ impl OwnExecutor {
     /// Clears the recorded DC after it has stepped down.
     pub(in crate::core) fn forget_dc(&mut self) {
         self.dc = None;
+    }
+
+    /// Records the term of a DC, which may be this node.
+    pub(in crate::core) fn note_term(&mut self, term: (Generation, Term)) {
+        self.highest_term = self.highest_term.max(term);
     }
 
     pub(in crate::core) fn highest_term(&self) -> (Generation, Term) {

@@ -11,7 +11,7 @@
 //!   have the same fault.
 //! - If a firewall passes only a node's heartbeats, the operator repairs it for a node that cannot
 //!   be replaced: a DC that is the only Raft voter, or a node without which no majority has
-//!   the log, because another disk was wiped.
+//!   the log, because another disk was wiped or a removed node is still a voter.
 //! - The operator also repairs such a firewall between two voters in maintenance mode, which
 //!   prevents fencing, or if the other voter has just restarted or joined, and cannot know
 //!   whether its Raft log is current.

@@ -57,7 +57,8 @@ pub(crate) fn start(
     name: &str,
     change: u64,
 ) -> Result<(), String> {
-    if lockspace(&world.hosts, node, name).is_none() {
+    // The I/O layer starts no lockspace that lacks its number.
+    if lockspace(&world.hosts, node, name).is_none_or(|one| one.id.is_none()) {
         return Ok(());
     }
     let former = world.host(node).dlm.kernel.start(node, name, change);
