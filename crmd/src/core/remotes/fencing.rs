@@ -12,7 +12,7 @@ use crate::core::controller::Controller;
 use crate::core::entry::{NodeRecord, RecordState};
 use crate::core::graph::{ActionId, GraphAction, TransitionGraph};
 use crate::core::in_flight::{OperationKey, executing_node};
-use crate::core::interface::{Effect, Now};
+use crate::core::interface::{Duty, Effect, Now};
 use crate::core::runner::{ActionState, Runner, StartOutcome};
 use crate::core::scheduler_input::{has_history, is_active};
 use crate::core::state::{QuarantineStage, Remote, Route, Search, Urgency};
@@ -32,8 +32,8 @@ impl Controller {
             // Resources may have started without a record.
             return None;
         }
-        if !self.view.quorate {
-            // The majority may be using the node.
+        if !self.view.quorate || self.duty() != Duty::Dc {
+            // The majority may be using the node, or the other half, which is not fenced yet.
             return Some(StartOutcome::Failed);
         }
         let mut records = self.records.get(node).into_iter().chain(self.records.proposed(node));

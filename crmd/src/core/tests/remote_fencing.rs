@@ -325,3 +325,18 @@ fn a_boot_that_the_log_does_not_know_is_probed_before_it_is_unfenced() {
     connect(&mut world, "far", 8, 2);
     assert!(world.controller.must_stay_cut_off(far));
 }
+
+#[test]
+fn a_half_fences_no_remote_node_before_it_has_a_dc() {
+    let (mut world, _, _) = cluster();
+    connect(&mut world, "far", 7, 1);
+    let (generation, term) = (model::Generation(1), model::Term(2));
+    world.handle(Event::TakeOver {
+        duty: crate::core::interface::Duty::Coordinator,
+        generation,
+        term,
+    });
+    world.advance(1_000);
+    carry_out(&mut world, &[fencing(1, "crm_event", "far", "reboot")]);
+    assert_eq!(fence_requests(&world), []);
+}
