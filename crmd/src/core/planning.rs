@@ -19,7 +19,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use cib::Element;
-use model::{AgentAction, Member, Monotonic, NodeId, NodeName, WallTime};
+use model::{AgentAction, Monotonic, NodeId, NodeName, WallTime};
 
 use super::controller::Controller;
 use super::entry::NodeRecord;
@@ -146,20 +146,29 @@ impl Controller {
         Some(Arc::new(document))
     }
 
-    /// Adds `<node>` entries for members that are missing from the configuration. The scheduler
-    /// would otherwise ignore the resources on those nodes.
+    /// Adds `<node>` entries for members and doubted nodes that are missing from the configuration.
+    /// The scheduler would otherwise ignore the resources on those nodes.
     ///
     /// Entries are missing if no DC has written them yet or a user has restored an older
     /// configuration.
     fn name_members(&self, document: &mut Element) {
         let known = &self.config.options().nodes;
-        let is_new = |member: &&Member| {
-            !known.contains_key(&member.id) && known.values().all(|name| *name != member.name)
+        let members = &self.cluster_view.members;
+        let is_doubted = |(id, _): &(&NodeId, &NodeName)| {
+            self.unproven.contains(id)
+                && !members.contains_key(id)
+                && !self.records.get(**id).is_some_and(NodeRecord::may_run)
         };
-        for member in self.cluster_view.members.values().filter(is_new) {
-            let node = Element::new("node").with("id", member.id.to_string());
+        let doubted = self.nodelist.iter().filter(is_doubted);
+        let is_new = |(id, name): &(&NodeId, &NodeName)| {
+            !known.contains_key(id) && known.values().all(|other| other != *name)
+        };
+        for (id, name) in
+            members.values().map(|one| (&one.id, &one.name)).chain(doubted).filter(is_new)
+        {
+            let node = Element::new("node").with("id", id.to_string());
             let nodes = document.child_or_insert("configuration").child_or_insert("nodes");
-            nodes.push(node.with("uname", member.name.as_str()));
+            nodes.push(node.with("uname", name.as_str()));
         }
     }
 

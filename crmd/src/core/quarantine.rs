@@ -216,6 +216,8 @@ impl Controller {
                 let is_known = |id: &String| scheduler_input::has_history(self.status(), node, id);
                 let is_idle = !self.in_flight.iter().any(|(key, _)| key.node == node)
                     && !self.postponed_cleanups.keys().any(|(other, _)| *other == node)
+                    // A record that is still on its way would begin the quarantine again.
+                    && self.records.proposed(node).is_none()
                     && self.migratable().iter().all(|id| is_known(id) || self.planning.is_idle());
                 if is_idle && unknown.iter().all(is_known) {
                     self.quarantines.set(node, Stage::Released);

@@ -62,6 +62,8 @@ pub struct Group {
     proposal: Proposal,
     /// The time since which a proposed member proposes something else.
     disputed_since: Option<Monotonic>,
+    /// The time until which this node listens after a pause of its own.
+    listens_until: Monotonic,
     newer: NewerSettings,
     /// The highest view number that this node has installed or proposed.
     highest: u64,
@@ -124,6 +126,7 @@ impl Group {
             joins: BTreeMap::new(),
             proposal: Proposal::default(),
             disputed_since: None,
+            listens_until: now,
             newer: NewerSettings::default(),
             highest: me.last_view,
             history: VoteHistory::new(expected),
@@ -408,6 +411,7 @@ impl Group {
             if Safeguard::PausedNodeListens.is_enabled() {
                 let contacts = self.peers.values_mut().filter_map(|peer| peer.contact.as_mut());
                 contacts.for_each(|contact| contact.renew_token(now));
+                self.listens_until = now + token_ms;
                 out.push(Effect::Listen { ms: token_ms });
             }
         }

@@ -249,6 +249,13 @@ impl NodeCore {
         };
         let mut nodes: BTreeSet<NodeId> =
             self.store.records().values().filter(is_unproven).map(|record| record.node).collect();
+        // A node may have been added, and have served, since this copy of the log was written.
+        let is_unrecorded = |node: &NodeId| {
+            !self.store.records().contains_key(node) && self.fate(*node) == Fate::Unknown
+        };
+        if self.starts_without_log() && self.policy.fencing {
+            nodes.extend(self.absent_nodes().into_iter().filter(is_unrecorded));
+        }
         nodes.extend(self.view.members.keys().filter(|node| acts && self.is_giving_way(**node)));
         if self.sightings.note_unproven(&nodes) {
             self.notify_controller(now, crmd::core::Event::Unproven(nodes));

@@ -94,7 +94,7 @@ pub(super) struct Host {
 pub(crate) struct Cluster {
     pub(super) now: u64,
     pub(super) hosts: BTreeMap<NodeId, Host>,
-    names: BTreeMap<NodeId, NodeName>,
+    pub(super) names: BTreeMap<NodeId, NodeName>,
     /// The nodes that are arbitrators for each daemon that starts.
     pub(super) arbitrators: BTreeSet<NodeId>,
     /// The undelivered messages of each `(from, to)` direction, numbered in the order of sending.

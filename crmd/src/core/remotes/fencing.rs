@@ -15,7 +15,7 @@ use crate::core::in_flight::{OperationKey, executing_node};
 use crate::core::interface::{Duty, Effect, Now};
 use crate::core::runner::{ActionState, Runner, StartOutcome};
 use crate::core::scheduler_input::{has_history, is_active};
-use crate::core::state::{QuarantineStage, Remote, Route, Search, Urgency};
+use crate::core::state::{Remote, Route, Search, Urgency};
 use crate::core::status::{self, RemoteMark, StatusChange};
 use crate::core::task::Task;
 
@@ -87,9 +87,12 @@ impl Controller {
         let is_doubted = |one: &NodeRecord| one.boot != boot && one.state != RecordState::Clean;
         self.config.options().unfencing
             && self.remotes.get(node).is_some_and(|remote| remote.container.is_none())
-            && self.records.get(node).is_some_and(is_doubted)
+            && self
+                .records
+                .proposed(node)
+                .or_else(|| self.records.get(node))
+                .is_some_and(is_doubted)
             && self.config.document().is_none_or(|document| Mark::of(document).is_none())
-            && self.quarantines.stage(node) != Some(&QuarantineStage::Released)
     }
 
     /// Records that absent remote nodes may run resources, so that they must connect or be fenced.

@@ -165,6 +165,21 @@ impl Group {
         self.bar(lost);
     }
 
+    /// Returns the restarted members, if this node was paused or isolated and another member has left
+    /// it out.
+    ///
+    /// They have not seen which of the two was at fault, and must not help this node to a view
+    /// without the other.
+    pub(super) fn false_witnesses(&self, now: Monotonic) -> Vec<NodeId> {
+        let is_out = (now < self.listens_until || self.is_isolated(now))
+            && self.member_contacts().any(|(node, contact)| self.has_left_us_out(node, contact));
+        let Some(view) = self.view().filter(|_| is_out) else { return Vec::new() };
+        self.member_contacts()
+            .filter(|(node, contact)| view.members[node].incarnation != contact.incarnation)
+            .map(|(node, _)| node)
+            .collect()
+    }
+
     fn bar(&mut self, nodes: Vec<NodeId>) {
         for node in nodes {
             if let Some(peer) = self.peers.get_mut(&node) {

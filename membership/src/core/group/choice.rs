@@ -150,6 +150,7 @@ impl Group {
         let follows = self.follows_at().is_some_and(|at| now >= at);
         let timeout_ms = self.settle_timeout_ms();
         let mut without = self.unready_newcomers(now, &all);
+        without.extend(self.false_witnesses(now));
         let mut outbid = BTreeSet::new();
         let choice = loop {
             let mut choice = all.best(self.me.node, &without);

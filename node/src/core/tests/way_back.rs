@@ -579,3 +579,15 @@ fn a_failed_candidacy_does_not_make_an_executor_refuse_the_next_dc() {
     cluster.run(3_000);
     assert_eq!(cluster.core(candidate).executor.highest_term().1, term);
 }
+
+#[test]
+fn a_node_that_ignores_quorum_fences_a_node_that_its_configuration_lacks() {
+    let properties = [("stonith-enabled", "true"), ("no-quorum-policy", "ignore")];
+    let mut cluster = Cluster::with(2, &properties, &["a"]);
+    [ONE, TWO].into_iter().for_each(|node| cluster.power_off(node));
+    cluster.names.insert(THREE, "n3".into());
+    start_alone(&mut cluster, ONE, false);
+    cluster.devices_work = false;
+    cluster.run(DEADTIME_MS);
+    assert!(cluster.fenced.iter().any(|call| call.ends_with("n3")), "{:?}", cluster.fenced);
+}

@@ -97,6 +97,9 @@ pub(crate) fn check(
     {
         return Err("the last plan has failed".to_owned());
     }
+    if leader.controller().status().children().any(|one| one.get("join") == Some("pending")) {
+        return Err("a member has not joined the DC".to_owned());
+    }
     let document = leader.document();
     for (id, core) in &cores {
         if core.dc() != Some(*dc) {

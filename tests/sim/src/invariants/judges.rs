@@ -8,7 +8,7 @@
 //!   have its own view until the two merge.
 //! - A view that follows a two-member view is not checked, because neither member can tell which
 //!   one is faulty.
-//! - Neither is a view whose members were all absent or restarted, because none of them is a
+//! - Neither is a view whose members were all absent, because none of them is a
 //!   witness. They can only form a view and then merge with the others.
 //! - A view may exclude a node that has no quorum anyway. That node must still not be fenced.
 //! - A view may exclude an arbitrator, which is never fenced. The ranking prefers that to the loss of
@@ -46,8 +46,7 @@ impl Causes {
         lost: NodeId,
     ) -> Result<(), String> {
         let has_left = self.has(lost, Harm::Slight);
-        let is_witness =
-            |node: &NodeId| !self.has(*node, Harm::Absence) && !self.has(*node, Harm::Restart);
+        let is_witness = |node: &NodeId| !self.has(*node, Harm::Absence);
         let has_witness = view.members.keys().any(is_witness);
         if !view.quorate || view.members.len() < 2 || has_left || !has_witness {
             return Ok(());

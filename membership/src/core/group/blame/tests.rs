@@ -303,3 +303,20 @@ fn a_node_that_starts_unheard_reports_the_heartbeats_that_arrive() {
     net.crash(1);
     assert_eq!(contact_after(&mut net, 2_000), ContactState::Silent);
 }
+
+#[test]
+fn a_paused_node_forms_no_view_with_a_restarted_one_against_the_third() {
+    for seed in 0..27 {
+        let mut net = formed(3, seed);
+        net.pause(1, 1_150);
+        net.crash(2);
+        net.run(1_300);
+        net.start(2, true);
+        net.run(2_000);
+        let views = net.views_seen(1);
+        assert!(
+            !views.iter().any(|(_, view)| view.quorate && !view.members.contains_key(&NodeId(3)))
+        );
+        assert_eq!(net.view(1), [1, 2, 3]);
+    }
+}
