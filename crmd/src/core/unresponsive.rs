@@ -67,8 +67,9 @@ impl Controller {
         // replicated log. A node that does so fences the others first, and they doubt its record
         // when they boot. The node itself has no such doubt, so it never trusts its own reboot. The
         // others do, because a persistent fault would otherwise get it fenced after every boot.
+        // A remote node starts resources for any such partition, so its reboot proves nothing.
         let is_empty = match self.config.options().ignores_quorum() {
-            true => has_rebooted && node != self.identity.me,
+            true => has_rebooted && node != self.identity.me && !self.remotes.contains(node),
             false => has_rebooted || has_stopped_all,
         };
         is_empty && self.records.proposed(node).is_none() && !self.unproven.contains(&node)

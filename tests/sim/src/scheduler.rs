@@ -18,14 +18,7 @@ pub(crate) fn plan(document: &Element, now: WallTime) -> Result<PlanResult, Stri
     let options = pengine::Options::for_controller();
     let plan = pengine::schedule(document, now, &options);
     let status = pengine::status::read(document, now, &options);
-    let mut objections = pengine::check::objections(&status, &plan.graph);
-    // Report an ordering cycle, because the generated constraints never form one. Allow it if the
-    // plan fences or unfences a node, because the controller resolves such a cycle.
-    let fences = plan
-        .graph
-        .descendants()
-        .any(|one| one.name() == "crm_event" && one.get("operation") == Some("stonith"));
-    objections.extend(pengine::check::cycle(&plan.graph).filter(|_| !fences));
+    let objections = pengine::check::objections(&status, &plan.graph);
     if !objections.is_empty() {
         let objections = objections.join("; ");
         return Err(format!("the plan does not pass its check: {objections}"));

@@ -340,3 +340,18 @@ fn a_half_fences_no_remote_node_before_it_has_a_dc() {
     carry_out(&mut world, &[fencing(1, "crm_event", "far", "reboot")]);
     assert_eq!(fence_requests(&world), []);
 }
+
+#[test]
+fn a_silent_remote_node_may_have_served_in_a_new_boot_if_quorum_is_ignored() {
+    let (mut world, far, _) = cluster();
+    connect(&mut world, "far", 7, 1);
+    world.histories.remove(&far);
+    connect(&mut world, "far", 8, 2);
+    assert!(world.controller.has_started_nothing(far));
+    let mut document = cib::Element::clone(world.controller.config.document().unwrap());
+    let pair = "<nvpair id='q' name='no-quorum-policy' value='ignore'/>";
+    let set = cib::parse(&format!("<cluster_property_set id='s'>{pair}</cluster_property_set>"));
+    document.at_mut(&["configuration", "crm_config"]).unwrap().push(set.unwrap());
+    world.handle(Event::Config(Arc::new(document)));
+    assert!(!world.controller.has_started_nothing(far));
+}
