@@ -637,11 +637,12 @@ impl Controller {
     /// this DC.
     ///
     /// A previous DC may have started or promoted anything there. Each such member either responds
-    /// or is fenced as unresponsive.
+    /// or is fenced as unresponsive. Without fencing, the wait ends at that deadline.
     pub fn unknown_members(&self) -> impl Iterator<Item = NodeId> {
         let is_unknown = |(node, member): &(NodeId, &MemberState)| {
             let record = self.records.get(*node);
-            self.config.options().fencing
+            let is_awaited = !member.has_reported() && member.fault().is_none();
+            (self.config.options().fencing || is_awaited)
                 && !member.has_joined()
                 && (self.unproven.contains(node)
                     || record.is_some_and(|r| r.may_run() && r.boot == member.boot()))

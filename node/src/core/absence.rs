@@ -167,7 +167,9 @@ impl NodeCore {
         let (stayed, came): (Vec<&Member>, Vec<&Member>) =
             self.view.members.values().partition(|member| former.has_boot(member.id, member.boot));
         let has_witness = stayed.iter().any(|one| !self.settings.arbitrators.contains(&one.id));
-        let has_booted = came.iter().any(|member| self.may_be_taken_for_off(member));
+        // A node without the configuration cannot rule out that quorum is ignored.
+        let is_unsure = !self.consensus.has_copy() && !self.view.quorate;
+        let has_booted = came.iter().any(|member| is_unsure || self.may_be_taken_for_off(member));
         let mut absent: BTreeSet<NodeId> = self.absent_nodes().into_iter().collect();
         absent.retain(|node| !self.settings.arbitrators.contains(node));
         if absent.is_empty() || !(has_booted || (self.is_arbitrator() && !has_witness)) {

@@ -148,13 +148,16 @@ impl NodeCore {
     /// Fences the missing voters again whose proof is for another boot than this node has seen last.
     ///
     /// The coordinator needs no further proof, but it may not have met them. Only this node could then
-    /// hold the licence. It tries once in each view, and again after each further proof.
+    /// hold the licence. It tries once in each view, and again after each further proof. A failed
+    /// fencing is repeated at intervals.
     pub(super) fn fence_for_licence(&mut self, now: Now) {
         let is_follower = self.first_survivor().is_some_and(|node| node != self.settings.me);
         let Some(missing) = self.lost_voters().filter(|_| is_follower && self.is_survivor()) else {
             return;
         };
         let mut proofs = self.fencer.records();
+        let last_own = proofs.iter().rfind(|one| one.id.by == self.settings.me);
+        let has_failed = last_own.is_some_and(|one| one.has_ended() && !one.proves_off());
         proofs.retain(|one| one.proves_off());
         let repetition = |node: NodeId| {
             let proof = proofs.iter().rfind(|one| one.request.target.node == Some(node))?;
@@ -166,7 +169,8 @@ impl NodeCore {
             && !self.policy.is_in_maintenance
             && self.withdrawal == Withdrawal::None
             && self.fencer.targets().next().is_none()
-            && self.going_alone.take_own_fencing(proofs.len())
+            && (self.going_alone.take_own_fencing(proofs.len())
+                || (has_failed && self.pings.take_fencing()))
         {
             for (node, action) in fencings {
                 self.fence_for_plan(now, (node, self.controller.boot_to_fence(node)), &action, 0);

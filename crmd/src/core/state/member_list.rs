@@ -72,6 +72,11 @@ impl MemberState {
         self.joined
     }
 
+    /// Returns `true` if the member has ever sent this DC a history of its current boot.
+    pub(in crate::core) fn has_reported(&self) -> bool {
+        self.last_report.0.is_some()
+    }
+
     /// Returns `true` if the last join request has no response yet.
     pub(in crate::core) fn awaits_history(&self) -> bool {
         self.asked.is_some() || self.open_join.is_some()

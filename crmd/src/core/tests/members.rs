@@ -747,3 +747,19 @@ fn a_node_is_lost_if_its_record_becomes_active_after_it_has_gone() {
     set_record(&mut world, RecordState::Active);
     assert_eq!(world.node_state(2), ("down".into(), "member".into()));
 }
+
+#[test]
+fn without_fencing_a_new_dc_starts_nothing_until_a_silent_member_is_overdue() {
+    let mut world = World::formed();
+    world.histories.remove(&NodeId(2));
+    world.graphs.push_back(graph(&operation(1, "start", 1, 0, &[])));
+    world.lead(2);
+    world.advance(5_000);
+    world.advance(10);
+    assert_eq!(world.sent(), [""; 0]);
+    world.graphs.push_back(graph(&operation(1, "start", 1, 0, &[])));
+    let fault = crate::core::interface::Fault::Executor;
+    world.handle(Event::Unresponsive { node: NodeId(2), fault });
+    world.advance(10);
+    assert_eq!(world.sent(), ["start web on ser1"]);
+}

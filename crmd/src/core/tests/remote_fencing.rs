@@ -180,12 +180,12 @@ fn a_node_that_another_partition_may_have_unfenced_is_still_probed_first() {
     for is_committed in [true, false] {
         let (mut world, far) = cluster_with_storage();
         connect(&mut world, "far", 7, 1);
+        world.histories.insert(far, vec![record("web", "start", 0, 0, 1)]);
         world.log = is_committed;
         world.handle(Event::Fenced { node: far, boot: Some(BootId(7)), proof: "cut".to_owned() });
         world.log = true;
         world.handle(Event::OutdatedRecords { is_promoted: true });
         assert_eq!(world.records[&far].state, RecordState::Active);
-        world.histories.insert(far, vec![record("web", "start", 0, 0, 1)]);
         connect(&mut world, "far", 7, 2);
         assert!(world.controller.must_stay_cut_off(far));
     }

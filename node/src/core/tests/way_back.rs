@@ -591,3 +591,25 @@ fn a_node_that_ignores_quorum_fences_a_node_that_its_configuration_lacks() {
     cluster.run(DEADTIME_MS);
     assert!(cluster.fenced.iter().any(|call| call.ends_with("n3")), "{:?}", cluster.fenced);
 }
+
+#[test]
+fn a_member_repeats_the_failed_fencing_that_it_needs_for_the_licence() {
+    let (mut cluster, four) = (Cluster::with(4, FENCED, &["a"]), NodeId(4));
+    for node in [ONE, THREE] {
+        cluster.power_off(node);
+        cluster.start(node, false);
+    }
+    cluster.view(&[TWO, THREE, four], false);
+    cluster.run(1_000);
+    [THREE, four].into_iter().for_each(|node| cluster.power_off(node));
+    cluster.view(&[ONE, TWO], true);
+    while cluster.fenced.len() < 2 {
+        cluster.run(10);
+    }
+    cluster.devices_work = false;
+    cluster.run(DEADTIME_MS);
+    assert_eq!(cluster.active_nodes("a"), []);
+    cluster.devices_work = true;
+    cluster.run(2 * DEADTIME_MS);
+    assert_eq!(cluster.active_nodes("a").len(), 1, "{:?}", cluster.fenced);
+}

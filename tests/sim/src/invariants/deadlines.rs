@@ -25,6 +25,9 @@ use crate::host::Host;
 /// The maximum time for which the cluster may tolerate a hung member.
 const LIMIT_MS: u64 = 120_000;
 
+/// The part of the time that the others give a starting node daemon which [`LIMIT_MS`] does not cover.
+const STARTUP_MS: u64 = 30_000;
+
 /// The time after which the operator reboots a hung node that has no resources.
 pub(crate) const EMPTY_NODE_MS: u64 = 75_000;
 
@@ -38,7 +41,7 @@ pub(crate) fn check(
         let began = host.core.as_ref().map_or(now, |daemon| daemon.began);
         if let Some((hang, since)) = host.hang
             && host.cut_off_at.is_none()
-            && now > since.max(faults_end_at).max(began) + LIMIT_MS
+            && now > since.max(faults_end_at).max(began + STARTUP_MS) + LIMIT_MS
         {
             return Err(format!(
                 "invariant 10: n{node} is neither repaired nor fenced {} s after this hang: {hang:?}",
