@@ -270,8 +270,8 @@ fn an_added_or_removed_node_has_a_node_state_while_it_is_configured() {
     // A late update can write the node into the configuration again.
     world.handle(config(&with_it.replace("\"false\"", "\"true\"")));
     world.advance(30_000);
-    let actions = crate::core::testing::planned(&world);
-    assert!(!actions.contains(&"fence ser4".to_owned()), "{actions:?}");
+    let input = world.plan_requests.last().unwrap().1.child("status").unwrap();
+    assert!(input.children().any(|state| state.id() == Some("4")), "it would be fenced as unseen");
     world.handle(config(&named));
 
     // Add node 4 again while the replicated log still has its old record.

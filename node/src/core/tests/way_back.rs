@@ -577,7 +577,7 @@ fn a_failed_candidacy_does_not_make_an_executor_refuse_the_next_dc() {
     let candidate = *rest.iter().find(|id| cluster.core(**id).leadership().term > term).unwrap();
     cluster.view(&[candidate], false);
     cluster.run(3_000);
-    assert_eq!(cluster.core(candidate).executor.highest_term().1, term);
+    assert_eq!(cluster.host(candidate).executor.highest.term, term);
 }
 
 #[test]

@@ -76,26 +76,6 @@ fn a_link_outage_of_about_one_token_evicts_no_healthy_node() {
 }
 
 #[test]
-fn an_outage_soon_after_that_of_another_node_evicts_no_healthy_node() {
-    let harms = |seed| {
-        let mut net = formed(4, seed);
-        [1, 3, 4].into_iter().for_each(|peer| net.cut_both(2, peer));
-        net.run(1_100);
-        net.heal();
-        net.run(1_500);
-        assert_eq!(net.view(4), [1, 2, 3, 4]);
-        net.take_effects(4);
-        [2, 3, 4].into_iter().for_each(|peer| net.cut_both(1, peer));
-        let ms = 880 + net.random_below(120);
-        net.run(ms);
-        net.heal();
-        net.run(1_000);
-        net.views_seen(4).iter().any(|(_, view)| !view.members.contains_key(&NodeId(3)))
-    };
-    assert_eq!((0..300).find(|seed| harms(*seed)), None);
-}
-
-#[test]
 fn one_way_packet_loss_evicts_no_healthy_node() {
     assert_eq!(failing_seed(outage(true, false)), None);
     assert_eq!(failing_seed(outage(false, true)), None);

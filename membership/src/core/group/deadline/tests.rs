@@ -212,3 +212,19 @@ fn a_node_whose_quorum_depends_on_a_newcomer_holds_its_fencings() {
     assert_eq!(net.view(1), [1, 2]);
     assert!(holds(&mut net, 1).iter().any(|ms| *ms > 1_000));
 }
+
+#[test]
+fn a_view_that_one_member_has_installed_wins_the_tie_when_the_link_returns() {
+    let has_rival = |seed: &u64| {
+        let mut net = broken(formed(4), 1, 3);
+        net.heal();
+        deliver(&mut net, &random_order(4, *seed));
+        let views = (1..=4).flat_map(|id| net.views_seen(id));
+        let three = views.filter(|(_, view)| view.members.len() == 3);
+        let has_first: Vec<bool> =
+            three.map(|(_, view)| view.members.contains_key(&NodeId(1))).collect();
+        has_first.contains(&true) && has_first.contains(&false)
+    };
+    // In these orders the others learn of the first view before they agree on another one.
+    assert_eq!([9, 42, 57, 76].into_iter().find(has_rival), None);
+}
