@@ -9,7 +9,7 @@
 
 use std::collections::BTreeSet;
 
-use model::{NodeId, Safeguard};
+use model::{BootId, NodeId, Safeguard};
 use pengine::status::Status;
 
 use super::controller::Controller;
@@ -38,12 +38,28 @@ impl Controller {
         if let Some(boot) = member.filter(|_| self.decides()) {
             // Mark the node as `Active` in the replicated log again. Its shutdown may already have
             // been recorded there.
-            self.propose_active(now, node, boot, false, out);
+            self.reactivate(now, node, boot, out);
         }
         if self.decides() && (was_leaving || self.attributes.get(node, SHUTDOWN).is_some()) {
             self.set_attribute(node, SHUTDOWN, None, out);
             let name = self.name(node);
             self.want_plan(now, Urgency::Soon, format!("{name} stays"));
+        }
+    }
+
+    /// Records a member as active that may be recorded as shut down. A doubted one must join first:
+    /// the record would end the doubt, although the node may serve under another log.
+    pub(super) fn reactivate(
+        &mut self,
+        now: Now,
+        node: NodeId,
+        boot: BootId,
+        out: &mut Vec<Effect>,
+    ) {
+        if !self.unproven.contains(&node)
+            || self.members.get(node).is_some_and(MemberState::has_joined)
+        {
+            self.propose_active(now, node, boot, false, out);
         }
     }
 

@@ -607,11 +607,7 @@ impl Controller {
             };
             record.boot == boot && !gives_way
         });
-        // The new record would end a doubt, although the node may serve under another log.
-        let is_doubted = self.unproven.contains(&node)
-            && !self.members.get(node).is_some_and(MemberState::has_joined);
-        let is_due =
-            !(is_recorded || goes || is_on_its_way || is_doubted || self.awaits_admission(node));
+        let is_due = !is_recorded && !goes && !is_on_its_way && !self.awaits_admission(node);
         if self.duty() == Duty::Dc && is_due && !self.awaits_watchdog(now, (node, boot), has_joined)
         {
             let record = NodeRecord::new(node, boot, RecordState::Active);
@@ -695,7 +691,7 @@ impl Controller {
                     if !self.members.is_leaving(node) && self.view.has_boot(node, boot) {
                         // Mark the node as active again. It withdrew its shutdown request after its
                         // clean shutdown was proposed to the replicated log.
-                        self.propose_active(now, node, boot, false, out);
+                        self.reactivate(now, node, boot, out);
                     }
                 }
                 RecordState::Fenced => self.fencing_confirmed(now, &record, out),

@@ -2,9 +2,9 @@
 //!
 //! [`super::transitions`] has the rule for plans that overlap. Apart from it, these delays apply:
 //!
-//! - With fencing, a new DC starts and promotes nothing until every member that may run resources
-//!   has sent its history, because the previous DC may have started anything there. If a history
-//!   arrives during planning, the plan is discarded.
+//! - A new DC starts and promotes nothing until every member that may run resources has sent its
+//!   history, because the previous DC may have started anything there. Without fencing, that wait
+//!   has a deadline. If a history arrives during planning, the plan is discarded.
 //! - The same holds for remote nodes without a connection, except for what their connections need.
 //! - A promotion waits for the probes of its resource on all nodes, because a probe may find a
 //!   promoted instance. The scheduler does not add this ordering itself.

@@ -255,7 +255,7 @@ impl NodeCore {
         let is_unrecorded = |node: &NodeId| {
             !self.store.records().contains_key(node) && self.fate(*node) == Fate::Unknown
         };
-        if self.starts_without_log() && self.policy.fencing {
+        if self.starts_without_log() && self.policy.fencing && !self.trusts_records() {
             nodes.extend(self.absent_nodes().into_iter().filter(is_unrecorded));
         }
         nodes.extend(self.view.members.keys().filter(|node| acts && self.is_giving_way(**node)));

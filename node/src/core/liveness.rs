@@ -51,7 +51,7 @@ impl NodeCore {
         unjoined.sort_unstable();
         unjoined.dedup();
         for node in self.pings.overdue_joins(&unjoined) {
-            if self.pings.may_judge() {
+            if self.may_report() {
                 self.report_fault(now, node, Fault::Executor);
             }
         }
@@ -68,7 +68,7 @@ impl NodeCore {
             // A member that may have continued alone is fenced as if it were absent.
             let is_doubted =
                 self.store.records().get(&node).is_some_and(|one| self.is_doubted(one));
-            if self.pings.may_judge() || self.controller.has_started_nothing(node) || is_doubted {
+            if self.may_report() || self.controller.has_started_nothing(node) || is_doubted {
                 self.report_fault(now, node, Fault::Connection);
             }
             if self.pings.may_judge() || self.view.members.len() == 2 {
@@ -81,6 +81,11 @@ impl NodeCore {
         self.check_stalemate(now.monotonic, out);
         self.fence_mute_peer(now);
         self.fence_for_licence(now);
+    }
+
+    /// Returns `true` if this node may blame a member. Without fencing that only ends a wait.
+    fn may_report(&self) -> bool {
+        self.pings.may_judge() || !self.policy.fencing
     }
 
     fn report_fault(&mut self, now: Now, node: NodeId, fault: Fault) {

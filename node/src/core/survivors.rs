@@ -14,6 +14,7 @@ use crmd::core::entry::RecordState;
 use membership::core::rules::{Fate, Survivor};
 use membership::raft::{self, Dispensable, Licence};
 use model::{NodeId, Safeguard};
+use stonithd::core::State;
 
 use super::interface::Output;
 use super::node_core::NodeCore;
@@ -156,8 +157,12 @@ impl NodeCore {
             return;
         };
         let mut proofs = self.fencer.records();
-        let last_own = proofs.iter().rfind(|one| one.id.by == self.settings.me);
-        let has_failed = last_own.is_some_and(|one| one.has_ended() && !one.proves_off());
+        let has_failed = missing.iter().any(|node| {
+            let last = proofs.iter().rfind(|one| one.request.target.node == Some(*node));
+            last.is_some_and(|one| {
+                one.id.by == self.settings.me && matches!(one.state, State::Failed(_))
+            })
+        });
         proofs.retain(|one| one.proves_off());
         let repetition = |node: NodeId| {
             let proof = proofs.iter().rfind(|one| one.request.target.node == Some(node))?;
@@ -170,7 +175,7 @@ impl NodeCore {
             && self.withdrawal == Withdrawal::None
             && self.fencer.targets().next().is_none()
             && (self.going_alone.take_own_fencing(proofs.len())
-                || (has_failed && self.pings.take_fencing()))
+                || (has_failed && self.going_alone.has_fenced() && self.pings.take_fencing()))
         {
             for (node, action) in fencings {
                 self.fence_for_plan(now, (node, self.controller.boot_to_fence(node)), &action, 0);

@@ -158,6 +158,7 @@ impl NodeCore {
         let is_pair_of_voters = self.consensus.voters().len() <= 2;
         if way_back == Some(WayBack::Recover)
             && !is_pair_of_voters
+            && self.lost_voters().is_none()
             && !self.consensus.has_voter_majority()
         {
             return Some(self.refusal_for_missing(&lost));
@@ -240,7 +241,14 @@ impl NodeCore {
                 request.lost.clear();
                 false
             }
-            Some(WayBack::Fencing) => false,
+            // A half that can get no licence here continues by the operator's word.
+            Some(WayBack::Fencing) => {
+                !(self.can_outlive_peer()
+                    || self.starts_alone()
+                    || self.consensus.is_continuing_as_half())
+                    && self.unconfirmed_nodes().iter().any(|node| request.lost.contains(node))
+                    && self.consensus.newest_copy() == NewestCopy::Here
+            }
             Some(WayBack::Elsewhere { node }) => {
                 return Some(Outcome::refused(ExitCode::Quorum, is_newer(&node)));
             }

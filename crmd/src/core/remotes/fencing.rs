@@ -32,7 +32,8 @@ impl Controller {
             // Resources may have started without a record.
             return None;
         }
-        if !self.view.quorate || self.duty() != Duty::Dc {
+        let is_half = 2 * self.cluster_view.members.len() <= self.nodelist.len();
+        if !self.view.quorate || (is_half && self.duty() != Duty::Dc) {
             // The majority may be using the node, or the other half, which is not fenced yet.
             return Some(StartOutcome::Failed);
         }
@@ -84,7 +85,12 @@ impl Controller {
     ///
     /// The records of a move from Pacemaker name no boot, and that node has never been cut off.
     pub(in crate::core) fn has_unknown_boot(&self, node: NodeId, boot: BootId) -> bool {
-        let is_doubted = |one: &NodeRecord| one.boot != boot && one.state != RecordState::Clean;
+        let is_moving = || self.config.document().is_some_and(|all| Mark::of(all).is_some());
+        let is_doubted = |one: &NodeRecord| {
+            one.boot != boot
+                && one.state != RecordState::Clean
+                && !(one.boot == BootId(0) && is_moving())
+        };
         self.config.options().unfencing
             && self.remotes.get(node).is_some_and(|remote| remote.container.is_none())
             && self
@@ -92,7 +98,6 @@ impl Controller {
                 .proposed(node)
                 .or_else(|| self.records.get(node))
                 .is_some_and(is_doubted)
-            && self.config.document().is_none_or(|document| Mark::of(document).is_none())
     }
 
     /// Records that absent remote nodes may run resources, so that they must connect or be fenced.

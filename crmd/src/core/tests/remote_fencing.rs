@@ -330,6 +330,7 @@ fn a_boot_that_the_log_does_not_know_is_probed_before_it_is_unfenced() {
 fn a_half_fences_no_remote_node_before_it_has_a_dc() {
     let (mut world, _, _) = cluster();
     connect(&mut world, "far", 7, 1);
+    world.set_view(&[1], true);
     let (generation, term) = (model::Generation(1), model::Term(2));
     world.handle(Event::TakeOver {
         duty: crate::core::interface::Duty::Coordinator,

@@ -75,6 +75,11 @@ impl GoingAlone {
         self.has_waited && self.fenced_with.replace(proofs) != Some(proofs)
     }
 
+    /// Returns `true` if this node has fenced the missing voters itself in this view.
+    pub(in crate::core) fn has_fenced(&self) -> bool {
+        self.fenced_with.is_some()
+    }
+
     /// Returns `true` if this node may start without its peer, and has waited long enough for it.
     pub(in crate::core) fn starts_alone(&self) -> bool {
         self.starts_alone && self.has_waited

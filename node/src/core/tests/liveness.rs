@@ -325,3 +325,19 @@ fn without_fencing_nothing_starts_while_a_dropped_node_is_still_heard() {
     cluster.run(800);
     assert_eq!(cluster.active_nodes(resource).len(), 2);
 }
+
+#[test]
+fn without_fencing_a_peer_without_a_connection_does_not_hold_starts_for_ever() {
+    let mut cluster = Cluster::with(2, crate::core::testing::UNFENCED, &["a"]);
+    let [node, peer] = [1, 2].map(NodeId);
+    cluster.held.extend([(node, peer), (peer, node)]);
+    cluster.kill_daemon(peer);
+    cluster.view(&[node], true);
+    cluster.run(3_000);
+    cluster.start(peer, false);
+    cluster.view(&[node, peer], true);
+    cluster.run(3_000);
+    assert_eq!(cluster.core(node).controller().unknown_members().count(), 1);
+    cluster.run(100_000);
+    assert_eq!(cluster.core(node).controller().unknown_members().count(), 0);
+}

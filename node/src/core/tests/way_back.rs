@@ -546,10 +546,7 @@ fn the_operator_continues_a_half_whose_coordinator_has_not_met_a_missing_voter()
     cluster.view(&[ONE, TWO], true);
     cluster.run(2 * DEADTIME_MS);
     assert_eq!(cluster.core(ONE).way_back(), Some(WayBack::Fencing));
-    cluster.act(ONE, Action::Unblock);
-    cluster.run(DEADTIME_MS);
-    assert_eq!(cluster.core(ONE).way_back(), Some(WayBack::Recover));
-    let id = cluster.act(ONE, Action::Recover { lost: vec!["n3".into(), "n4".into()] });
+    let id = cluster.act(ONE, Action::Unblock);
     cluster.run(DEADTIME_MS);
     assert_eq!((cluster.code(id), cluster.active_nodes("a").len()), (Some(ExitCode::Ok), 1));
 }
