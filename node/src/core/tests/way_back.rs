@@ -515,8 +515,8 @@ fn if_quorum_is_ignored_a_boot_also_voids_the_fencings_of_a_partition_without_qu
     assert_eq!(cluster.fenced, ["reboot n3", "reboot n4", "reboot n5"]);
 }
 
-#[test]
-fn a_half_continues_if_only_a_member_has_met_the_last_boot_of_a_missing_voter() {
+/// Returns four nodes of which two are off. Only the second node has met their last boots.
+fn half_without_licence() -> Cluster {
     let (mut cluster, four) = (Cluster::with(4, FENCED, &["a"]), NodeId(4));
     for node in [ONE, THREE] {
         cluster.power_off(node);
@@ -525,6 +525,12 @@ fn a_half_continues_if_only_a_member_has_met_the_last_boot_of_a_missing_voter() 
     cluster.view(&[TWO, THREE, four], false);
     cluster.run(1_000);
     [THREE, four].into_iter().for_each(|node| cluster.power_off(node));
+    cluster
+}
+
+#[test]
+fn a_half_continues_if_only_a_member_has_met_the_last_boot_of_a_missing_voter() {
+    let mut cluster = half_without_licence();
     cluster.host(TWO).clock_error_ms = 3_600_000;
     cluster.view(&[ONE, TWO], true);
     cluster.run(2 * DEADTIME_MS);
@@ -534,14 +540,7 @@ fn a_half_continues_if_only_a_member_has_met_the_last_boot_of_a_missing_voter() 
 
 #[test]
 fn the_operator_continues_a_half_whose_coordinator_has_not_met_a_missing_voter() {
-    let (mut cluster, four) = (Cluster::with(4, FENCED, &["a"]), NodeId(4));
-    for node in [ONE, THREE] {
-        cluster.power_off(node);
-        cluster.start(node, false);
-    }
-    cluster.view(&[TWO, THREE, four], false);
-    cluster.run(1_000);
-    [THREE, four].into_iter().for_each(|node| cluster.power_off(node));
+    let mut cluster = half_without_licence();
     cluster.devices_work = false;
     cluster.view(&[ONE, TWO], true);
     cluster.run(2 * DEADTIME_MS);
@@ -591,16 +590,11 @@ fn a_node_that_ignores_quorum_fences_a_node_that_its_configuration_lacks() {
 
 #[test]
 fn a_member_repeats_the_failed_fencing_that_it_needs_for_the_licence() {
-    let (mut cluster, four) = (Cluster::with(4, FENCED, &["a"]), NodeId(4));
-    for node in [ONE, THREE] {
-        cluster.power_off(node);
-        cluster.start(node, false);
-    }
-    cluster.view(&[TWO, THREE, four], false);
-    cluster.run(1_000);
-    [THREE, four].into_iter().for_each(|node| cluster.power_off(node));
+    let mut cluster = half_without_licence();
     cluster.view(&[ONE, TWO], true);
+    let deadline = cluster.now + 2 * DEADTIME_MS;
     while cluster.fenced.len() < 2 {
+        assert!(cluster.now < deadline, "the coordinator fences both missing nodes");
         cluster.run(10);
     }
     cluster.devices_work = false;
