@@ -23,6 +23,9 @@ use super::state::Urgency;
 use super::status::is_last_failure;
 use super::transitions::Occupant;
 
+/// The time for which a partition without quorum looks for machines that arrive unannounced.
+const SEARCH_MS: u64 = 600_000;
+
 impl Controller {
     /// Returns the entry of `migrate_to` if that is the last operation of a resource on `source`.
     fn departure_entry(&self, source: NodeId, resource: &ResourceId) -> Option<&Element> {
@@ -97,6 +100,26 @@ impl Controller {
         if self.migrations.take_doubt() {
             self.probe_possible_targets(now, out);
         }
+        let interval_ms = self.arrival_interval_ms(now);
+        if self.may_miss_arrival(now) && self.migrations.take_search(now.monotonic, interval_ms) {
+            let members = self.view.members.keys().copied();
+            let members: Vec<_> = members.filter(|one| self.members.is_responsive(*one)).collect();
+            self.probe_migratable(now, &members, &[], out);
+        }
+    }
+
+    /// Returns the time until the next look for a late arrival. It grows with this node's duty.
+    pub(super) fn arrival_interval_ms(&self, now: Now) -> u64 {
+        (now.monotonic.since(self.mandate.since()) / 2).clamp(1_000, 30_000)
+    }
+
+    /// Returns `true` if a partition without quorum may be the target of a migration that it has
+    /// never heard of. The former DC may have begun one after its last message had arrived.
+    pub(super) fn may_miss_arrival(&self, now: Now) -> bool {
+        self.stops_for_quorum()
+            && now.monotonic.since(self.mandate.since()) < SEARCH_MS
+            && !self.hidden_nodes().is_empty()
+            && self.migratable().iter().any(|id| self.remotes.any_id(id).is_none())
     }
 
     /// Returns `true` if a resource may still arrive from a node whose history plans do not see.
@@ -123,9 +146,22 @@ impl Controller {
             |one: &&NodeRecord| one.may_run() && !self.view.members.contains_key(&one.node);
         let lost: Vec<_> = self.records.all().filter(is_lost).map(|one| one.node).collect();
         self.migrations.doubt_again_for(silent.into_iter().chain(lost));
+        // A resource that a stopped node has left running may have migrated to a member.
+        let nodes = self.nodelist.keys().copied();
+        let others: Vec<_> = nodes.filter(|node| !self.shows_left_running(*node)).collect();
+        self.probe_migratable(now, &members, &others, out);
+    }
+
+    /// Lets the next plan probe each migratable resource on `members`, unless the history of a member
+    /// or of one of the `others` shows it as active.
+    fn probe_migratable(
+        &mut self,
+        now: Now,
+        members: &[NodeId],
+        others: &[NodeId],
+        out: &mut Vec<Effect>,
+    ) {
         for resource in self.migratable().into_iter().map(ResourceId::from) {
-            // A resource that a stopped node has left running may have migrated to a member.
-            let others = self.nodelist.keys().filter(|node| !self.shows_left_running(**node));
             let mut nodes = members.iter().chain(others);
             if self.remotes.any_id(resource.as_str()).is_some()
                 || nodes.any(|node| self.needs_stop(*node, &resource))

@@ -278,9 +278,8 @@ impl Controller {
             u64::try_from(until).unwrap_or(0).max(500) + 500
         });
         // The stop on a target is repeated at growing intervals, because it may precede the arrival.
-        let repeat = self
-            .expects_arrival()
-            .then(|| (now.monotonic.since(self.mandate.since()) / 2).clamp(1_000, 30_000));
+        let repeat = (self.expects_arrival() || self.may_miss_arrival(now))
+            .then(|| self.arrival_interval_ms(now));
         let wait = interval.into_iter().chain(recheck_by).chain(repeat).min();
         wait.map(|ms| now.monotonic + ms)
     }

@@ -132,7 +132,7 @@ impl Controller {
     }
 
     /// Returns `true` if this partition must stop resources because it has no quorum.
-    fn stops_for_quorum(&self) -> bool {
+    pub(super) fn stops_for_quorum(&self) -> bool {
         let options = self.config.options();
         let stops_resources = match options.no_quorum_policy.as_str() {
             "ignore" => false,

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::{NodeId, ResourceId};
+use model::{Monotonic, NodeId, ResourceId};
 
 /// The first-hand knowledge of one term of a DC.
 #[derive(Clone, Debug, Default)]
@@ -15,6 +15,8 @@ pub(in crate::core) struct Migrations {
     unprobed: BTreeSet<NodeId>,
     /// The transition key of the last `migrate_to` of a resource after which its target was stopped.
     settled: BTreeMap<ResourceId, String>,
+    /// The time of the next probe for machines that arrive unannounced.
+    next_search: Option<Monotonic>,
 }
 
 impl Migrations {
@@ -38,6 +40,13 @@ impl Migrations {
     /// Returns `true` once after the loss of a history that never reached this DC.
     pub(in crate::core) fn take_doubt(&mut self) -> bool {
         std::mem::take(&mut self.is_in_doubt)
+    }
+
+    /// Returns `true` once per interval, but not before the first interval has passed.
+    pub(in crate::core) fn take_search(&mut self, now: Monotonic, interval_ms: u64) -> bool {
+        let is_due = self.next_search.take_if(|at| *at <= now).is_some();
+        self.next_search.get_or_insert(now + interval_ms);
+        is_due
     }
 
     pub(in crate::core) fn settle(&mut self, resource: ResourceId, key: String) {

@@ -449,3 +449,20 @@ fn a_lost_node_that_returns_is_probed_for_a_migration_that_the_dc_never_saw() {
     cluster.run(10_000);
     assert_eq!(cluster.sent[0], "monitor vm on ser3", "{:?}", cluster.sent);
 }
+
+#[test]
+fn a_partition_without_quorum_stops_a_machine_that_arrives_unannounced() {
+    let mut cluster = Cluster::new(&[&machine("vm")], &[("vm", "ser2")]);
+    cluster.lose("ser2");
+    cluster.world.set_view(&[1, 3], false);
+    let (generation, term) = (Generation(1), Term(2));
+    cluster.world.handle(Event::TakeOver { duty: Duty::Coordinator, generation, term });
+    cluster.run(60_000);
+    cluster.active.insert(("ser3".to_owned(), "vm".to_owned()));
+    cluster.run(31_000);
+    assert_eq!(copies(&cluster), ["ser2"]);
+    cluster.run(600_000);
+    let sent = cluster.sent.len();
+    cluster.run(120_000);
+    assert_eq!(cluster.sent.len(), sent, "the search ends");
+}
