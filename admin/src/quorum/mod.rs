@@ -57,6 +57,15 @@ impl FencedRecovery {
     }
 }
 
+/// The result of the fencing of one missing node.
+enum Switched {
+    ByDevice,
+    /// The node's watchdog has reset it, unless it has quorum.
+    ByWatchdog,
+    /// The fencing has failed for this reason.
+    Not(String),
+}
+
 /// Returns the warning that the missing nodes may have a newer configuration than `cib`.
 fn age_warning(cib: &Element) -> String {
     let lost = "changes that only the missing nodes have are given up";
@@ -103,7 +112,7 @@ impl Session {
     /// Switches the missing nodes off. An earlier fencing does not count, because the node may have
     /// booted since.
     pub fn fence_missing(&mut self, checked: CheckedRecovery) -> Result<FencedRecovery> {
-        let mut unfenced = Vec::new();
+        let (mut unfenced, mut by_watchdog) = (Vec::new(), Vec::new());
         for node in &checked.missing {
             // A missing node may have joined during the previous fencing.
             if self.cluster()?.info()?.missing_nodes() != checked.missing {
@@ -111,18 +120,42 @@ impl Session {
                     .request
                     .refused(&Refusal::MembersChanged, "No node was given up"));
             }
-            if let Some(reason) = self.switch_off(node, &checked)? {
-                self.warn(Progress::Action(format!("Warning: Unable to fence '{node}': {reason}")));
-                unfenced.push(node.clone());
+            match self.switch_off(node, &checked)? {
+                Switched::ByDevice => self.report_fenced(node),
+                Switched::ByWatchdog => by_watchdog.push(node.clone()),
+                Switched::Not(reason) => {
+                    self.report_unfenced(node, &reason);
+                    unfenced.push(node.clone());
+                }
+            }
+        }
+        // If the fencings have brought no licence, the missing nodes may have continued alone.
+        let is_licensed = unfenced.is_empty()
+            && matches!(self.cluster()?.info()?.way_back(), None | Some(WayBack::Fencing));
+        for node in by_watchdog {
+            if checked.trusts_watchdogs && is_licensed {
+                self.report_fenced(&node);
+            } else {
+                let reason = "it may have quorum, so its watchdog may still be fed";
+                self.report_unfenced(&node, reason);
+                unfenced.push(node);
             }
         }
         Ok(FencedRecovery { checked, unfenced })
     }
 
-    /// Fences one node. Returns the reason if that has not proved the node off.
-    fn switch_off(&mut self, node: &str, checked: &CheckedRecovery) -> Result<Option<String>> {
+    fn report_fenced(&mut self, node: &str) {
+        self.report_step(Progress::Action(format!("Node: {node} fenced")));
+    }
+
+    fn report_unfenced(&mut self, node: &str, reason: &str) {
+        self.warn(Progress::Action(format!("Warning: Unable to fence '{node}': {reason}")));
+    }
+
+    /// Fences one node.
+    fn switch_off(&mut self, node: &str, checked: &CheckedRecovery) -> Result<Switched> {
         if !checked.has_device {
-            return Ok(Some("the cluster has no fence device".to_owned()));
+            return Ok(Switched::Not("the cluster has no fence device".to_owned()));
         }
         self.report_step(Progress::Action(format!("Fencing {node}...")));
         let fence = Fence { target: node.to_owned(), action: "off".to_owned(), ..Fence::default() };
@@ -137,16 +170,15 @@ impl Session {
             outcome = self.cluster()?.act(Kind::Fence(fence))?;
         }
         if outcome.code != ExitCode::Ok.code() {
-            return Ok(Some(outcome.message));
+            return Ok(Switched::Not(outcome.message));
         }
         let info = self.cluster()?.info()?;
         let by_watchdog =
             |one: &Fencing| one.devices.iter().any(|id| id == stonithd::core::WATCHDOG_DEVICE);
-        if !checked.trusts_watchdogs && info.last_fencing(node).is_some_and(by_watchdog) {
-            return Ok(Some("it may have quorum, so its watchdog may still be fed".to_owned()));
-        }
-        self.report_step(Progress::Action(format!("Node: {node} fenced")));
-        Ok(None)
+        Ok(match info.last_fencing(node).is_some_and(by_watchdog) {
+            true => Switched::ByWatchdog,
+            false => Switched::ByDevice,
+        })
     }
 
     /// Continues without the missing nodes, and takes the operator's word for the unfenced ones.
