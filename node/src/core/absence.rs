@@ -35,7 +35,7 @@ impl NodeCore {
     }
 
     /// Returns `true` if this node has seen a later boot or daemon than the record names.
-    fn has_returned(&self, record: &NodeRecord) -> bool {
+    pub(super) fn has_returned(&self, record: &NodeRecord) -> bool {
         let daemons = record.incarnation.zip(self.sightings.incarnation(record.node));
         record.boot != self.controller.boot_to_fence(record.node)
             || daemons.is_some_and(|(left, seen)| seen > left)
@@ -223,6 +223,16 @@ impl NodeCore {
             .map(|record| record.node)
             .filter(|node| !self.view.members.contains_key(node))
             .collect()
+    }
+
+    /// Tells the fencer which absent nodes may run a cluster of their own.
+    pub(super) fn publish_doubts(&mut self, now: Now) {
+        let records = self.store.records().values();
+        let absent = records.filter(|record| !self.view.members.contains_key(&record.node));
+        let doubted = absent.filter(|record| self.is_doubted(record)).map(|one| one.node).collect();
+        if doubted != *self.fencer.doubted() {
+            self.notify_fencer(now, stonithd::core::Event::Doubted(doubted));
+        }
     }
 
     /// Returns `true` if a member may still run resources that a given-up partition has started.

@@ -46,6 +46,7 @@ mod leader_check;
 mod leave;
 mod liveness;
 mod lockspaces;
+mod meetings;
 pub mod message;
 mod names;
 pub mod node_core;

@@ -209,6 +209,7 @@ impl NodeCore {
         );
         core.notify_attributes(now, attributes::Event::Received(kept));
         core.drain_queue(now, out);
+        core.restore_returns(now);
         core.is_opening = false;
         if !Arc::ptr_eq(&config, core.store.committed()) {
             core.publish_config(now, out);
@@ -367,6 +368,7 @@ impl NodeCore {
             }
             self.publish_unfencing(now);
             self.go_alone_when_due(now);
+            self.publish_doubts(now);
             self.publish_unproven(now);
             self.offer_leadership(now);
             self.update_tickets(now, out);

@@ -18,7 +18,7 @@ use stonithd::core::State;
 
 use super::interface::Output;
 use super::node_core::NodeCore;
-use super::state::{Met, Pending, Withdrawal};
+use super::state::{Pending, Withdrawal};
 
 impl NodeCore {
     /// Returns the voters that this partition can continue without once they have ended.
@@ -192,15 +192,6 @@ impl NodeCore {
         }
     }
 
-    /// Takes over the voters that a crashed daemon has met. They continue without this node only
-    /// after they have fenced it, so its restart changes nothing.
-    pub(super) fn restore_met(&mut self) {
-        let Ok(met) = serde_json::from_str::<Met>(&self.settings.met) else { return };
-        if (met.boot, met.generation) == (self.settings.boot, self.consensus.generation().0) {
-            self.consensus.restore_met(met.nodes);
-        }
-    }
-
     /// Returns `true` if this node is the only voter and the other node has left gracefully or is
     /// confirmed off.
     pub fn is_safe_sole_voter(&self) -> bool {
@@ -209,14 +200,12 @@ impl NodeCore {
 
     /// Tells membership how this node stands in the log.
     pub(super) fn publish_log_claim(&mut self, out: &mut Vec<Output>) {
-        let Some(mut claim) = self.consensus.claim() else { return };
-        if self.is_arbitrator() {
+        let mut claim = self.consensus.claim();
+        if let Some(claim) = claim.as_mut().filter(|_| self.is_arbitrator()) {
             claim.met.clear();
         }
-        let outlasts_daemon = self.policy.fencing && !self.is_leaving();
-        let nodes = if outlasts_daemon { claim.met.clone() } else { BTreeSet::new() };
-        let met = Met { boot: self.settings.boot, generation: claim.position.0, nodes };
-        out.extend(self.sightings.save(met).map(Output::KeepMet));
+        self.save_meetings(claim.as_ref().map(|one| (one.position.0, one.met.clone())), out);
+        let Some(mut claim) = claim else { return };
         let is_needed = self.small_quorum.size().is_some();
         // A doubt does not withhold the quorum that is needed to resolve it.
         let may_run = |node: &NodeId| {

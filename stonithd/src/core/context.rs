@@ -1,6 +1,7 @@
 //! The state that all components of the fencer read. Only [`super::Fencer`] modifies it.
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 
 use model::{Monotonic, NodeId};
 use pengine::FenceDevice;
@@ -9,7 +10,7 @@ use super::catalog::Catalog;
 use super::cluster::Cluster;
 use super::history::{History, Record};
 use super::interface::{Call, Now};
-use super::request::{Action, Target};
+use super::request::{Action, Request, Target};
 use super::self_fencing::{SelfFencing, Verdict};
 
 /// The time of the current event and the fencer's shared state.
@@ -20,6 +21,8 @@ pub(super) struct Context {
     pub(super) view_stale_until: Monotonic,
     /// `true` if this node is an arbitrator. It has no agents, and may not reach the devices.
     pub(super) is_arbitrator: bool,
+    /// See [`super::Event::Doubted`].
+    pub(super) doubted: BTreeSet<NodeId>,
     pub(super) cluster: Cluster,
     pub(super) catalog: Catalog,
     pub(super) history: History,
@@ -32,6 +35,7 @@ impl Context {
             now: Now::default(),
             view_stale_until: Monotonic(0),
             is_arbitrator: false,
+            doubted: BTreeSet::new(),
             cluster: Cluster::new(me),
             catalog: Catalog::default(),
             history: History::default(),
@@ -74,6 +78,15 @@ impl Context {
     /// Returns `true` while the membership view may be stale because this node was stalled.
     pub(super) fn is_view_stale(&self) -> bool {
         self.now.monotonic < self.view_stale_until
+    }
+
+    /// Returns `true` if the target of a reboot must not get its power back yet. It could join a
+    /// doubted node, and then outlive that node's fencing with the resources.
+    pub(super) fn must_stay_off(&self, request: &Request) -> bool {
+        let target = request.target.node.filter(|node| self.cluster.is_configured(*node));
+        request.action == Action::Reboot
+            && request.by_cluster
+            && target.is_some_and(|target| self.doubted.iter().any(|node| *node != target))
     }
 
     /// Returns `true` if any member is fencing the node called `name`.

@@ -94,6 +94,7 @@ impl Fencer {
             Event::Readmissions(counts) => self.context.history.set_readmissions(counts),
             Event::Wanted(nodes) => self.cancel_unwanted(&nodes, out),
             Event::VoidProofs(nodes) => self.void_proofs_of(&nodes),
+            Event::Doubted(nodes) => self.context.doubted = nodes,
             Event::RemoteBoot { node, boot } => self.void_proofs_before(node, boot),
             Event::Confirm { target, client, user } => {
                 self.confirm(target, (client, user), false, out)
@@ -266,6 +267,11 @@ impl Fencer {
     /// Returns what [`Event::UnjoinedBoots`] has last set.
     pub fn unjoined_boots(&self) -> &BTreeSet<(NodeId, model::BootId)> {
         &self.context.self_fencing.unjoined
+    }
+
+    /// Returns the nodes of the last [`Event::Doubted`].
+    pub fn doubted(&self) -> &BTreeSet<NodeId> {
+        &self.context.doubted
     }
 
     /// Returns what [`Event::GuardedRemotes`] has last set.

@@ -33,6 +33,8 @@
 //!   early, one member switches them on when the target is back.
 //! - A reboot with several devices succeeds when the last device is off. The `on` steps have their
 //!   own record, so that a later fencing cancels them first.
+//! - While another node is doubted, a reboot leaves its target off. It gets its power back when
+//!   the last doubt has ended.
 
 use model::{BootId, Monotonic, NodeId, Safeguard};
 
@@ -122,7 +124,7 @@ enum Phase {
 enum Transition {
     Wait(Phase),
     Continue(Phase),
-    End(FencingOutcome),
+    End(State),
 }
 
 /// A reason to end a fencing as soon as none of its agents is running.
@@ -152,18 +154,6 @@ struct Evidence {
     was_stopped: bool,
     /// The devices that have cut the power and do not restore it.
     left_off: Vec<String>,
-}
-
-pub(super) struct FencingOutcome {
-    state: State,
-    /// The devices that must be switched on to complete a reboot.
-    power_on: Vec<String>,
-}
-
-impl FencingOutcome {
-    fn with(state: State) -> Transition {
-        Transition::End(Self { state, power_on: Vec::new() })
-    }
 }
 
 impl Fencing {
@@ -328,11 +318,7 @@ impl Fencing {
     }
 
     /// Advances the fencing until it has to wait or has ended.
-    pub(super) fn advance(
-        &mut self,
-        context: &Context,
-        out: &mut Outbox<'_>,
-    ) -> Option<FencingOutcome> {
+    pub(super) fn advance(&mut self, context: &Context, out: &mut Outbox<'_>) -> Option<State> {
         if !self.is_held() && !matches!(self.role, Role::Adoption { .. }) {
             self.offers.query_members(context, (self.id, &self.request), out);
         }
@@ -363,25 +349,20 @@ impl Fencing {
                     self.phase = phase;
                     return None;
                 }
-                Transition::End(ending) => return Some(ending),
+                Transition::End(state) => return Some(state),
             }
         }
     }
 
-    /// Completes the record of a fencing that has ended. Also returns the devices that must be switched on again.
-    pub(super) fn finish(
-        self,
-        context: &Context,
-        ending: FencingOutcome,
-        record: Record,
-    ) -> (Record, Vec<String>) {
+    /// Completes the record of a fencing that has ended.
+    pub(super) fn finish(self, context: &Context, state: State, record: Record) -> Record {
         let Evidence { devices, proof, delegate, disproved, digests, was_stopped, left_off } =
             self.evidence;
         let stays_off = self.request.action == Action::Reboot
-            && ending.state == State::Done
+            && state == State::Done
             && !devices.is_empty()
             && devices.iter().all(|device| left_off.contains(device));
-        let record = Record {
+        Record {
             stays_off,
             was_stopped,
             delegate: delegate.map(|node| context.cluster.name_of(node)),
@@ -391,10 +372,9 @@ impl Fencing {
             parameters: digests.into_iter().collect(),
             proof: proof.join("; "),
             ended: Some(context.now.wall),
-            state: ending.state,
+            state,
             ..record
-        };
-        (record, ending.power_on)
+        }
     }
 
     fn select(&mut self, context: &Context) -> Transition {
@@ -408,7 +388,7 @@ impl Fencing {
                 self.selection = Selection::default();
             }
             Role::PowerOn => {
-                return FencingOutcome::with(
+                return Transition::End(
                     self.selection.failures().map_or(State::Done, State::Failed),
                 );
             }
@@ -416,7 +396,7 @@ impl Fencing {
                 let lost = || {
                     "the node that coordinated it was lost before its level was complete".to_owned()
                 };
-                return FencingOutcome::with(State::Failed(
+                return Transition::End(State::Failed(
                     self.selection.failures().unwrap_or_else(lost),
                 ));
             }
@@ -429,7 +409,7 @@ impl Fencing {
         }
         match self.selection.next(context, &self.request, &self.offers) {
             Choice::Devices(devices) => {
-                let level = Sequence::for_level(devices, self.request.action, &self.offers);
+                let level = Sequence::for_level(context, devices, &self.request, &self.offers);
                 Transition::Continue(Phase::Acting { level, call: None })
             }
             Choice::Wait => Transition::Wait(Phase::Selecting),
@@ -456,7 +436,7 @@ impl Fencing {
                 self.evidence.was_stopped = is_empty;
                 self.evidence.proof.push(proof);
                 self.evidence.devices.push(self_fencing::DEVICE.to_owned());
-                return FencingOutcome::with(State::Done);
+                return Transition::End(State::Done);
             }
             Verdict::Unknown(why) => watchdogs.is_used().then_some(why),
             Verdict::Wait if is_late && watchdogs.may_be_fed(cluster.view(), target) => {
@@ -465,7 +445,7 @@ impl Fencing {
             Verdict::Wait => return Transition::Wait(Phase::Selecting),
         };
         let why = self.selection.explain(context, &self.request, &self.offers);
-        FencingOutcome::with(State::Failed(
+        Transition::End(State::Failed(
             [why].into_iter().chain(remark).collect::<Vec<_>>().join("; "),
         ))
     }
@@ -578,9 +558,8 @@ impl Fencing {
             return Transition::Wait(Phase::Verifying { level, silent_by });
         }
         if !still_answers {
-            let mut power_on = std::mem::take(&mut self.interrupted);
-            power_on.retain(|_| self.request.action == Action::Reboot);
-            return Transition::End(FencingOutcome { state: State::Done, power_on });
+            self.interrupted.retain(|_| self.request.action == Action::Reboot);
+            return Transition::End(State::Done);
         }
         let why = format!(
             "{}, but {} still answers; another host may have been switched off, see pcmk_host_map",
@@ -718,7 +697,7 @@ impl Fencing {
     /// Ends the fencing if it is no longer needed. Must only be called while none of its agents is
     /// running.
     fn end_early(&mut self, context: &Context) -> Option<Transition> {
-        Some(FencingOutcome::with(match self.early_result(context, None)? {
+        Some(Transition::End(match self.early_result(context, None)? {
             Ok((proof, devices)) => {
                 (self.evidence.proof, self.evidence.devices) = (vec![proof], devices);
                 State::Done

@@ -80,7 +80,7 @@ pub struct Record {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub completes: Option<FencingId>,
     /// The power supplies that this fencing may have left off. They are switched on again once the
-    /// target is a cluster member.
+    /// target is a cluster member, or when a reboot need not keep it off any longer.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub interrupted: Vec<String>,
     /// The devices that reported success while the target kept responding.

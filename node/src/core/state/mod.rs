@@ -43,7 +43,7 @@ pub(super) use problem_tracker::Condition;
 pub(super) use problems::{AlertFailure, Problems};
 pub(super) use remote_links::{RemoteLink, RemoteLinks, Standing};
 pub(super) use requests::{ContinueRequest, LogRequests, Pending};
-pub(super) use sightings::{Met, Sightings};
+pub(super) use sightings::{Met, Return, Sightings};
 pub(super) use small_quorum::SmallQuorum;
 pub(super) use stopped_log::{LEADERLESS_MS, StoppedLog};
 pub(super) use succession::Succession;

@@ -5,12 +5,23 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::{BootId, Incarnation, NodeId, View};
 use serde::{Deserialize, Serialize};
 
-/// The voters that a node has met, as it saves them for its next daemon.
+/// The voters that a node has met and the returns that it has seen, as it saves them for its next daemon.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(in crate::core) struct Met {
     pub(in crate::core) boot: BootId,
     pub(in crate::core) generation: u64,
     pub(in crate::core) nodes: BTreeSet<NodeId>,
+    #[serde(default)]
+    pub(in crate::core) returns: Vec<Return>,
+}
+
+/// A boot or daemon of another node that is later than the one in its record.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(in crate::core) struct Return {
+    pub(in crate::core) node: NodeId,
+    pub(in crate::core) recorded: BootId,
+    pub(in crate::core) boot: BootId,
+    pub(in crate::core) incarnation: Option<Incarnation>,
 }
 
 /// First-hand knowledge about other nodes, and what the other components were last told of it.
@@ -80,6 +91,17 @@ impl Sightings {
     /// Records whether this node is being unfenced. Returns `true` if that has changed.
     pub(in crate::core) fn note_unfencing(&mut self, is_under_way: bool) -> bool {
         std::mem::replace(&mut self.is_unfencing, is_under_way) != is_under_way
+    }
+
+    /// Takes over what an earlier daemon of this boot has saved.
+    pub(in crate::core) fn restore(&mut self, met: Met) {
+        let seen = met.returns.iter().filter_map(|one| Some((one.node, one.incarnation?)));
+        self.incarnations.extend(seen);
+        self.saved = Some(met);
+    }
+
+    pub(in crate::core) fn saved(&self) -> Option<&Met> {
+        self.saved.as_ref()
     }
 
     /// Returns `met` as text, unless it is saved already.

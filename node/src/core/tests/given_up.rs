@@ -283,3 +283,20 @@ fn a_remote_node_is_doubted_if_a_missing_node_was_confirmed_off_before_there_was
     cluster.run(2_000);
     assert!(may_run(&cluster));
 }
+
+#[test]
+fn a_restarted_daemon_remembers_a_boot_that_its_log_lacks() {
+    let all = [1, 2, 3].map(NodeId);
+    let properties = [FENCED, &[("no-quorum-policy", "ignore")]].concat();
+    let mut cluster = Cluster::with(3, &properties, &["a"]);
+    cluster.power_off(ONE);
+    cluster.view(&all[1..], true);
+    cluster.run(5_000);
+    cluster.start(ONE, false);
+    cluster.held.extend([(ONE, all[2]), (TWO, all[2]), (all[2], ONE), (all[2], TWO)]);
+    cluster.view(&all, true);
+    cluster.run(100);
+    cluster.kill_daemon(all[2]);
+    cluster.start(all[2], false);
+    assert_eq!(cluster.core(all[2]).controller().boot_to_fence(ONE), cluster.hosts[&ONE].boot);
+}

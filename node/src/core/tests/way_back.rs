@@ -512,7 +512,7 @@ fn if_quorum_is_ignored_a_boot_also_voids_the_fencings_of_a_partition_without_qu
     cluster.view(&[ONE, TWO], false);
     cluster.run(DEADTIME_MS);
     cluster.fenced.sort();
-    assert_eq!(cluster.fenced, ["reboot n3", "reboot n4", "reboot n5"]);
+    assert_eq!(cluster.fenced, ["off n3", "off n4", "off n5", "on n3", "on n4", "on n5"]);
 }
 
 /// Returns four nodes of which two are off. Only the second node has met their last boots.

@@ -205,7 +205,7 @@ impl Fencer {
     fn advance_fencing(&mut self, id: FencingId, out: &mut Outbox<'_>) -> Option<()> {
         let fencing = self.fencings.get_mut(&id)?;
         let record = self.context.history.get(id)?;
-        let Some(ending) = fencing.advance(&self.context, out) else {
+        let Some(state) = fencing.advance(&self.context, out) else {
             // Publish that a fence device is running, because another member may be about to fence
             // the same node. Also publish which power supplies are off, so that the other members
             // know this if the local node is lost.
@@ -220,7 +220,9 @@ impl Fencer {
             return Some(());
         };
         let fencing = self.fencings.remove(&id)?;
-        let (record, power_on) = fencing.finish(&self.context, ending, record.clone());
+        let mut record = fencing.finish(&self.context, state, record.clone());
+        let is_due = record.proves_off() && may_complete(&self.context, &record);
+        let power_on = if is_due { std::mem::take(&mut record.interrupted) } else { Vec::new() };
         self.publish(record.clone(), out);
         if !power_on.is_empty() {
             self.complete_reboot(id, record.request, power_on, out);
@@ -228,26 +230,29 @@ impl Fencer {
         Some(())
     }
 
-    /// Switches on the power supplies that an aborted fencing left off, once its target is a member
-    /// again. Only one member does this. Returns `true` if it started the operation.
+    /// Switches on the power supplies that a fencing has left off, once its target is a member again
+    /// or need not stay off. Only one member does this. Returns `true` if it started the operation.
     pub(super) fn restore_power(&mut self, out: &mut Outbox<'_>) -> bool {
         let context = &self.context;
         let cluster = &context.cluster;
         let is_due = |record: &&Record| {
             let target = &record.request.target;
-            // Only its coordinator knows that a fencing from the archive is no longer running.
             let is_archived = context.history.get(record.id).is_none();
-            let coordinator =
-                Some(record.id.by).filter(|by| is_archived && cluster.is_present(*by));
+            let is_postponed = !is_archived && record.proves_off();
+            // Only its coordinator knows that a fencing from the archive is no longer running, and
+            // it is the first to know of doubts.
+            let coordinator = Some(record.id.by)
+                .filter(|by| (is_archived || is_postponed) && cluster.is_present(*by));
+            let may_have_power = match cluster.is_member(target) {
+                true => cluster.view().quorate,
+                false => is_postponed && may_complete(context, record),
+            };
             coordinator.or(cluster.view().lowest()) == Some(cluster.me())
-                && cluster.is_member(target)
+                && may_have_power
                 && !context.is_being_fenced(&target.name)
                 && record.interrupted.iter().any(|id| context.catalog.device(id).is_some())
         };
         let Some(record) = context.history.unrestored().find(is_due) else { return false };
-        if !cluster.view().quorate {
-            return false;
-        }
         let Record { id, request, interrupted, .. } = record.clone();
         self.complete_reboot(id, request, interrupted, out);
         true
@@ -298,6 +303,19 @@ impl Fencer {
         record.ended = record.has_ended().then_some(now.wall);
         record
     }
+}
+
+/// Returns `true` if the target of `reboot` may be switched on, because no doubt is left and nobody
+/// has switched it off since.
+fn may_complete(context: &Context, reboot: &Record) -> bool {
+    let keeps_off = |other: &Record| {
+        other.request.action == Action::Off
+            && other.request.target.is_named(&reboot.request.target.name)
+            && other.ended >= Some(reboot.began)
+    };
+    reboot.request.action == Action::Reboot
+        && !context.must_stay_off(&reboot.request)
+        && !context.history.all().any(keeps_off)
 }
 
 /// Returns the finished fencing that makes a request unnecessary.

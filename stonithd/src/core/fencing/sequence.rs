@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use model::{Monotonic, NodeId};
 
 use super::offer_table::OfferTable;
+use crate::core::context::Context;
 use crate::core::offers::Offer;
 use crate::core::request::{Action, Request};
 
@@ -57,12 +58,21 @@ impl Sequence {
 
     /// Returns the steps of a topology level. A reboot with several devices first switches all of
     /// them off, because a node with several power supplies is off only when all of them are.
-    pub(super) fn for_level(devices: Vec<String>, action: Action, offers: &OfferTable) -> Self {
-        let is_split = action.ends_boot() && devices.len() > 1;
+    /// So does a reboot whose target must stay off for a while.
+    pub(super) fn for_level(
+        context: &Context,
+        devices: Vec<String>,
+        request: &Request,
+        offers: &OfferTable,
+    ) -> Self {
+        let action = request.action;
+        let cuts_power = |device: &String| !offers.any(device, |offer| offer.unfences);
+        let is_split = (action.ends_boot() && devices.len() > 1)
+            || (context.must_stay_off(request) && devices.iter().any(cuts_power));
         let step = |device: String| {
             let effect = if action == Action::On {
                 StepEffect::Restores
-            } else if offers.any(&device, |offer| offer.unfences) {
+            } else if !cuts_power(&device) {
                 StepEffect::CutsStorage
             } else if is_split && !offers.any(&device, |offer| offer.stays_off) {
                 StepEffect::InterruptsPower

@@ -518,3 +518,26 @@ fn the_unfencing_of_one_boot_is_not_awaited_for_another() {
     let is_awaited = |boot| world.fencers[&NodeId(1)].awaits_unfencing(NodeId(2), BootId(boot));
     assert_eq!([2, 22].map(is_awaited), [true, false]);
 }
+
+#[test]
+fn a_rebooted_node_stays_off_until_no_other_node_is_doubted() {
+    for (is_switched_off, expected) in [(false, &["off", "on"][..]), (true, &["off", "off"])] {
+        let mut world = TestCluster::new(5, &config(ANY, ""));
+        members(&mut world, &[1, 2, 3]);
+        let actions = |world: &TestCluster| -> Vec<String> {
+            world.used.iter().map(|one| one.split(' ').nth(1).unwrap().to_owned()).collect()
+        };
+        world.send_event(NodeId(2), Event::Doubted([NodeId(4), NodeId(5)].into()));
+        world.fence(2, request(4, Action::Reboot, true));
+        world.run(5_000);
+        assert!(world.fencers[&NodeId(1)].is_off(&target(4)));
+        assert_eq!(actions(&world), ["off"], "{:?}", world.used);
+        if is_switched_off {
+            world.fence(1, request(4, Action::Off, false));
+            world.run(1_000);
+        }
+        world.send_event(NodeId(2), Event::Doubted([].into()));
+        world.run(5_000);
+        assert_eq!(actions(&world), expected);
+    }
+}

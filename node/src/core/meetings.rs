@@ -1,0 +1,66 @@
+//! Passes what this node has seen of the others to its next daemon in the same boot.
+//!
+//! A daemon that restarts after a crash trusts its log like the daemon before it. So it must also
+//! know what that daemon has seen and the log lacks.
+
+use std::collections::BTreeSet;
+
+use crmd::core::Now;
+use crmd::core::entry::NodeRecord;
+use model::NodeId;
+
+use super::interface::Output;
+use super::node_core::NodeCore;
+use super::state::{Met, Return};
+
+impl NodeCore {
+    /// Takes over the voters that a crashed daemon has met. They continue without this node only
+    /// after they have fenced it, so its restart changes nothing.
+    pub(super) fn restore_met(&mut self) {
+        let met = serde_json::from_str::<Met>(&self.settings.met).ok();
+        let Some(met) = met.filter(|met| met.boot == self.settings.boot) else { return };
+        if met.generation == self.consensus.generation().0 {
+            self.consensus.restore_met(met.nodes.iter().copied());
+        }
+        self.sightings.restore(met);
+    }
+
+    /// Tells the controller the boots that a crashed daemon has seen, once the log is loaded.
+    pub(super) fn restore_returns(&mut self, now: Now) {
+        let returns = self.sightings.saved().map(|met| met.returns.clone()).unwrap_or_default();
+        for Return { node, recorded, boot, .. } in returns {
+            if self.store.records().get(&node).is_some_and(|record| record.boot == recorded) {
+                self.notify_controller(now, crmd::core::Event::BootSeen { node, boot });
+            }
+        }
+    }
+
+    /// Saves the returns that the log lacks, and the `voters` that were met with their generation.
+    /// Without `voters`, the saved ones stay.
+    pub(super) fn save_meetings(
+        &mut self,
+        voters: Option<(u64, BTreeSet<NodeId>)>,
+        out: &mut Vec<Output>,
+    ) {
+        let saved = || self.sightings.saved().map(|met| (met.generation, met.nodes.clone()));
+        let (generation, mut nodes) = voters.or_else(saved).unwrap_or_default();
+        if !self.policy.fencing || self.is_leaving() {
+            nodes.clear();
+        }
+        let to_return = |record: &NodeRecord| Return {
+            node: record.node,
+            recorded: record.boot,
+            boot: self.controller.boot_to_fence(record.node),
+            incarnation: self.sightings.incarnation(record.node),
+        };
+        let is_peer = |node| node != self.settings.me && self.settings.nodelist.contains_key(&node);
+        let records = self.store.records().values();
+        let outdated = records.filter(|record| is_peer(record.node) && self.has_returned(record));
+        let returns = match self.sightings.saved().filter(|_| self.is_opening) {
+            Some(met) => met.returns.clone(),
+            None => outdated.map(to_return).collect(),
+        };
+        let met = Met { boot: self.settings.boot, generation, nodes, returns };
+        out.extend(self.sightings.save(met).map(Output::KeepMet));
+    }
+}
