@@ -7,7 +7,8 @@
 //! - A restarted server does not know the leases of its predecessor. If another partition may hold
 //!   one, a vote on a new connection counts only after the length of a lease.
 //! - `lms` never takes a vote back, and protects the holder only against new clients. A denied
-//!   client therefore asks again on a new connection.
+//!   client therefore asks again on a new connection. So does a client whose partition changes
+//!   while it waits, because a rival may have won against a part of that partition.
 
 use std::mem::{Discriminant, discriminant};
 
@@ -397,16 +398,31 @@ impl Client {
         }
     }
 
+    /// Closes the connection if `lms` could grant a vote on it that another partition holds.
+    fn become_newcomer(&mut self, now: Monotonic, out: &mut Vec<Effect>) {
+        let (Some(link), Some(question)) = (&self.link, &self.question) else { return };
+        let Stage::Open(session) = &link.stage else { return };
+        let is_overtaken = session.is_overtaken(&link.settings, question);
+        if !is_overtaken && link.ask_again_at(question).is_none_or(|at| now < at) {
+            return;
+        }
+        if link.vote == Some(DeviceVote::Granted) {
+            // The vote of an earlier view must end with its lease.
+            self.give(DeviceVote::Denied, out);
+        }
+        out.push(Effect::Close);
+        if let Some(link) = &mut self.link {
+            link.stage = Stage::Idle { retry_at: now };
+        }
+    }
+
     /// Does everything that the state and the time call for.
     fn advance(&mut self, now: Monotonic, out: &mut Vec<Effect>) {
+        self.become_newcomer(now, out);
         let (Some(link), Some(question)) = (&mut self.link, &self.question) else { return };
         let heuristics = &link.settings.device.heuristics;
         if self.heuristics.next_run(heuristics).is_some_and(|at| now >= at) {
             self.heuristics.start(now, Occasion::Regular, heuristics, out);
-        }
-        if link.ask_again_at(question).is_some_and(|at| now >= at) {
-            out.push(Effect::Close);
-            link.stage = Stage::Idle { retry_at: now };
         }
         let (settings, may_connect) = (&link.settings, link.may_connect(self.is_suspended));
         match &mut link.stage {

@@ -67,6 +67,8 @@ pub(super) struct Session {
     configured: Option<(u64, Vec<NodeId>)>,
     /// The view that the server was last told.
     pub(super) ring: Option<RingId>,
+    /// The number of members in that view.
+    members: usize,
     heuristics: Option<HeuristicsResult>,
     pub(super) decision: Decision,
 }
@@ -96,6 +98,7 @@ impl Session {
             keep_active_partition: None,
             configured: None,
             ring: None,
+            members: 0,
             heuristics: None,
             decision: Decision::Open,
         };
@@ -222,7 +225,7 @@ impl Session {
         let is_new = self.ring.replace(ring) != Some(ring);
         let has_changed = std::mem::replace(&mut self.heuristics, heuristics) != heuristics;
         if is_new {
-            self.decision = Decision::Open;
+            (self.decision, self.members) = (Decision::Open, question.members.len());
         }
         match heuristics {
             _ if !is_new && !has_changed => {}
@@ -236,6 +239,16 @@ impl Session {
                 self.request(now, out, |seq| ClientMessage::NodeList { seq, list });
             }
         }
+    }
+
+    /// Returns `true` if `question` replaces a view on which `lms` has not decided, and both views
+    /// can have a rival.
+    pub(super) fn is_overtaken(&self, settings: &Settings, question: &DeviceQuestion) -> bool {
+        settings.is_lms()
+            && self.decision == Decision::Open
+            && self.ring.is_some_and(|ring| ring != RingId::of(question))
+            && settings.needs_vote(self.members)
+            && settings.needs_vote(question.members.len())
     }
 
     fn is_polling(&self, settings: &Settings, question: &DeviceQuestion) -> bool {

@@ -451,3 +451,21 @@ fn with_a_watchdog_the_drop_and_the_heuristics_take_half_of_its_timeout_at_most(
     assert_eq!(bench.effects[0].1, Effect::RunHeuristics { run: 1, timeout_ms: 3_000 });
     assert_eq!(bench.status().heartbeat_ms, 2_000);
 }
+
+#[test]
+fn a_partition_that_changes_while_lms_decides_asks_on_a_new_connection() {
+    let mut bench = Bench::new(settings(|settings| {
+        lms(settings);
+        settings.nodes = (1..=4).map(NodeId).collect();
+    }));
+    bench.ask(1, &[1, 2, 3, 4]);
+    bench.run(10_000);
+    bench.vote = Vote::WaitForReply;
+    bench.ask(2, &[1]);
+    assert_eq!(bench.times(|e| *e == Effect::Close), [0; 0]);
+    bench.forget();
+    bench.vote = Vote::Ack;
+    bench.ask(3, &[1, 3]);
+    assert!(bench.position(|e| *e == Effect::Close) < bench.position(is_view));
+    assert_eq!(bench.answers(), [(10_000, 3, Denied), (10_000, 3, Granted)]);
+}
