@@ -139,7 +139,7 @@ impl Controller {
             .collect();
         let (options, nodelist) = (self.config.options(), &self.nodelist);
         let is_taken = |id| nodelist.contains_key(&id) || options.nodes.contains_key(&id);
-        self.remotes.update(&options.remotes, self.records.all(), &self.cluster_view, is_taken);
+        self.remotes.update(&options.remotes, &self.records, &self.cluster_view, is_taken);
         if self.decides() {
             self.update_remote_states(now, out);
         }

@@ -66,6 +66,15 @@ impl Records {
         self.boots.get(&node)?.last().copied()
     }
 
+    /// Returns `true` if `boot` was fenced, or is known and not the node's latest one.
+    pub(in crate::core) fn has_ended(&self, node: NodeId, boot: BootId) -> bool {
+        let earlier = self.boots.get(&node).and_then(|known| known.split_last());
+        earlier.is_some_and(|(_, earlier)| earlier.contains(&boot))
+            || self
+                .get(node)
+                .is_some_and(|one| one.boot == boot && one.state == RecordState::Fenced)
+    }
+
     /// Returns a node's state as committed to the replicated log.
     pub(in crate::core) fn get(&self, node: NodeId) -> Option<&NodeRecord> {
         self.committed.get(&node)

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::{Authority, Monotonic, NodeId, NodeName, ResourceId, View};
 
-use crate::core::entry::NodeRecord;
+use super::records::Records;
 use crate::core::link::{Link, LinkState, Links};
 
 /// The bit that is set in the ID of every remote node.
@@ -159,29 +159,36 @@ impl Remotes {
 
     /// Updates the nodes and their routes. `view` has only the members of the cluster, and
     /// `is_cluster_node` tells which IDs are taken.
-    pub(in crate::core) fn update<'a>(
+    pub(in crate::core) fn update(
         &mut self,
         configured: &BTreeMap<NodeName, Option<ResourceId>>,
-        records: impl Iterator<Item = &'a NodeRecord>,
+        records: &Records,
         view: &View,
         is_cluster_node: impl Fn(NodeId) -> bool,
     ) {
         let is_current = |(router, report): &(&NodeId, &Links)| {
             view.members.get(router).is_some_and(|one| one.incarnation == report.incarnation)
         };
+        // Sessions count from the node's clock, so those of a later boot may be lower.
+        let rank = |name: &NodeName, link: &Link| {
+            let boot = self.ids.get(name).zip(link.greeting);
+            let is_outdated = link.state != LinkState::Alive
+                && boot.is_some_and(|(node, one)| records.has_ended(*node, one.boot));
+            (!is_outdated, link.session)
+        };
         let mut routes: BTreeMap<NodeName, Route> = BTreeMap::new();
         let mut routers = BTreeSet::new();
         for (router, report) in self.reports.iter().filter(is_current) {
             routers.insert(*router);
             for (name, link) in &report.links {
-                if routes.get(name).is_none_or(|known| known.link.session < link.session) {
+                if routes.get(name).is_none_or(|known| rank(name, &known.link) < rank(name, link)) {
                     routes.insert(name.clone(), Route { router: *router, link: link.clone() });
                 }
             }
         }
         let mut listed: BTreeSet<NodeName> =
             configured.keys().chain(routes.keys()).cloned().collect();
-        for record in records {
+        for record in records.all() {
             let Some(name) = &record.name else { continue };
             self.add(name, record.node);
             if let Some(remote) = self.nodes.get_mut(&record.node)

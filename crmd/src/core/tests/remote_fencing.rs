@@ -356,3 +356,17 @@ fn a_silent_remote_node_may_have_served_in_a_new_boot_if_quorum_is_ignored() {
     world.handle(Event::Config(Arc::new(document)));
     assert!(!world.controller.has_started_nothing(far));
 }
+
+#[test]
+fn a_dead_link_to_a_fenced_boot_does_not_hide_a_new_boot_with_an_earlier_clock() {
+    let (mut world, far, _) = cluster();
+    connect(&mut world, "far", 7, 1_000);
+    let (state, session) = (LinkState::Displaced, Session(1_000));
+    let greeting = Some(Greeting { boot: BootId(7), session });
+    let link = Link { state, session, greeting, number: 1, is_leaving: false, watchdog: None };
+    let links = Links { incarnation: Incarnation(1), links: [("far".into(), link)].into() };
+    world.handle(Event::RemoteLinks { router: NodeId(2), links });
+    world.handle(Event::Fenced { node: far, boot: Some(BootId(7)), proof: "off".to_owned() });
+    connect_to(&mut world, NodeId(1), "far", 8, 5);
+    assert_eq!(Vec::from_iter(world.controller.remote_boots()), [(far, BootId(8))]);
+}
