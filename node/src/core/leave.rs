@@ -62,6 +62,9 @@ impl NodeCore {
         let all = self.leaving.step(now.monotonic, dc);
         match (self.duty(), dc) {
             (Duty::Dc, _) => {
+                if self.leaving.take_return_of_leadership() {
+                    return self.leaving.mark_sent(me);
+                }
                 if waited_ms < NEWCOMER_MS && self.successor().is_none() {
                     self.leaving.retry_successors();
                     if self.successor().is_some() {

@@ -16,7 +16,7 @@ use status::live::WayBack;
 use crate::client::AdminRequest;
 use crate::invariants::healthy_node::Harm;
 use crate::invariants::kept_writes;
-use crate::setting::Fencing;
+use crate::setting::{Fencing, RESOURCES};
 use crate::state::recovery::{Command, CommandKind};
 use crate::world::World;
 
@@ -91,8 +91,15 @@ impl World {
     /// Lets the operator switch off and confirm a `target` that `node` has failed to fence.
     pub(crate) fn confirm_after_failure(&mut self, node: NodeId, target: NodeId) {
         let cannot_fence = self.setting.fencing == Fencing::Failing && self.calm;
-        if cannot_fence && self.operator.has_given_up && self.sees_running(node, target) {
-            // A node that was given up while it had a lockspace asks to be fenced.
+        // A node that was given up while it had a lockspace asks to be fenced, and a pause can make
+        // a stop time out.
+        let daemon = self.hosts.get(&target).and_then(|host| host.core.as_ref());
+        let has_failed_stop = |id| {
+            let name = format!("fail-count-{id}#stop_0");
+            daemon.is_some_and(|one| one.core.attributes().get(target, &name).is_some())
+        };
+        let has_cause = self.operator.has_given_up || RESOURCES.into_iter().any(has_failed_stop);
+        if cannot_fence && has_cause && self.sees_running(node, target) {
             self.causes.note(self.now, target, Harm::Serious);
             self.reset(target, "the operator reboots it");
         } else if self.reaction_ms().is_some() && (self.calm || self.random.permille(300)) {

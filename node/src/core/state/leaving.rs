@@ -47,6 +47,8 @@ struct OwnShutdown {
     sent_to: Option<NodeId>,
     /// The target of the leadership transfer in progress.
     handing_over: Option<NodeId>,
+    /// `true` if this node has given leadership away, and has not waited since it came back.
+    has_handed_over: bool,
     /// The nodes to which a leadership transfer has failed.
     unfit: BTreeSet<NodeId>,
     /// The time since which the cluster has had no DC, so that the leave request cannot be sent.
@@ -63,6 +65,7 @@ impl OwnShutdown {
             resend_at: now,
             sent_to: None,
             handing_over: None,
+            has_handed_over: false,
             unfit: BTreeSet::new(),
             no_dc_since: None,
             done: false,
@@ -129,10 +132,16 @@ impl Leaving {
     pub(in crate::core) fn hand_over_ended(&mut self, refused: bool) {
         if let Some(shutdown) = &mut self.mine
             && let Some(successor) = shutdown.handing_over.take()
-            && refused
         {
-            shutdown.unfit.insert(successor);
+            shutdown.has_handed_over = !refused;
+            shutdown.unfit.extend(refused.then_some(successor));
         }
+    }
+
+    /// Returns `true` once if leadership has come back after a transfer. The successor may be leaving,
+    /// too, and needs one step to say so.
+    pub(in crate::core) fn take_return_of_leadership(&mut self) -> bool {
+        self.mine.as_mut().is_some_and(|shutdown| std::mem::take(&mut shutdown.has_handed_over))
     }
 
     /// Makes the nodes to which a leadership transfer has failed candidates again.

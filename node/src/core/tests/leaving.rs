@@ -411,3 +411,33 @@ fn a_permission_to_leave_does_not_pass_to_the_next_daemon() {
     cluster.run(5_000);
     assert!(cluster.host(leaver).left_in_order, "{:?}", cluster.hosts[&leaver].warnings);
 }
+
+#[test]
+fn two_leaving_nodes_do_not_pass_the_leadership_back_and_forth() {
+    let mut cluster = Cluster::with(3, FENCED, &["a"]);
+    let (dc, follower) = (cluster.dc(), cluster.follower());
+    cluster.devices_work = false;
+    cluster.power_off(NodeId(6 - dc.0 - follower.0));
+    cluster.view(&[dc, follower], true);
+    cluster.run(1_000);
+    cluster.held.extend([(dc, follower), (follower, dc)]);
+    for node in [dc, follower] {
+        cluster.act(node, Action::Leave { all: false });
+    }
+    cluster.break_link(follower, dc);
+    cluster.held.clear();
+    let term = |cluster: &Cluster| {
+        cluster
+            .hosts
+            .values()
+            .filter_map(|host| Some(host.core.as_ref()?.leadership().term.0))
+            .max()
+    };
+    let before = term(&cluster);
+    let mut last = before;
+    for _ in 0..100 {
+        cluster.run(100);
+        last = last.max(term(&cluster));
+    }
+    assert!(last <= before.map(|term| term + 3), "from {before:?} to {last:?}");
+}
