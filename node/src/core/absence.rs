@@ -225,13 +225,26 @@ impl NodeCore {
             .collect()
     }
 
-    /// Tells the fencer which absent nodes may run a cluster of their own.
-    pub(super) fn publish_doubts(&mut self, now: Now) {
+    /// Tells the fencer which nodes must not boot yet if it reboots them.
+    ///
+    /// A node could join a doubted one, and then outlive that node's fencing with the resources. A
+    /// peer that came back without bringing a DC would prevent the licence with each further boot.
+    pub(super) fn publish_kept_off(&mut self, now: Now) {
         let records = self.store.records().values();
         let absent = records.filter(|record| !self.view.members.contains_key(&record.node));
-        let doubted = absent.filter(|record| self.is_doubted(record)).map(|one| one.node).collect();
-        if doubted != *self.fencer.doubted() {
-            self.notify_fencer(now, stonithd::core::Event::Doubted(doubted));
+        let doubted: Vec<_> =
+            absent.filter(|one| self.is_doubted(one)).map(|one| one.node).collect();
+        let nodes = self.settings.nodelist.keys().copied();
+        let mut kept_off: BTreeSet<NodeId> =
+            nodes.filter(|node| doubted.iter().any(|other| other != node)).collect();
+        let has_booted_in_vain = |node: &NodeId| {
+            let boot = self.controller.boot_to_fence(*node);
+            self.store.records().get(node).is_some_and(|record| record.boot != boot)
+        };
+        let peer = self.lost_voters().filter(|lost| lost.len() == 1 && self.can_outlive_peer());
+        kept_off.extend(peer.into_iter().flatten().filter(has_booted_in_vain));
+        if kept_off != *self.fencer.kept_off() {
+            self.notify_fencer(now, stonithd::core::Event::KeepOff(kept_off));
         }
     }
 

@@ -368,7 +368,7 @@ impl NodeCore {
             }
             self.publish_unfencing(now);
             self.go_alone_when_due(now);
-            self.publish_doubts(now);
+            self.publish_kept_off(now);
             self.publish_unproven(now);
             self.offer_leadership(now);
             self.update_tickets(now, out);

@@ -85,11 +85,6 @@ impl Cluster {
         self.nodes.len()
     }
 
-    /// Returns `true` for a cluster node, and `false` for a remote node.
-    pub(super) fn is_configured(&self, node: NodeId) -> bool {
-        self.nodes.contains_key(&node)
-    }
-
     /// Returns `true` if more than half of the configured nodes are members.
     pub(super) fn has_majority(&self) -> bool {
         2 * self.view.members.len() > self.nodes.len()

@@ -21,8 +21,8 @@ pub(super) struct Context {
     pub(super) view_stale_until: Monotonic,
     /// `true` if this node is an arbitrator. It has no agents, and may not reach the devices.
     pub(super) is_arbitrator: bool,
-    /// See [`super::Event::Doubted`].
-    pub(super) doubted: BTreeSet<NodeId>,
+    /// See [`super::Event::KeepOff`].
+    pub(super) kept_off: BTreeSet<NodeId>,
     pub(super) cluster: Cluster,
     pub(super) catalog: Catalog,
     pub(super) history: History,
@@ -35,7 +35,7 @@ impl Context {
             now: Now::default(),
             view_stale_until: Monotonic(0),
             is_arbitrator: false,
-            doubted: BTreeSet::new(),
+            kept_off: BTreeSet::new(),
             cluster: Cluster::new(me),
             catalog: Catalog::default(),
             history: History::default(),
@@ -80,13 +80,11 @@ impl Context {
         self.now.monotonic < self.view_stale_until
     }
 
-    /// Returns `true` if the target of a reboot must not get its power back yet. It could join a
-    /// doubted node, and then outlive that node's fencing with the resources.
+    /// Returns `true` if the target of a reboot must not get its power back yet.
     pub(super) fn must_stay_off(&self, request: &Request) -> bool {
-        let target = request.target.node.filter(|node| self.cluster.is_configured(*node));
         request.action == Action::Reboot
             && request.by_cluster
-            && target.is_some_and(|target| self.doubted.iter().any(|node| *node != target))
+            && request.target.node.is_some_and(|node| self.kept_off.contains(&node))
     }
 
     /// Returns `true` if any member is fencing the node called `name`.

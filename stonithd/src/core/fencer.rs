@@ -94,7 +94,7 @@ impl Fencer {
             Event::Readmissions(counts) => self.context.history.set_readmissions(counts),
             Event::Wanted(nodes) => self.cancel_unwanted(&nodes, out),
             Event::VoidProofs(nodes) => self.void_proofs_of(&nodes),
-            Event::Doubted(nodes) => self.context.doubted = nodes,
+            Event::KeepOff(nodes) => self.context.kept_off = nodes,
             Event::RemoteBoot { node, boot } => self.void_proofs_before(node, boot),
             Event::Confirm { target, client, user } => {
                 self.confirm(target, (client, user), false, out)
@@ -269,9 +269,9 @@ impl Fencer {
         &self.context.self_fencing.unjoined
     }
 
-    /// Returns the nodes of the last [`Event::Doubted`].
-    pub fn doubted(&self) -> &BTreeSet<NodeId> {
-        &self.context.doubted
+    /// Returns the nodes of the last [`Event::KeepOff`].
+    pub fn kept_off(&self) -> &BTreeSet<NodeId> {
+        &self.context.kept_off
     }
 
     /// Returns what [`Event::GuardedRemotes`] has last set.

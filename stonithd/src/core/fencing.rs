@@ -33,8 +33,7 @@
 //!   early, one member switches them on when the target is back.
 //! - A reboot with several devices succeeds when the last device is off. The `on` steps have their
 //!   own record, so that a later fencing cancels them first.
-//! - While another node is doubted, a reboot leaves its target off. It gets its power back when
-//!   the last doubt has ended.
+//! - A reboot leaves its target off as long as [`super::Event::KeepOff`] names it.
 
 use model::{BootId, Monotonic, NodeId, Safeguard};
 
@@ -719,7 +718,11 @@ impl Fencing {
         let Request { target, action, by_cluster, .. } = &self.request;
         let name = &target.name;
         if action.ends_boot() && context.cluster.has_rebooted(target) {
-            return Some(Ok((format!("{name} has started again since"), Vec::new())));
+            // An operator who has asked for `off` must learn that the node is up.
+            return Some(match *action == Action::Off && !by_cluster {
+                true => Err(format!("{name} has started again meanwhile, and may still be up")),
+                false => Ok((format!("{name} has started again since"), Vec::new())),
+            });
         }
         if let Some(Cancellation::Proven(id)) = self.cancellation
             && let Some(record) = context.history.get(id).filter(|record| record.proves_off())

@@ -401,7 +401,8 @@ fn the_survivor_of_a_pair_does_not_rely_on_the_fencing_of_an_earlier_boot() {
     }
     cluster.view(&[dc], true);
     cluster.run(2_000);
-    assert_eq!(cluster.fenced.len(), 2, "it could go on alone as well: {:?}", cluster.fenced);
+    let expected = ["reboot", "off", "on"].map(|action| format!("{action} n{other}"));
+    assert_eq!(cluster.fenced, expected, "it could go on alone as well");
     assert!(cluster.core(dc).consensus().is_sole_voter());
 }
 

@@ -300,3 +300,26 @@ fn a_restarted_daemon_remembers_a_boot_that_its_log_lacks() {
     cluster.start(all[2], false);
     assert_eq!(cluster.core(all[2]).controller().boot_to_fence(ONE), cluster.hosts[&ONE].boot);
 }
+
+#[test]
+fn a_peer_that_has_booted_without_bringing_a_dc_stays_off_until_the_survivor_serves() {
+    let mut cluster = pair();
+    cluster.power_off(TWO);
+    cluster.start(TWO, false);
+    cluster.held.extend([(ONE, TWO), (TWO, ONE)]);
+    cluster.view(&[ONE, TWO], true);
+    cluster.run(3_000);
+    cluster.kill_daemon(TWO);
+    cluster.slow_agents = Some(Vec::new());
+    cluster.view(&[ONE], true);
+    let mut actions = Vec::new();
+    for _ in 0..100 {
+        cluster.run(100);
+        for (node, run, call) in cluster.slow_agents.replace(Vec::new()).unwrap() {
+            actions.push((call.action, cluster.core(ONE).consensus().is_sole_voter()));
+            cluster.input(node, Input::FenceAgentEnded { run, result: Ok("Success".to_owned()) });
+        }
+    }
+    assert_eq!(actions, [("off".to_owned(), false), ("on".to_owned(), true)]);
+    assert_eq!(cluster.active_nodes("a"), [ONE]);
+}

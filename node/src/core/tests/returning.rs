@@ -214,7 +214,7 @@ fn a_pair_continues_when_a_rebooted_node_is_lost_before_its_executor_has_joined(
     cluster.power_off(home);
     cluster.view(&rest, true);
     cluster.run(5_000);
-    assert_eq!(actions_on(&cluster, home), ["reboot", "reboot"]);
+    assert_eq!(actions_on(&cluster, home), ["reboot", "off", "on"]);
     assert_eq!([cluster.dc()], rest[..]);
 }
 

@@ -240,7 +240,7 @@ impl Fencer {
             let is_archived = context.history.get(record.id).is_none();
             let is_postponed = !is_archived && record.proves_off();
             // Only its coordinator knows that a fencing from the archive is no longer running, and
-            // it is the first to know of doubts.
+            // it is the first to know that a target must stay off.
             let coordinator = Some(record.id.by)
                 .filter(|by| (is_archived || is_postponed) && cluster.is_present(*by));
             let may_have_power = match cluster.is_member(target) {
@@ -305,8 +305,8 @@ impl Fencer {
     }
 }
 
-/// Returns `true` if the target of `reboot` may be switched on, because no doubt is left and nobody
-/// has switched it off since.
+/// Returns `true` if the target of `reboot` may be switched on, because it need not stay off and
+/// nobody has switched it off since.
 fn may_complete(context: &Context, reboot: &Record) -> bool {
     let keeps_off = |other: &Record| {
         other.request.action == Action::Off

@@ -3,7 +3,7 @@
 use model::{BootId, NodeId};
 
 use crate::core::testing::{TestCluster, config, request, target};
-use crate::core::{Action, Event, Message};
+use crate::core::{Action, Event, Message, Request, State, Target};
 
 const ANY: &[(&str, &str)] = &[("f", "pcmk_host_check=none")];
 
@@ -520,14 +520,14 @@ fn the_unfencing_of_one_boot_is_not_awaited_for_another() {
 }
 
 #[test]
-fn a_rebooted_node_stays_off_until_no_other_node_is_doubted() {
+fn a_rebooted_node_gets_its_power_back_when_it_need_not_stay_off() {
     for (is_switched_off, expected) in [(false, &["off", "on"][..]), (true, &["off", "off"])] {
         let mut world = TestCluster::new(5, &config(ANY, ""));
         members(&mut world, &[1, 2, 3]);
         let actions = |world: &TestCluster| -> Vec<String> {
             world.used.iter().map(|one| one.split(' ').nth(1).unwrap().to_owned()).collect()
         };
-        world.send_event(NodeId(2), Event::Doubted([NodeId(4), NodeId(5)].into()));
+        world.send_event(NodeId(2), Event::KeepOff([NodeId(4)].into()));
         world.fence(2, request(4, Action::Reboot, true));
         world.run(5_000);
         assert!(world.fencers[&NodeId(1)].is_off(&target(4)));
@@ -536,8 +536,22 @@ fn a_rebooted_node_stays_off_until_no_other_node_is_doubted() {
             world.fence(1, request(4, Action::Off, false));
             world.run(1_000);
         }
-        world.send_event(NodeId(2), Event::Doubted([].into()));
+        world.send_event(NodeId(2), Event::KeepOff([].into()));
         world.run(5_000);
         assert_eq!(actions(&world), expected);
     }
+}
+
+#[test]
+fn an_operator_learns_that_a_node_has_booted_instead_of_being_switched_off() {
+    let mut world =
+        TestCluster::new(3, &config(&[("f", "pcmk_host_check=none|pcmk_delay_base=9s")], ""));
+    members(&mut world, &[1, 2]);
+    let earlier = Target { boot: Some(model::BootId(999)), ..target(3) };
+    world.fence(1, Request { target: earlier, ..request(3, Action::Off, false) });
+    world.run(1_000);
+    members(&mut world, &[1, 2, 3]);
+    world.run(20_000);
+    let state = &world.ended[&NodeId(1)][0].state;
+    assert!(matches!(state, State::Failed(why) if why.contains("started again")), "{state:?}");
 }
