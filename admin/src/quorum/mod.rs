@@ -47,6 +47,8 @@ pub struct CheckedRecovery {
 #[derive(Debug)]
 pub struct FencedRecovery {
     checked: CheckedRecovery,
+    /// The nodes that a device has switched off.
+    switched_off: Vec<String>,
     unfenced: Vec<String>,
 }
 
@@ -75,6 +77,19 @@ fn age_warning(cib: &Element) -> String {
         }
         None => format!("Newer configuration {lost}"),
     }
+}
+
+/// Describes the state in which a recovery has ended early.
+fn nobody_given_up(switched_off: &[String]) -> String {
+    if switched_off.is_empty() {
+        return "No node was given up".to_owned();
+    }
+    format!(
+        "No node was given up, but {} {} switched off. A node that can return may have newer \
+         changes, so switch it on instead of giving it up",
+        quoted(switched_off),
+        plural(switched_off.len(), "was", "were"),
+    )
 }
 
 /// Returns `true` if an operator has confirmed that an absent node is off.
@@ -112,16 +127,20 @@ impl Session {
     /// Switches the missing nodes off. An earlier fencing does not count, because the node may have
     /// booted since.
     pub fn fence_missing(&mut self, checked: CheckedRecovery) -> Result<FencedRecovery> {
-        let (mut unfenced, mut by_watchdog) = (Vec::new(), Vec::new());
+        let (mut switched_off, mut unfenced, mut by_watchdog) =
+            (Vec::new(), Vec::new(), Vec::new());
         for node in &checked.missing {
             // A missing node may have joined during the previous fencing.
             if self.cluster()?.info()?.missing_nodes() != checked.missing {
                 return Err(checked
                     .request
-                    .refused(&Refusal::MembersChanged, "No node was given up"));
+                    .refused(&Refusal::MembersChanged, &nobody_given_up(&switched_off)));
             }
             match self.switch_off(node, &checked)? {
-                Switched::ByDevice => self.report_fenced(node),
+                Switched::ByDevice => {
+                    self.report_fenced(node);
+                    switched_off.push(node.clone());
+                }
                 Switched::ByWatchdog => by_watchdog.push(node.clone()),
                 Switched::Not(reason) => {
                     self.report_unfenced(node, &reason);
@@ -141,7 +160,7 @@ impl Session {
                 unfenced.push(node);
             }
         }
-        Ok(FencedRecovery { checked, unfenced })
+        Ok(FencedRecovery { checked, switched_off, unfenced })
     }
 
     fn report_fenced(&mut self, node: &str) {
@@ -184,8 +203,8 @@ impl Session {
     /// Continues without the missing nodes, and takes the operator's word for the unfenced ones.
     /// Succeeds only if the cluster can act afterwards.
     pub fn complete_recovery(&mut self, fenced: FencedRecovery) -> Result {
-        let FencedRecovery { checked: CheckedRecovery { request, view, missing, .. }, unfenced } =
-            fenced;
+        let FencedRecovery { checked, switched_off, unfenced } = fenced;
+        let CheckedRecovery { request, view, missing, .. } = checked;
         // The fencing and the operator's answer can take minutes, so check again. A fenced node may
         // even have returned and left.
         let info = self.cluster()?.info()?;
@@ -193,7 +212,7 @@ impl Session {
             true => self.check_word(info, &unfenced),
             false => Err(Refusal::MembersChanged),
         };
-        checked.map_err(|why| request.refused(&why, "No node was given up"))?;
+        checked.map_err(|why| request.refused(&why, &nobody_given_up(&switched_off)))?;
         self.send_recovery(&request)?;
         if !unfenced.is_empty() {
             self.warn(Progress::Action(format!(

@@ -223,6 +223,14 @@ impl World {
                 if !is_ok || (serves && self.setting.fencing == Fencing::Storage) {
                     self.switch_off_by_hand(target);
                 }
+                // The manual says to leave a fenced node off while others are still being fenced.
+                let is_off = self.hosts.get(&target).is_some_and(|host| !host.powered);
+                let command = self.operator.command.as_mut();
+                if let Some(command) =
+                    command.filter(|one| is_off && one.missing.last() != Some(&target))
+                {
+                    command.switched_off.insert(target);
+                }
                 self.continue_command(Some(target));
             }
             AdminRequest::Unblock | AdminRequest::Recover(_) if is_ok => {

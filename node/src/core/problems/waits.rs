@@ -215,7 +215,9 @@ impl NodeCore {
             )
             .with_remedy(Remedy::run(
                 "To end it",
-                ["pcs", "property", "set", "maintenance-mode=false"],
+                ["pcs", "property", "set", "maintenance-mode=false"]
+                    .into_iter()
+                    .chain(self.way_back().map(|_| "--force")),
             )),
         };
         Wait { problem, end_time, waiting_resources }

@@ -40,7 +40,7 @@ pub(crate) struct Command {
     pub(crate) missing: Vec<NodeId>,
     /// The number of the view in which the command was typed.
     pub(crate) view: Option<u64>,
-    /// The hosts that the operator has switched off by hand.
+    /// The hosts that the operator keeps off until the command has ended.
     pub(crate) switched_off: BTreeSet<NodeId>,
     /// The acknowledged changes that a member had when the command began.
     pub(crate) kept: BTreeSet<u64>,
