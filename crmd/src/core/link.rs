@@ -26,6 +26,10 @@ pub struct Link {
     pub number: u64,
     /// `true` if the remote node asks to shut down.
     pub is_leaving: bool,
+    /// `true` if the connection has been broken for a token, and the router lacks the quorum to call
+    /// it failed.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_broken: bool,
     /// The last confirmation on this connection that the watchdog is armed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub watchdog: Option<Armed>,

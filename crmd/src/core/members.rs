@@ -476,6 +476,9 @@ impl Controller {
         if has_forgotten && self.records.get(node).is_some_and(NodeRecord::may_run) {
             self.fail_migrations_from(now, node, out);
         }
+        if has_forgotten && was_active {
+            self.keep_forgotten_histories(node);
+        }
         self.migrations.note_history(node);
         let name = self.name(node);
         let before = self.history_of(node);

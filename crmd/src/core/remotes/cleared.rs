@@ -1,4 +1,5 @@
-//! Keeps a cleanup from hiding a resource on a remote node that the scheduler will not probe.
+//! Keeps a cleanup or a restarted executor from hiding a resource on a remote node that the
+//! scheduler will not probe.
 //!
 //! The scheduler plans no probes on a node whose connection it takes for stopped, or on a guest
 //! that it stops. It would take a resource without a history for stopped there, and start it
@@ -12,7 +13,7 @@ use model::{NodeId, ResourceId};
 
 use crate::core::controller::Controller;
 use crate::core::graph::TransitionGraph;
-use crate::core::in_flight::OperationKey;
+use crate::core::in_flight::{OperationKey, executing_node};
 use crate::core::scheduler_input::{has_history, shows_activity};
 use crate::core::status;
 
@@ -27,6 +28,18 @@ impl Controller {
         }
     }
 
+    /// Keeps the histories of a remote node whose restarted executor is about to replace them.
+    /// A guest needs none, because starts wait for its stop.
+    pub(in crate::core) fn keep_forgotten_histories(&mut self, node: NodeId) {
+        if !self.remotes.contains(node) || self.is_guest(node) {
+            return;
+        }
+        let resources = self.histories_on(node).filter_map(Element::id).map(ResourceId::from);
+        for resource in resources.collect::<Vec<_>>() {
+            self.keep_cleared_history(node, &resource);
+        }
+    }
+
     /// Returns `true` if a new plan must be replaced by one that knows the deleted histories.
     pub(in crate::core) fn needs_cleared_histories(&mut self, graph: &TransitionGraph) -> bool {
         let mut is_needed = false;
@@ -34,6 +47,7 @@ impl Controller {
         for node in nodes.map(|(node, _)| node).collect::<Vec<_>>() {
             let is_out = |router| self.is_cut_off(router) || self.is_quarantined(router);
             let omits_probes = self.omits_probes(node, graph)
+                || !graph.actions.values().any(|one| executing_node(one) == Some(node))
                 || !self.view.members.contains_key(&node)
                 || self.router(node).is_some_and(is_out);
             let planned = graph.actions.values().filter_map(OperationKey::of_action);

@@ -20,7 +20,7 @@ use crate::core::interface::{Duty, Effect, Now};
 use crate::core::link::LinkState;
 use crate::core::runner::ActionState;
 use crate::core::scheduler_input::{history_mut, is_active, show_success};
-use crate::core::state::{Remote, Search, Urgency};
+use crate::core::state::{MemberState, Remote, Search, Urgency};
 use crate::core::status::{self, RemoteMark, StatusChange};
 use crate::core::task::Task;
 use crate::core::unresponsive::Treatment;
@@ -179,6 +179,14 @@ impl Controller {
     fn time_absence(&mut self, now: Now, node: NodeId, is_missing: bool) {
         let is_queued = is_missing && self.is_start_queued(node);
         let has_plan = self.planning.is_idle() && self.planning.failure().is_none();
+        // The start of the connection may have to wait for a probe on a member that is silent.
+        let is_awaited = |(node, member): (NodeId, &MemberState)| {
+            !self.remotes.contains(node)
+                && member.is_silent()
+                && self.treatment(node, member) == Treatment::Wait
+        };
+        let may_be_blocked =
+            !has_plan || (self.duty() == Duty::Dc && self.members.all().any(is_awaited));
         let search = match self.remotes.get(node) {
             Some(_) if is_queued => Search::Planned,
             Some(remote) if is_missing && self.is_moving(remote) => Search::Connecting,
@@ -196,7 +204,7 @@ impl Controller {
         {
             (watch.search, watch.due) = (search, None);
         }
-        let is_untried = is_queued || (!has_plan && watch.search < Search::Connecting);
+        let is_untried = is_queued || (may_be_blocked && watch.search < Search::Connecting);
         if is_untried && !watch.is_overdue && watch.due.is_some_and(|due| now.monotonic >= due) {
             watch.due = Some(now.monotonic + POSTPONE_MS);
         }
@@ -336,7 +344,12 @@ impl Controller {
                 executing_node(action).is_some_and(|node| self.remotes.contains(node))
             });
         }
+        // The time of such a node does not run while a rival is unfenced.
+        let is_not_timed = |(node, remote): (NodeId, &Remote)| {
+            self.is_missing(node) && !remote.watch.is_overdue && !remote.watch.has_joined
+        };
         let is_unknown = self.awaited_remotes().any(|(remote, _)| !remote.watch.has_joined)
+            || (self.has_unfenced_rival() && self.remotes.listed().any(is_not_timed))
             || self.unaccounted_remotes().next().is_some();
         if !is_unknown || !Safeguard::AwaitRemoteNodes.is_enabled() {
             return BTreeSet::new();

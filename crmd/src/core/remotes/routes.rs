@@ -77,6 +77,10 @@ impl Controller {
         match &link.state {
             LinkState::Failed(reason) => Some(reason.clone()),
             _ if remote.predates_fencing(link) => Some("it was fenced".to_owned()),
+            // The stops for the lost quorum must not wait for that node.
+            LinkState::Alive if link.is_broken && self.stops_for_quorum() => {
+                Some("it does not respond".to_owned())
+            }
             LinkState::Alive => None,
             // While a connection migrates, the report of its new router may arrive second.
             LinkState::Displaced

@@ -241,6 +241,13 @@ impl Cluster {
         self.report_links(router);
     }
 
+    /// Reports a broken link that its router cannot judge without quorum.
+    pub(super) fn break_link(&mut self, name: &str) {
+        let router = self.world.controller.router(self.id(name)).unwrap();
+        self.links.get_mut(&router).unwrap().get_mut(name).unwrap().is_broken = true;
+        self.report_links(router);
+    }
+
     /// Reports that a remote node's program is stopping.
     pub(super) fn ask_to_leave(&mut self, name: &str) {
         let router = self.world.controller.router(self.id(name)).unwrap();
@@ -381,6 +388,7 @@ impl Cluster {
                 greeting: Some(Greeting { boot, session }),
                 number: session.0,
                 is_leaving: false,
+                is_broken: false,
                 watchdog: None,
             };
             links.insert(name.into(), link);

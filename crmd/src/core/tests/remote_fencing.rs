@@ -55,6 +55,7 @@ fn connect_to(world: &mut World, router: NodeId, name: &str, boot: u128, session
         greeting: Some(Greeting { boot, session }),
         number: session.0,
         is_leaving: false,
+        is_broken: false,
         watchdog: None,
     };
     let links = Links { incarnation: Incarnation(1), links: [(name.into(), link)].into() };
@@ -216,8 +217,15 @@ fn a_new_boot_with_an_earlier_clock_returns_although_the_fenced_link_had_no_gree
     let (mut world, far, _) = cluster();
     connect(&mut world, "far", 7, 1_000);
     let (state, session) = (LinkState::Displaced, Session(1_000));
-    let link =
-        Link { state, session, greeting: None, number: 1, is_leaving: false, watchdog: None };
+    let link = Link {
+        state,
+        session,
+        greeting: None,
+        number: 1,
+        is_leaving: false,
+        is_broken: false,
+        watchdog: None,
+    };
     let links = Links { incarnation: Incarnation(1), links: [("far".into(), link)].into() };
     world.handle(Event::RemoteLinks { router: NodeId(2), links });
     world.handle(Event::Fenced { node: far, boot: Some(BootId(7)), proof: "off".to_owned() });
@@ -363,7 +371,15 @@ fn a_dead_link_to_a_fenced_boot_does_not_hide_a_new_boot_with_an_earlier_clock()
     connect(&mut world, "far", 7, 1_000);
     let (state, session) = (LinkState::Displaced, Session(1_000));
     let greeting = Some(Greeting { boot: BootId(7), session });
-    let link = Link { state, session, greeting, number: 1, is_leaving: false, watchdog: None };
+    let link = Link {
+        state,
+        session,
+        greeting,
+        number: 1,
+        is_leaving: false,
+        is_broken: false,
+        watchdog: None,
+    };
     let links = Links { incarnation: Incarnation(1), links: [("far".into(), link)].into() };
     world.handle(Event::RemoteLinks { router: NodeId(2), links });
     world.handle(Event::Fenced { node: far, boot: Some(BootId(7)), proof: "off".to_owned() });

@@ -591,3 +591,51 @@ fn a_discarded_plan_does_not_count_a_guest_as_probed() {
     assert_eq!(cluster.next_calls(), "");
     assert!(cluster.release().starts_with("stop web on inner"));
 }
+
+#[test]
+fn a_stop_for_lost_quorum_does_not_wait_for_a_remote_node_that_is_gone() {
+    let mut cluster = with_remote_node();
+    cluster.slow.push("stop web on far");
+    cluster.world.set_view(&[1, 2], false);
+    let (generation, term) = (model::Generation(1), model::Term(2));
+    cluster.world.handle(Event::TakeOver { duty: Duty::Coordinator, generation, term });
+    cluster.run(5_000);
+    assert_eq!(cluster.sent_like("stop far"), [""; 0]);
+    cluster.break_link("far");
+    cluster.run(1_000);
+    assert_eq!(cluster.sent_like("stop far"), ["stop far on ser2"]);
+}
+
+#[test]
+fn if_quorum_is_ignored_the_last_fencing_starts_nothing_beside_a_disabled_remote_node() {
+    let role = super::remote_cluster::meta_attributes("far", &[("target-role", "Stopped")]);
+    let disabled = FAR.replace("/>", &format!(">{role}</primitive>"));
+    let mut cluster = Cluster::empty();
+    cluster.properties = vec![("no-quorum-policy", "ignore")];
+    cluster.configure(&[&disabled, WEB], &[("web", "ser2")]);
+    cluster.run(1_000);
+    cluster.sent.clear();
+    cluster.forget_status();
+    cluster.world.set_view(&[1, 3], false);
+    let (generation, term) = (model::Generation(1), model::Term(2));
+    cluster.world.handle(Event::TakeOver { duty: Duty::Coordinator, generation, term });
+    cluster.world.handle(Event::Unproven([NodeId(2)].into()));
+    cluster.run(1_000);
+    cluster.confirm_off("ser2");
+    cluster.run(1_000);
+    assert_eq!(cluster.sent_like("start web"), [""; 0]);
+    cluster.world.handle(Event::Unproven([].into()));
+    cluster.run(2 * DEADTIME_MS);
+    assert!(cluster.wants_fencing("far"));
+}
+
+#[test]
+fn a_remote_node_is_not_fenced_while_its_connection_waits_for_a_silent_member() {
+    let mut cluster = with_remote_node();
+    cluster.world.histories.remove(&NodeId(2));
+    cluster.close_link("far");
+    cluster.forget_status();
+    cluster.replace_dc();
+    cluster.run(2 * DEADTIME_MS);
+    assert!(!cluster.wants_fencing("far"), "{:?}", cluster.sent);
+}

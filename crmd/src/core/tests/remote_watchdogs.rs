@@ -27,6 +27,7 @@ fn report_link(world: &mut World, far: NodeId, number: u64, by: Option<Authority
         greeting: Some(Greeting { boot, session }),
         number,
         is_leaving: false,
+        is_broken: false,
         watchdog: by.map(|by| Armed { by, watchdog_ms: 5_000, ends_after_ms: 16_500 }),
     };
     let links = Links { incarnation: Incarnation(1), links: [("far".into(), link)].into() };

@@ -44,6 +44,11 @@ enum Step {
     Polling(BTreeSet<NodeId>),
     /// A majority has responded. All earlier attempts may have failed because this node was cut off.
     LastAttempt,
+    /// This node has lacked quorum since the given time, so it cannot decide.
+    Undecidable {
+        since: Monotonic,
+        has_lasted: bool,
+    },
 }
 
 impl Doubt {
@@ -196,7 +201,12 @@ impl RemoteLink {
         };
         let is_due = now >= doubt.until;
         match &doubt.step {
-            _ if !standing.has_quorum => (doubt.until, doubt.step) = (later, Step::Redialing),
+            step if !standing.has_quorum => {
+                let since = if let Step::Undecidable { since, .. } = step { *since } else { now };
+                let has_lasted = now >= since + standing.token_ms;
+                (doubt.until, doubt.step) = (later, Step::Undecidable { since, has_lasted });
+            }
+            Step::Undecidable { .. } => doubt.step = Step::Redialing,
             _ if standing.is_listening => doubt.step = Step::Redialing,
             Step::Polling(_) if is_due => {
                 (doubt.until, doubt.step) = (later, Step::Redialing);
@@ -233,6 +243,10 @@ impl RemoteLink {
             greeting,
             number,
             is_leaving,
+            is_broken: matches!(
+                self.phase,
+                Phase::Resuming(Doubt { step: Step::Undecidable { has_lasted: true, .. }, .. })
+            ),
             watchdog: self.watchdog,
         })
     }
