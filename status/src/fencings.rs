@@ -54,6 +54,9 @@ pub struct Fencing {
     /// `true` if a reboot has left the target off, because no device switches it on again.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub stays_off: bool,
+    /// `true` if a reboot has switched the target off, and will switch it on when that is safe.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_kept_off: bool,
     /// `true` if a device has only cut the target off from its storage or network.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub cuts_off: bool,

@@ -132,6 +132,7 @@ fn fencing(core: &NodeCore, record: &stonithd::core::Record) -> Fencing {
         ended: record.ended.map(model::WallTime::secs),
         refuted: record.refuted,
         stays_off: record.stays_off,
+        is_kept_off: core.fencer().keeps_off(record),
         cuts_off: core.fencer().only_cuts_off(record),
         cause: Some(record.request.reason.clone()).filter(|cause| !cause.is_empty()),
         user: record.request.user.clone(),

@@ -246,6 +246,11 @@ fn describe(
                 Some(Remedy::run("Switch it on", ["stonith_admin", "--unfence", name])),
             )
         }
+        (Presence::HostDown | Presence::Unknown, Exit::Fenced(fencing)) if fencing.is_kept_off => {
+            let text =
+                "the cluster switches it on when no other node is in doubt and there is a DC";
+            (kind, format!("{departure}; {text}"), Some(Remedy::manual("Leave it off until then")))
+        }
         (Presence::HostDown | Presence::Unknown, Exit::Fenced(_)) => {
             let remedy = Remedy::manual("If it does not finish booting, look at its console");
             (kind, format!("{departure}; it has not returned yet"), Some(remedy))
@@ -290,6 +295,7 @@ fn describe_exit(exit: Exit<'_>) -> (ProblemKind, Option<i64>, String) {
             let verb = match fencing.action.as_str() {
                 _ if fencing.cuts_off => "cut off",
                 "off" => "switched off",
+                _ if fencing.is_kept_off => "switched off",
                 "on" => "switched on",
                 _ if fencing.stays_off => "switched off and left off",
                 _ => "rebooted",
@@ -341,6 +347,8 @@ mod tests {
         assert!(text(fencing("off", &["power"], 1_002)).ends_with("stonith_admin --unfence n2"));
         let left_off = text(Fencing { stays_off: true, ..fencing("reboot", &["power"], 1_002) });
         assert!(left_off.contains("left off") && left_off.ends_with("--unfence n2"), "{left_off}");
+        let kept_off = text(Fencing { is_kept_off: true, ..fencing("reboot", &["power"], 1_002) });
+        assert!(kept_off.contains("Leave it off") && !kept_off.contains("rebooted"), "{kept_off}");
         let cut_off = text(Fencing { cuts_off: true, ..fencing("off", &["disk"], 1_002) });
         assert!(cut_off.contains("cut off by") && !cut_off.contains("--unfence"), "{cut_off}");
         let confirmed = text(fencing("off", &[], 1_002));

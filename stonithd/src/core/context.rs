@@ -83,7 +83,6 @@ impl Context {
     /// Returns `true` if the target of a reboot must not get its power back yet.
     pub(super) fn must_stay_off(&self, request: &Request) -> bool {
         request.action == Action::Reboot
-            && request.by_cluster
             && request.target.node.is_some_and(|node| self.kept_off.contains(&node))
     }
 

@@ -364,6 +364,11 @@ pub(super) fn stays_off(device: &FenceDevice, traits: &AgentTraits) -> bool {
     reboot.is_some_and(is_off) || !has_on
 }
 
+/// Returns `true` if the device has no `off` action.
+pub(super) fn lacks_off(device: &FenceDevice, traits: &AgentTraits) -> bool {
+    get(device, "pcmk_off_action").is_none() && traits.lacks(Action::Off.as_str())
+}
+
 /// A parameter of a device that cannot be passed to its agent.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{device}: {reason}")]

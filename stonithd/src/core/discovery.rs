@@ -215,6 +215,7 @@ impl DeviceQuery {
             patience_ms: delay + timeout,
             tells_begin: true,
             stays_off: device::stays_off(device, traits),
+            lacks_off: device::lacks_off(device, traits),
             reboots_as_off: device::is_off(&device::agent_action(
                 device,
                 traits,

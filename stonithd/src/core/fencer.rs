@@ -269,6 +269,11 @@ impl Fencer {
         &self.context.self_fencing.unjoined
     }
 
+    /// Returns `true` if `record` is a reboot that will switch its target on later.
+    pub fn keeps_off(&self, record: &Record) -> bool {
+        record.is_postponed() && self.context.history.unrestored().any(|one| one.id == record.id)
+    }
+
     /// Returns the nodes of the last [`Event::KeepOff`].
     pub fn kept_off(&self) -> &BTreeSet<NodeId> {
         &self.context.kept_off

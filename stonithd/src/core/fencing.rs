@@ -556,6 +556,9 @@ impl Fencing {
         if must_wait && context.now.monotonic < deadline {
             return Transition::Wait(Phase::Verifying { level, silent_by });
         }
+        if let Some(why) = self.missed_off(context) {
+            return Transition::End(State::Failed(why));
+        }
         if !still_answers {
             self.interrupted.retain(|_| self.request.action == Action::Reboot);
             return Transition::End(State::Done);
@@ -718,11 +721,8 @@ impl Fencing {
         let Request { target, action, by_cluster, .. } = &self.request;
         let name = &target.name;
         if action.ends_boot() && context.cluster.has_rebooted(target) {
-            // An operator who has asked for `off` must learn that the node is up.
-            return Some(match *action == Action::Off && !by_cluster {
-                true => Err(format!("{name} has started again meanwhile, and may still be up")),
-                false => Ok((format!("{name} has started again since"), Vec::new())),
-            });
+            let proof = (format!("{name} has started again since"), Vec::new());
+            return Some(self.missed_off(context).map_or(Ok(proof), Err));
         }
         if let Some(Cancellation::Proven(id)) = self.cancellation
             && let Some(record) = context.history.get(id).filter(|record| record.proves_off())
@@ -760,6 +760,13 @@ impl Fencing {
             Cancellation::Proven(_) => return None,
         };
         Some(Err(why.to_owned()))
+    }
+
+    /// Returns the error for an operator who has asked for `off`, if the target is up in a new boot.
+    fn missed_off(&self, context: &Context) -> Option<String> {
+        let Request { target, action, by_cluster, .. } = &self.request;
+        (*action == Action::Off && !by_cluster && context.cluster.has_rebooted(target))
+            .then(|| format!("{} has started again meanwhile, and may still be up", target.name))
     }
 
     /// Returns `true` if another fencing of the same target takes precedence over this one. A

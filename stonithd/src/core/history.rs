@@ -9,7 +9,7 @@ use model::{BootId, NodeId, WallTime};
 use serde::{Deserialize, Serialize};
 
 use super::archive::Archive;
-use super::request::{FencingId, Request, Target};
+use super::request::{Action, FencingId, Request, Target};
 
 /// The maximum number of records to keep.
 pub(super) const RECORDS_MAX: usize = 500;
@@ -114,6 +114,15 @@ impl Record {
     /// Returns `true` for an `off` or `reboot` that is in progress and not waiting for an operator.
     pub fn is_fencing(&self) -> bool {
         self.state == State::Pending && self.request.action.ends_boot()
+    }
+
+    /// Returns `true` for a successful reboot that has not switched its target on yet, unless another
+    /// record completes it.
+    pub(super) fn is_postponed(&self) -> bool {
+        self.state == State::Done
+            && self.request.action == Action::Reboot
+            && !self.refuted
+            && !self.interrupted.is_empty()
     }
 
     /// Returns `true` for an `on` that is not the last step of a reboot.
@@ -352,13 +361,16 @@ impl History {
         }
     }
 
-    /// Deletes the finished fencings of `target`, or of all targets if it is `None`.
+    /// Deletes the finished fencings of `target`, or of all targets if it is `None`. A reboot
+    /// that keeps its target off stays, because it must still switch it on.
     pub(super) fn forget(&mut self, target: Option<&str>) {
         self.archive.delete(target, self.records.values().map(|known| &known.record));
         self.revision += 1;
         self.index_archive();
-        self.records.retain(|_, HistoryEntry { record, .. }| {
-            !record.has_ended() || target.is_some_and(|name| record.request.target.name != name)
+        self.records.retain(|id, HistoryEntry { record, .. }| {
+            !record.has_ended()
+                || (record.is_postponed() && self.interrupted.contains(id))
+                || target.is_some_and(|name| record.request.target.name != name)
         });
     }
 }

@@ -43,7 +43,7 @@ pub enum Event {
     /// The confirmations about these nodes no longer count, because they may have returned
     /// unnoticed.
     VoidProofs(BTreeSet<NodeId>),
-    /// An automatic reboot leaves these nodes off, until a later event no longer names them.
+    /// A reboot leaves these nodes off, until a later event no longer names them.
     KeepOff(BTreeSet<NodeId>),
     /// A remote node has connected in this boot, so the confirmations for its earlier boots no longer
     /// count.

@@ -27,6 +27,9 @@ pub struct Offer {
     /// `true` if the agent runs `off` when it is asked for `reboot`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub reboots_as_off: bool,
+    /// `true` if the device can only reboot its target.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub lacks_off: bool,
 }
 
 /// The fence devices that one member can use to fence a target.

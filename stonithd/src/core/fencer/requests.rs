@@ -221,7 +221,7 @@ impl Fencer {
         };
         let fencing = self.fencings.remove(&id)?;
         let mut record = fencing.finish(&self.context, state, record.clone());
-        let is_due = record.proves_off() && may_complete(&self.context, &record);
+        let is_due = record.is_postponed() && may_complete(&self.context, &record);
         let power_on = if is_due { std::mem::take(&mut record.interrupted) } else { Vec::new() };
         self.publish(record.clone(), out);
         if !power_on.is_empty() {
@@ -238,14 +238,18 @@ impl Fencer {
         let is_due = |record: &&Record| {
             let target = &record.request.target;
             let is_archived = context.history.get(record.id).is_none();
-            let is_postponed = !is_archived && record.proves_off();
+            let is_postponed = record.is_postponed();
             // Only its coordinator knows that a fencing from the archive is no longer running, and
             // it is the first to know that a target must stay off.
             let coordinator = Some(record.id.by)
                 .filter(|by| (is_archived || is_postponed) && cluster.is_present(*by));
             let may_have_power = match cluster.is_member(target) {
                 true => cluster.view().quorate,
-                false => is_postponed && may_complete(context, record),
+                false => {
+                    is_postponed
+                        && (cluster.view().quorate || record.id.by == cluster.me())
+                        && may_complete(context, record)
+                }
             };
             coordinator.or(cluster.view().lowest()) == Some(cluster.me())
                 && may_have_power
@@ -313,9 +317,8 @@ fn may_complete(context: &Context, reboot: &Record) -> bool {
             && other.request.target.is_named(&reboot.request.target.name)
             && other.ended >= Some(reboot.began)
     };
-    reboot.request.action == Action::Reboot
-        && !context.must_stay_off(&reboot.request)
-        && !context.history.all().any(keeps_off)
+    !context.must_stay_off(&reboot.request)
+        && !context.history.all().chain(context.history.archive().records()).any(keeps_off)
 }
 
 /// Returns the finished fencing that makes a request unnecessary.

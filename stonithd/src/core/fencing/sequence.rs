@@ -67,8 +67,10 @@ impl Sequence {
     ) -> Self {
         let action = request.action;
         let cuts_power = |device: &String| !offers.any(device, |offer| offer.unfences);
+        let can_keep_off =
+            |device: &String| cuts_power(device) && !offers.any(device, |offer| offer.lacks_off);
         let is_split = (action.ends_boot() && devices.len() > 1)
-            || (context.must_stay_off(request) && devices.iter().any(cuts_power));
+            || (context.must_stay_off(request) && devices.iter().any(can_keep_off));
         let step = |device: String| {
             let effect = if action == Action::On {
                 StepEffect::Restores
