@@ -104,7 +104,7 @@ impl Controller {
             members: Members::default(),
             planning: Planning::default(),
             transitions: Transitions::default(),
-            migrations: Migrations::default(),
+            migrations: Migrations::in_doubt(),
             postponed_cleanups: BTreeMap::new(),
             in_flight: Operations::default(),
             fencings: Fencings::default(),

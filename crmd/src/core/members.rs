@@ -73,7 +73,7 @@ impl Controller {
         self.mandate.end();
         self.planning.stop();
         self.transitions = Transitions::default();
-        self.migrations = Migrations::default();
+        self.migrations = Migrations::in_doubt();
         self.in_flight.clear();
         self.fencings = Fencings::default();
         self.quarantines = Quarantines::default();

@@ -154,7 +154,7 @@ impl NodeCore {
     /// earlier boot then proves nothing.
     pub(super) fn may_have_served_apart(&self, node: NodeId) -> bool {
         self.policy.ignores_quorum
-            || self.store.records().get(&node).is_some_and(|record| self.is_doubted(record))
+            || self.store.records().get(&node).is_none_or(|record| self.is_doubted(record))
     }
 
     /// Voids the proofs that absent nodes are off, if the change from the `former` view could hide

@@ -95,11 +95,16 @@ impl Controller {
         let remote = self.remotes.get(node).filter(|one| one.container.is_none());
         let Some((remote, router)) = remote.zip(self.router(node)) else { return };
         let resource = ResourceId::from(remote.name.as_str());
+        // The failure of a move that is merely undone must keep the connection from that target.
+        let has_moved = !ends_with(self.status(), router, resource.as_str(), "migrate_to");
         let has_failed = |other: &NodeId| {
             let last = history(self.status(), *other, resource.as_str())
                 .and_then(|all| newest(all, |entry| !is_recurring(entry) || !has_succeeded(entry)));
             last.is_some_and(|last| {
-                !has_succeeded(last) && (is_recurring(last) || is_operation(last, "start"))
+                !has_succeeded(last)
+                    && (is_recurring(last)
+                        || is_operation(last, "start")
+                        || (has_moved && is_operation(last, "migrate_from")))
             })
         };
         let members = self.cluster_view.members.keys().copied();

@@ -20,6 +20,11 @@ pub(in crate::core) struct Migrations {
 }
 
 impl Migrations {
+    /// Begins a term. A former DC may have taken the only trace of a migration with it.
+    pub(in crate::core) fn in_doubt() -> Self {
+        Self { is_in_doubt: true, ..Self::default() }
+    }
+
     pub(in crate::core) fn note_history(&mut self, node: NodeId) {
         self.heard.insert(node);
         self.is_in_doubt |= self.unprobed.remove(&node);
@@ -37,7 +42,7 @@ impl Migrations {
         is_unheard
     }
 
-    /// Returns `true` once after the loss of a history that never reached this DC.
+    /// Returns `true` once at the start of a term, and after the loss of a history that never reached this DC.
     pub(in crate::core) fn take_doubt(&mut self) -> bool {
         std::mem::take(&mut self.is_in_doubt)
     }

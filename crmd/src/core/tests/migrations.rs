@@ -466,3 +466,12 @@ fn a_partition_without_quorum_stops_a_machine_that_arrives_unannounced() {
     cluster.run(120_000);
     assert_eq!(cluster.sent.len(), sent, "the search ends");
 }
+
+#[test]
+fn a_new_dc_finds_a_machine_of_whose_migration_only_the_former_dc_knew() {
+    let disabled = primitive("vm", &[("allow-migrate", "true"), ("target-role", "Stopped")]);
+    let mut cluster = Cluster::new(&[&disabled], &[]);
+    cluster.active.insert(("ser3".to_owned(), "vm".to_owned()));
+    cluster.replace_dc();
+    assert_eq!(cluster.next_calls(), "stop vm on ser3");
+}

@@ -102,14 +102,19 @@ fn a_remote_node_is_not_fenced_before_the_start_of_its_connection_is_sent() {
 }
 
 #[test]
-fn a_failed_start_on_a_former_router_does_not_fence_a_connected_node() {
-    let mut cluster = cluster();
-    let failed = crate::core::testing::record("far", "start", 0, 1, 9);
-    let (class, provider, kind) = ("ocf".into(), Some("pacemaker".into()), "remote".into());
-    let agent = model::AgentSpec { class, provider, kind };
-    cluster.world.histories.insert(cluster.id("ser3"), vec![model::OpRecord { agent, ..failed }]);
-    cluster.replace_dc();
-    cluster.run(2_000);
-    assert!(!cluster.wants_fencing("far"));
-    assert_eq!(cluster.sent_like("stop"), [""; 0]);
+fn a_failed_start_or_move_on_a_former_router_does_not_fence_a_connected_node() {
+    for action in ["start", "migrate_from"] {
+        let mut cluster = cluster();
+        let failed = crate::core::testing::record("far", action, 0, 1, 9);
+        let (class, provider, kind) = ("ocf".into(), Some("pacemaker".into()), "remote".into());
+        let agent = model::AgentSpec { class, provider, kind };
+        cluster
+            .world
+            .histories
+            .insert(cluster.id("ser3"), vec![model::OpRecord { agent, ..failed }]);
+        cluster.replace_dc();
+        cluster.run(2_000);
+        assert!(!cluster.wants_fencing("far"));
+        assert_eq!(cluster.sent_like("stop"), [""; 0]);
+    }
 }
