@@ -242,8 +242,9 @@ pub fn compute_quorum(
     let has_votes = total >= needed || by_tie_breaker;
     let is_majority = of_nodes > history.expected.max(nodelist.values().sum()) / 2;
     // Nodes that boot need the device, because an operator may have let the others continue.
+    let has_lasted = history.last_quorate.is_some() || members.values().any(|claim| claim.quorate);
     let outlasts_device = support.device == Some(DeviceVote::Unreachable)
-        && (history.last_quorate.is_some() || history.is_set_by_operator)
+        && (has_lasted || history.is_set_by_operator)
         && with_device >= needed;
     // `ffsplit` denies its vote to fewer than half of the nodes, even if no others are left.
     let is_recovered = history.is_set_by_operator

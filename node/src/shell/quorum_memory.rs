@@ -4,9 +4,10 @@
 //! Otherwise, if the surviving node's daemon crashed while fencing the peer, the node would wait
 //! for that peer and stop its own resources.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-use model::Paths;
+use model::{Paths, ResourceId};
 use nix::time::{ClockId, clock_gettime};
 
 use crate::core::QUORUM_MEMORY_MS;
@@ -17,11 +18,16 @@ pub(super) struct QuorumMemory {
     /// The file with the last time at which this node had quorum.
     quorum: PathBuf,
     left_running: PathBuf,
+    executor: lrmd::Paths,
 }
 
 impl QuorumMemory {
     pub(super) fn new(paths: &Paths) -> Self {
-        Self { quorum: paths.run_dir().join("quorum"), left_running: paths.left_running_file() }
+        Self {
+            quorum: paths.run_dir().join("quorum"),
+            left_running: paths.left_running_file(),
+            executor: lrmd::Paths { run: paths.run_dir(), ..lrmd::Paths::default() },
+        }
     }
 
     /// Returns `true` if the previous daemon had quorum recently and did not leave gracefully.
@@ -50,7 +56,16 @@ impl QuorumMemory {
     }
 
     /// Saves what this node leaves running, so that pcsd can warn a node that would give it up.
-    pub(super) fn save_left_running(&self, resources: &[model::ResourceId]) {
+    ///
+    /// After a stop that was not `in_order`, `known` may lack resources that were never probed.
+    pub(super) fn save_left_running(&self, known: &[ResourceId], in_order: bool) {
+        let mut resources: BTreeSet<ResourceId> = known.iter().cloned().collect();
+        if !in_order {
+            resources.extend(lrmd::unstopped_resources(&self.executor));
+            if resources.is_empty() {
+                return;
+            }
+        }
         let text: String = resources.iter().flat_map(|id| [id.as_str(), "\n"]).collect();
         let options = exec::files::FileOptions::RUNTIME;
         if let Err(error) = exec::files::replace(&self.left_running, text.as_bytes(), options) {
@@ -90,6 +105,21 @@ fn since_boot_ms() -> Option<u64> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_unclean_stop_also_lists_what_only_the_executor_knows() {
+        let root = tempfile::tempdir().unwrap();
+        let paths = Paths::under(Some(root.path().into()));
+        let started = paths.run_dir().join("started");
+        std::fs::create_dir_all(&started).unwrap();
+        let agent = model::AgentSpec { class: "systemd".into(), provider: None, kind: "db".into() };
+        std::fs::write(started.join("db.json"), serde_json::json!(["db", agent, {}]).to_string())
+            .unwrap();
+        for (in_order, expected) in [(true, "web\n"), (false, "db\nweb\n")] {
+            QuorumMemory::new(&paths).save_left_running(&["web".into()], in_order);
+            assert_eq!(std::fs::read_to_string(paths.left_running_file()).unwrap(), expected);
+        }
+    }
 
     #[test]
     fn only_a_recent_quorum_is_remembered() {

@@ -513,10 +513,7 @@ impl Daemon {
                 Output::Leave { in_order } => {
                     let me = self.core.settings().me;
                     let left = self.core.controller().active_resources(self.clock.now(), me);
-                    // After an unclean stop, an empty list may only mean that nothing was probed.
-                    if in_order || !left.is_empty() {
-                        self.io.storage.save_left_running(&left);
-                    }
+                    self.io.storage.save_left_running(&left, in_order);
                     self.leaving = Some(in_order);
                 }
             }

@@ -123,8 +123,8 @@ impl Storage {
         self.quorum_memory.save_met(text);
     }
 
-    pub(super) fn save_left_running(&self, resources: &[model::ResourceId]) {
-        self.quorum_memory.save_left_running(resources);
+    pub(super) fn save_left_running(&self, resources: &[model::ResourceId], in_order: bool) {
+        self.quorum_memory.save_left_running(resources, in_order);
     }
 
     /// Discards the saved leases and quorum state. They are only meant for a restart after a crash.

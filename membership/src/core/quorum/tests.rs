@@ -296,3 +296,17 @@ fn the_smallest_quorum_is_reported_only_if_it_is_no_majority() {
     let unequal = [(NodeId(1), 1), (NodeId(2), 3), (NodeId(3), 1)].into();
     assert_eq!(VoteRules::default().smallest_quorum(&unequal), Some(1));
 }
+
+#[test]
+fn a_restarted_daemon_shares_the_quorum_of_a_member_that_has_outlasted_the_device() {
+    let nodelist = (1..=4).map(|node| (NodeId(node), 1)).collect();
+    let support = Support { device: Some(DeviceVote::Unreachable), log: Some(Share::Everything) };
+    for quorate in [false, true] {
+        let restarted = VoteClaim { votes: 1, expected: 4, ..VoteClaim::default() };
+        let members = [(NodeId(1), VoteClaim { quorate, ..restarted }), (NodeId(2), restarted)];
+        let history = &mut VoteHistory::new(4);
+        let quorum =
+            compute_quorum(&with_device(1), &nodelist, 1, &members.into(), support, history);
+        assert_eq!(quorum.quorate, quorate);
+    }
+}
