@@ -150,10 +150,11 @@ impl Controller {
     /// Advances the readmission of each node that was fenced from its storage and has returned
     /// without a reboot. Its resources are stopped, then probed, and then it may be unfenced.
     pub(super) fn advance_quarantines(&mut self, now: Now, out: &mut Vec<Effect>) {
-        if self.duty() != Duty::Dc {
+        let is_dc = self.duty() == Duty::Dc;
+        if !is_dc && !self.stops_for_quorum() {
             return;
         }
-        let over = self.quarantines.nodes().filter(|node| !self.is_quarantined(*node));
+        let over = self.quarantines.nodes().filter(|node| is_dc && !self.is_quarantined(*node));
         for node in over.collect::<Vec<_>>() {
             self.quarantines.remove(node);
             self.admit(now, node, out);
@@ -163,7 +164,10 @@ impl Controller {
         let waiting: Vec<NodeId> =
             joined.map(|(node, _)| node).filter(|node| self.is_quarantined(*node)).collect();
         for node in waiting {
-            self.advance_quarantine(now, node, out);
+            // A partition without quorum only stops the resources, which its plans do not see.
+            if is_dc || self.may_run_anything(node) {
+                self.advance_quarantine(now, node, out);
+            }
         }
     }
 
