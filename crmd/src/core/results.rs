@@ -122,6 +122,12 @@ impl Controller {
         {
             self.note_stop_on_target(node, &record.resource);
         }
+        let is_recurring = |entry: &cib::Element| entry.get("interval").is_some_and(|ms| ms != "0");
+        let ends_monitor = key.is(&AgentAction::Start)
+            && self.remotes.id(record.resource.as_str()).is_some()
+            && self
+                .resource_history(node, &record.resource)
+                .is_some_and(|all| all.children().any(is_recurring));
         if record.name().cancels_recurring() {
             self.end_recurring(node, &record.resource);
         }
@@ -137,6 +143,10 @@ impl Controller {
         }
         let is_expected = self.transitions.finish(action, !result.is_failure);
         self.plan_after(now, &key, record, &result, under_way.is_some(), is_expected);
+        // While its former router is unclean, a plan starts a connection again but keeps its monitor.
+        if ends_monitor && !self.transitions.will_act_on(base_id(record.resource.as_str())) {
+            self.want_plan(now, Urgency::Soon, format!("{} has no monitor", record.resource));
+        }
     }
 
     /// Removes and returns the operation in flight that `record` is the result of. If `record`
