@@ -165,18 +165,26 @@ impl Group {
         self.bar(lost);
     }
 
-    /// Returns the restarted members, if this node was paused or isolated and another member has left
-    /// it out.
+    /// Returns the restarted members, if another member has left this node out, and either this node
+    /// was paused or isolated or their earlier daemon has agreed to that.
     ///
     /// They have not seen which of the two was at fault, and must not help this node to a view
     /// without the other.
     pub(super) fn false_witnesses(&self, now: Monotonic) -> Vec<NodeId> {
-        let is_out = (now < self.listens_until || self.is_isolated(now))
-            && self.member_contacts().any(|(node, contact)| self.has_left_us_out(node, contact));
-        let Some(view) = self.view().filter(|_| is_out) else { return Vec::new() };
+        let Some(view) = self.view() else { return Vec::new() };
+        let is_out = |witness: NodeId| {
+            self.member_contacts().any(|(node, contact)| {
+                let theirs = contact.last.installed.as_ref().filter(|_| node != witness);
+                self.has_left_us_out(node, contact)
+                    && (now < self.listens_until
+                        || self.is_isolated(now)
+                        || theirs.is_some_and(|theirs| theirs.members.contains(&witness)))
+            })
+        };
         self.member_contacts()
             .filter(|(node, contact)| view.members[node].incarnation != contact.incarnation)
             .map(|(node, _)| node)
+            .filter(|node| is_out(*node))
             .collect()
     }
 
