@@ -25,12 +25,13 @@ impl NodeCore {
         self.sightings.restore(met);
     }
 
-    /// Tells the controller the boots that a crashed daemon has seen, once the log is loaded.
+    /// Tells the controller and the fencer the boots that a crashed daemon has seen, once the log is loaded.
     pub(super) fn restore_returns(&mut self, now: Now) {
         let returns = self.sightings.saved().map(|met| met.returns.clone()).unwrap_or_default();
         for Return { node, recorded, boot, .. } in returns {
             if self.store.records().get(&node).is_some_and(|record| record.boot == recorded) {
                 self.notify_controller(now, crmd::core::Event::BootSeen { node, boot });
+                self.notify_fencer(now, stonithd::core::Event::BootSeen { node, boot });
             }
         }
     }

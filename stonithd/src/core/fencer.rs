@@ -94,6 +94,9 @@ impl Fencer {
             Event::Readmissions(counts) => self.context.history.set_readmissions(counts),
             Event::Wanted(nodes) => self.cancel_unwanted(&nodes, out),
             Event::VoidProofs(nodes) => self.void_proofs_of(&nodes),
+            Event::BootSeen { node, boot } => {
+                self.context.self_fencing.seen_earlier.insert((node, boot));
+            }
             Event::KeepOff(nodes) => self.context.kept_off = nodes,
             Event::RemoteBoot { node, boot } => self.void_proofs_before(node, boot),
             Event::Confirm { target, client, user } => {

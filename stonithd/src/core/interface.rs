@@ -45,6 +45,8 @@ pub enum Event {
     VoidProofs(BTreeSet<NodeId>),
     /// A reboot leaves these nodes off, until a later event no longer names them.
     KeepOff(BTreeSet<NodeId>),
+    /// An earlier daemon of this node has seen this boot as a member.
+    BootSeen { node: NodeId, boot: BootId },
     /// A remote node has connected in this boot, so the confirmations for its earlier boots no longer
     /// count.
     RemoteBoot { node: NodeId, boot: BootId },

@@ -74,6 +74,8 @@ pub(super) struct SelfFencing {
     logged: BTreeMap<(NodeId, BootId), WatchdogGuarantee>,
     /// See [`super::Event::UnjoinedBoots`].
     pub(super) unjoined: BTreeSet<(NodeId, BootId)>,
+    /// The boots that an earlier daemon of this node has seen as members.
+    pub(super) seen_earlier: BTreeSet<(NodeId, BootId)>,
     /// The boot ID and node daemon run with which each node was last a member.
     seen: BTreeMap<NodeId, (BootId, Incarnation)>,
     /// The time at which this node last gained quorum, or `None` if it has no quorum. Nodes outside
@@ -194,7 +196,11 @@ impl SelfFencing {
 
     /// Returns the slowest known watchdog if a boot was seen as a member, but has not joined.
     fn guarantee_for_unjoined(&self, key: (NodeId, BootId)) -> Option<&WatchdogGuarantee> {
-        self.seen.get(&key.0).filter(|seen| seen.0 == key.1 && self.unjoined.contains(&key))?;
+        let was_seen = self.seen.get(&key.0).is_some_and(|seen| seen.0 == key.1)
+            || self.seen_earlier.contains(&key);
+        if !was_seen || !self.unjoined.contains(&key) {
+            return None;
+        }
         let all = self.logged.values().chain(self.guards.values());
         all.filter(|one| one.ends_after_ms != WatchdogGuarantee::NEVER)
             .max_by_key(|one| one.ends_after_ms)

@@ -76,3 +76,24 @@ fn a_node_that_was_lost_before_it_joined_does_not_continue_alone_later() {
     cluster.run(20_000);
     assert!(!cluster.core(node).consensus().is_sole_voter());
 }
+
+#[test]
+fn a_restarted_daemon_still_knows_that_a_lost_node_never_joined() {
+    let (mut cluster, node, _) = with_rebooted_node(2, &EvenSplit::ByDevice);
+    let other = cluster.dc();
+    cluster.power_off(node);
+    cluster.view(&[other], true);
+    cluster.kill_daemon(other);
+    cluster.start(other, false);
+    cluster.view(&[other], true);
+    cluster.input(other, Input::EvenSplit(EvenSplit::ByDevice));
+    cluster.input(other, Input::Guarded { watchdog_ms: 2_000, ends_after_ms: 5_000 });
+    cluster.run(30_000);
+    let core = cluster.core(other);
+    assert!(
+        core.consensus().is_sole_voter(),
+        "{:?} {:?}",
+        core.way_back(),
+        core.fencer().records().last()
+    );
+}
