@@ -55,21 +55,10 @@ impl Archive {
         self.records = all.split_off(all.len().saturating_sub(RECORDS_MAX));
     }
 
-    /// Deletes the fencings of `target`, or all fencings if it is `None`. `current` holds the
-    /// unarchived records that are deleted at the same time.
-    pub(super) fn delete<'a>(
-        &mut self,
-        target: Option<&str>,
-        current: impl Iterator<Item = &'a Record>,
-    ) {
-        let end = |record: &Record| {
-            record.ended.filter(|_| target.is_none_or(|name| record.request.target.name == name))
-        };
-        let newest = self.records.iter().filter_map(end).max().max(current.filter_map(end).max());
-        if let Some(until) = newest {
-            self.note_deletion(target.unwrap_or_default().to_owned(), until);
-            self.extend([]);
-        }
+    /// Deletes the fencings of `target`, or of all targets if it is `None`, that have ended by `until`.
+    pub(super) fn delete(&mut self, target: Option<&str>, until: WallTime) {
+        self.note_deletion(target.unwrap_or_default().to_owned(), until);
+        self.extend([]);
     }
 
     fn note_deletion(&mut self, target: String, until: WallTime) {

@@ -274,7 +274,8 @@ impl Fencer {
 
     /// Returns `true` if `record` is a reboot that will switch its target on later.
     pub fn keeps_off(&self, record: &Record) -> bool {
-        record.is_postponed() && self.context.history.unrestored().any(|one| one.id == record.id)
+        self.context.history.awaits_power(record)
+            && self.context.history.unrestored().any(|one| one.id == record.id)
     }
 
     /// Returns the nodes of the last [`Event::KeepOff`].

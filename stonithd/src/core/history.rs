@@ -361,16 +361,35 @@ impl History {
         }
     }
 
-    /// Deletes the finished fencings of `target`, or of all targets if it is `None`. A reboot
-    /// that keeps its target off stays, because it must still switch it on.
+    /// Deletes the finished fencings of `target`, or of all targets if it is `None`. A reboot that
+    /// must still switch its target on stays, with all that has ended since it began.
     pub(super) fn forget(&mut self, target: Option<&str>) {
-        self.archive.delete(target, self.records.values().map(|known| &known.record));
+        let is_meant =
+            |record: &Record| target.is_none_or(|name| record.request.target.name == name);
+        let awaited = self.unrestored().filter(|one| is_meant(one) && self.awaits_power(one));
+        let kept_from = awaited.map(|reboot| reboot.began).min();
+        let is_deleted = |record: &Record| {
+            record.has_ended()
+                && is_meant(record)
+                && kept_from.is_none_or(|from| record.ended < Some(from))
+        };
+        let deleted = self.all().chain(self.archive.records()).filter(|one| is_deleted(one));
+        if let Some(until) = deleted.filter_map(|record| record.ended).max() {
+            self.archive.delete(target, until);
+        }
         self.revision += 1;
         self.index_archive();
-        self.records.retain(|id, HistoryEntry { record, .. }| {
-            !record.has_ended()
-                || (record.is_postponed() && self.interrupted.contains(id))
-                || target.is_some_and(|name| record.request.target.name != name)
-        });
+        self.records.retain(|_, known| !is_deleted(&known.record));
+    }
+
+    /// Returns `true` for a postponed reboot whose target nobody has switched off since.
+    pub(super) fn awaits_power(&self, reboot: &Record) -> bool {
+        let keeps_off = |other: &Record| {
+            other.request.action == Action::Off
+                && other.state == State::Done
+                && other.request.target.is_named(&reboot.request.target.name)
+                && other.ended >= Some(reboot.began)
+        };
+        reboot.is_postponed() && !self.all().chain(self.archive.records()).any(keeps_off)
     }
 }

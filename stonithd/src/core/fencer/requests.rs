@@ -221,7 +221,7 @@ impl Fencer {
         };
         let fencing = self.fencings.remove(&id)?;
         let mut record = fencing.finish(&self.context, state, record.clone());
-        let is_due = record.is_postponed() && may_complete(&self.context, &record);
+        let is_due = may_complete(&self.context, &record);
         let power_on = if is_due { std::mem::take(&mut record.interrupted) } else { Vec::new() };
         self.publish(record.clone(), out);
         if !power_on.is_empty() {
@@ -312,13 +312,7 @@ impl Fencer {
 /// Returns `true` if the target of `reboot` may be switched on, because it need not stay off and
 /// nobody has switched it off since.
 fn may_complete(context: &Context, reboot: &Record) -> bool {
-    let keeps_off = |other: &Record| {
-        other.request.action == Action::Off
-            && other.request.target.is_named(&reboot.request.target.name)
-            && other.ended >= Some(reboot.began)
-    };
-    !context.must_stay_off(&reboot.request)
-        && !context.history.all().chain(context.history.archive().records()).any(keeps_off)
+    !context.must_stay_off(&reboot.request) && context.history.awaits_power(reboot)
 }
 
 /// Returns the finished fencing that makes a request unnecessary.

@@ -532,11 +532,14 @@ fn a_rebooted_node_gets_its_power_back_when_it_need_not_stay_off() {
         world.run(5_000);
         assert!(world.fencers[&NodeId(1)].is_off(&target(4)));
         assert_eq!(actions(&world), ["off"], "{:?}", world.used);
-        match is_switched_off {
-            true => world.fence(1, request(4, Action::Off, false)),
-            false => world.send_event(NodeId(1), Event::Forget { target: None }),
+        if is_switched_off {
+            world.fence(1, request(4, Action::Off, false));
+            world.run(1_000);
         }
+        world.send_event(NodeId(1), Event::Forget { target: None });
         world.run(1_000);
+        let archive = world.fencers[&NodeId(2)].archive();
+        assert_eq!(archive.records().is_empty(), is_switched_off);
         world.send_event(NodeId(2), Event::KeepOff([].into()));
         world.run(5_000);
         assert_eq!(actions(&world), expected);
