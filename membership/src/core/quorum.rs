@@ -132,6 +132,8 @@ pub struct VoteHistory {
     pub wait_for_all_satisfied: bool,
     /// The number and members of this node's last quorate membership.
     pub last_quorate: Option<(u64, BTreeSet<NodeId>)>,
+    /// `true` if this daemon has had quorum, by votes or by the log.
+    pub has_had_quorum: bool,
     /// The time at which `last_man_standing` will lower the expected votes.
     pub last_man_standing_at: Option<Monotonic>,
     /// `true` if an operator has set the expected votes since this daemon started.
@@ -242,7 +244,7 @@ pub fn compute_quorum(
     let has_votes = total >= needed || by_tie_breaker;
     let is_majority = of_nodes > history.expected.max(nodelist.values().sum()) / 2;
     // Nodes that boot need the device, because an operator may have let the others continue.
-    let has_lasted = history.last_quorate.is_some() || members.values().any(|claim| claim.quorate);
+    let has_lasted = history.has_had_quorum || members.values().any(|claim| claim.quorate);
     let outlasts_device = support.device == Some(DeviceVote::Unreachable)
         && (has_lasted || history.is_set_by_operator)
         && with_device >= needed;
@@ -272,6 +274,7 @@ pub fn compute_quorum(
     let enough =
         by_log.map_or(has_votes, |by_log| matches!(by_log, ByLog::OthersAreOff | ByLog::Majority));
     let quorate = enough && !held_back;
+    history.has_had_quorum |= quorate;
     // Record this membership as the last quorate one, unless its quorum comes only from the log.
     // Otherwise its members would keep winning ties after the other nodes have returned.
     if quorate && has_votes {

@@ -307,6 +307,6 @@ fn a_restarted_daemon_shares_the_quorum_of_a_member_that_has_outlasted_the_devic
         let history = &mut VoteHistory::new(4);
         let quorum =
             compute_quorum(&with_device(1), &nodelist, 1, &members.into(), support, history);
-        assert_eq!(quorum.quorate, quorate);
+        assert_eq!((quorum.quorate, history.has_had_quorum), (quorate, quorate));
     }
 }
