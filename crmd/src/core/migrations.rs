@@ -19,7 +19,7 @@ use super::interface::{Effect, Now};
 use super::journal::base_id;
 use super::scheduler_input::{is_active, may_be_active};
 use super::shutdown_locks::is_locked;
-use super::state::Urgency;
+use super::state::{Doubt, Urgency};
 use super::status::is_last_failure;
 use super::transitions::Occupant;
 
@@ -97,14 +97,14 @@ impl Controller {
             }
         }
         self.probe_returned_targets(now, out);
-        if self.migrations.take_doubt() {
-            self.probe_possible_targets(now, out);
+        if let Some(doubt) = self.migrations.take_doubt() {
+            self.probe_possible_targets(now, doubt, out);
         }
         let interval_ms = self.arrival_interval_ms(now);
         if self.may_miss_arrival(now) && self.migrations.take_search(now.monotonic, interval_ms) {
             let members = self.view.members.keys().copied();
             let members: Vec<_> = members.filter(|one| self.members.is_responsive(*one)).collect();
-            self.probe_migratable(now, &members, &[], out);
+            self.probe_migratable(now, &members, &[], Doubt::Routine, out);
         }
     }
 
@@ -137,7 +137,7 @@ impl Controller {
 
     /// Lets the next plan probe each migratable resource that no history shows as active. The copy of
     /// the status section that a new DC begins with may be outdated or empty.
-    fn probe_possible_targets(&mut self, now: Now, out: &mut Vec<Effect>) {
+    fn probe_possible_targets(&mut self, now: Now, doubt: Doubt, out: &mut Vec<Effect>) {
         let members = self.view.members.keys().copied();
         let (members, silent): (Vec<_>, Vec<_>) =
             members.partition(|node| self.members.is_responsive(*node));
@@ -145,11 +145,11 @@ impl Controller {
         let is_lost =
             |one: &&NodeRecord| one.may_run() && !self.view.members.contains_key(&one.node);
         let lost: Vec<_> = self.records.all().filter(is_lost).map(|one| one.node).collect();
-        self.migrations.doubt_again_for(silent.into_iter().chain(lost));
+        self.migrations.doubt_again_for(silent.into_iter().chain(lost), doubt);
         // A resource that a stopped node has left running may have migrated to a member.
         let nodes = self.nodelist.keys().copied();
         let others: Vec<_> = nodes.filter(|node| !self.shows_left_running(*node)).collect();
-        self.probe_migratable(now, &members, &others, out);
+        self.probe_migratable(now, &members, &others, doubt, out);
     }
 
     /// Lets the next plan probe each migratable resource on `members`, unless the history of a member
@@ -159,6 +159,7 @@ impl Controller {
         now: Now,
         members: &[NodeId],
         others: &[NodeId],
+        doubt: Doubt,
         out: &mut Vec<Effect>,
     ) {
         for resource in self.migratable().into_iter().map(ResourceId::from) {
@@ -171,8 +172,10 @@ impl Controller {
             for node in members.iter().copied() {
                 // Such a failure keeps the resource from the node, and must not be forgotten.
                 let bans = |failure: &Element| {
+                    let is_probe = failure.get("operation") == Some("monitor")
+                        && failure.get("interval") == Some("0");
                     failure.get("operation") == Some("start")
-                        || (failure.get("interval") != Some("0") && self.may_stay_down(&resource))
+                        || (!is_probe && (doubt == Doubt::Routine || self.may_stay_down(&resource)))
                         || !matches!(failure.get("rc-code"), Some("0" | "1" | "7"))
                 };
                 if self.resource_history(node, &resource).is_some_and(|all| !is_locked(all))

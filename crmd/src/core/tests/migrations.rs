@@ -475,3 +475,16 @@ fn a_new_dc_finds_a_machine_of_whose_migration_only_the_former_dc_knew() {
     cluster.replace_dc();
     assert_eq!(cluster.next_calls(), "stop vm on ser3");
 }
+
+#[test]
+fn a_new_dc_keeps_the_failure_of_a_stopped_machine() {
+    let mut cluster = Cluster::new(&[&machine("vm")], &[("vm", "ser2")]);
+    cluster.crash("vm", "ser2");
+    cluster.run(1_000);
+    let disabled = primitive("vm", &[("allow-migrate", "true"), ("target-role", "Stopped")]);
+    cluster.configure(&[&disabled], &[]);
+    cluster.run(1_000);
+    cluster.replace_dc();
+    cluster.run(1_000);
+    assert!(cluster.world.controller.last_failure(NodeId(2), &"vm".into()).is_some());
+}
