@@ -437,6 +437,16 @@ impl NodeCore {
                     now,
                     controller::Event::CutOff(NodeRecord { proof, stays, ..fenced }),
                 );
+            } else if let Some(record) = self.store.records().get(&node)
+                && record.boot == boot
+                && !record.left_running.is_empty()
+                && record.proof.is_empty()
+                && self.fencer.may_be_cut_off(&target)
+            {
+                // Such a node is otherwise unfenced at once. Its proof is void if another one has booted.
+                let proof = "it may have been cut off without a record".to_owned();
+                let doubted = NodeRecord { state: RecordState::Active, proof, ..record.clone() };
+                self.notify_controller(now, controller::Event::CutOff(doubted));
             }
         }
     }

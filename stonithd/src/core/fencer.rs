@@ -334,6 +334,17 @@ impl Fencer {
         })
     }
 
+    /// Returns `true` if `target` was cut off from its storage during its given boot and no known
+    /// unfencing has followed, even if that fencing no longer counts as a proof.
+    pub fn may_be_cut_off(&self, target: &Target) -> bool {
+        let Context { history, catalog, .. } = &self.context;
+        let own = history
+            .all()
+            .filter(|one| one.state == State::Done && one.request.target.is_same(target));
+        let last = own.filter(|one| cuts_storage(catalog, one)).max_by_key(|one| one.ended);
+        last.is_some_and(|one| one.request.action.ends_boot())
+    }
+
     /// Returns the fencing that has cut `target` off from its storage or network during its given
     /// boot, unless that was undone.
     pub fn storage_fencing(&self, target: &Target) -> Option<&Record> {
