@@ -12,7 +12,6 @@
 //!   missing node. That is so for a moment after its first start, and with `no-quorum-policy=ignore`
 //!   after each boot.
 //! - Maintenance mode prevents fencing.
-//! - A removed node is still a voter and cannot be fenced. The status must then advise a recovery.
 //! - A member is cut off from the storage or from sbd's disk, through which it would fence.
 //!
 //! A member with a full disk cannot store the entries of an election. One that knows that it was
@@ -81,11 +80,7 @@ fn must_elect(world: &World, view: &View) -> bool {
                 }
                 _ => daemon.core.consensus().voters().is_empty(),
             };
-        let misses_removed_voter =
-            daemon.core.consensus().voters().iter().any(|id| !world.hosts.contains_key(id))
-                && daemon.core.way_back() == Some(WayBack::Recover);
         daemon.core.view() == view
-            && !misses_removed_voter
             && !may_be_outdated
             && daemon.core.controller().duty() != Duty::Dc
             && !daemon.core.is_leaving()

@@ -4,9 +4,8 @@
 //! Such a node may have active resources only while its partition is busy, that is, shortly after
 //! an operation or a fault began or ended.
 //!
-//! Exemptions: maintenance mode prevents the stop, and a stop that has failed or timed out blocks
-//! those that are ordered after it.
-//! A member that was cut off from the storage keeps its resources until it reboots, as with quorum.
+//! Exemptions: maintenance mode prevents the stop, and a resource whose stop failed stays active.
+//! If a stop has timed out, that node is exempt, because its other stops may be ordered after it.
 //! Hung processes and members without connections are covered by invariant 10.
 
 use crate::host::Host;
@@ -40,16 +39,10 @@ pub(crate) fn check(world: &World) -> Result<(), String> {
         let busy_until = remotes.map(Host::executor_busy_until).fold(busy_until, u64::max);
         let since = busy_until.max(world.causes.last_fault_at()).max(daemon.view_at);
         let has_mute_member = daemon.core.view().members.keys().any(|one| world.is_muted(*one));
-        let has_failed_stop =
-            daemon.core.view().members.keys().any(|one| world.counts_failed_stop(*one));
-        if has_mute_member
-            || has_failed_stop
-            || world.now < since.max(world.unmuted_at).saturating_add(limit_ms)
-        {
+        if has_mute_member || world.now < since.max(world.unmuted_at).saturating_add(limit_ms) {
             continue;
         }
-        let record = daemon.core.store().records().get(node);
-        if host.cut_off_at.is_some() && record.is_some_and(|one| one.stays) {
+        if world.counts_failed_stop(*node) {
             continue;
         }
         let may_remain = |id| demotes && id == DB && !host.is_promoted();
