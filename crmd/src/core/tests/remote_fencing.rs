@@ -63,6 +63,25 @@ fn connect_to(world: &mut World, router: NodeId, name: &str, boot: u128, session
     world.advance(1_000);
 }
 
+/// Connects boot 7 of `far` to ser2, reports that link as displaced, and confirms the boot off.
+fn fence_behind_displaced_link(world: &mut World, far: NodeId, has_greeting: bool) {
+    connect(world, "far", 7, 1_000);
+    let (state, session) = (LinkState::Displaced, Session(1_000));
+    let greeting = has_greeting.then_some(Greeting { boot: BootId(7), session });
+    let link = Link {
+        state,
+        session,
+        greeting,
+        number: 1,
+        is_leaving: false,
+        is_broken: false,
+        watchdog: None,
+    };
+    let links = Links { incarnation: Incarnation(1), links: [("far".into(), link)].into() };
+    world.handle(Event::RemoteLinks { router: NodeId(2), links });
+    world.handle(Event::Fenced { node: far, boot: Some(BootId(7)), proof: "off".to_owned() });
+}
+
 /// Returns a synapse that fences or unfences a node.
 fn fencing(id: u32, element: &str, name: &str, verb: &str) -> String {
     format!(
@@ -215,20 +234,7 @@ fn a_dc_whose_executor_hangs_presumes_no_connection_of_its_own() {
 #[test]
 fn a_new_boot_with_an_earlier_clock_returns_although_the_fenced_link_had_no_greeting() {
     let (mut world, far, _) = cluster();
-    connect(&mut world, "far", 7, 1_000);
-    let (state, session) = (LinkState::Displaced, Session(1_000));
-    let link = Link {
-        state,
-        session,
-        greeting: None,
-        number: 1,
-        is_leaving: false,
-        is_broken: false,
-        watchdog: None,
-    };
-    let links = Links { incarnation: Incarnation(1), links: [("far".into(), link)].into() };
-    world.handle(Event::RemoteLinks { router: NodeId(2), links });
-    world.handle(Event::Fenced { node: far, boot: Some(BootId(7)), proof: "off".to_owned() });
+    fence_behind_displaced_link(&mut world, far, false);
     connect(&mut world, "far", 8, 5);
     assert!(world.controller.may_be_connected(far, BootId(8)));
 }
@@ -368,21 +374,7 @@ fn a_silent_remote_node_may_have_served_in_a_new_boot_if_quorum_is_ignored() {
 #[test]
 fn a_dead_link_to_a_fenced_boot_does_not_hide_a_new_boot_with_an_earlier_clock() {
     let (mut world, far, _) = cluster();
-    connect(&mut world, "far", 7, 1_000);
-    let (state, session) = (LinkState::Displaced, Session(1_000));
-    let greeting = Some(Greeting { boot: BootId(7), session });
-    let link = Link {
-        state,
-        session,
-        greeting,
-        number: 1,
-        is_leaving: false,
-        is_broken: false,
-        watchdog: None,
-    };
-    let links = Links { incarnation: Incarnation(1), links: [("far".into(), link)].into() };
-    world.handle(Event::RemoteLinks { router: NodeId(2), links });
-    world.handle(Event::Fenced { node: far, boot: Some(BootId(7)), proof: "off".to_owned() });
+    fence_behind_displaced_link(&mut world, far, true);
     connect_to(&mut world, NodeId(1), "far", 8, 5);
     assert_eq!(Vec::from_iter(world.controller.remote_boots()), [(far, BootId(8))]);
 }
