@@ -108,7 +108,8 @@ impl Controller {
         }
     }
 
-    /// Returns the time until the next look for a late arrival. It grows with this node's duty.
+    /// Returns the time until the next look for a late arrival. It grows with the time since this
+    /// node took over.
     pub(super) fn arrival_interval_ms(&self, now: Now) -> u64 {
         (now.monotonic.since(self.mandate.since()) / 2).clamp(1_000, 30_000)
     }

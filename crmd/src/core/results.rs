@@ -143,7 +143,8 @@ impl Controller {
         }
         let is_expected = self.transitions.finish(action, !result.is_failure);
         self.plan_after(now, &key, record, &result, under_way.is_some(), is_expected);
-        // While its former router is unclean, a plan starts a connection again but keeps its monitor.
+        // While a connection's former router is unclean, a plan may start it again. That start ends
+        // the monitor, which the plan takes for running.
         if ends_monitor && !self.transitions.will_act_on(base_id(record.resource.as_str())) {
             self.want_plan(now, Urgency::Soon, format!("{} has no monitor", record.resource));
         }

@@ -443,7 +443,8 @@ impl NodeCore {
                 && record.proof.is_empty()
                 && self.fencer.may_be_cut_off(&target)
             {
-                // Such a node is otherwise unfenced at once. Its proof is void if another one has booted.
+                // The boot of another node has voided the proof. Without this record, the node would be
+                // unfenced while its resources run.
                 let proof = "it may have been cut off without a record".to_owned();
                 let doubted = NodeRecord { state: RecordState::Active, proof, ..record.clone() };
                 self.notify_controller(now, controller::Event::CutOff(doubted));

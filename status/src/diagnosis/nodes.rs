@@ -247,8 +247,7 @@ fn describe(
             )
         }
         (Presence::HostDown | Presence::Unknown, Exit::Fenced(fencing)) if fencing.is_kept_off => {
-            let text =
-                "the cluster switches it on when no other node is in doubt and there is a DC";
+            let text = "the cluster switches it on when it can continue without the missing nodes";
             (kind, format!("{departure}; {text}"), Some(Remedy::manual("Leave it off until then")))
         }
         (Presence::HostDown | Presence::Unknown, Exit::Fenced(_)) => {

@@ -765,8 +765,12 @@ impl Fencing {
     /// Returns the error for an operator who has asked for `off`, if the target is up in a new boot.
     fn missed_off(&self, context: &Context) -> Option<String> {
         let Request { target, action, by_cluster, .. } = &self.request;
-        (*action == Action::Off && !by_cluster && context.cluster.has_rebooted(target))
-            .then(|| format!("{} has started again meanwhile, and may still be up", target.name))
+        (*action == Action::Off && !by_cluster && context.cluster.has_rebooted(target)).then(|| {
+            format!(
+                "{} has started again meanwhile; if it must be off, fence it again",
+                target.name
+            )
+        })
     }
 
     /// Returns `true` if another fencing of the same target takes precedence over this one. A

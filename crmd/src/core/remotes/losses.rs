@@ -344,7 +344,7 @@ impl Controller {
                 executing_node(action).is_some_and(|node| self.remotes.contains(node))
             });
         }
-        // The time of such a node does not run while a rival is unfenced.
+        // A missing remote node has no deadline yet while an absent cluster node is unfenced.
         let is_not_timed = |(node, remote): (NodeId, &Remote)| {
             self.is_missing(node) && !remote.watch.is_overdue && !remote.watch.has_joined
         };
