@@ -494,14 +494,16 @@ impl Group {
     fn end_needless_holds(&mut self, now: Monotonic) {
         let (quorate, anyway) = (self.quorum.quorate, self.serves_without_quorum);
         let has_device = self.conf.rules.device.is_some();
-        for contact in self.peers.values_mut().filter_map(|peer| peer.contact.as_mut()) {
+        let rivals = self.held_rivals(now);
+        for (node, peer) in &mut self.peers {
+            let Some(contact) = &mut peer.contact else { continue };
             let held_ms = now.since(contact.hears_us_since);
             let is_needless = match (quorate, contact.last.quorate) {
                 (true, theirs) => theirs,
                 (false, true) if Safeguard::IsolatedNodeAbstains.is_enabled() => true,
                 (false, _) => has_device || held_ms >= HOLD_MS_WITHOUT_QUORUM,
             };
-            if contact.eligible_from > now && (is_needless || anyway) {
+            if contact.eligible_from > now && (is_needless || anyway || rivals.contains(node)) {
                 contact.eligible_from = now;
                 self.has_changes = true;
             }

@@ -12,6 +12,7 @@
 use model::{Monotonic, NodeId, Safeguard};
 
 use super::super::agreement::Candidates;
+use super::super::beat::Proposal;
 use super::super::peer::Contact;
 use super::Group;
 
@@ -33,6 +34,21 @@ impl Group {
     /// Returns the time from which this node follows a better proposal of a peer.
     pub(super) fn follows_at(&self) -> Option<Monotonic> {
         Some(self.disputed_since? + self.conf.token_ms / 4)
+    }
+
+    /// Returns the flapping peers whose readmission delay would cost this node its place. Another
+    /// member has admitted them, and may follow their proposal, which lacks this node.
+    pub(super) fn held_rivals(&self, now: Monotonic) -> Vec<NodeId> {
+        let rank = |one: &Proposal| (one.score.votes, one.score.largest_shared_view);
+        let is_member = |node: &NodeId| self.view().is_some_and(|v| v.members.contains_key(node));
+        let is_rival = |(_, contact): &(NodeId, &Contact)| {
+            let theirs = &contact.last.proposal;
+            contact.eligible_from > now
+                && !theirs.members.contains(&self.me.node)
+                && theirs.members.iter().any(is_member)
+                && rank(theirs) >= rank(&self.proposal)
+        };
+        self.contacts().filter(is_rival).map(|(node, _)| node).collect()
     }
 
     /// Returns the time from which this node may install a view alone.

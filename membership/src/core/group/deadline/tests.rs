@@ -228,3 +228,23 @@ fn a_view_that_one_member_has_installed_wins_the_tie_when_the_link_returns() {
     // In these orders the others learn of the first view before they agree on another one.
     assert_eq!([9, 42, 57, 76].into_iter().find(has_rival), None);
 }
+
+#[test]
+fn a_member_that_delays_a_flapping_peer_longer_than_the_others_keeps_its_place() {
+    let mut net = formed(4);
+    for _ in 0..4 {
+        net.cut_both(3, 4);
+        net.run(1_500);
+        net.heal();
+        net.run(100);
+    }
+    net.run(10_000);
+    [(1, 2), (1, 4), (3, 2), (3, 4)].into_iter().for_each(|(a, b)| net.cut_both(a, b));
+    net.run(1_500);
+    assert_eq!(net.view(4), [2, 4]);
+    net.take_effects(2);
+    net.heal();
+    net.run(20_000);
+    assert!(is_whole(&net));
+    assert!(net.views_seen(2).iter().all(|(_, view)| view.members.contains_key(&NodeId(4))));
+}
