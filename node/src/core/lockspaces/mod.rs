@@ -154,7 +154,8 @@ impl NodeCore {
 
     /// Returns `true` if a member has asked to be fenced, and the log does not show that yet.
     fn awaits_surrender(&self) -> bool {
-        self.view.members.values().any(|member| {
+        let mut members = self.view.members.values().filter(|_| self.policy.fencing);
+        members.any(|member| {
             let record = self.store.records().get(&member.id).filter(|one| one.boot == member.boot);
             self.attributes.get(member.id, TERMINATE).is_some_and(model::is_true)
                 && record.is_none_or(|one| one.state != RecordState::Fenced)
