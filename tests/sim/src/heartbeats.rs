@@ -6,6 +6,7 @@ use model::group::LinkId;
 use model::{Monotonic, NodeId, View};
 use node::core::Input;
 
+use crate::host::Host;
 use crate::host::STUCK_MS;
 use crate::step::Step;
 use crate::world::{SimEvent, World};
@@ -118,6 +119,15 @@ impl World {
                 view.number, view.quorate
             )
         });
+        let former = self.daemon_of(node, life).map(|daemon| daemon.core.view().clone());
+        let joins_when_off = |(id, host): (&NodeId, &Host)| {
+            !host.powered
+                && view.has_boot(*id, host.boot)
+                && former.as_ref().is_some_and(|former| !former.has_boot(*id, host.boot))
+        };
+        if self.hosts.iter().any(joins_when_off) {
+            self.causes.note_failure();
+        }
         self.host(node).last_view = view.number;
         self.host(node).crashed_as_survivor &= view.members.len() == 1;
         for (other, host) in &mut self.hosts {

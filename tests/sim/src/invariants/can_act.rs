@@ -11,6 +11,8 @@
 //! - The cluster has only watchdogs, and `have-watchdog` is not set or the log has no watchdog for a
 //!   missing node. That is so for a moment after its first start, and with `no-quorum-policy=ignore`
 //!   after each boot.
+//! - A missing voter was removed from the cluster, so that no device knows it. The status must then
+//!   advise a recovery.
 //! - Maintenance mode prevents fencing.
 //! - A member is cut off from the storage or from sbd's disk, through which it would fence.
 //!
@@ -98,7 +100,15 @@ fn must_elect(world: &World, view: &View) -> bool {
             && host.sbd.disk_lost_until <= world.now
             && view.members.keys().all(|other| !world.is_blocked(*node, *other))
     };
+    let misses_removed_voter = |node: &NodeId| {
+        let daemon = world.hosts.get(node).and_then(|host| host.core.as_ref());
+        daemon.is_some_and(|daemon| {
+            daemon.core.consensus().voters().iter().any(|id| !world.hosts.contains_key(id))
+                && daemon.core.way_back() == Some(WayBack::Recover)
+        })
+    };
     (can_fence || fencing == Fencing::Disabled)
+        && !view.members.keys().any(misses_removed_voter)
         && world.client.configured
         && world.causes.lets_resources_stop()
         && view.members.keys().all(is_ready)

@@ -23,8 +23,9 @@ pub(crate) fn is_idle(hosts: &BTreeMap<NodeId, Host>, now: impl Fn(NodeId) -> No
     };
     let Some(leader) = daemon(&dc) else { return false };
     let follows = |core: &NodeCore| core.dc() == Some(dc) && core.view() == leader.view();
-    // A failed fencing is retried after a delay, so the DC is not idle while it waits.
-    let is_fencing = |why: &Waiting| matches!(why, Waiting::Fencing { .. });
+    // A failed fencing or plan is retried after a delay, so the DC is not idle while it waits.
+    let is_retried =
+        |why: &Waiting| matches!(why, Waiting::Fencing { .. } | Waiting::PlanFailed { .. });
     leader.controller().duty() == Duty::Dc
         && leader.controller().is_idle()
         && leader.controller().unknown_members().next().is_none()
@@ -32,7 +33,7 @@ pub(crate) fn is_idle(hosts: &BTreeMap<NodeId, Host>, now: impl Fn(NodeId) -> No
         && leader.fencer().targets().next().is_none()
         && remaining().all(|(node, host)| leader.view().has_boot(*node, host.boot))
         && remaining().all(|(node, _)| daemon(node).is_some_and(follows))
-        && !leader.controller().waiting(now(dc)).iter().any(is_fencing)
+        && !leader.controller().waiting(now(dc)).iter().any(is_retried)
 }
 
 /// Checks that the cluster is healthy, and returns the reason if it is not.
