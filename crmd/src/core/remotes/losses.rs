@@ -363,16 +363,20 @@ impl Controller {
         })
     }
 
-    /// Returns the fencings of remote nodes that wait because no possible router responds, and the
-    /// executor of one is restarting. Nothing could be recovered before that ends.
+    /// Returns the fencings of remote nodes that wait because no node can be a router, but one soon
+    /// will: its executor is restarting, or it is in quarantine. Nothing could be recovered before.
     pub(in crate::core) fn held_for_routers(&self, graph: &TransitionGraph) -> BTreeSet<ActionId> {
         let routers = || {
             let all = self.members.all();
             all.filter(|(node, _)| !self.remotes.contains(*node) && !self.is_arbitrator(*node))
         };
+        let returns = |(node, member): (NodeId, &MemberState)| match member.is_silent() {
+            true => self.treatment(node, member) == Treatment::Wait,
+            false => !self.lock_holders.contains(node),
+        };
         if self.duty() != Duty::Dc
-            || routers().any(|(_, member)| !member.is_silent())
-            || !routers().any(|(node, member)| self.treatment(node, member) == Treatment::Wait)
+            || routers().any(|(node, member)| !member.is_silent() && !self.is_quarantined(node))
+            || !routers().any(returns)
         {
             return BTreeSet::new();
         }
