@@ -56,6 +56,7 @@ impl Controller {
         held.extend(self.held_for_guests(runner));
         held.extend(self.starts_held_for_guests(runner));
         held.extend(self.held_for_replicas(runner.graph()));
+        held.extend(self.held_for_unfencings(runner));
         let final_stops = self.final_stops(runner.graph());
         let is_held = |this: &mut Self, action: &GraphAction, out: &mut Vec<Effect>| {
             let closes = final_stops.iter().find(|(stop, _)| *stop == action.id);

@@ -14,8 +14,8 @@ use super::graph::{ActionId, ActionKind, ActionRef, GraphAction, TransitionGraph
 use super::in_flight::executing_node;
 use super::interface::{Duty, Effect, Now};
 use super::journal::JournalEvent;
-use super::runner::StartOutcome;
-use super::state::{PendingFencing, TERMINATE, Urgency};
+use super::runner::{ActionState, Runner, StartOutcome};
+use super::state::{MemberState, PendingFencing, TERMINATE, Urgency};
 use super::status::{Presence, StatusChange};
 use super::task::Task;
 use super::waiting::Waiting;
@@ -130,6 +130,46 @@ impl Controller {
         }
     }
 
+    /// Returns the fencings and unfencings that wait for each other.
+    ///
+    /// The fencing of an absent cluster node waits for the first attempt of an unfencing, whose success
+    /// would void it. The order is the reverse for a member that
+    /// [may be a rival](Self::may_rival_absent_node).
+    pub(super) fn held_for_unfencings(&self, runner: &Runner) -> BTreeSet<ActionId> {
+        if !self.config.options().unfencing {
+            return BTreeSet::new();
+        }
+        let has_joined = |node: NodeId| self.members.get(node).is_some_and(MemberState::has_joined);
+        let ends_absent = |action: &&GraphAction| {
+            action.is_fencing()
+                && executing_node(action)
+                    .is_some_and(|node| self.nodelist.contains_key(&node) && !has_joined(node))
+        };
+        let unfencings = runner.due().filter(|one| one.task == Task::Fence && !one.is_fencing());
+        let (late, early): (Vec<_>, Vec<_>) = unfencings
+            .filter_map(|one| Some((one.id, executing_node(one).filter(|node| has_joined(*node))?)))
+            .partition(|(_, node)| self.may_rival_absent_node(*node));
+        let mut early =
+            early.into_iter().map(|(_, node)| node).chain(self.fencings.being_unfenced());
+        let fencings = || runner.due().filter(ends_absent);
+        let mut held = BTreeSet::new();
+        if early.any(|node| !self.fencings.has_failed(node)) {
+            let is_new = |one: &&GraphAction| {
+                executing_node(one).is_some_and(|node| !self.fencings.is_under_way(node))
+            };
+            held.extend(fencings().filter(is_new).map(|one| one.id));
+        }
+        if !late.is_empty()
+            && fencings()
+                .chain(runner.actions_in(ActionState::InFlight).filter(ends_absent))
+                .count()
+                > 0
+        {
+            held.extend(late.into_iter().map(|(id, _)| id));
+        }
+        held
+    }
+
     /// Returns the outcome to give an unfencing action if the node must not be unfenced now,
     /// because it may run resources that are active elsewhere. Returns `None` if the unfencing may
     /// proceed.
@@ -151,9 +191,10 @@ impl Controller {
             .records
             .proposed(node)
             .is_some_and(|record| record.state == RecordState::Fenced)
+            || self.may_rival_absent_node(node)
         {
             // Fail the unfencing, because a fencing of this node is just being recorded in the
-            // replicated log. The next transition will take that into account.
+            // replicated log, or an absent node may have fenced it. A later transition will know.
             Some(StartOutcome::Failed)
         } else {
             // If this node controls a partition without being the DC, it cannot see whether the
@@ -428,14 +469,13 @@ impl Controller {
         graph: &TransitionGraph,
         out: &mut Vec<Effect>,
     ) {
-        let mut wanted: BTreeSet<NodeId> = graph
-            .actions
-            .values()
-            .filter(|action| action.task == Task::Fence && action.kind == ActionKind::Cluster)
-            .filter_map(executing_node)
-            .collect();
-        self.fencings.keep_only(&wanted);
+        let is_real =
+            |one: &&GraphAction| one.task == Task::Fence && one.kind == ActionKind::Cluster;
+        let planned = || graph.actions.values().filter(is_real);
+        self.fencings.keep_only(&planned().filter_map(executing_node).collect());
         if self.view.quorate {
+            let mut wanted: BTreeSet<NodeId> =
+                planned().filter(|one| one.is_fencing()).filter_map(executing_node).collect();
             // Also keep the fencings of unresponsive members. The transition does not contain them,
             // because nothing in the scheduler's input calls for them.
             let silent = self.members.all().filter(|(_, member)| member.is_silent());

@@ -111,6 +111,41 @@ impl Controller {
         });
         let is_suspect = is_suspect && self.duty() == Duty::Dc && !self.is_quarantined(node);
         self.quarantines.set_suspect(node, is_suspect);
+        let record = self.record_without_unfencing(node);
+        let has_resources = record.is_some_and(|record| !record.left_running.is_empty());
+        self.quarantines.note_join(node, has_resources);
+    }
+
+    /// Returns `true` if a member was stopped with running resources, and an absent node may have cut it
+    /// off and started them since. It is not unfenced until that node has reported or is fenced.
+    pub(super) fn may_rival_absent_node(&self, node: NodeId) -> bool {
+        let may_serve = |other: &NodeId| {
+            !self.view.members.contains_key(other)
+                && !self.is_arbitrator(*other)
+                && (self.unproven.contains(other)
+                    || self.records.get(*other).is_some_and(NodeRecord::may_run))
+        };
+        self.duty() == Duty::Dc
+            && self.config.options().fencing
+            && self.has_left_resources(node)
+            && !self.is_in_or_before_quarantine(node)
+            && self.nodelist.keys().any(may_serve)
+    }
+
+    fn has_left_resources(&self, node: NodeId) -> bool {
+        self.record_without_unfencing(node).is_some_and(|record| {
+            !record.left_running.is_empty() || self.quarantines.joined_with_resources(node)
+        })
+    }
+
+    /// Marks the members that were stopped with running resources as suspects, because a doubted node
+    /// was fenced before it could tell whether it had cut them off.
+    pub(super) fn suspect_stopped_members(&mut self) {
+        for node in self.view.members.keys().copied().collect::<Vec<_>>() {
+            if self.has_left_resources(node) && !self.is_quarantined(node) {
+                self.quarantines.set_suspect(node, true);
+            }
+        }
     }
 
     /// Quarantines a node that a plan unfences, if it may have been cut off before it joined, and

@@ -271,6 +271,12 @@ impl Runner {
         ids.filter(|id| self.is_follow_up(**id)).filter_map(|id| self.action(*id))
     }
 
+    /// Returns the actions that have not started although their inputs are complete.
+    pub fn due(&self) -> impl Iterator<Item = &GraphAction> {
+        let ids = self.ready.iter().flat_map(|index| &self.graph.synapses[*index].actions);
+        ids.filter_map(|id| self.action(*id))
+    }
+
     /// Returns the actions in a state.
     pub fn actions_in(&self, state: ActionState) -> impl Iterator<Item = &GraphAction> {
         let all = self.graph.actions.values().zip(self.states.values());

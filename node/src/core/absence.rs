@@ -121,6 +121,7 @@ impl NodeCore {
         let may_have_served = !is_member
             && ((policy.ignores_quorum && self.has_returned(record))
                 || self.view.members.values().any(|member| self.may_be_taken_for_off(member))
+                || self.sightings.predates_unfencing(node)
                 || self.was_unfenced_apart(record));
         if !record.doubted && !may_have_served && self.trusts_records() {
             return false;
@@ -183,6 +184,32 @@ impl NodeCore {
             self.sightings.suspect(&absent, records.map(|record| record.node));
         }
         self.notify_fencer(now, stonithd::core::Event::VoidProofs(absent));
+    }
+
+    /// Voids all that is known about the absent nodes, because a node has just been unfenced.
+    ///
+    /// An absent node may have cut that node off and started its resources. Of two partitions that
+    /// each fence the other after their own unfencings, only the later one keeps the storage.
+    pub(super) fn doubt_after_unfencing(&mut self, now: Now) {
+        let mut absent: BTreeSet<NodeId> = self.absent_nodes().into_iter().collect();
+        absent.retain(|node| !self.controller.is_arbitrator(*node));
+        if absent.is_empty() || !self.policy.fencing {
+            return;
+        }
+        let records = self.store.records().values().filter(|one| absent.contains(&one.node));
+        let trusted: Vec<NodeId> = records
+            .filter(|record| !record.may_run() && !self.is_doubted(record))
+            .map(|record| record.node)
+            .collect();
+        if !trusted.is_empty() {
+            self.await_absent_nodes(now, self.policy.dc_deadtime_ms.min(PCSD_WAIT_MS));
+        }
+        self.sightings.suspect(&absent, trusted.into_iter());
+        self.sightings.note_unfenced(&absent);
+        self.notify_fencer(now, stonithd::core::Event::VoidProofs(absent.clone()));
+        self.notify_fencer(now, stonithd::core::Event::VoidRunning(absent));
+        self.publish_unproven(now);
+        self.record_doubts(now);
     }
 
     /// Returns `true` for a doubted node that has not been back since this log was promoted.
@@ -261,6 +288,14 @@ impl NodeCore {
 
     /// Tells the controller which nodes must join or be fenced, whatever their records say.
     pub(super) fn publish_unproven(&mut self, now: Now) {
+        for node in self.sightings.predating_unfencing() {
+            if self.view.members.contains_key(&node)
+                || self.sightings.never_continued(node)
+                || self.fencing_proof(node).is_some()
+            {
+                self.sightings.note_current(node);
+            }
+        }
         let voters = self.lost_voters().filter(|_| self.is_survivor()).unwrap_or_default();
         let acts = self.view.quorate || self.policy.ignores_quorum;
         let is_unproven = |record: &&NodeRecord| {

@@ -51,6 +51,7 @@ impl NodeCore {
                     self.admit_members(now);
                 }
             }
+            Effect::Unfenced => self.doubt_after_unfencing(now),
             Effect::TargetsChanged => self.admit_members(now),
             Effect::Answer { client, result } => {
                 let outcome = match result {

@@ -94,6 +94,7 @@ impl Fencer {
             Event::Readmissions(counts) => self.context.history.set_readmissions(counts),
             Event::Wanted(nodes) => self.cancel_unwanted(&nodes, out),
             Event::VoidProofs(nodes) => self.void_proofs_of(&nodes),
+            Event::VoidRunning(nodes) => self.context.history.lift_running(&nodes),
             Event::BootSeen { node, boot } => {
                 self.context.self_fencing.seen_earlier.insert((node, boot));
             }

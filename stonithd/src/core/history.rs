@@ -338,6 +338,15 @@ impl History {
             .collect()
     }
 
+    /// Invalidates in advance the results of the fencings of `nodes` whose agents have begun.
+    pub(super) fn lift_running(&mut self, nodes: &BTreeSet<NodeId>) {
+        for HistoryEntry { record, .. } in self.records.values_mut() {
+            record.lifted |= record.is_fencing()
+                && !record.devices.is_empty()
+                && record.request.target.node.is_some_and(|node| nodes.contains(&node));
+        }
+    }
+
     /// Invalidates the selected fencing confirmations because their targets have rejoined.
     pub(super) fn lift_for_return(&mut self, is_selected: impl Fn(&Record) -> bool) {
         let records = self.records.values_mut().map(|known| &mut known.record);

@@ -43,6 +43,8 @@ pub enum Event {
     /// The confirmations about these nodes no longer count, because they may have returned
     /// unnoticed.
     VoidProofs(BTreeSet<NodeId>),
+    /// The fencings of these nodes whose agents have begun will prove nothing.
+    VoidRunning(BTreeSet<NodeId>),
     /// A reboot leaves these nodes off, until a later event no longer names them.
     KeepOff(BTreeSet<NodeId>),
     /// An earlier daemon of this node has seen this boot as a member.
@@ -134,6 +136,8 @@ pub enum Effect {
     Stop { run: u64 },
     /// A fencing has ended. Every member emits this effect, not only the one that ran the fencing.
     Ended(Record),
+    /// An unfencing that this node has seen begin has succeeded. [`Effect::Ended`] follows.
+    Unfenced,
     /// The set of nodes that are being fenced has changed; see [`super::Fencer::targets`].
     TargetsChanged,
     /// Send a response to a client.

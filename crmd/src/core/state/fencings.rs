@@ -94,6 +94,15 @@ impl Fencings {
         self.under_way.get(&node).is_some_and(|fencing| fencing.ends_boot)
     }
 
+    /// Returns the nodes whose unfencing was requested and has not been confirmed or failed.
+    pub(in crate::core) fn being_unfenced(&self) -> impl Iterator<Item = NodeId> {
+        self.under_way.iter().filter(|(_, one)| !one.ends_boot).map(|(node, _)| *node)
+    }
+
+    pub(in crate::core) fn has_failed(&self, node: NodeId) -> bool {
+        self.failed.contains_key(&node)
+    }
+
     /// Records that the fencing of `node` has been logged for this boot ID. Returns `false` if it
     /// was already logged.
     pub(in crate::core) fn mark_logged(&mut self, node: NodeId, boot: BootId) -> bool {

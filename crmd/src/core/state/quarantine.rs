@@ -12,6 +12,9 @@ pub(in crate::core) struct Quarantines {
     stages: BTreeMap<NodeId, Stage>,
     /// The nodes that are quarantined as soon as a plan unfences them.
     suspects: BTreeSet<NodeId>,
+    /// The nodes that had left resources running when they joined. Their records forget that after
+    /// the probes.
+    joined_with_resources: BTreeSet<NodeId>,
 }
 
 /// A stage in the readmission of a node that was fenced from its storage and has returned without a
@@ -46,6 +49,18 @@ impl Quarantines {
         } else {
             self.suspects.remove(&node);
         }
+    }
+
+    pub(in crate::core) fn note_join(&mut self, node: NodeId, has_resources: bool) {
+        if has_resources {
+            self.joined_with_resources.insert(node);
+        } else {
+            self.joined_with_resources.remove(&node);
+        }
+    }
+
+    pub(in crate::core) fn joined_with_resources(&self, node: NodeId) -> bool {
+        self.joined_with_resources.contains(&node)
     }
 
     pub(in crate::core) fn is_suspect(&self, node: NodeId) -> bool {

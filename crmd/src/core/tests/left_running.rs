@@ -322,6 +322,35 @@ fn is_unfenced(world: &mut World) -> bool {
 }
 
 #[test]
+fn a_member_with_running_resources_is_unfenced_only_if_no_absent_node_has_continued() {
+    for is_fenced in [false, true] {
+        let mut world =
+            after_maintenance(&[WEB, DISK].concat(), true, record("web", "start", 0, 0, 1));
+        world.set_view(&[1, 3], true);
+        world.handle(Event::Unproven([NodeId(2)].into()));
+        world.advance(WATCHDOG_WAIT_MS);
+        assert!(!is_unfenced(&mut world));
+        if is_fenced {
+            world.handle(Event::DoubtedNodeEnded(NodeId(2)));
+        }
+        world.handle(Event::Unproven([].into()));
+        assert_eq!(is_unfenced(&mut world), !is_fenced);
+        assert_eq!(world.controller.must_stay_cut_off(NodeId(3)), is_fenced);
+    }
+}
+
+#[test]
+fn the_unfencing_of_a_node_keeps_no_fencing_of_it_alive() {
+    let mut world = with_storage(false);
+    is_unfenced(&mut world);
+    let kept = world.effects.iter().filter_map(|effect| match effect {
+        Effect::KeepFencings(nodes) => Some(nodes.len()),
+        _ => None,
+    });
+    assert_eq!(kept.max(), Some(0));
+}
+
+#[test]
 fn an_active_member_that_lacks_its_unfencing_is_quarantined() {
     let mut world = with_storage(false);
     world.advance(WATCHDOG_WAIT_MS);

@@ -34,6 +34,8 @@ pub(in crate::core) struct Sightings {
     suspected: BTreeSet<NodeId>,
     /// The nodes that have been members ever since the last view with all nodes.
     companions: BTreeSet<NodeId>,
+    /// The absent nodes about which nothing has been learned since the last unfencing of any node.
+    predating_unfencing: BTreeSet<NodeId>,
     unproven: BTreeSet<NodeId>,
     saved: Option<Met>,
     is_unfencing: bool,
@@ -81,6 +83,24 @@ impl Sightings {
 
     pub(in crate::core) fn is_only_suspected(&self, node: NodeId) -> bool {
         self.suspected.contains(&node)
+    }
+
+    /// Records that a node was unfenced while the `absent` nodes were away.
+    pub(in crate::core) fn note_unfenced(&mut self, absent: &BTreeSet<NodeId>) {
+        self.predating_unfencing.extend(absent);
+    }
+
+    /// Records that `node` has joined, or was found off or stopped, since the last unfencing.
+    pub(in crate::core) fn note_current(&mut self, node: NodeId) {
+        self.predating_unfencing.remove(&node);
+    }
+
+    pub(in crate::core) fn predates_unfencing(&self, node: NodeId) -> bool {
+        self.predating_unfencing.contains(&node)
+    }
+
+    pub(in crate::core) fn predating_unfencing(&self) -> Vec<NodeId> {
+        self.predating_unfencing.iter().copied().collect()
     }
 
     /// Records the nodes that must join or be fenced. Returns `true` if they have changed.

@@ -79,8 +79,10 @@ fn with_shared_disks(count: u32) -> (Cluster, NodeId) {
     let mut cluster = Cluster::with(count, FENCED, &["a"]);
     cluster.cuts_storage = true;
     let meta = "<meta_attributes id='m'><nvpair id='m-p' name='provides' value='unfencing'/></meta_attributes>";
-    let device =
-        format!("<primitive id='device' class='stonith' type='fence_story'>{meta}</primitive>");
+    let limit = "<instance_attributes id='i'><nvpair id='i-l' name='pcmk_action_limit' value='-1'/></instance_attributes>";
+    let device = format!(
+        "<primitive id='device' class='stonith' type='fence_story'>{meta}{limit}</primitive>"
+    );
     cluster.change(
         cluster.dc(),
         &format!("<configuration><resources>{device}</resources></configuration>"),
@@ -244,7 +246,10 @@ fn a_node_that_returns_while_it_is_being_cut_off_from_the_disks_is_unfenced_befo
         cluster.slow_agents = Some(Vec::new());
         cluster.host(home).stalled = true;
         cluster.view(&without(&nodes(count), home), true);
-        cluster.run(1_000);
+        cluster.run(500);
+        // The third node has run nothing so far, and is unfenced first.
+        end_agents(&mut cluster, "on", Ok("Success"));
+        cluster.run(500);
         resume(&mut cluster, home, count);
         let [(node, run, _)] = cluster.slow_agents.take().unwrap()[..] else { panic!("one agent") };
         cluster.input(node, Input::FenceAgentEnded { run, result: Ok("Success".to_owned()) });
@@ -366,6 +371,76 @@ fn nodes_that_may_be_given_up_cut_off_the_absent_node_again_before_a_returning_n
     cluster.run(6_000);
     assert_eq!(actions_on(&cluster, absent), ["reboot", "reboot"]);
     assert_eq!(cluster.active_nodes("a"), [home]);
+}
+
+/// Lets a node boot while another is absent, with agents that end only on request. Returns the
+/// cluster, the booted node and the absent one.
+fn boot_beside_an_absent_node() -> (Cluster, NodeId, NodeId) {
+    let (mut cluster, home) = with_shared_disks(3);
+    let dc = cluster.dc();
+    let absent = NodeId(6 - dc.0 - home.0);
+    cluster.power_off(absent);
+    cluster.view(&[dc, home], true);
+    cluster.run(5_000);
+    cluster.fenced.clear();
+    cluster.slow_agents = Some(Vec::new());
+    cluster.power_off(home);
+    cluster.start(home, false);
+    cluster.view(&[dc, home], true);
+    cluster.run(7_000);
+    (cluster, home, absent)
+}
+
+/// Ends the running agents that perform `action`, and returns how many there were.
+fn end_agents(cluster: &mut Cluster, action: &str, result: Result<&str, &str>) -> usize {
+    let running = cluster.slow_agents.as_mut().unwrap();
+    let ended: Vec<_> = running.extract_if(.., |(.., call)| call.action == action).collect();
+    for (node, run, _) in &ended {
+        let result = result.map(str::to_owned).map_err(str::to_owned);
+        cluster.input(*node, Input::FenceAgentEnded { run: *run, result });
+    }
+    ended.len()
+}
+
+#[test]
+fn an_absent_node_is_cut_off_only_after_the_unfencing_of_a_returning_node() {
+    let (mut cluster, home, _) = boot_beside_an_absent_node();
+    assert_eq!(end_agents(&mut cluster, "reboot", Ok("Success")), 0);
+    assert_eq!(end_agents(&mut cluster, "on", Ok("Success")), 1);
+    cluster.run(1_000);
+    assert_eq!(cluster.active_nodes("a"), []);
+    assert_eq!(end_agents(&mut cluster, "reboot", Ok("Success")), 1);
+    cluster.run(1_000);
+    assert_eq!(cluster.active_nodes("a"), [home]);
+}
+
+#[test]
+fn an_unfencing_voids_the_fencings_that_began_before_its_end() {
+    for fencing_ends_first in [true, false] {
+        let (mut cluster, home, absent) = boot_beside_an_absent_node();
+        let (mut fencings, mut unfencings) = (0, 0);
+        // After the first failure, the fencing no longer waits for the unfencing.
+        while !cluster.slow_agents.iter().flatten().any(|(.., call)| call.action == "reboot") {
+            end_agents(&mut cluster, "on", Err("no route to the device"));
+            cluster.run(2_000);
+        }
+        cluster.run(5_000);
+        if fencing_ends_first {
+            fencings += end_agents(&mut cluster, "reboot", Ok("Success"));
+            cluster.run(1_000);
+        }
+        unfencings += end_agents(&mut cluster, "on", Ok("Success"));
+        cluster.run(100);
+        if !fencing_ends_first {
+            fencings += end_agents(&mut cluster, "reboot", Ok("Success"));
+        }
+        cluster.run(7_000);
+        assert_eq!((fencings, unfencings), (1, 1));
+        assert_eq!(cluster.active_nodes("a"), [], "{absent} may have cut off {home} meanwhile");
+        assert_eq!(end_agents(&mut cluster, "reboot", Ok("Success")), 1);
+        cluster.run(1_000);
+        assert_eq!(cluster.active_nodes("a"), [home]);
+    }
 }
 
 #[test]

@@ -248,6 +248,14 @@ impl Fencer {
         }
         let is_new = self.context.history.get(record.id).is_none();
         let has_ended = self.context.history.update(record.clone(), is_first_hand);
+        if has_ended
+            && !is_new
+            && record.state == State::Done
+            && record.is_unfencing()
+            && cuts_storage(&self.context.catalog, record)
+        {
+            out.push(Effect::Unfenced);
+        }
         let Request { target, action, .. } = &record.request;
         if record.is_fencing() && self.context.is_being_fenced(&target.name) {
             self.stop_unfencing(&target.name, |_| true, out);
