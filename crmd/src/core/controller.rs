@@ -166,7 +166,10 @@ impl Controller {
             Event::LeaveWithdrawn { node } => self.leave_withdrawn(now, node, out),
             Event::Fenced { node, boot, proof } => self.fenced(now, node, boot, proof, out),
             Event::DoubtedNodeEnded(node) => self.doubted_node_ended(now, node, out),
-            Event::CutOff(record) => self.propose(now, record, out),
+            Event::CutOff(record) => {
+                // The controller gets the records without their doubts, and must recognize its own.
+                self.propose(now, NodeRecord { doubted: false, ..record }, out)
+            }
             Event::BootSeen { node, boot } => self.records.note_boot(node, boot),
             Event::Listen { until } => self.listens_until = until,
             Event::BeingFenced(nodes) => self.set_being_fenced(now, nodes, out),

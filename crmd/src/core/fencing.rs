@@ -14,7 +14,7 @@ use super::graph::{ActionId, ActionKind, ActionRef, GraphAction, TransitionGraph
 use super::in_flight::executing_node;
 use super::interface::{Duty, Effect, Now};
 use super::journal::JournalEvent;
-use super::runner::{ActionState, Runner, StartOutcome};
+use super::runner::{Runner, StartOutcome};
 use super::state::{MemberState, PendingFencing, TERMINATE, Urgency};
 use super::status::{Presence, StatusChange};
 use super::task::Task;
@@ -90,6 +90,12 @@ impl Controller {
                 attributes.extend(action.meta(name).map(|digest| (attribute, digest.to_owned())));
             }
         }
+        if !ends_boot && self.keeps_former_access(node) {
+            for (name, value) in attributes {
+                self.set_attribute(node, name, Some(value), out);
+            }
+            return StartOutcome::Done;
+        }
         let (since, action_id) = (now.monotonic, Some(reference));
         let under_way = PendingFencing { boot, ends_boot, since, action: action_id, attributes };
         self.fencings.begin(node, under_way);
@@ -130,44 +136,27 @@ impl Controller {
         }
     }
 
-    /// Returns the fencings and unfencings that wait for each other.
-    ///
-    /// The fencing of an absent cluster node waits for the first attempt of an unfencing, whose success
-    /// would void it. The order is the reverse for a member that
-    /// [may be a rival](Self::may_rival_absent_node).
+    /// Returns the fencings of absent cluster nodes that wait for the first attempt of an unfencing,
+    /// whose success would void them.
     pub(super) fn held_for_unfencings(&self, runner: &Runner) -> BTreeSet<ActionId> {
         if !self.config.options().unfencing {
             return BTreeSet::new();
         }
         let has_joined = |node: NodeId| self.members.get(node).is_some_and(MemberState::has_joined);
-        let ends_absent = |action: &&GraphAction| {
-            action.is_fencing()
-                && executing_node(action)
-                    .is_some_and(|node| self.nodelist.contains_key(&node) && !has_joined(node))
+        let due = || runner.due().filter(|one| one.task == Task::Fence);
+        let planned = due().filter(|one| !one.is_fencing()).filter_map(executing_node);
+        let waits = planned
+            .chain(self.fencings.being_unfenced())
+            .any(|node| has_joined(node) && !self.fencings.has_failed(node));
+        let is_absent = |node: NodeId| {
+            self.nodelist.contains_key(&node)
+                && !has_joined(node)
+                && !self.fencings.is_under_way(node)
         };
-        let unfencings = runner.due().filter(|one| one.task == Task::Fence && !one.is_fencing());
-        let (late, early): (Vec<_>, Vec<_>) = unfencings
-            .filter_map(|one| Some((one.id, executing_node(one).filter(|node| has_joined(*node))?)))
-            .partition(|(_, node)| self.may_rival_absent_node(*node));
-        let mut early =
-            early.into_iter().map(|(_, node)| node).chain(self.fencings.being_unfenced());
-        let fencings = || runner.due().filter(ends_absent);
-        let mut held = BTreeSet::new();
-        if early.any(|node| !self.fencings.has_failed(node)) {
-            let is_new = |one: &&GraphAction| {
-                executing_node(one).is_some_and(|node| !self.fencings.is_under_way(node))
-            };
-            held.extend(fencings().filter(is_new).map(|one| one.id));
-        }
-        if !late.is_empty()
-            && fencings()
-                .chain(runner.actions_in(ActionState::InFlight).filter(ends_absent))
-                .count()
-                > 0
-        {
-            held.extend(late.into_iter().map(|(id, _)| id));
-        }
-        held
+        due()
+            .filter(|one| waits && one.is_fencing() && executing_node(one).is_some_and(is_absent))
+            .map(|one| one.id)
+            .collect()
     }
 
     /// Returns the outcome to give an unfencing action if the node must not be unfenced now,
@@ -191,10 +180,9 @@ impl Controller {
             .records
             .proposed(node)
             .is_some_and(|record| record.state == RecordState::Fenced)
-            || self.may_rival_absent_node(node)
         {
             // Fail the unfencing, because a fencing of this node is just being recorded in the
-            // replicated log, or an absent node may have fenced it. A later transition will know.
+            // replicated log. The next transition will take that into account.
             Some(StartOutcome::Failed)
         } else {
             // If this node controls a partition without being the DC, it cannot see whether the
@@ -307,6 +295,20 @@ impl Controller {
         let done = if ends_boot { "was confirmed off" } else { "was unfenced" };
         let reason = format!("{} {done}, but is in a later boot", self.name(node));
         self.want_plan(now, Urgency::Now, reason);
+    }
+
+    /// Handles the commit of a `Fenced` record. It releases no start if its proof is void by now.
+    pub(super) fn fencing_recorded(
+        &mut self,
+        now: Now,
+        record: &NodeRecord,
+        out: &mut Vec<Effect>,
+    ) {
+        if self.unproven.contains(&record.node) && !self.view.members.contains_key(&record.node) {
+            let under_way = self.fencings.end(record.node, true);
+            self.fail_action(under_way.and_then(|under_way| under_way.action));
+        }
+        self.fencing_confirmed(now, record, out);
     }
 
     /// Completes a fencing once the node's `Fenced` state takes effect, normally when it is

@@ -697,7 +697,7 @@ impl Controller {
                         self.reactivate(now, node, boot, out);
                     }
                 }
-                RecordState::Fenced => self.fencing_confirmed(now, &record, out),
+                RecordState::Fenced => self.fencing_recorded(now, &record, out),
                 RecordState::Condemned => {
                     let name = self.name(record.node);
                     self.want_plan(now, Urgency::Now, format!("{name} must be fenced"));

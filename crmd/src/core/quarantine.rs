@@ -116,36 +116,19 @@ impl Controller {
         self.quarantines.note_join(node, has_resources);
     }
 
-    /// Returns `true` if a member was stopped with running resources, and an absent node may have cut it
-    /// off and started them since. It is not unfenced until that node has reported or is fenced.
-    pub(super) fn may_rival_absent_node(&self, node: NodeId) -> bool {
-        let may_serve = |other: &NodeId| {
-            !self.view.members.contains_key(other)
-                && !self.is_arbitrator(*other)
-                && (self.unproven.contains(other)
-                    || self.records.get(*other).is_some_and(NodeRecord::may_run))
-        };
-        self.duty() == Duty::Dc
-            && self.config.options().fencing
-            && self.has_left_resources(node)
-            && !self.is_in_or_before_quarantine(node)
-            && self.nodelist.keys().any(may_serve)
-    }
-
-    fn has_left_resources(&self, node: NodeId) -> bool {
-        self.record_without_unfencing(node).is_some_and(|record| {
-            !record.left_running.is_empty() || self.quarantines.joined_with_resources(node)
-        })
-    }
-
-    /// Marks the members that were stopped with running resources as suspects, because a doubted node
-    /// was fenced before it could tell whether it had cut them off.
-    pub(super) fn suspect_stopped_members(&mut self) {
-        for node in self.view.members.keys().copied().collect::<Vec<_>>() {
-            if self.has_left_resources(node) && !self.is_quarantined(node) {
-                self.quarantines.set_suspect(node, true);
-            }
-        }
+    /// Returns `true` if a member counts as unfenced without the device, because it was stopped with
+    /// running resources and a node is absent.
+    ///
+    /// It still has its storage, unless that node has cut it off and started its resources. An
+    /// unfencing would then let both copies write.
+    pub(super) fn keeps_former_access(&self, node: NodeId) -> bool {
+        let has_left_resources = self.record_without_unfencing(node).is_some_and(|record| {
+            !record.left_running.is_empty()
+                || (self.quarantines.joined_with_resources(node) && self.may_run_anything(node))
+        });
+        let is_absent =
+            |other: &NodeId| !self.view.members.contains_key(other) && !self.is_arbitrator(*other);
+        has_left_resources && self.nodelist.keys().any(is_absent)
     }
 
     /// Quarantines a node that a plan unfences, if it may have been cut off before it joined, and
@@ -260,6 +243,7 @@ impl Controller {
                     && self.migratable().iter().all(|id| is_known(id) || self.planning.is_idle());
                 if is_idle && unknown.iter().all(is_known) {
                     self.quarantines.set(node, Stage::Released);
+                    self.quarantines.note_join(node, false);
                     self.forget_unfencing(node, out);
                     self.admit(now, node, out);
                 }

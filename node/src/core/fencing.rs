@@ -26,6 +26,9 @@ const RECENT_MS: u64 = 60_000;
 /// The longest wait for sbd to report this host's watchdog. It usually takes half a second.
 const WATCHDOG_REPORT_MS: u64 = 5_000;
 
+/// The proof in the record of an active node that may lack its storage.
+const MAYBE_CUT_OFF: &str = "it may have been cut off without a record";
+
 impl NodeCore {
     pub(super) fn notify_fencer(&mut self, now: Now, event: Event) {
         let now = stonithd::core::Now { monotonic: now.monotonic, wall: now.wall };
@@ -257,7 +260,10 @@ impl NodeCore {
         params: FenceParams,
     ) {
         let target = self.target(&params.target);
-        let is_cut_off = target.node.is_some_and(|node| self.controller.must_stay_cut_off(node));
+        let is_absent = target.node.is_some_and(|node| self.absent_nodes().contains(&node));
+        let cut = self.fencer.storage_fencing(&target).filter(|_| is_absent);
+        let is_cut_off = target.node.is_some_and(|node| self.controller.must_stay_cut_off(node))
+            || cut.is_some_and(|record| self.fencer.only_cuts_off(record));
         if params.action == Action::On && is_cut_off {
             let name = &target.name;
             let why = format!(
@@ -350,6 +356,9 @@ impl NodeCore {
             if ends_boot {
                 self.clear_condemned(now, node);
             }
+            if ends_boot && record.state == State::Done && self.policy.unfencing {
+                self.note_voided_cut(now, &record.request.target);
+            }
             let event = controller::Event::FencingFailed { node, boot, ends_boot, reason };
             return self.notify_controller(now, event);
         }
@@ -373,6 +382,19 @@ impl NodeCore {
             State::Failed(_) | State::Pending | State::Held(_) => return,
         };
         self.notify_controller(now, event);
+    }
+
+    /// Records that a node may lack its storage, although the fencing that has cut it off proves
+    /// nothing. The node is then quarantined and unfenced if it returns.
+    fn note_voided_cut(&mut self, now: Now, target: &Target) {
+        let known = target.node.and_then(|node| self.store.records().get(&node));
+        if let Some(record) = known.filter(|one| one.may_run() && Some(one.boot) == target.boot)
+            && self.duty() == controller::interface::Duty::Dc
+            && self.fencer.may_be_cut_off(target)
+        {
+            let doubted = NodeRecord { proof: MAYBE_CUT_OFF.to_owned(), ..record.clone() };
+            self.notify_controller(now, controller::Event::CutOff(doubted));
+        }
     }
 
     /// Returns the fencer's confirmation that an absent node has been fenced since its last known
@@ -446,7 +468,7 @@ impl NodeCore {
             {
                 // The boot of another node has voided the proof. Without this record, the node would be
                 // unfenced while its resources run.
-                let proof = "it may have been cut off without a record".to_owned();
+                let proof = MAYBE_CUT_OFF.to_owned();
                 let doubted = NodeRecord { state: RecordState::Active, proof, ..record.clone() };
                 self.notify_controller(now, controller::Event::CutOff(doubted));
             }

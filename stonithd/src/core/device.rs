@@ -357,11 +357,12 @@ pub(super) fn is_off(action: &str) -> bool {
 }
 
 /// Returns `true` if the target stays off after a reboot with this device. Either the device's
-/// reboot action is configured as `off`, or the device has no `on` action.
+/// reboot action is configured as `off`, or the device cannot switch it on. The `on` of `fence_sbd`
+/// only clears the message on the shared disk.
 pub(super) fn stays_off(device: &FenceDevice, traits: &AgentTraits) -> bool {
     let reboot = get(device, "pcmk_reboot_action").or_else(|| get(device, "action"));
     let has_on = get(device, "pcmk_on_action").is_some() || !traits.lacks(Action::On.as_str());
-    reboot.is_some_and(is_off) || !has_on
+    reboot.is_some_and(is_off) || !has_on || device.agent == "fence_sbd"
 }
 
 /// Returns `true` if the device has no `off` action.

@@ -331,7 +331,10 @@ impl Fencing {
                 }
                 Phase::Settling { level, boot, until } => {
                     let is_alive = context.cluster.boot_of(&self.request.target) == Some(boot);
-                    if is_alive && context.now.monotonic < until {
+                    // A member whose view still has the dead boot would admit it, and fence it again.
+                    let agreed_at = context.now.monotonic + context.cluster.token_ms() / 2;
+                    let until = if is_alive { until } else { until.min(agreed_at) };
+                    if context.now.monotonic < until {
                         Transition::Wait(Phase::Settling { level, boot, until })
                     } else {
                         Transition::Continue(Phase::Acting { level, call: None })

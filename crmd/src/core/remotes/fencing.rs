@@ -137,7 +137,6 @@ impl Controller {
         node: NodeId,
         out: &mut Vec<Effect>,
     ) {
-        self.suspect_stopped_members();
         if self.doubt_remotes(now, true, out) {
             let reason = format!("{} may have used remote nodes", self.name(node));
             self.want_plan(now, Urgency::Now, reason);

@@ -322,20 +322,14 @@ fn is_unfenced(world: &mut World) -> bool {
 }
 
 #[test]
-fn a_member_with_running_resources_is_unfenced_only_if_no_absent_node_has_continued() {
-    for is_fenced in [false, true] {
+fn a_member_with_running_resources_is_unfenced_only_if_no_node_is_absent() {
+    for members in [&[1, 3][..], &[1, 2, 3]] {
         let mut world =
             after_maintenance(&[WEB, DISK].concat(), true, record("web", "start", 0, 0, 1));
-        world.set_view(&[1, 3], true);
-        world.handle(Event::Unproven([NodeId(2)].into()));
+        world.set_view(members, true);
         world.advance(WATCHDOG_WAIT_MS);
-        assert!(!is_unfenced(&mut world));
-        if is_fenced {
-            world.handle(Event::DoubtedNodeEnded(NodeId(2)));
-        }
-        world.handle(Event::Unproven([].into()));
-        assert_eq!(is_unfenced(&mut world), !is_fenced);
-        assert_eq!(world.controller.must_stay_cut_off(NodeId(3)), is_fenced);
+        assert_eq!(is_unfenced(&mut world), members.len() == 3);
+        assert_eq!(world.attribute(3, "#node-unfenced").is_some(), members.len() == 2);
     }
 }
 

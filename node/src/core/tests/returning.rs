@@ -131,10 +131,7 @@ fn a_node_that_was_cut_off_from_the_disks_is_unfenced_only_when_it_runs_nothing(
             waiting.contains(&format!("n{home} was fenced and has returned")),
             "{case}: {waiting}"
         );
-        let (target, action) = (format!("n{home}"), stonithd::core::Action::On);
-        let params = FenceParams { target, action, timeout_ms: 0, delay_ms: None, tolerance_ms: 0 };
-        let by_hand = cluster.act(dc, Action::Fence(params));
-        assert_eq!(cluster.code(by_hand), Some(ExitCode::Error), "{case}");
+        assert_eq!(unfence_by_hand(&mut cluster, home), Some(ExitCode::Error), "{case}");
     }
 }
 
@@ -441,6 +438,42 @@ fn an_unfencing_voids_the_fencings_that_began_before_its_end() {
         cluster.run(1_000);
         assert_eq!(cluster.active_nodes("a"), [home]);
     }
+}
+
+#[test]
+fn a_node_whose_fencing_was_voided_is_unfenced_when_it_returns() {
+    let (mut cluster, home) = with_shared_disks(3);
+    let dc = cluster.dc();
+    let third = NodeId(6 - dc.0 - home.0);
+    cluster.slow_agents = Some(Vec::new());
+    cluster.host(home).stalled = true;
+    cluster.view(&[dc, third], true);
+    cluster.run(500);
+    end_agents(&mut cluster, "on", Ok("Success"));
+    cluster.run(500);
+    unfence_by_hand(&mut cluster, third);
+    assert_eq!(end_agents(&mut cluster, "on", Ok("Success")), 1);
+    cluster.run(100);
+    assert_eq!(end_agents(&mut cluster, "reboot", Ok("Success")), 1);
+    cluster.slow_agents = None;
+    cluster.run(100);
+    resume(&mut cluster, home, 3);
+    assert_eq!(actions_on(&cluster, home), ["on"]);
+}
+
+fn unfence_by_hand(cluster: &mut Cluster, node: NodeId) -> Option<ExitCode> {
+    let (target, action) = (format!("n{node}"), stonithd::core::Action::On);
+    let params = FenceParams { target, action, timeout_ms: 0, delay_ms: None, tolerance_ms: 0 };
+    let request = cluster.act(cluster.dc(), Action::Fence(params));
+    cluster.run(100);
+    cluster.code(request)
+}
+
+#[test]
+fn an_operator_cannot_unfence_a_node_that_has_not_returned() {
+    let (mut cluster, home) = cut_off_while_paused(3);
+    assert_eq!(unfence_by_hand(&mut cluster, home), Some(ExitCode::Error));
+    assert_eq!(actions_on(&cluster, home), ["reboot"]);
 }
 
 #[test]

@@ -61,6 +61,7 @@ impl Fencer {
             return out.send(id.by, Message::Records(known.into_iter().cloned().collect()));
         }
         let is_news = was_open || known.is_none();
+        record.lifted |= was_open && known.is_some_and(|known| known.lifted);
         if is_contradicted(&self.context, &record) {
             (record.lifted, record.refuted) = (record.was_stopped, !record.was_stopped);
         }
