@@ -302,10 +302,11 @@ impl Attributes {
         let seen: BTreeMap<NodeId, (BootId, Incarnation)> =
             view.members.iter().map(|(id, m)| (*id, (m.boot, m.incarnation))).collect();
         let everything: Vec<AttributeChange> = self.everything().cloned().collect();
-        // A daemon that has ended may have sent its last writes to only some of the members.
+        // A daemon that has ended may have sent its last writes to only some of the members, even
+        // without being a member. So they are exchanged again when its successor joins.
         let has_ended = |change: &&AttributeChange| {
             let author = NodeId(change.stamp.author);
-            self.members.get(&author).is_some_and(|life| seen.get(&author) != Some(life))
+            self.members.get(&author) != seen.get(&author)
         };
         let orphaned: Vec<AttributeChange> = everything.iter().filter(has_ended).cloned().collect();
         for (id, life) in seen.iter().filter(|(id, _)| **id != self.me) {

@@ -218,3 +218,13 @@ fn the_members_exchange_the_last_writes_of_a_daemon_that_has_ended() {
         assert!(effects.contains(&Effect::Send { to: NodeId(3), changes }), "{effects:?}");
     }
 }
+
+#[test]
+fn the_members_exchange_the_writes_of_an_absent_daemon_when_its_successor_joins() {
+    let [mut first, mut writer] = [1, 2].map(|id| Attributes::new(NodeId(id), 0));
+    step(&mut first, 0, Event::View(view(&[(1, 1, 1), (3, 3, 1)])));
+    let changes = broadcast(&step(&mut writer, 0, Event::Set(set(3, "score", Some("5")))));
+    step(&mut first, 0, Event::Received(changes));
+    let effects = step(&mut first, 1, Event::View(view(&[(1, 1, 1), (2, 2, 2), (3, 3, 1)])));
+    assert!(effects.iter().any(|one| matches!(one, Effect::Send { to: NodeId(3), .. })));
+}
