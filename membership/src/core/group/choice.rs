@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::{Monotonic, NodeId, Safeguard};
 
 use super::super::agreement::{Candidates, Choice};
+use super::super::beat::ContactReport;
 use super::super::peer::Contact;
 use super::Group;
 
@@ -117,9 +118,23 @@ impl Group {
     /// the view at different times, and meanwhile the set that has just lost can rank higher. A
     /// return to that set would divide the members between two views.
     fn unready_newcomers(&self, now: Monotonic, all: &Candidates) -> BTreeSet<NodeId> {
-        let Some(installed) = &self.installed else { return BTreeSet::new() };
-        let view = &installed.view;
         let is_recent = |since: Monotonic| now < since + self.settle_timeout_ms();
+        let Some(installed) = &self.installed else {
+            // This node is the newcomer, and waits for the nodes that its peers reach.
+            let me = self.me.node;
+            let is_unheard = |report: &ContactReport| {
+                report.mutual
+                    && !report.overdue
+                    && report.node != me
+                    && !all.pairs.contains(&(me, report.node))
+            };
+            let knows_more = |contact: &Contact| {
+                is_recent(contact.usable_since()) && contact.last.contacts.iter().any(is_unheard)
+            };
+            let waiting = self.contacts().filter(|(_, contact)| knows_more(contact));
+            return waiting.map(|(node, _)| node).collect();
+        };
+        let view = &installed.view;
         let is_view_new =
             is_recent(installed.at) && Safeguard::StableViewBeforeFencing.is_enabled();
         let stays = |member: &&NodeId| all.pairs.contains(&(self.me.node, **member));

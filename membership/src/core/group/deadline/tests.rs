@@ -248,3 +248,22 @@ fn a_member_that_delays_a_flapping_peer_longer_than_the_others_keeps_its_place()
     assert!(is_whole(&net));
     assert!(net.views_seen(2).iter().all(|(_, view)| view.members.contains_key(&NodeId(4))));
 }
+
+#[test]
+fn a_starting_node_forms_no_view_without_a_node_that_its_peer_reaches() {
+    let mut net = formed(3);
+    [1, 2].into_iter().for_each(|id| net.cut_both(id, 3));
+    net.run(2_000);
+    net.crash(1);
+    net.heal();
+    net.run(200);
+    net.cut_both(1, 2);
+    net.start(1, true);
+    net.take_effects(1);
+    net.run(200);
+    net.heal();
+    net.run(2_000);
+    assert!(is_whole(&net));
+    let views = net.views_seen(1);
+    assert!(views.iter().all(|(_, view)| view.members.contains_key(&NodeId(2))), "{views:?}");
+}
