@@ -117,7 +117,9 @@ fn exit<'a>(node: &LiveNode, fencings: &'a [Fencing]) -> Exit<'a> {
             && (one.is_confirmation() || !one.devices.is_empty())
             && one.ended.is_some_and(is_since_departure)
     });
-    match (done.max_by_key(|one| one.ended), node.away) {
+    // An unfencing alone explains no departure.
+    let is_fenced = done.clone().any(|one| one.action != "on");
+    match (done.filter(|_| is_fenced).max_by_key(|one| one.ended), node.away) {
         (Some(fencing), _) if fencing.is_confirmation() => Exit::Confirmed(fencing),
         (Some(fencing), _) => Exit::Fenced(fencing),
         (None, Some(away)) if away.orderly => Exit::Stopped(away.since),
@@ -358,6 +360,7 @@ mod tests {
             text(fencing("reboot", &["power"], 998)).contains("rebooted by its fencing (power)")
         );
         assert!(text(fencing("reboot", &["power"], 500)).starts_with("n2: lost since"));
+        assert!(text(fencing("on", &["disk"], 999)).starts_with("n2: lost since"));
     }
 
     #[test]
