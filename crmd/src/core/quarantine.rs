@@ -160,6 +160,13 @@ impl Controller {
         activates || self.has_active_history(node)
     }
 
+    /// Returns `true` if anything but a fence device may be active on a node.
+    pub fn may_use_storage(&self, node: NodeId) -> bool {
+        let mut histories = self.histories_on(node);
+        histories
+            .any(|one| one.get("class") != Some("stonith") && scheduler_input::shows_activity(one))
+    }
+
     /// Returns `true` if the last operation of any resource on a node does not show it as stopped.
     pub(super) fn has_active_history(&self, node: NodeId) -> bool {
         self.history_of(node).is_some_and(|history| scheduler_input::may_be_active(&history))

@@ -48,6 +48,7 @@ impl NodeCore {
             Effect::Stop { run } => out.push(Output::StopFenceAgent { run }),
             Effect::Ended(record) => {
                 self.alert_of_fencing(now, &record, out);
+                self.check_storage_access(now);
                 self.fencing_ended(now, &record);
                 if self.fencer.targets().any(|one| one.node == record.request.target.node) {
                     // The targets are unchanged, but the node may no longer have to wait.
@@ -260,15 +261,13 @@ impl NodeCore {
         params: FenceParams,
     ) {
         let target = self.target(&params.target);
-        let is_absent = target.node.is_some_and(|node| self.absent_nodes().contains(&node));
-        let cut = self.fencer.storage_fencing(&target).filter(|_| is_absent);
-        let is_cut_off = target.node.is_some_and(|node| self.controller.must_stay_cut_off(node))
-            || cut.is_some_and(|record| self.fencer.only_cuts_off(record));
-        if params.action == Action::On && is_cut_off {
+        if params.action == Action::On
+            && target.node.is_some_and(|one| self.is_unfencing_unsafe(one))
+        {
             let name = &target.name;
             let why = format!(
-                "{name} was cut off from its storage or network and may still run resources that are active \
-                 elsewhere; reboot {name}, and the cluster unfences it"
+                "{name} may have been cut off from its storage or network, and may still run resources that are \
+                 active elsewhere; reboot {name}, and the cluster unfences it"
             );
             let (client, result) = (ClientId(id.0), Err(why));
             return self.queue.push_back(QueuedEffect::Fencer(Effect::Answer { client, result }));

@@ -58,6 +58,7 @@ pub mod sbd_report;
 mod size;
 mod stalemate;
 mod state;
+mod storage_access;
 pub mod store;
 mod store_use;
 mod survivors;

@@ -327,6 +327,7 @@ impl NodeCore {
                 self.notify_fencer(now, stonithd::core::Event::Tick);
                 self.going_alone.tick(now.monotonic, self.policy.dc_deadtime_ms);
                 self.record_doubts(now);
+                self.check_storage_access(now);
                 self.check_leader(now, out);
                 self.check_liveness(now, out);
                 self.raise_feature_level(now);

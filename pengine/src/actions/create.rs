@@ -33,6 +33,10 @@ pub(crate) fn actions(placed: Placed, options: &crate::Options) -> Planned {
     for rsc in planned.cluster().top.clone() {
         planned.create(rsc);
     }
+    if options.unfences_idle_nodes {
+        let Placed { cluster, book, .. } = &mut planned.placed;
+        crate::constraints::unfencing::require_where_probed(cluster, book);
+    }
     crate::actions::remote_order::all(&mut planned, options);
     crate::actions::fence_and_shutdown::all(&mut planned);
     planned

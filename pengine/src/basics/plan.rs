@@ -128,12 +128,15 @@ pub struct Options {
     /// `true` if a probe on a connected remote node, and the stop of a resource that moves there,
     /// may run before its connection has moved. In Pacemaker's plans they wait, which can form a cycle.
     pub trusts_live_connections: bool,
+    /// `true` if a cluster node is unfenced before anything must start there. Without its storage,
+    /// it could not fence a lost peer.
+    pub unfences_idle_nodes: bool,
 }
 
 impl Options {
     /// Returns the options for a plan that the controller carries out.
     pub fn for_controller() -> Self {
-        Self { trusts_live_connections: true, ..Self::default() }
+        Self { trusts_live_connections: true, unfences_idle_nodes: true, ..Self::default() }
     }
 }
 

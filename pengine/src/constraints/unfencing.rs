@@ -5,7 +5,7 @@ use crate::basics::index::{ActionIx, NodeIx, ResourceIx};
 use crate::basics::task;
 use crate::constraints::constrained::Constrained;
 use crate::state::action::{ActionBook, OrderingSide, relation::*};
-use crate::state::cluster::{Cluster, Requires};
+use crate::state::cluster::{Cluster, Requires, Resource};
 use crate::state::digest;
 
 /// Orders a node's unfencing after a resource's stop and before its start on that node. As a
@@ -64,6 +64,26 @@ pub(crate) fn device_changed(
         let digests = digest::of_device(cluster, rsc, node);
         if !digest::is_unfenced_with(cluster, node, &digests) {
             require(cluster, book, node, reason);
+        }
+    }
+}
+
+/// Requires the unfencing of each cluster node that lacks one, and on which a managed resource that
+/// requires it has been probed.
+pub(crate) fn require_where_probed(cluster: &mut Cluster, book: &mut ActionBook) {
+    if !cluster.has_unfencing {
+        return;
+    }
+    for node in cluster.node_order.clone() {
+        let is_known = |one: &Resource| {
+            one.requires == Requires::Unfencing && one.managed && one.known_on.contains(&node)
+        };
+        if !cluster[node].remote
+            && !cluster[node].maintenance
+            && !node_unfenced(cluster, node)
+            && cluster.resources.iter().any(is_known)
+        {
+            require(cluster, book, node, "it must be able to fence other nodes");
         }
     }
 }

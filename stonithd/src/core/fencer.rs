@@ -346,6 +346,30 @@ impl Fencer {
         last.is_some_and(|one| one.request.action.ends_boot())
     }
 
+    /// Returns the fencing that this node could not carry out with a device that needs its access to
+    /// the storage, unless such a device has worked since.
+    pub fn refused_fencing(&self) -> Option<FencingId> {
+        self.jobs.refused()
+    }
+
+    /// Returns the fencing of an earlier boot that has cut `target` off after the unfencing of its
+    /// given boot. A device does not tell boots apart. The nodes' clocks decide.
+    pub fn late_cut(&self, target: &Target) -> Option<FencingId> {
+        let Context { history, catalog, .. } = &self.context;
+        let done = || {
+            history.all().filter(|one| {
+                one.state == State::Done
+                    && one.request.target.node == target.node
+                    && cuts_storage(catalog, one)
+            })
+        };
+        let last = done().max_by_key(|one| one.ended)?;
+        let is_unfenced =
+            done().any(|one| one.is_unfencing() && one.request.target.is_same(target));
+        (is_unfenced && last.request.action.ends_boot() && !last.request.target.is_same(target))
+            .then_some(last.id)
+    }
+
     /// Returns the fencing that has cut `target` off from its storage or network during its given
     /// boot, unless that was undone.
     pub fn storage_fencing(&self, target: &Target) -> Option<&Record> {

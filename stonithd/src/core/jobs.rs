@@ -46,6 +46,9 @@ pub(super) struct Jobs {
     queue: Vec<Job>,
     call_results: VecDeque<(FencingId, u64, Result<String, String>)>,
     check_results: Vec<CheckResult>,
+    /// The fencing for which a device that works only with storage access has last failed here, unless
+    /// one has succeeded since.
+    refused: Option<FencingId>,
     last_run: u64,
     random: fastrand::Rng,
 }
@@ -157,6 +160,7 @@ impl Jobs {
             queue: Vec::new(),
             call_results: VecDeque::new(),
             check_results: Vec::new(),
+            refused: None,
             // Derive the first run number from the daemon's incarnation, so that it differs from
             // those used before a restart.
             last_run: incarnation.0 << 20,
@@ -437,8 +441,28 @@ impl Jobs {
                 tracing::warn!("'{}' of {} is tried again: {why}", job.action().0, job.device);
                 self.queue.push(Job { state, ..job });
             }
-            (result, _) => self.finish(job, result, out),
+            (result, _) => {
+                self.note_access(context, &job, result.is_ok(), on_failure);
+                self.finish(job, result, out)
+            }
         }
+    }
+
+    fn note_access(&mut self, context: &Context, job: &Job, is_ok: bool, on_failure: OnFailure) {
+        let catalog = &context.catalog;
+        let traits = catalog.device(&job.device).and_then(|one| catalog.traits(&one.agent)?.ok());
+        let needs_access = catalog.unfences(&job.device) && traits.is_some_and(|one| one.on_target);
+        match job.calls().next().filter(|_| needs_access) {
+            Some(_) if is_ok => self.refused = None,
+            Some(call) if call.action.ends_boot() && on_failure == OnFailure::Retry => {
+                self.refused = Some(call.fencing);
+            }
+            Some(_) | None => {}
+        }
+    }
+
+    pub(super) fn refused(&self) -> Option<FencingId> {
+        self.refused
     }
 
     fn finish(&mut self, job: Job, output: Result<String, String>, out: &mut Outbox<'_>) {

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::{BootId, Incarnation, NodeId, View};
 use serde::{Deserialize, Serialize};
+use stonithd::core::FencingId;
 
 /// The voters that a node has met and the returns that it has seen, as it saves them for its next daemon.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -39,6 +40,8 @@ pub(in crate::core) struct Sightings {
     unproven: BTreeSet<NodeId>,
     saved: Option<Met>,
     is_unfencing: bool,
+    /// The fencings that have shown that this node lacks its storage.
+    lost_access: BTreeSet<FencingId>,
 }
 
 impl Sightings {
@@ -111,6 +114,11 @@ impl Sightings {
     /// Records whether this node is being unfenced. Returns `true` if that has changed.
     pub(in crate::core) fn note_unfencing(&mut self, is_under_way: bool) -> bool {
         std::mem::replace(&mut self.is_unfencing, is_under_way) != is_under_way
+    }
+
+    /// Records that a fencing has shown that this node lacks its storage. Returns `true` if that is new.
+    pub(in crate::core) fn note_lost_access(&mut self, fencing: FencingId) -> bool {
+        self.lost_access.insert(fencing)
     }
 
     /// Takes over what an earlier daemon of this boot has saved.

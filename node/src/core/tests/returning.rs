@@ -243,10 +243,7 @@ fn a_node_that_returns_while_it_is_being_cut_off_from_the_disks_is_unfenced_befo
         cluster.slow_agents = Some(Vec::new());
         cluster.host(home).stalled = true;
         cluster.view(&without(&nodes(count), home), true);
-        cluster.run(500);
-        // The third node has run nothing so far, and is unfenced first.
-        end_agents(&mut cluster, "on", Ok("Success"));
-        cluster.run(500);
+        cluster.run(1_000);
         resume(&mut cluster, home, count);
         let [(node, run, _)] = cluster.slow_agents.take().unwrap()[..] else { panic!("one agent") };
         cluster.input(node, Input::FenceAgentEnded { run, result: Ok("Success".to_owned()) });
@@ -448,9 +445,7 @@ fn a_node_whose_fencing_was_voided_is_unfenced_when_it_returns() {
     cluster.slow_agents = Some(Vec::new());
     cluster.host(home).stalled = true;
     cluster.view(&[dc, third], true);
-    cluster.run(500);
-    end_agents(&mut cluster, "on", Ok("Success"));
-    cluster.run(500);
+    cluster.run(1_000);
     unfence_by_hand(&mut cluster, third);
     assert_eq!(end_agents(&mut cluster, "on", Ok("Success")), 1);
     cluster.run(100);
@@ -462,9 +457,13 @@ fn a_node_whose_fencing_was_voided_is_unfenced_when_it_returns() {
 }
 
 fn unfence_by_hand(cluster: &mut Cluster, node: NodeId) -> Option<ExitCode> {
+    unfence_at(cluster, cluster.dc(), node)
+}
+
+fn unfence_at(cluster: &mut Cluster, at: NodeId, node: NodeId) -> Option<ExitCode> {
     let (target, action) = (format!("n{node}"), stonithd::core::Action::On);
     let params = FenceParams { target, action, timeout_ms: 0, delay_ms: None, tolerance_ms: 0 };
-    let request = cluster.act(cluster.dc(), Action::Fence(params));
+    let request = cluster.act(at, Action::Fence(params));
     cluster.run(100);
     cluster.code(request)
 }
@@ -474,6 +473,46 @@ fn an_operator_cannot_unfence_a_node_that_has_not_returned() {
     let (mut cluster, home) = cut_off_while_paused(3);
     assert_eq!(unfence_by_hand(&mut cluster, home), Some(ExitCode::Error));
     assert_eq!(actions_on(&cluster, home), ["reboot"]);
+}
+
+#[test]
+fn an_operator_cannot_unfence_a_serving_node_while_its_peer_may_serve() {
+    let (mut cluster, home) = with_shared_disks(2);
+    cluster.devices_work = false;
+    cluster.host(cluster.dc()).stalled = true;
+    cluster.view(&[home], true);
+    cluster.run(1_000);
+    assert_eq!(unfence_at(&mut cluster, home, home), Some(ExitCode::Error));
+    assert_eq!(actions_on(&cluster, home), [""; 0]);
+}
+
+#[test]
+fn a_node_that_returns_is_unfenced_although_nothing_starts_there() {
+    let (mut cluster, home) = with_shared_disks(3);
+    let idle = NodeId(6 - cluster.dc().0 - home.0);
+    cluster.host(idle).stalled = true;
+    cluster.view(&without(&nodes(3), idle), true);
+    cluster.run(5_000);
+    resume(&mut cluster, idle, 3);
+    assert_eq!(actions_on(&cluster, idle), ["reboot", "on"]);
+}
+
+#[test]
+fn a_node_whose_device_refuses_it_is_unfenced_once_its_peer_is_confirmed_off() {
+    let (mut cluster, home) = with_shared_disks(2);
+    let survivor = cluster.dc();
+    let traits = Ok(stonithd::core::device::AgentTraits { on_target: true, ..Default::default() });
+    cluster.input(survivor, Input::FenceAgentDescribed { agent: "fence_story".to_owned(), traits });
+    cluster.devices_work = false;
+    cluster.power_off(home);
+    cluster.view(&[survivor], true);
+    cluster.run(20_000);
+    assert_eq!(actions_on(&cluster, survivor), [""; 0]);
+    cluster.devices_work = true;
+    cluster.act(survivor, Action::ConfirmOff { target: format!("n{home}") });
+    cluster.run(10_000);
+    assert_eq!(actions_on(&cluster, survivor), ["on"]);
+    assert_eq!(cluster.active_nodes("a"), [survivor]);
 }
 
 #[test]

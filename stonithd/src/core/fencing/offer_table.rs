@@ -94,10 +94,14 @@ impl OfferTable {
 
     /// Returns `true` if a member has verified `device`, and one other than the target can run it.
     /// The target cannot report its own end, so it is used only when all members have responded.
+    /// Some devices can be switched on only by the target.
     pub(super) fn is_ready(&self, device: &str, request: &Request) -> bool {
-        let can_report = |node| Some(node) != request.target.node || !request.action.ends_boot();
+        let can_run = |node, offer: &Offer| match request.action.ends_boot() {
+            true => Some(node) != request.target.node,
+            false => Some(node) == request.target.node || !offer.on_target,
+        };
         self.any(device, |offer| offer.verified)
-            && self.all().any(|(node, offer)| offer.device == device && can_report(node))
+            && self.all().any(|(node, offer)| offer.device == device && can_run(node, offer))
     }
 
     /// Returns the errors of agents that could not check the target. If `only` is set, returns only

@@ -346,3 +346,13 @@ fn a_queued_fencing_of_a_member_does_not_delay_the_join_of_that_boot() {
     assert!(waits(3, model::BootId(99)));
     assert!(!waits(3, target(3).boot.unwrap()));
 }
+
+#[test]
+fn an_operator_unfences_another_node_with_a_device_that_runs_on_its_target() {
+    let mut world = TestCluster::new(3, &config(ANY, ""));
+    world.unfence(true);
+    world.send_event(NodeId(1), Event::Active(vec!["f".to_owned()]));
+    world.fence(1, request(3, Action::On, false));
+    world.run(2_000);
+    assert_eq!(world.used, ["f on n3 on n3"]);
+}
