@@ -87,6 +87,7 @@ impl World {
         let clocks = self.clocks(node, now);
         let mut first = Vec::new();
         let mut core = NodeCore::open(settings, durable, clocks, &mut first);
+        core.restore_fencings(self.host(node).disk.fencings.clone());
         let (leases, saved_at) = self.host(node).kept_leases.clone();
         let revocations = self.host(node).kept_revocations.clone();
         let saved = SavedTickets { leases, age_ms: now - saved_at, revocations };
@@ -141,6 +142,9 @@ impl World {
         let mut chance = self.random.clone();
         let host = self.host(node);
         let Some(core) = host.core.take() else { return };
+        if !host.disk.has_failed {
+            host.disk.fencings = core.core.fencer().archive();
+        }
         host.disk.daemon_died(&mut chance);
         let share = core.core.consensus().claim().map(|claim| claim.judge(&[node]).share);
         host.crashed_as_survivor = share == Some(Share::Half) && !core.core.is_leaving();

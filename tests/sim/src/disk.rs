@@ -38,6 +38,8 @@ pub(crate) struct Disk {
     pub(crate) has_failed: bool,
     /// An older copy of the log, with the number of the host's last view at that time.
     pub(crate) backup: Option<(Base, u64)>,
+    /// The fencing history as the last node daemon has left it.
+    pub(crate) fencings: stonithd::core::Archive,
 }
 
 impl Disk {
