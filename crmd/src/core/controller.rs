@@ -166,6 +166,7 @@ impl Controller {
             Event::LeaveWithdrawn { node } => self.leave_withdrawn(now, node, out),
             Event::Fenced { node, boot, proof } => self.fenced(now, node, boot, proof, out),
             Event::DoubtedNodeEnded(node) => self.doubted_node_ended(now, node, out),
+            Event::OnceUnfenced(nodes) => self.quarantines.set_once_unfenced(nodes),
             Event::CutOff(record) => {
                 // The controller gets the records without their doubts, and must recognize its own.
                 self.propose(now, NodeRecord { doubted: false, ..record }, out)

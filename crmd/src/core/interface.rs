@@ -185,6 +185,8 @@ pub enum Event {
     /// A node that may have continued alone was fenced, so it cannot tell which remote nodes it has
     /// used. Sent to the DC before [`Event::Fenced`].
     DoubtedNodeEnded(NodeId),
+    /// The members that the fencing history shows as unfenced in their current boots.
+    OnceUnfenced(BTreeSet<NodeId>),
     /// A boot may start resources although it is not in the view of this controller.
     BootSeen { node: NodeId, boot: BootId },
     /// The nodes that are currently being fenced, by the fencer of any member.

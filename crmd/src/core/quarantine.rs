@@ -116,8 +116,8 @@ impl Controller {
         self.quarantines.note_join(node, has_resources);
     }
 
-    /// Returns `true` if a member counts as unfenced without the device, because it was stopped with
-    /// running resources and a node is absent.
+    /// Returns `true` if a member counts as unfenced without the device, because it was unfenced, was
+    /// then stopped with running resources, and a node is absent.
     ///
     /// It still has its storage, unless that node has cut it off and started its resources. An
     /// unfencing would then let both copies write.
@@ -128,7 +128,9 @@ impl Controller {
         });
         let is_absent =
             |other: &NodeId| !self.view.members.contains_key(other) && !self.is_arbitrator(*other);
-        has_left_resources && self.nodelist.keys().any(is_absent)
+        has_left_resources
+            && self.quarantines.was_once_unfenced(node)
+            && self.nodelist.keys().any(is_absent)
     }
 
     /// Quarantines a node that a plan unfences, if it may have been cut off before it joined, and

@@ -261,14 +261,8 @@ impl NodeCore {
         params: FenceParams,
     ) {
         let target = self.target(&params.target);
-        if params.action == Action::On
-            && target.node.is_some_and(|one| self.is_unfencing_unsafe(one))
-        {
-            let name = &target.name;
-            let why = format!(
-                "{name} may have been cut off from its storage or network, and may still run resources that are \
-                 active elsewhere; reboot {name}, and the cluster unfences it"
-            );
+        let unfenced = target.node.filter(|_| params.action == Action::On);
+        if let Some(why) = unfenced.and_then(|node| self.unfencing_refusal(node)) {
             let (client, result) = (ClientId(id.0), Err(why));
             return self.queue.push_back(QueuedEffect::Fencer(Effect::Answer { client, result }));
         }
@@ -442,6 +436,10 @@ impl NodeCore {
     /// partition that could not record the fencing in this log. A member that such a partition has
     /// unfenced is fenced again.
     pub(super) fn publish_storage_fencings(&mut self, now: Now) {
+        let was_unfenced =
+            |node: &NodeId| self.fencer.was_unfenced(&self.target(&self.name_of(*node)));
+        let unfenced = self.view.members.keys().copied().filter(was_unfenced).collect();
+        self.notify_controller(now, controller::Event::OnceUnfenced(unfenced));
         for member in self.view.members.values().cloned().collect::<Vec<_>>() {
             let (node, boot) = (member.id, member.boot);
             let target =

@@ -122,6 +122,9 @@ impl NodeCore {
         self.notify_fencer(now, stonithd::core::Event::View(view));
         self.admit_members(now);
         self.confirm_rebooted(now, &known);
+        if self.policy.unfencing && self.duty() == controller::interface::Duty::Dc {
+            self.publish_storage_fencings(now);
+        }
         self.publish_watchdogs(now);
     }
 

@@ -61,7 +61,8 @@ impl NodeCore {
             Some(met) => met.returns.clone(),
             None => outdated.map(to_return).collect(),
         };
-        let met = Met { boot: self.settings.boot, generation, nodes, returns };
+        let lost_access = self.sightings.lost_access().clone();
+        let met = Met { boot: self.settings.boot, generation, nodes, returns, lost_access };
         out.extend(self.sightings.save(met).map(Output::KeepMet));
     }
 }

@@ -12,16 +12,21 @@ use super::node_core::NodeCore;
 impl NodeCore {
     /// Deletes the marks of this node's unfencing, once for each sign that it was cut off.
     ///
-    /// A refusal by the device may have other causes, so it restarts no resource. Neither does it
-    /// count while an absent node may be serving, which the device should keep ahead.
+    /// A refusal by the device may have other causes, so it counts only while nothing runs here. It
+    /// must not help this node against an absent one that may be serving, either.
     pub(super) fn check_storage_access(&mut self, now: Now) {
         if !self.policy.unfencing {
             return;
         }
         let me = self.settings.me;
-        let refused = self
-            .fencer
-            .refused_fencing()
+        let refused = self.fencer.refused_fencing();
+        if let Some(id) =
+            refused.filter(|id| self.absent_nodes().is_empty() && self.fencer.is_done(*id))
+        {
+            // Another member still had its access, and no node is left that could hide a fencing.
+            self.sightings.note_lost_access(id);
+        }
+        let refused = refused
             .filter(|_| !self.controller.may_use_storage(me) && !self.may_absent_node_serve());
         let signs = [refused, self.fencer.late_cut(&self.target(&self.name_of(me)))];
         if !signs.into_iter().flatten().any(|id| self.sightings.note_lost_access(id)) {
@@ -36,22 +41,49 @@ impl NodeCore {
         }
     }
 
-    /// Returns `true` if an operator's unfencing could give the storage to a second copy of a
-    /// resource.
-    pub(super) fn is_unfencing_unsafe(&self, node: NodeId) -> bool {
-        let is_cut_off = || {
-            let cut = self.fencer.storage_fencing(&self.target(&self.name_of(node)));
-            cut.is_some_and(|record| self.fencer.only_cuts_off(record))
-        };
-        self.controller.must_stay_cut_off(node)
-            || match self.absent_nodes().contains(&node) {
-                true => is_cut_off(),
-                false => {
-                    self.policy.unfencing
-                        && self.controller.may_use_storage(node)
-                        && self.may_absent_node_serve()
-                }
-            }
+    /// Returns the reason why an operator must not unfence a node: a second copy of a resource could
+    /// get the storage.
+    pub(super) fn unfencing_refusal(&self, node: NodeId) -> Option<String> {
+        let name = self.name_of(node);
+        let is_here = self.view.members.contains_key(&node)
+            || self.controller.remote_boots().any(|one| one.0 == node);
+        let was_cut_off = format!(
+            "{name} was cut off from its storage or network and may still run resources that are active \
+             elsewhere; reboot {name}, and the cluster unfences it"
+        );
+        if self.controller.must_stay_cut_off(node) {
+            Some(was_cut_off)
+        } else if !is_here && self.fencer.was_only_cut_off(node) {
+            Some(format!(
+                "{was_cut_off}. If it cannot join without that, switch it off, run 'pcs stonith confirm \
+                 {name}' and repeat this command"
+            ))
+        } else if is_here && self.policy.unfencing && self.may_absent_node_serve() {
+            Some(format!(
+                "a missing node may have cut {name} off and may be serving; fence the missing nodes first, or \
+                 confirm that they are off"
+            ))
+        } else if self.policy.unfencing
+            && is_here
+            && self.controller.may_use_storage(node)
+            && self.absent_nodes().into_iter().any(|one| !self.controller.is_arbitrator(one))
+        {
+            Some(format!(
+                "{name} runs resources, which a missing node may have started too; stop them first, or reboot \
+                 {name}"
+            ))
+        } else {
+            None
+        }
+    }
+
+    /// Returns `true` if a device has refused this node, and only its running resources keep it from
+    /// being unfenced again.
+    pub(super) fn may_lack_storage(&self) -> bool {
+        let refused = self.fencer.refused_fencing();
+        refused.is_some_and(|id| !self.sightings.lost_access().contains(&id))
+            && self.policy.unfencing
+            && !self.may_absent_node_serve()
     }
 
     fn may_absent_node_serve(&self) -> bool {

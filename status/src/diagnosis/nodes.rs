@@ -117,9 +117,11 @@ fn exit<'a>(node: &LiveNode, fencings: &'a [Fencing]) -> Exit<'a> {
             && (one.is_confirmation() || !one.devices.is_empty())
             && one.ended.is_some_and(is_since_departure)
     });
-    // An unfencing alone explains no departure.
-    let is_fenced = done.clone().any(|one| one.action != "on");
-    match (done.filter(|_| is_fenced).max_by_key(|one| one.ended), node.away) {
+    // An `on` explains a departure only as the end of a reboot, not as an unfencing.
+    let last_off = done.clone().filter(|one| one.action != "on").max_by_key(|one| one.ended);
+    let was_powered_off = last_off.is_some_and(|one| !one.cuts_off && !one.is_confirmation());
+    let last = done.max_by_key(|one| one.ended);
+    match (last.filter(|one| one.action != "on" || was_powered_off), node.away) {
         (Some(fencing), _) if fencing.is_confirmation() => Exit::Confirmed(fencing),
         (Some(fencing), _) => Exit::Fenced(fencing),
         (None, Some(away)) if away.orderly => Exit::Stopped(away.since),

@@ -352,22 +352,47 @@ impl Fencer {
         self.jobs.refused()
     }
 
-    /// Returns the fencing of an earlier boot that has cut `target` off after the unfencing of its
-    /// given boot. A device does not tell boots apart. The nodes' clocks decide.
+    /// Returns `true` if `target` was unfenced in its given boot, by devices that have not changed since.
+    pub fn was_unfenced(&self, target: &Target) -> bool {
+        let Context { history, catalog, .. } = &self.context;
+        let is_unchanged = |(id, then): (&String, &String)| {
+            catalog.device(id).is_some_and(|one| super::device::digest(one) == *then)
+        };
+        history.all().chain(history.archive().records()).any(|one| {
+            one.state == State::Done
+                && one.is_unfencing()
+                && one.request.target.is_same(target)
+                && one.parameters.iter().all(is_unchanged)
+        })
+    }
+
+    pub fn is_done(&self, id: FencingId) -> bool {
+        self.context.history.get(id).is_some_and(|record| record.state == State::Done)
+    }
+
+    /// Returns `true` if the last successful fencing of `node` has left it running, and neither an
+    /// unfencing nor a confirmation has followed.
+    pub fn was_only_cut_off(&self, node: NodeId) -> bool {
+        let records = self.context.history.all().filter(|one| one.state == State::Done);
+        let own = records.filter(|one| one.request.target.node == Some(node));
+        own.max_by_key(|one| one.ended).is_some_and(|last| self.only_cuts_off(last))
+    }
+
+    /// Returns the fencing that has cut `target` off after the unfencing of its given boot. It may be
+    /// meant for an earlier boot, because a device does not tell boots apart. The nodes' clocks decide.
     pub fn late_cut(&self, target: &Target) -> Option<FencingId> {
         let Context { history, catalog, .. } = &self.context;
         let done = || {
-            history.all().filter(|one| {
-                one.state == State::Done
-                    && one.request.target.node == target.node
+            history.all().chain(history.archive().records()).filter(|one| {
+                one.request.target.node == target.node
+                    && one.state == State::Done
                     && cuts_storage(catalog, one)
             })
         };
-        let last = done().max_by_key(|one| one.ended)?;
-        let is_unfenced =
-            done().any(|one| one.is_unfencing() && one.request.target.is_same(target));
-        (is_unfenced && last.request.action.ends_boot() && !last.request.target.is_same(target))
-            .then_some(last.id)
+        let last =
+            done().max_by_key(|one| one.ended).filter(|one| one.request.action.ends_boot())?;
+        let is_unfencing = |one: &Record| one.is_unfencing() && one.request.target.is_same(target);
+        done().any(is_unfencing).then_some(last.id)
     }
 
     /// Returns the fencing that has cut `target` off from its storage or network during its given

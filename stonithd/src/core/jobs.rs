@@ -46,11 +46,19 @@ pub(super) struct Jobs {
     queue: Vec<Job>,
     call_results: VecDeque<(FencingId, u64, Result<String, String>)>,
     check_results: Vec<CheckResult>,
-    /// The fencing for which a device that works only with storage access has last failed here, unless
-    /// one has succeeded since.
-    refused: Option<FencingId>,
+    access: Access,
     last_run: u64,
     random: fastrand::Rng,
+}
+
+/// What the devices that work only with this node's access to the storage have shown about it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Access {
+    Working,
+    /// Such a device has failed in this fencing.
+    Refused(FencingId),
+    /// This node was unfenced after a refusal, so further failures have another cause.
+    Restored,
 }
 
 #[derive(Clone, Debug)]
@@ -160,7 +168,7 @@ impl Jobs {
             queue: Vec::new(),
             call_results: VecDeque::new(),
             check_results: Vec::new(),
-            refused: None,
+            access: Access::Working,
             // Derive the first run number from the daemon's incarnation, so that it differs from
             // those used before a restart.
             last_run: incarnation.0 << 20,
@@ -452,17 +460,24 @@ impl Jobs {
         let catalog = &context.catalog;
         let traits = catalog.device(&job.device).and_then(|one| catalog.traits(&one.agent)?.ok());
         let needs_access = catalog.unfences(&job.device) && traits.is_some_and(|one| one.on_target);
-        match job.calls().next().filter(|_| needs_access) {
-            Some(_) if is_ok => self.refused = None,
-            Some(call) if call.action.ends_boot() && on_failure == OnFailure::Retry => {
-                self.refused = Some(call.fencing);
+        let Some(call) = job.calls().next().filter(|_| needs_access) else { return };
+        self.access = match (call.action.ends_boot(), is_ok, self.access) {
+            (true, true, _) => Access::Working,
+            (false, true, Access::Refused(_)) => Access::Restored,
+            (true, false, Access::Working | Access::Refused(_))
+                if on_failure == OnFailure::Retry =>
+            {
+                Access::Refused(call.fencing)
             }
-            Some(_) | None => {}
-        }
+            (_, _, unchanged) => unchanged,
+        };
     }
 
     pub(super) fn refused(&self) -> Option<FencingId> {
-        self.refused
+        match self.access {
+            Access::Refused(fencing) => Some(fencing),
+            Access::Working | Access::Restored => None,
+        }
     }
 
     fn finish(&mut self, job: Job, output: Result<String, String>, out: &mut Outbox<'_>) {

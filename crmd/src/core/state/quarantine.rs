@@ -15,6 +15,7 @@ pub(in crate::core) struct Quarantines {
     /// The nodes that had left resources running when they joined. Their records forget that after
     /// the probes.
     joined_with_resources: BTreeSet<NodeId>,
+    once_unfenced: BTreeSet<NodeId>,
 }
 
 /// A stage in the readmission of a node that was fenced from its storage and has returned without a
@@ -61,6 +62,14 @@ impl Quarantines {
 
     pub(in crate::core) fn joined_with_resources(&self, node: NodeId) -> bool {
         self.joined_with_resources.contains(&node)
+    }
+
+    pub(in crate::core) fn set_once_unfenced(&mut self, nodes: BTreeSet<NodeId>) {
+        self.once_unfenced = nodes;
+    }
+
+    pub(in crate::core) fn was_once_unfenced(&self, node: NodeId) -> bool {
+        self.once_unfenced.contains(&node)
     }
 
     pub(in crate::core) fn is_suspect(&self, node: NodeId) -> bool {

@@ -322,14 +322,16 @@ fn is_unfenced(world: &mut World) -> bool {
 }
 
 #[test]
-fn a_member_with_running_resources_is_unfenced_only_if_no_node_is_absent() {
-    for members in [&[1, 3][..], &[1, 2, 3]] {
+fn a_member_with_running_resources_keeps_its_former_access_while_a_node_is_absent() {
+    for (members, had_access) in [(&[1, 3][..], true), (&[1, 3], false), (&[1, 2, 3], true)] {
         let mut world =
             after_maintenance(&[WEB, DISK].concat(), true, record("web", "start", 0, 0, 1));
         world.set_view(members, true);
         world.advance(WATCHDOG_WAIT_MS);
-        assert_eq!(is_unfenced(&mut world), members.len() == 3);
-        assert_eq!(world.attribute(3, "#node-unfenced").is_some(), members.len() == 2);
+        world.handle(Event::OnceUnfenced(had_access.then_some(NodeId(3)).into_iter().collect()));
+        let keeps_access = had_access && members.len() == 2;
+        assert_eq!(is_unfenced(&mut world), !keeps_access);
+        assert_eq!(world.attribute(3, "#node-unfenced").is_some(), keeps_access);
     }
 }
 

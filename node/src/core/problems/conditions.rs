@@ -26,6 +26,13 @@ impl NodeCore {
         all.extend(facts.write_failures.iter().map(|failure| write_problem(&me, failure)));
         all.extend(self.executor_problem(&me));
         all.extend(self.pending_arbitrator(&me));
+        all.extend(self.may_lack_storage().then(|| {
+            let message = "a storage fence device has failed on this node, which may have been cut off \
+                           from its storage. It is unfenced when it runs nothing";
+            let advice = "If its resources cannot write, put it in standby for a moment";
+            node_warning(ProblemKind::FencingIncident, &me, message.to_owned())
+                .with_remedy(Remedy::run(advice, ["pcs", "node", "standby", &me]))
+        }));
         all.into_iter().map(Condition::from).collect()
     }
 

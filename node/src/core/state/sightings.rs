@@ -14,6 +14,8 @@ pub(in crate::core) struct Met {
     pub(in crate::core) nodes: BTreeSet<NodeId>,
     #[serde(default)]
     pub(in crate::core) returns: Vec<Return>,
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(in crate::core) lost_access: BTreeSet<FencingId>,
 }
 
 /// A boot or daemon of another node that is later than the one in its record.
@@ -121,10 +123,15 @@ impl Sightings {
         self.lost_access.insert(fencing)
     }
 
+    pub(in crate::core) fn lost_access(&self) -> &BTreeSet<FencingId> {
+        &self.lost_access
+    }
+
     /// Takes over what an earlier daemon of this boot has saved.
     pub(in crate::core) fn restore(&mut self, met: Met) {
         let seen = met.returns.iter().filter_map(|one| Some((one.node, one.incarnation?)));
         self.incarnations.extend(seen);
+        self.lost_access.clone_from(&met.lost_access);
         self.saved = Some(met);
     }
 

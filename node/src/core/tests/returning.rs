@@ -2,6 +2,7 @@
 
 use crmd::core::entry::RecordState;
 use model::{ExecutorCommand, ExitCode, NodeId};
+use stonithd::core::device::AgentTraits;
 
 use crate::core::interface::Input;
 use crate::core::message::{Action, FenceParams, PeerMessage};
@@ -439,20 +440,23 @@ fn an_unfencing_voids_the_fencings_that_began_before_its_end() {
 
 #[test]
 fn a_node_whose_fencing_was_voided_is_unfenced_when_it_returns() {
-    let (mut cluster, home) = with_shared_disks(3);
-    let dc = cluster.dc();
-    let third = NodeId(6 - dc.0 - home.0);
+    let (mut cluster, home) = with_shared_disks(5);
+    let rest = without(&nodes(5), home);
+    let booting = without(&rest, cluster.dc())[0];
     cluster.slow_agents = Some(Vec::new());
     cluster.host(home).stalled = true;
-    cluster.view(&[dc, third], true);
+    cluster.view(&rest, true);
     cluster.run(1_000);
-    unfence_by_hand(&mut cluster, third);
+    cluster.power_off(booting);
+    cluster.start(booting, false);
+    cluster.view(&rest, true);
+    cluster.run(1_000);
     assert_eq!(end_agents(&mut cluster, "on", Ok("Success")), 1);
     cluster.run(100);
     assert_eq!(end_agents(&mut cluster, "reboot", Ok("Success")), 1);
     cluster.slow_agents = None;
     cluster.run(100);
-    resume(&mut cluster, home, 3);
+    resume(&mut cluster, home, 5);
     assert_eq!(actions_on(&cluster, home), ["on"]);
 }
 
@@ -473,6 +477,11 @@ fn an_operator_cannot_unfence_a_node_that_has_not_returned() {
     let (mut cluster, home) = cut_off_while_paused(3);
     assert_eq!(unfence_by_hand(&mut cluster, home), Some(ExitCode::Error));
     assert_eq!(actions_on(&cluster, home), ["reboot"]);
+    cluster.act(cluster.dc(), Action::ConfirmOff { target: format!("n{home}") });
+    cluster.run(100);
+    assert_eq!(unfence_by_hand(&mut cluster, home), Some(ExitCode::Ok));
+    cluster.run(10_000);
+    assert_eq!(actions_on(&cluster, home), ["reboot", "on"]);
 }
 
 #[test]
@@ -501,7 +510,7 @@ fn a_node_that_returns_is_unfenced_although_nothing_starts_there() {
 fn a_node_whose_device_refuses_it_is_unfenced_once_its_peer_is_confirmed_off() {
     let (mut cluster, home) = with_shared_disks(2);
     let survivor = cluster.dc();
-    let traits = Ok(stonithd::core::device::AgentTraits { on_target: true, ..Default::default() });
+    let traits = Ok(AgentTraits { on_target: true, ..AgentTraits::default() });
     cluster.input(survivor, Input::FenceAgentDescribed { agent: "fence_story".to_owned(), traits });
     cluster.devices_work = false;
     cluster.power_off(home);
@@ -513,6 +522,45 @@ fn a_node_whose_device_refuses_it_is_unfenced_once_its_peer_is_confirmed_off() {
     cluster.run(10_000);
     assert_eq!(actions_on(&cluster, survivor), ["on"]);
     assert_eq!(cluster.active_nodes("a"), [survivor]);
+}
+
+#[test]
+fn a_serving_node_whose_device_refuses_it_warns_and_is_not_unfenced() {
+    let (mut cluster, home) = with_shared_disks(2);
+    let peer = cluster.dc();
+    let traits = Ok(AgentTraits { on_target: true, ..AgentTraits::default() });
+    cluster.input(home, Input::FenceAgentDescribed { agent: "fence_story".to_owned(), traits });
+    cluster.devices_work = false;
+    cluster.power_off(peer);
+    cluster.view(&[home], true);
+    cluster.run(20_000);
+    cluster.act(home, Action::ConfirmOff { target: format!("n{peer}") });
+    cluster.run(5_000);
+    assert!(cluster.problem_kinds(home).contains(&status::problem::ProblemKind::FencingIncident));
+    assert_eq!(unfence_at(&mut cluster, home, home), Some(ExitCode::Error));
+    assert_eq!((cluster.active_nodes("a"), actions_on(&cluster, home)), (vec![home], vec![]));
+}
+
+#[test]
+fn a_second_confirmation_counts_if_the_device_fails_after_the_unfencing_too() {
+    let (mut cluster, home) = with_shared_disks(2);
+    let survivor = cluster.dc();
+    let traits = Ok(AgentTraits { on_target: true, ..AgentTraits::default() });
+    cluster.input(survivor, Input::FenceAgentDescribed { agent: "fence_story".to_owned(), traits });
+    cluster.slow_agents = Some(Vec::new());
+    cluster.power_off(home);
+    cluster.view(&[survivor], true);
+    let mut unfencings = 0;
+    for _ in 0..3 {
+        for _ in 0..20 {
+            cluster.run(1_000);
+            end_agents(&mut cluster, "reboot", Err("no such key"));
+            end_agents(&mut cluster, "off", Err("no such key"));
+            unfencings += end_agents(&mut cluster, "on", Ok("Success"));
+        }
+        cluster.act(survivor, Action::ConfirmOff { target: format!("n{home}") });
+    }
+    assert_eq!((unfencings, cluster.active_nodes("a")), (1, vec![survivor]));
 }
 
 #[test]

@@ -253,6 +253,7 @@ impl Fencer {
             && !is_new
             && record.state == State::Done
             && record.is_unfencing()
+            && (record.request.by_cluster || record.was_member)
             && cuts_storage(&self.context.catalog, record)
         {
             out.push(Effect::Unfenced);
