@@ -23,6 +23,8 @@ pub(in crate::core) struct Records {
     proposed: BTreeMap<NodeId, (NodeRecord, Monotonic)>,
     /// The boots of each node that appeared in a membership view or a record, oldest first.
     boots: BTreeMap<NodeId, Vec<BootId>>,
+    /// The boots that only records have named, since a record last named one that was a member here.
+    unseen: BTreeMap<NodeId, Vec<BootId>>,
 }
 
 impl Records {
@@ -45,8 +47,15 @@ impl Records {
     pub(in crate::core) fn note_boots(&mut self, view: &View) {
         for record in self.committed.values() {
             let known = self.boots.entry(record.node).or_default();
+            let unseen = self.unseen.entry(record.node).or_default();
             if !known.contains(&record.boot) {
                 known.push(record.boot);
+                unseen.push(record.boot);
+            } else if !unseen.is_empty() && !unseen.contains(&record.boot) {
+                // The log shows that they have preceded this boot, although they were applied after
+                // it was seen.
+                known.sort_by_key(|boot| !unseen.contains(boot));
+                unseen.clear();
             }
         }
         view.members.values().for_each(|member| self.note_boot(member.id, member.boot));
@@ -54,6 +63,7 @@ impl Records {
 
     /// Remembers `boot` as the latest one of a node.
     pub(in crate::core) fn note_boot(&mut self, node: NodeId, boot: BootId) {
+        self.unseen.entry(node).or_default().retain(|other| *other != boot);
         let known = self.boots.entry(node).or_default();
         known.retain(|other| *other != boot);
         known.push(boot);
@@ -158,5 +168,16 @@ mod tests {
         assert!(records.propose(Monotonic(0), &clean) && !records.may_start(node, boot));
         assert!(records.has_proposed_clean());
         assert_eq!(records.latest_boot(node), Some(boot));
+    }
+
+    #[test]
+    fn an_old_record_that_is_applied_late_does_not_make_its_boot_the_latest() {
+        let (node, mut records) = (NodeId(2), Records::default());
+        records.note_boot(node, BootId(3));
+        for boot in [1, 2, 3] {
+            let record = NodeRecord::new(node, BootId(boot), RecordState::Active);
+            records.replace([(node, record)].into(), &View::default());
+        }
+        assert_eq!(records.latest_boot(node), Some(BootId(3)));
     }
 }
