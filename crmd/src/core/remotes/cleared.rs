@@ -40,6 +40,13 @@ impl Controller {
         }
     }
 
+    /// Returns `true` if a resource may be active on a remote node although it has no history there.
+    pub(in crate::core) fn has_cleared_resources(&self, node: NodeId) -> bool {
+        let mut cleared =
+            self.remotes.get(node).into_iter().flat_map(|one| one.watch.cleared.keys());
+        cleared.any(|resource| !has_history(self.status(), node, resource.as_str()))
+    }
+
     /// Returns `true` if a new plan must be replaced by one that knows the deleted histories.
     pub(in crate::core) fn needs_cleared_histories(&mut self, graph: &TransitionGraph) -> bool {
         let mut is_needed = false;

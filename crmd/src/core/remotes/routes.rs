@@ -71,6 +71,15 @@ impl Controller {
         remotes.map(|one| (one.id, one.boot))
     }
 
+    /// Returns the remote nodes whose connection a node outside this partition has displaced.
+    pub fn displaced_remotes(&self) -> impl Iterator<Item = NodeId> {
+        let is_displaced = |(node, remote): &(NodeId, &Remote)| {
+            remote.route.as_ref().is_some_and(|route| route.link.state == LinkState::Displaced)
+                && self.link_failure(*node, remote).is_some()
+        };
+        self.remotes.listed().filter(is_displaced).map(|(node, _)| node)
+    }
+
     /// Returns the reason why the connection to a remote node no longer counts.
     pub(super) fn link_failure(&self, node: NodeId, remote: &Remote) -> Option<String> {
         let link = &remote.route.as_ref()?.link;
@@ -211,7 +220,7 @@ impl Controller {
     /// Handles a remote node that has left the view, but has not rebooted.
     pub(in crate::core) fn lose_route(&mut self, now: Now, member: &Member, out: &mut Vec<Effect>) {
         let (node, name) = (member.id, member.name.clone());
-        let is_known = !self.awaits_probes(node);
+        let is_known = !self.awaits_probes(node) && !self.has_cleared_resources(node);
         let Some(remote) = self.remotes.get_mut(node) else { return };
         remote.watch.is_closing = false;
         // Its history may be incomplete, because a restarted executor is probed only afterwards.
