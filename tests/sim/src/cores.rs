@@ -470,8 +470,10 @@ impl World {
         let has_expiry = knows_ticket || tickets::has_expiry(&core.core);
         let is_split = remote_nodes::is_split_unfenced(self, view);
         if let ExecutorCommand::Execute { operation, .. } = command {
+            let is_cut_off = |id| self.find_host(id).is_some_and(|host| !host.has_storage);
+            let is_harmless = is_cut_off(node) && is_cut_off(target) && self.operator.has_given_up;
             let outcome = safe_start::check(
-                self.all_hosts(),
+                self.all_hosts().filter(|_| !is_harmless),
                 self.setting.fencing,
                 core.core.view(),
                 target,

@@ -6,7 +6,8 @@
 //!
 //! Exemptions:
 //! - A connection to a remote node may start at any time, because it displaces the former one.
-//! - A node without storage access counts as fenced. It may start resources on itself.
+//! - A node without storage access counts as fenced. It may start resources on itself. After a
+//!   recovery command, it may be cut off without knowing, and start them on other such nodes.
 //! - With `stonith-enabled=false` or watchdog-only fencing, no device confirms anything, so a node
 //!   counts as stopped once it is off.
 //! - The same applies with a device on the wrong outlet, whose false confirmation cannot be
