@@ -324,7 +324,8 @@ impl Controller {
         self.in_flight.of(node, resource).any(|(key, _)| key.runs_once())
     }
 
-    /// Returns `true` if this partition ignores its lack of quorum, and still has to fence an absent node.
+    /// Returns `true` if this partition still has to fence an absent node that may be serving, because
+    /// quorum is ignored or a storage device ends no boot.
     pub(super) fn has_unfenced_rival(&self) -> bool {
         let is_unfenced = |node: &NodeId| {
             let is_lost = self
@@ -334,9 +335,12 @@ impl Controller {
             !self.view.members.contains_key(node)
                 && (is_lost || self.unproven.contains(node) || self.fencings.is_awaited(*node))
         };
-        self.ignores_missing_quorum()
-            && self.config.options().fencing
-            && self.nodelist.keys().any(is_unfenced)
+        let is_doubted =
+            |node: &NodeId| self.unproven.contains(node) && !self.view.members.contains_key(node);
+        let options = self.config.options();
+        options.fencing
+            && ((self.ignores_missing_quorum() && self.nodelist.keys().any(is_unfenced))
+                || (options.unfencing && self.nodelist.keys().any(is_doubted)))
     }
 }
 

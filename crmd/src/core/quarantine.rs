@@ -116,21 +116,22 @@ impl Controller {
         self.quarantines.note_join(node, has_resources);
     }
 
-    /// Returns `true` if a member counts as unfenced without the device, because it was unfenced, was
-    /// then stopped with running resources, and a node is absent.
-    ///
-    /// It still has its storage, unless that node has cut it off and started its resources. An
-    /// unfencing would then let both copies write.
+    /// Returns `true` if a member counts as unfenced without the device. It still has its storage,
+    /// unless an absent node has cut it off.
     pub(super) fn keeps_former_access(&self, node: NodeId) -> bool {
+        self.may_rival_absent_node(node) && self.quarantines.was_once_unfenced(node)
+    }
+
+    /// Returns `true` if a member was stopped with running resources, and a node is absent. That node
+    /// may have started them too, and an unfencing would let both copies write.
+    fn may_rival_absent_node(&self, node: NodeId) -> bool {
         let has_left_resources = self.record_without_unfencing(node).is_some_and(|record| {
             !record.left_running.is_empty()
                 || (self.quarantines.joined_with_resources(node) && self.may_run_anything(node))
         });
         let is_absent =
             |other: &NodeId| !self.view.members.contains_key(other) && !self.is_arbitrator(*other);
-        has_left_resources
-            && self.quarantines.was_once_unfenced(node)
-            && self.nodelist.keys().any(is_absent)
+        has_left_resources && self.nodelist.keys().any(is_absent)
     }
 
     /// Quarantines a node that a plan unfences, if it may have been cut off before it joined, and
@@ -143,8 +144,11 @@ impl Controller {
     ) -> bool {
         let is_cut =
             self.records.proposed(node).is_some_and(|one| one.state == RecordState::Fenced);
+        let is_rival = self.duty() == Duty::Dc
+            && self.may_rival_absent_node(node)
+            && !self.keeps_former_access(node);
         let is_doubted = !is_cut
-            && self.quarantines.take_suspect(node)
+            && (self.quarantines.take_suspect(node) || is_rival)
             && !self.is_quarantined(node)
             && self.doubt_access(now, node, out);
         if is_doubted {

@@ -186,11 +186,11 @@ impl NodeCore {
         self.notify_fencer(now, stonithd::core::Event::VoidProofs(absent));
     }
 
-    /// Voids all that is known about the absent nodes, because a node has just been unfenced.
+    /// Voids all that is known about the absent nodes, after an unfencing or a sign of their life.
     ///
-    /// An absent node may have cut that node off and started its resources. Of two partitions that
+    /// An absent node may have cut the members off and started their resources. Of two partitions that
     /// each fence the other after their own unfencings, only the later one keeps the storage.
-    pub(super) fn doubt_after_unfencing(&mut self, now: Now) {
+    pub(super) fn doubt_absent_nodes(&mut self, now: Now) {
         let mut absent: BTreeSet<NodeId> = self.absent_nodes().into_iter().collect();
         absent.retain(|node| !self.controller.is_arbitrator(*node));
         if absent.is_empty() || !self.policy.fencing {
@@ -302,7 +302,8 @@ impl NodeCore {
             // Without the log, a fencing changes no record, and its proof may be void by now.
             let is_lost = record.may_run()
                 && !self.view.members.contains_key(&record.node)
-                && !self.starts_without_log();
+                && !self.starts_without_log()
+                && !self.sightings.predates_unfencing(record.node);
             let blocks_licence =
                 voters.contains(&record.node) && self.fate(record.node) != Fate::Ended;
             acts && !is_lost && (blocks_licence || self.is_doubted(record))

@@ -281,10 +281,6 @@ impl NodeCore {
     }
 
     pub(super) fn publish_node_records(&mut self, now: Now) {
-        if !self.sightings.predating_unfencing().is_empty() {
-            // The record of a fencing whose proof is void by now must release no start.
-            self.publish_unproven(now);
-        }
         let mut records = self.store.records().clone();
         // A change of the doubt is no new record for the controller.
         records.values_mut().for_each(|record| record.doubted = false);

@@ -55,7 +55,12 @@ impl NodeCore {
                     self.admit_members(now);
                 }
             }
-            Effect::Unfenced => self.doubt_after_unfencing(now),
+            Effect::Unfenced(target) => {
+                // An operator may unfence an absent node, which gives this partition no access.
+                if target.is_some_and(|node| !self.absent_nodes().contains(&node)) {
+                    self.doubt_absent_nodes(now);
+                }
+            }
             Effect::TargetsChanged => self.admit_members(now),
             Effect::Answer { client, result } => {
                 let outcome = match result {

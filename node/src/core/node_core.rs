@@ -369,6 +369,7 @@ impl NodeCore {
             }
             self.publish_unfencing(now);
             self.go_alone_when_due(now);
+            self.doubt_after_displacement(now);
             self.publish_kept_off(now);
             self.publish_unproven(now);
             self.offer_leadership(now);

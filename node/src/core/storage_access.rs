@@ -3,6 +3,7 @@
 //! The node then deletes the marks of its unfencing. The DC stops its resources and unfences it.
 
 use crmd::core::attributes::{self, SetAttribute};
+use crmd::core::interface::Duty;
 use crmd::core::{Now, marks_unfencing};
 use membership::core::rules::Fate;
 use model::NodeId;
@@ -38,6 +39,16 @@ impl NodeCore {
             let (set, value, dampening_ms) = (None, None, None);
             let request = SetAttribute { node: me, set, name, value, dampening_ms, private: false };
             self.notify_attributes(now, attributes::Event::Set(request));
+        }
+    }
+
+    /// Doubts the absent nodes if one of them has connected to a remote node. If it has cut this
+    /// partition off, the remote node would start resources for both.
+    pub(super) fn doubt_after_displacement(&mut self, now: Now) {
+        let decides = self.policy.unfencing && self.duty() == Duty::Dc;
+        let displaced = self.controller.displaced_remotes().take_while(|_| decides).collect();
+        if self.sightings.note_displaced(displaced) {
+            self.doubt_absent_nodes(now);
         }
     }
 

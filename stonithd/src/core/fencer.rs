@@ -352,7 +352,8 @@ impl Fencer {
         self.jobs.refused()
     }
 
-    /// Returns `true` if `target` was unfenced in its given boot, by devices that have not changed since.
+    /// Returns `true` if `target` was unfenced in its given boot, by devices that have not changed since,
+    /// and no fencing is known to have followed.
     pub fn was_unfenced(&self, target: &Target) -> bool {
         let Context { history, catalog, .. } = &self.context;
         let is_unchanged = |(id, then): (&String, &String)| {
@@ -363,7 +364,7 @@ impl Fencer {
                 && one.is_unfencing()
                 && one.request.target.is_same(target)
                 && one.parameters.iter().all(is_unchanged)
-        })
+        }) && self.late_cut(target).is_none()
     }
 
     pub fn is_done(&self, id: FencingId) -> bool {
@@ -373,7 +374,9 @@ impl Fencer {
     /// Returns `true` if the last successful fencing of `node` has left it running, and neither an
     /// unfencing nor a confirmation has followed.
     pub fn was_only_cut_off(&self, node: NodeId) -> bool {
-        let records = self.context.history.all().filter(|one| one.state == State::Done);
+        let history = &self.context.history;
+        let all = history.all().chain(history.archive().records());
+        let records = all.filter(|one| one.state == State::Done);
         let own = records.filter(|one| one.request.target.node == Some(node));
         own.max_by_key(|one| one.ended).is_some_and(|last| self.only_cuts_off(last))
     }
@@ -444,6 +447,9 @@ impl Fencer {
         let Context { now, cluster, self_fencing: watchdogs, .. } = &mut self.context;
         let former = cluster.set_view(view);
         watchdogs.view_changed(now.monotonic, &former, cluster.view());
+        if cluster.view().members.len() > former.members.len() {
+            self.jobs.forget_restoration();
+        }
         self.void_proofs_of_returned(&former, out);
 
         let context = &self.context;

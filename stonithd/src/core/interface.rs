@@ -136,8 +136,8 @@ pub enum Effect {
     Stop { run: u64 },
     /// A fencing has ended. Every member emits this effect, not only the one that ran the fencing.
     Ended(Record),
-    /// The unfencing of a member, which this node has seen begin, has succeeded. [`Effect::Ended`] follows.
-    Unfenced,
+    /// An unfencing that this node has seen begin has succeeded. [`Effect::Ended`] follows.
+    Unfenced(Option<NodeId>),
     /// The set of nodes that are being fenced has changed; see [`super::Fencer::targets`].
     TargetsChanged,
     /// Send a response to a client.

@@ -473,6 +473,13 @@ impl Jobs {
         };
     }
 
+    /// Lets a refusal count again, because the node that could not be fenced may have returned.
+    pub(super) fn forget_restoration(&mut self) {
+        if self.access == Access::Restored {
+            self.access = Access::Working;
+        }
+    }
+
     pub(super) fn refused(&self) -> Option<FencingId> {
         match self.access {
             Access::Refused(fencing) => Some(fencing),

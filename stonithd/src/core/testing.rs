@@ -264,7 +264,7 @@ impl TestCluster {
                     }
                     Effect::Ended(record) => self.ended.entry(id).or_default().push(record),
                     Effect::Answer { client, result } => drop(self.answers.insert(client, result)),
-                    Effect::TargetsChanged | Effect::Unfenced => {}
+                    Effect::TargetsChanged | Effect::Unfenced(_) => {}
                     Effect::Warn(text) | Effect::Alarm(text) => self.warnings.push(text),
                 }
             }

@@ -330,7 +330,8 @@ fn a_member_with_running_resources_keeps_its_former_access_while_a_node_is_absen
         world.advance(WATCHDOG_WAIT_MS);
         world.handle(Event::OnceUnfenced(had_access.then_some(NodeId(3)).into_iter().collect()));
         let keeps_access = had_access && members.len() == 2;
-        assert_eq!(is_unfenced(&mut world), !keeps_access);
+        assert_eq!(is_unfenced(&mut world), members.len() == 3);
+        assert_eq!(world.controller.must_stay_cut_off(NodeId(3)), !had_access);
         assert_eq!(world.attribute(3, "#node-unfenced").is_some(), keeps_access);
     }
 }

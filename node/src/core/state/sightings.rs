@@ -42,6 +42,7 @@ pub(in crate::core) struct Sightings {
     unproven: BTreeSet<NodeId>,
     saved: Option<Met>,
     is_unfencing: bool,
+    displaced: BTreeSet<NodeId>,
     /// The fencings that have shown that this node lacks its storage.
     lost_access: BTreeSet<FencingId>,
 }
@@ -125,6 +126,12 @@ impl Sightings {
 
     pub(in crate::core) fn lost_access(&self) -> &BTreeSet<FencingId> {
         &self.lost_access
+    }
+
+    /// Records the remote nodes to which an absent node has connected. Returns `true` if one is new.
+    pub(in crate::core) fn note_displaced(&mut self, remotes: BTreeSet<NodeId>) -> bool {
+        let former = std::mem::replace(&mut self.displaced, remotes);
+        !self.displaced.is_subset(&former)
     }
 
     /// Takes over what an earlier daemon of this boot has saved.

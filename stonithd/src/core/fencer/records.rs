@@ -253,10 +253,9 @@ impl Fencer {
             && !is_new
             && record.state == State::Done
             && record.is_unfencing()
-            && (record.request.by_cluster || record.was_member)
             && cuts_storage(&self.context.catalog, record)
         {
-            out.push(Effect::Unfenced);
+            out.push(Effect::Unfenced(record.request.target.node));
         }
         let Request { target, action, .. } = &record.request;
         if record.is_fencing() && self.context.is_being_fenced(&target.name) {
