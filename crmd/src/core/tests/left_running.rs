@@ -340,11 +340,12 @@ fn a_member_with_running_resources_keeps_its_former_access_while_a_node_is_absen
 fn the_unfencing_of_a_node_keeps_no_fencing_of_it_alive() {
     let mut world = with_storage(false);
     is_unfenced(&mut world);
-    let kept = world.effects.iter().filter_map(|effect| match effect {
-        Effect::KeepFencings(nodes) => Some(nodes.len()),
-        _ => None,
-    });
-    assert_eq!(kept.max(), Some(0));
+    let keeps = |is_empty: bool| {
+        let mut effects = world.effects.iter();
+        effects
+            .any(|one| matches!(one, Effect::KeepFencings(nodes) if nodes.is_empty() == is_empty))
+    };
+    assert!(keeps(true) && !keeps(false));
 }
 
 #[test]

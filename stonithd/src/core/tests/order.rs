@@ -356,3 +356,23 @@ fn an_operator_unfences_another_node_with_a_device_that_runs_on_its_target() {
     world.run(2_000);
     assert_eq!(world.used, ["f on n3 on n3"]);
 }
+
+#[test]
+fn a_node_learns_that_a_fencing_of_its_earlier_boot_has_undone_its_unfencing() {
+    let mut world = TestCluster::new(3, &config(ANY, ""));
+    world.unfence(true);
+    world.cuts_storage = true;
+    world.split(&[1, 2], &[3]);
+    world.fence(3, request(3, Action::On, true));
+    world.run(2_000);
+    assert!(world.fencers[&NodeId(3)].was_unfenced(&target(3)));
+    let earlier = Target { boot: Some(model::BootId(99)), ..target(3) };
+    world.fence(1, Request { target: earlier, ..request(3, Action::Off, true) });
+    world.run(5_000);
+    assert_eq!(world.fencers[&NodeId(3)].late_cut(&target(3)), None);
+    members(&mut world, &[1, 2, 3]);
+    world.connect(1, 3);
+    world.run(2_000);
+    let fencer = &world.fencers[&NodeId(3)];
+    assert!(fencer.late_cut(&target(3)).is_some() && !fencer.was_unfenced(&target(3)));
+}
