@@ -31,6 +31,7 @@ pub(crate) fn is_idle(hosts: &BTreeMap<NodeId, Host>, now: impl Fn(NodeId) -> No
         && leader.controller().unknown_members().next().is_none()
         && !leader.controller().status().children().any(|one| one.get("join") == Some("pending"))
         && leader.fencer().targets().next().is_none()
+        && !remaining().any(|(node, _)| leader.controller().must_stay_cut_off(*node))
         && remaining().all(|(node, host)| leader.view().has_boot(*node, host.boot))
         && remaining().all(|(node, _)| daemon(node).is_some_and(follows))
         && !leader.controller().waiting(now(dc)).iter().any(is_retried)
