@@ -16,7 +16,7 @@ use super::controller::Controller;
 use super::entry::{NodeRecord, RecordState};
 use super::interface::{Duty, Effect, Now};
 use super::journal::JournalEvent;
-use super::state::{MemberState, SHUTDOWN, Urgency};
+use super::state::{MemberState, SHUTDOWN, TERMINATE, Urgency};
 
 impl Controller {
     pub(super) fn leave_asked(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
@@ -83,7 +83,11 @@ impl Controller {
         }
         let has_lockspace =
             self.lock_holders.contains(node) && Safeguard::LockHolderNeverClean.is_enabled();
-        let is_lost = has_lockspace || self.is_unclean_member(now, node, status);
+        // The scheduler ignores the request to be fenced of a node that shuts down. The node may hold
+        // locks of a log that was given up.
+        let surrenders = self.config.options().fencing
+            && self.attributes.get(node, TERMINATE).is_some_and(model::is_true);
+        let is_lost = has_lockspace || surrenders || self.is_unclean_member(now, node, status);
         if let Some(member) = self.members.get_mut(node) {
             member.set_leaves_as_lost(is_lost);
         }

@@ -405,3 +405,13 @@ fn an_active_member_that_loses_the_mark_of_its_unfencing_is_quarantined() {
     }
     assert!(!is_unfenced(&mut world));
 }
+
+#[test]
+fn a_node_that_has_asked_to_be_fenced_is_not_recorded_as_stopped() {
+    let mut world = with_storage(false);
+    let (name, value) = ("terminate".to_owned(), Some("true".to_owned()));
+    world.handle(Event::Attribute(Changed { node: NodeId(3), set: None, name, value }));
+    world.advance(WATCHDOG_WAIT_MS);
+    leave(&mut world);
+    assert_eq!(world.records[&NodeId(3)].state, RecordState::Active);
+}

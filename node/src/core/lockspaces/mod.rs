@@ -152,12 +152,14 @@ impl NodeCore {
         }
     }
 
-    /// Returns `true` if a member has asked to be fenced, and the log does not show that yet.
+    /// Returns `true` if a node has asked to be fenced, and the log does not show that yet.
     fn awaits_surrender(&self) -> bool {
-        let mut members = self.view.members.values().filter(|_| self.policy.fencing);
-        members.any(|member| {
-            let record = self.store.records().get(&member.id).filter(|one| one.boot == member.boot);
-            self.attributes.get(member.id, TERMINATE).is_some_and(model::is_true)
+        let mut nodes = self.settings.nodelist.keys().filter(|_| self.policy.fencing);
+        nodes.any(|node| {
+            let member = self.view.members.get(node);
+            let boot = member.map_or_else(|| self.controller.boot_to_fence(*node), |one| one.boot);
+            let record = self.store.records().get(node).filter(|one| one.boot == boot);
+            self.attributes.get(*node, TERMINATE).is_some_and(model::is_true)
                 && record.is_none_or(|one| one.state != RecordState::Fenced)
         })
     }
