@@ -56,7 +56,13 @@ impl Controller {
 
     /// Returns `true` if a member is quarantined, or will be when a plan unfences it.
     pub(super) fn is_in_or_before_quarantine(&self, node: NodeId) -> bool {
-        self.is_quarantined(node) || self.quarantines.is_suspect(node)
+        self.is_quarantined(node) || self.is_suspect(node)
+    }
+
+    /// Returns `true` if a plan would quarantine a member. The mark of its unfencing can arrive after
+    /// its join.
+    fn is_suspect(&self, node: NodeId) -> bool {
+        self.quarantines.is_suspect(node) && !self.is_unfenced(node)
     }
 
     /// Returns `true` if it is not certain that a quarantined member was cut off.
@@ -72,7 +78,7 @@ impl Controller {
     pub fn must_stay_cut_off(&self, node: NodeId) -> bool {
         let is_cut_off = self.config.options().unfencing && self.is_cut_off(node);
         let may_write = || self.may_run_anything(node) || self.lock_holders.contains(node);
-        let may_be_cut_off = is_cut_off || self.quarantines.is_suspect(node);
+        let may_be_cut_off = is_cut_off || self.is_suspect(node);
         self.is_quarantined(node) || (may_be_cut_off && may_write())
     }
 

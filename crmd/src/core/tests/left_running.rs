@@ -407,6 +407,18 @@ fn an_active_member_that_loses_the_mark_of_its_unfencing_is_quarantined() {
 }
 
 #[test]
+fn a_mark_that_arrives_after_the_join_ends_the_suspicion_of_a_member() {
+    let mut world = with_storage(false);
+    world.advance(WATCHDOG_WAIT_MS);
+    world.lead(2);
+    world.advance(10);
+    assert!(world.controller.must_stay_cut_off(NodeId(3)));
+    let (name, value) = ("#node-unfenced".to_owned(), Some("1".to_owned()));
+    world.handle(Event::Attribute(Changed { node: NodeId(3), set: None, name, value }));
+    assert!(!world.controller.must_stay_cut_off(NodeId(3)));
+}
+
+#[test]
 fn a_node_that_has_asked_to_be_fenced_is_not_recorded_as_stopped() {
     let mut world = with_storage(false);
     let (name, value) = ("terminate".to_owned(), Some("true".to_owned()));
