@@ -9,8 +9,8 @@
 
 use std::collections::BTreeSet;
 
-use crmd::core::Now;
 use crmd::core::entry::RecordState;
+use crmd::core::{Now, marks_unfencing};
 use membership::core::rules::{Fate, Survivor};
 use membership::raft::{self, Dispensable, Licence};
 use model::{NodeId, Safeguard};
@@ -111,7 +111,13 @@ impl NodeCore {
     /// Returns `true` if other nodes have cut this node off from its storage. They have then
     /// continued without it, and may have newer changes.
     pub(super) fn is_fenced_from_storage(&self) -> bool {
-        self.fencer.storage_fencing(&self.target(&self.name_of(self.settings.me))).is_some()
+        let me = self.settings.me;
+        let target = self.target(&self.name_of(me));
+        // After a restart of the other daemon, only its saved history shows the fencing.
+        let has_mark =
+            || self.attributes.all().any(|one| one.node == me && marks_unfencing(&one.name));
+        self.fencer.storage_fencing(&target).is_some()
+            || (self.policy.unfencing && self.fencer.late_cut(&target).is_some() && !has_mark())
     }
 
     /// Continues without the missing voters if that is allowed now.
