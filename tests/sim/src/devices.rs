@@ -70,7 +70,6 @@ pub(crate) struct AgentRun {
     pub(crate) switches_on: bool,
     /// `true` for the action `reboot`.
     pub(crate) reboots: bool,
-    pub(crate) began: u64,
     /// The time at which the agent is killed.
     pub(crate) deadline: u64,
 }

@@ -10,7 +10,7 @@ use sbd::layout::Message;
 use stonithd::core::AgentCall;
 
 use crate::devices::{AgentRun, Device};
-use crate::host::{FenceRun, Host};
+use crate::host::FenceRun;
 use crate::invariants::{arbitrator, remote_nodes, unfencing};
 use crate::protection::Protection;
 use crate::state::remotes::GUEST;
@@ -46,7 +46,7 @@ impl World {
         let switches_on = call.action == "on";
         let reboots = call.action == "reboot";
         let unfences = switches_on && device == Device::Storage;
-        let (began, deadline) = (self.now, self.now + call.timeout_ms);
+        let deadline = self.now + call.timeout_ms;
         let agent = self.number();
         let host = self.host(by);
         let boots = host.boots;
@@ -57,7 +57,7 @@ impl World {
         );
         self.agents.insert(
             agent,
-            AgentRun { by, boots, run, device, target, switches_on, reboots, began, deadline },
+            AgentRun { by, boots, run, device, target, switches_on, reboots, deadline },
         );
 
         let after = self.random.between(50, self.setting.device_ms).min(call.timeout_ms);
@@ -118,12 +118,6 @@ impl World {
         if fails {
             self.causes.note_failure();
             return self.end_fence_agent(number, Err("the device does not respond".to_owned()));
-        }
-        let is_new = |host: &Host| host.core.as_ref().is_some_and(|one| one.began > agent.began);
-        if self.hosts.get(&agent.target).is_some_and(is_new)
-            && self.hosts.values().filter(|host| is_new(host)).count() > 1
-        {
-            self.causes.note_failure();
         }
         if !self.host(agent.by).is_in_boot(agent.boots) {
             // The host that ran the fence agent has gone down, so the cluster never learns of this

@@ -223,7 +223,6 @@ impl World {
                 daemon.core.fencer().targets().any(|target| target.node == Some(node))
             });
         let recovered_at = self.operator.recovered_at;
-        let has_only_watchdogs = self.setting.fencing == Fencing::Watchdog;
         let must_reboot = self.setting.fencing == Fencing::Storage && self.is_told_to_reboot(node);
         let host = self.host(node);
         // An unfencing that has overtaken the fencing does not change what `pcs status` advises.
@@ -237,11 +236,9 @@ impl World {
         let is_sole_dc = host.core.as_ref().is_some_and(|daemon| {
             daemon.core.consensus().is_sole_voter() && daemon.core.dc() == Some(node)
         });
-        let began = host.core.as_ref().map_or(0, |daemon| daemon.began);
         let is_walled_in = |(hang, since): &mut (Hang, u64)| {
-            let hides_watchdog = has_only_watchdogs && *since <= began;
             *hang == Hang::Messages
-                && (is_sole_dc || pair_waits || is_needed_copy || hides_watchdog)
+                && (is_sole_dc || pair_waits || is_needed_copy)
                 && now - *since >= deadlines::EMPTY_NODE_MS
         };
         if host.hang.take_if(is_walled_in).is_some() {

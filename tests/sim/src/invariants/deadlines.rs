@@ -15,8 +15,6 @@
 //! - The operator also repairs such a firewall between two voters in maintenance mode, which
 //!   prevents fencing, or if the other voter has just restarted or joined, and cannot know
 //!   whether its Raft log is current.
-//! - With only watchdogs, so it does for a daemon that has started behind that firewall. The
-//!   cluster relies on no watchdog that was not announced to it.
 
 use std::collections::BTreeMap;
 

@@ -24,8 +24,6 @@
 //!   still take the booted one for fenced.
 //! - So does a host that joins by its last heartbeats, after it has lost its power. Nobody can tell
 //!   that from a device that has switched the wrong outlet.
-//! - So does a slow device that hits a new boot of its target, if another daemon has started
-//!   meanwhile. That one may have admitted the boot before it learned of the fencing.
 //! - A reset that no running node is waiting for counts as a further fault. This applies to a
 //!   watchdog reset in a cluster with shared disks, and to a device that acts after its agent's
 //!   host has failed.

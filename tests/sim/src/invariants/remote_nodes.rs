@@ -10,8 +10,7 @@
 //! Invariant 9 covers remote nodes with one exemption: after several faults, a remote node may be
 //! fenced if no node with quorum had a connection to it for `dc-deadtime`. That time does not
 //! apply if the nodes that are left cannot connect, as in standby, with a hung executor, behind a
-//! firewall or cut off from the storage. One firewall counts as several faults in a pair, where it
-//! blocks the connections of both nodes.
+//! firewall or cut off from the storage.
 
 use model::{AgentAction, NodeId, Operation, View};
 
@@ -64,8 +63,7 @@ pub(crate) fn excuse_long_absence(world: &mut World) {
     let is_hopeless = world.now - since >= DC_DEADTIME_MS
         || world.causes.restricts_routers()
         || running.all(|(node, host)| world.is_muted(*node) || host.cut_off_at.is_some());
-    let is_walled_in = world.hosts.keys().all(|node| world.is_muted(*node));
-    if is_hopeless && (world.causes.faults() > 1 || is_walled_in) {
+    if is_hopeless && world.causes.faults() > 1 {
         world.causes.mark_affected(REMOTE);
     }
 }
