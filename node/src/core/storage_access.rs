@@ -62,6 +62,10 @@ impl NodeCore {
             "{name} was cut off from its storage or network and may still run resources that are active \
              elsewhere; reboot {name}, and the cluster unfences it"
         );
+        let mut missing = self.absent_nodes();
+        missing.retain(|one| !self.controller.is_arbitrator(*one));
+        let unfenced = missing.iter().find(|one| self.fate(**one) == Fate::Unknown);
+        let applies = is_here && self.policy.unfencing;
         if self.controller.must_stay_cut_off(node) {
             Some(was_cut_off)
         } else if !is_here && self.fencer.was_only_cut_off(node) {
@@ -69,22 +73,19 @@ impl NodeCore {
                 "{was_cut_off}. If it cannot join without that, switch it off, run 'pcs stonith confirm \
                  {name}' and repeat this command"
             ))
-        } else if is_here && self.policy.unfencing && self.may_absent_node_serve() {
+        } else if let Some(other) = unfenced.filter(|_| applies).map(|one| self.name_of(*one)) {
             Some(format!(
-                "a missing node may have cut {name} off and may be serving; fence the missing nodes first, or \
-                 confirm that they are off"
-            ))
-        } else if self.policy.unfencing
-            && is_here
-            && self.controller.may_use_storage(node)
-            && self.absent_nodes().into_iter().any(|one| !self.controller.is_arbitrator(one))
-        {
-            Some(format!(
-                "{name} runs resources, which a missing node may have started too; stop them first, or reboot \
-                 {name}"
+                "{other} is missing, and may have cut {name} off and be serving; run 'pcs stonith fence \
+                 {other}', or switch it off and run 'pcs stonith confirm {other}'"
             ))
         } else {
-            None
+            let other =
+                missing.first().filter(|_| applies && self.controller.may_use_storage(node))?;
+            Some(format!(
+                "{name} runs resources that the missing node {} may have started too; stop them with \
+                 'pcs node standby {name}' first, or reboot {name}",
+                self.name_of(*other)
+            ))
         }
     }
 

@@ -29,7 +29,7 @@ impl NodeCore {
         all.extend(self.may_lack_storage().then(|| {
             let message = "a storage fence device has failed on this node, which may have been cut off \
                            from its storage. It is unfenced when it runs nothing";
-            let advice = "If its resources cannot write, put it in standby for a moment";
+            let advice = "If its resources cannot write, stop them. End the standby with 'pcs node unstandby' afterwards";
             node_warning(ProblemKind::FencingIncident, &me, message.to_owned())
                 .with_remedy(Remedy::run(advice, ["pcs", "node", "standby", &me]))
         }));
