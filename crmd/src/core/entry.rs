@@ -122,6 +122,9 @@ pub enum RecordState {
 }
 
 impl NodeRecord {
+    /// The proof in the record of an active node that may lack its storage.
+    pub const MAYBE_CUT_OFF: &str = "it may have been cut off without a record";
+
     /// Creates a record with an empty `proof` and default values for the other fields.
     pub fn new(node: NodeId, boot: BootId, state: RecordState) -> Self {
         let (proof, left_running) = (String::new(), Vec::new());

@@ -83,8 +83,8 @@ impl Controller {
         }
         let has_lockspace =
             self.lock_holders.contains(node) && Safeguard::LockHolderNeverClean.is_enabled();
-        // The scheduler ignores the request to be fenced of a node that shuts down. The node may hold
-        // locks of a log that was given up.
+        // The scheduler ignores `terminate` on a node that shuts down. Such a node must still be
+        // fenced, because it may hold locks of a log that was given up.
         let surrenders = self.config.options().fencing
             && self.attributes.get(node, TERMINATE).is_some_and(model::is_true);
         let is_lost = has_lockspace || surrenders || self.is_unclean_member(now, node, status);

@@ -101,7 +101,7 @@ impl Controller {
     /// Returns `false` if its record rules out resources, or if it needs no unfencing.
     pub(super) fn doubt_access(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) -> bool {
         let Some(record) = self.record_without_unfencing(node).cloned() else { return false };
-        let proof = "it may have been cut off without a record".to_owned();
+        let proof = NodeRecord::MAYBE_CUT_OFF.to_owned();
         self.propose(now, NodeRecord { state: RecordState::Active, proof, ..record }, out);
         true
     }

@@ -26,9 +26,6 @@ const RECENT_MS: u64 = 60_000;
 /// The longest wait for sbd to report this host's watchdog. It usually takes half a second.
 const WATCHDOG_REPORT_MS: u64 = 5_000;
 
-/// The proof in the record of an active node that may lack its storage.
-const MAYBE_CUT_OFF: &str = "it may have been cut off without a record";
-
 impl NodeCore {
     pub(super) fn notify_fencer(&mut self, now: Now, event: Event) {
         let now = stonithd::core::Now { monotonic: now.monotonic, wall: now.wall };
@@ -390,7 +387,8 @@ impl NodeCore {
             && self.duty() == controller::interface::Duty::Dc
             && self.fencer.may_be_cut_off(target)
         {
-            let doubted = NodeRecord { proof: MAYBE_CUT_OFF.to_owned(), ..record.clone() };
+            let doubted =
+                NodeRecord { proof: NodeRecord::MAYBE_CUT_OFF.to_owned(), ..record.clone() };
             self.notify_controller(now, controller::Event::CutOff(doubted));
         }
     }
@@ -470,7 +468,7 @@ impl NodeCore {
             {
                 // The boot of another node has voided the proof. Without this record, the node would be
                 // unfenced while its resources run.
-                let proof = MAYBE_CUT_OFF.to_owned();
+                let proof = NodeRecord::MAYBE_CUT_OFF.to_owned();
                 let doubted = NodeRecord { state: RecordState::Active, proof, ..record.clone() };
                 self.notify_controller(now, controller::Event::CutOff(doubted));
             }

@@ -51,11 +51,11 @@ pub(super) struct Jobs {
     random: fastrand::Rng,
 }
 
-/// What the devices that work only with this node's access to the storage have shown about it.
+/// This node's access to the storage, as shown by the results of devices like `fence_scsi`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Access {
     Working,
-    /// Such a device has failed in this fencing.
+    /// The device has failed on this node during the given fencing.
     Refused(FencingId),
     /// This node was unfenced after a refusal, so further failures have another cause.
     Restored,

@@ -15,6 +15,7 @@ pub(in crate::core) struct Quarantines {
     /// The nodes that had left resources running when they joined. Their records forget that after
     /// the probes.
     joined_with_resources: BTreeSet<NodeId>,
+    /// The members that the fencing history shows as unfenced in their current boots.
     once_unfenced: BTreeSet<NodeId>,
 }
 

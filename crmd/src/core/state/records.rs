@@ -23,7 +23,8 @@ pub(in crate::core) struct Records {
     proposed: BTreeMap<NodeId, (NodeRecord, Monotonic)>,
     /// The boots of each node that appeared in a membership view or a record, oldest first.
     boots: BTreeMap<NodeId, Vec<BootId>>,
-    /// The boots that only records have named, since a record last named one that was a member here.
+    /// The boots that this node knows only from records. Their order relative to a boot that it has
+    /// seen is unknown until a record names that boot.
     unseen: BTreeMap<NodeId, Vec<BootId>>,
 }
 

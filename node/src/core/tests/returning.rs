@@ -460,6 +460,12 @@ fn a_node_whose_fencing_was_voided_is_unfenced_when_it_returns() {
     assert_eq!(actions_on(&cluster, home), ["on"]);
 }
 
+/// Tells a node that the agent unfences only on its target, like `fence_scsi`.
+fn describe_as_scsi(cluster: &mut Cluster, node: NodeId) {
+    let traits = Ok(AgentTraits { on_target: true, ..AgentTraits::default() });
+    cluster.input(node, Input::FenceAgentDescribed { agent: "fence_story".to_owned(), traits });
+}
+
 fn unfence_by_hand(cluster: &mut Cluster, node: NodeId) -> Option<ExitCode> {
     unfence_at(cluster, cluster.dc(), node)
 }
@@ -510,8 +516,7 @@ fn a_node_that_returns_is_unfenced_although_nothing_starts_there() {
 fn a_node_whose_device_refuses_it_is_unfenced_once_its_peer_is_confirmed_off() {
     let (mut cluster, home) = with_shared_disks(2);
     let survivor = cluster.dc();
-    let traits = Ok(AgentTraits { on_target: true, ..AgentTraits::default() });
-    cluster.input(survivor, Input::FenceAgentDescribed { agent: "fence_story".to_owned(), traits });
+    describe_as_scsi(&mut cluster, survivor);
     cluster.devices_work = false;
     cluster.power_off(home);
     cluster.view(&[survivor], true);
@@ -528,8 +533,7 @@ fn a_node_whose_device_refuses_it_is_unfenced_once_its_peer_is_confirmed_off() {
 fn a_serving_node_whose_device_refuses_it_warns_and_is_not_unfenced() {
     let (mut cluster, home) = with_shared_disks(2);
     let peer = cluster.dc();
-    let traits = Ok(AgentTraits { on_target: true, ..AgentTraits::default() });
-    cluster.input(home, Input::FenceAgentDescribed { agent: "fence_story".to_owned(), traits });
+    describe_as_scsi(&mut cluster, home);
     cluster.devices_work = false;
     cluster.power_off(peer);
     cluster.view(&[home], true);
@@ -545,8 +549,7 @@ fn a_serving_node_whose_device_refuses_it_warns_and_is_not_unfenced() {
 fn a_second_confirmation_counts_if_the_device_fails_after_the_unfencing_too() {
     let (mut cluster, home) = with_shared_disks(2);
     let survivor = cluster.dc();
-    let traits = Ok(AgentTraits { on_target: true, ..AgentTraits::default() });
-    cluster.input(survivor, Input::FenceAgentDescribed { agent: "fence_story".to_owned(), traits });
+    describe_as_scsi(&mut cluster, survivor);
     cluster.slow_agents = Some(Vec::new());
     cluster.power_off(home);
     cluster.view(&[survivor], true);
