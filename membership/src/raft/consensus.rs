@@ -6,6 +6,7 @@
 
 mod attempt;
 mod election;
+mod giving_way;
 mod grant;
 mod half;
 mod peers;
@@ -29,6 +30,7 @@ use raft::{RawNode, StateRole};
 use crate::core::STUCK_MS;
 
 use self::attempt::Attempt;
+use self::giving_way::FormerLog;
 use self::peers::Replica;
 use self::phase::{Phase, Stopped};
 use super::event::{Config, Dispensable, Effect, Event, Leadership, Rejection, RequestId};
@@ -89,7 +91,7 @@ pub enum CommitBlocker {
     /// Too few voters are present and still have their copy of the log, so they do not form a
     /// majority.
     VotersMissing { voters: usize, missing: BTreeSet<NodeId> },
-    /// The node `by` has promoted its log without this one, so any change here would be lost.
+    /// The node `by` has continued its log without this one, so any change here would be lost.
     GivenUp { by: NodeId },
     /// An election is in progress.
     NoLeader,
@@ -141,6 +143,10 @@ pub struct Consensus {
     store: u64,
     stores_made: u64,
     blank: bool,
+    /// The log that is on disk while this node is blank. Nothing is written meanwhile.
+    former: Option<FormerLog>,
+    /// The node to whose log this one has given way before; see [`giving_way`].
+    successor: Option<NodeId>,
 
     now: Monotonic,
     ticked: Monotonic,
@@ -252,6 +258,8 @@ impl Consensus {
             store: 0,
             stores_made: 0,
             blank: false,
+            former: None,
+            successor: None,
             now,
             ticked: now,
             tick_seen: now,
@@ -315,6 +323,7 @@ impl Consensus {
         // A new store ID makes the leader remove this node and add it again.
         self.store = if base.blank { self.make_store() } else { base.store };
         self.blank = base.blank;
+        self.successor = base.hard.and_then(|hard| node_id(hard.successor.into()));
         if self.own.lineage.is_empty() {
             return;
         }

@@ -34,6 +34,15 @@ impl Record {
     pub fn append(entries: Vec<LogEntry>) -> Self {
         Self { kind: Some(Kind::Append(Append { entries })) }
     }
+
+    /// Returns the hard state that this record sets, if any.
+    pub(super) fn hard_mut(&mut self) -> Option<&mut Hard> {
+        match self.kind.as_mut()? {
+            Kind::Hard(hard) => Some(hard),
+            Kind::Base(base) => base.hard.as_mut(),
+            Kind::Archive(_) | Kind::Append(_) => None,
+        }
+    }
 }
 
 #[derive(Clone, PartialEq, Eq, prost::Oneof)]
@@ -108,6 +117,9 @@ pub struct Hard {
     /// The highest index known to be committed. It may lag behind the actual commit index.
     #[prost(uint64, tag = "3")]
     pub commit: u64,
+    /// The node to whose log this one has given way, or 0. That log did not arrive.
+    #[prost(uint32, tag = "4")]
+    pub successor: u32,
 }
 
 /// A record that appends entries to the log.

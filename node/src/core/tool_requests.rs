@@ -134,7 +134,7 @@ impl NodeCore {
             .collect();
         if let Some(node) = self.consensus.superseded_by() {
             let text = format!(
-                "{} was told to continue without this node; nothing was done, see 'pcs status'",
+                "{} has continued without this node; nothing was done, see 'pcs status'",
                 self.name_of(node)
             );
             return Outcome::refused(ExitCode::NoDc, text);

@@ -466,10 +466,11 @@ impl Consensus {
         let peer = self.peer(from);
         let old = peer.heard.replace((token, greeting.clone()));
         let is_new = old.is_none_or(|(old, _)| old != token);
-        // The handshake replaces the report of the peer's pcsd, because its log may have changed.
+        // The handshake replaces what was known about the peer, because its log may have changed.
         if let Some(known) = self.promoted_elsewhere.get_mut(&from) {
             *known = lineage::promoted_at(&greeting.lineage);
         }
+        self.successor.take_if(|successor| *successor == from);
         if self.own.lineage.is_empty() || greeting.lineage.is_empty() {
             self.meet_empty(from, token, &greeting, out);
             if is_new && !self.peer(from).is_usable() {
@@ -623,7 +624,7 @@ impl Consensus {
             tracing::info!(
                 "this node has no configuration log yet, and copies it from the other nodes"
             );
-            self.adopt(greeting.lineage.clone(), Vec::new(), out);
+            self.adopt(greeting.lineage.clone(), out);
         }
     }
 

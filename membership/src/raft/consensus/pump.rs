@@ -30,10 +30,15 @@ impl Consensus {
     /// Emits a batch for writing to disk and returns its sequence number.
     pub(super) fn persist(
         &mut self,
-        records: Vec<Record>,
+        mut records: Vec<Record>,
         sync: bool,
         out: &mut Vec<Effect>,
     ) -> u64 {
+        if let Some(successor) = self.successor {
+            for hard in records.iter_mut().filter_map(Record::hard_mut) {
+                hard.successor = successor.0;
+            }
+        }
         self.seq += 1;
         out.push(Effect::Persist { seq: self.seq, records, sync });
         self.seq
@@ -64,8 +69,9 @@ impl Consensus {
                 raw.mut_store().set_hard(hard.clone());
             }
             if let Some(snapshot) = snapshot {
+                records.extend(self.former.take().map(|former| former.archive));
                 records.push(self.install(snapshot, out));
-            } else if let Some(hard) = &hard {
+            } else if let Some(hard) = hard.as_ref().filter(|_| self.former.is_none()) {
                 records.push(Record::hard(convert::hard_to_record(hard)));
             }
             let Some(raw) = self.phase.raw_mut() else { return };

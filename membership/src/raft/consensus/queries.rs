@@ -173,11 +173,12 @@ impl Consensus {
         lineage::promoted_at(&self.own.lineage)
     }
 
-    /// Returns a node that is known to have promoted its log later than this one.
+    /// Returns a node that has promoted its log later than this one, or to whose log this one has
+    /// given way.
     pub fn superseded_by(&self) -> Option<NodeId> {
-        let (node, promotion) =
-            self.promoted_elsewhere.iter().max_by_key(|(_, promotion)| **promotion)?;
-        (*promotion > self.last_promotion()).then_some(*node)
+        let latest = self.promoted_elsewhere.iter().max_by_key(|(_, promotion)| **promotion);
+        let later = latest.filter(|(_, promotion)| **promotion > self.last_promotion());
+        later.map(|(node, _)| *node).or(self.successor)
     }
 
     /// Returns `true` while the whole log is being replaced on disk.

@@ -12,7 +12,7 @@ use super::peers::Replica;
 use super::phase::{Phase, Replacement, Replacing};
 use crate::core::rules::promoted_generation;
 use crate::raft::convert;
-use crate::raft::event::{Effect, Licence, Rejection, RequestId, ResetReason, VoterChange};
+use crate::raft::event::{Effect, Licence, Rejection, RequestId, VoterChange};
 use crate::raft::lineage;
 use crate::raft::memory::MemoryLog;
 use crate::raft::record::{Ancestor, Base, Context, Hard, InternalState, Record, Snapshot, Voters};
@@ -38,6 +38,9 @@ impl Consensus {
                 return true;
             }
             return false;
+        }
+        if self.return_to_former_log(out) {
+            return true;
         }
         if self.is_creation_incomplete() {
             self.discard_new_log(out);
@@ -66,10 +69,11 @@ impl Consensus {
         self.config.salt.wrapping_add(self.stores_made).max(1)
     }
 
-    fn replace(
+    /// Continues with `base` once `records` are on disk.
+    pub(super) fn replace(
         &mut self,
         base: Base,
-        before: Vec<Record>,
+        records: Vec<Record>,
         kind: Replacement,
         out: &mut Vec<Effect>,
     ) {
@@ -86,8 +90,7 @@ impl Consensus {
         // Reset the CIB version. The caller reports a new one for the replacement log.
         self.version = (0, 0);
         self.end_all_sessions();
-        let mut records = before;
-        records.push(Record::base(base.clone()));
+        self.successor = None;
         let seq = self.persist(records, true, out);
         self.phase = Phase::Replacing(Box::new(Replacing { seq, log: MemoryLog::new(base), kind }));
         self.leader_lost = true;
@@ -115,7 +118,7 @@ impl Consensus {
         let own = InternalState { lineage: vec![ancestor], marker: 1, ..InternalState::default() };
         let voters = self.config.nodelist.iter().map(|node| u64::from(node.0)).collect();
         let base = Base {
-            hard: Some(Hard { term: INITIAL_INDEX, vote: 0, commit: INITIAL_INDEX }),
+            hard: Some(Hard { term: INITIAL_INDEX, commit: INITIAL_INDEX, ..Hard::default() }),
             snapshot: Some(Snapshot {
                 index: INITIAL_INDEX,
                 term: INITIAL_INDEX,
@@ -129,7 +132,7 @@ impl Consensus {
             store: self.make_store(),
             blank: false,
         };
-        self.replace(base, Vec::new(), Replacement::Born, out);
+        self.replace(base.clone(), vec![Record::base(base)], Replacement::Born, out);
     }
 
     /// Discards a newly created log because its creation did not complete on all nodes.
@@ -137,43 +140,8 @@ impl Consensus {
         tracing::info!(
             "the first start of the cluster did not include all nodes; this node waits for them again"
         );
-        self.replace(Base::default(), Vec::new(), Replacement::Emptied, out);
-    }
-
-    /// Archives and discards this node's log, and prepares to join the log of `winner`, whose
-    /// history is `theirs`.
-    pub(super) fn give_way(
-        &mut self,
-        theirs: Vec<Ancestor>,
-        winner: NodeId,
-        reason: ResetReason,
-        out: &mut Vec<Effect>,
-    ) {
-        let mut before = Vec::new();
-        if !self.blank {
-            let word = reason.archive_name();
-            before.push(Record::archive(format!("{word}-g{}", self.generation().0)));
-            let unapplied = self.unapplied().map(<[u8]>::to_vec).collect();
-            out.push(Effect::ArchiveAndReset { winner, reason, unapplied });
-        }
-        self.adopt(theirs, before, out);
-    }
-
-    /// Replaces the local log with an empty one that has the history `lineage` of an existing log.
-    /// The data arrives later, when a leader adds this node.
-    pub(super) fn adopt(
-        &mut self,
-        lineage: Vec<Ancestor>,
-        before: Vec<Record>,
-        out: &mut Vec<Effect>,
-    ) {
-        let own = InternalState { lineage, ..InternalState::default() };
-        let snapshot = Snapshot { own: Some(own), ..Snapshot::default() };
-        let store = self.make_store();
-        let base = Base { snapshot: Some(snapshot), store, blank: true, ..Base::default() };
-        // Replace the log now. The caller's old state is invalid from here on, even before
-        // `Effect::Restore` delivers the new one.
-        self.replace(base, before, Replacement::Adopted, out);
+        let records = vec![Record::base(Base::default())];
+        self.replace(Base::default(), records, Replacement::Emptied, out);
     }
 
     /// Validates and proposes the voter changes that the caller requested.
@@ -598,6 +566,7 @@ impl Consensus {
         log.set_hard(eraftpb::HardState { term, vote, commit: index });
         log.set_conf(conf);
 
+        self.successor = None;
         let hard = log.hard_record();
         let entries = tail.iter().map(convert::entry_to_record).collect();
         let seq = self.persist(vec![Record::append(entries), Record::hard(hard)], true, out);

@@ -22,7 +22,7 @@ fn entry(index: u64) -> Record {
 }
 
 fn hard(commit: u64) -> Record {
-    Record::hard(Hard { term: 1, vote: 1, commit })
+    Record::hard(Hard { term: 1, vote: 1, commit, ..Hard::default() })
 }
 
 fn open(dir: &Path) -> (LogStore, Recovered) {

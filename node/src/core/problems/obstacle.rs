@@ -36,8 +36,8 @@ impl NodeCore {
             CommitBlocker::GivenUp { by } => {
                 let name = self.name_of(by);
                 let text = format!(
-                    "{name} was told to continue without this node, and has the configuration that \
-                     counts; start the cluster on {name}, or repair the network"
+                    "{name} has continued without this node, and has the configuration that counts; \
+                     start the cluster on {name}, or repair the network"
                 );
                 (ObstacleKind::ConfigurationMissing, text)
             }

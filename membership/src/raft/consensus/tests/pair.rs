@@ -31,7 +31,7 @@ fn fence(world: &mut World, by: usize) {
 
 /// Crashes the second node of a two-node cluster. The first node fences it, continues alone and
 /// acknowledges a write.
-fn go_on_without_the_second(world: &mut World) {
+pub(super) fn go_on_without_the_second(world: &mut World) {
     world.crash(1);
     world.run(20);
     fence(world, 0);
@@ -138,6 +138,8 @@ fn the_survivor_loses_power_before_it_is_alone_on_disk(world: &mut World) {
     world.run(20);
     world.faults.fsync_ms = 100_000;
     fence(world, 0);
+    // A node with a log of its own would return to it.
+    world.nodes[1].disk = None;
     world.boot(1);
     world.faults.fsync_ms = 0;
     world.run(200);

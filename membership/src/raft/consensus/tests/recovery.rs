@@ -122,3 +122,49 @@ fn a_node_that_returns_without_its_log_counts_as_lost() {
     world.until_whole(20_000).expect("both are taken in again");
     assert!(world.nodes.iter().all(|node| node.state == [write]));
 }
+
+/// Returns a pair whose second node has given way to the first, which crashed before it sent its log.
+fn pair_with_interrupted_copy() -> (World, u64) {
+    let mut world = World::new(3, 2, true);
+    world.until_whole(3_000).expect("a new cluster forms");
+    let write = world.write(world.leader().expect("a leader"));
+    world.run(500);
+    super::pair::go_on_without_the_second(&mut world);
+    world.boot(1);
+    while !world.core(1).is_replacing() {
+        world.step();
+    }
+    world.crash(0);
+    world.run(2_000);
+    (world, write)
+}
+
+#[test]
+fn a_log_that_has_given_way_can_be_promoted_until_the_new_one_arrives() {
+    for restarts in [false, true] {
+        let (mut world, write) = pair_with_interrupted_copy();
+        if restarts {
+            world.crash(1);
+            world.boot(1);
+            world.run(2_000);
+        }
+        assert_eq!(world.nodes[1].state, [write]);
+        assert_eq!(world.core(1).obstacle(), Some(CommitBlocker::GivenUp { by: NodeId(1) }));
+        let id = recover(&mut world, 1);
+        world.run(500);
+        assert!(world.nodes[1].done.contains(&id));
+        world.crash(1);
+        world.boot(1);
+        world.run(2_000);
+        assert_eq!((world.core(1).superseded_by(), &world.nodes[1].state), (None, &vec![write]));
+    }
+}
+
+#[test]
+fn an_interrupted_copy_is_repeated_when_the_winner_returns() {
+    let (mut world, _) = pair_with_interrupted_copy();
+    world.boot(0);
+    world.until_whole(20_000).expect("the second node is taken in");
+    assert_eq!((world.core(1).superseded_by(), world.missing_at(1)), (None, Vec::new()));
+    assert_eq!(world.nodes[1].archives, 1);
+}
