@@ -375,6 +375,8 @@ impl World {
                 Output::Archive { why, document } => {
                     self.observe_archive(&document);
                     self.note(|| format!("n{node} archives its document: {why}"));
+                    let winner = self.any_other_node(node);
+                    self.reach_step(Step::GaveWay, winner, node);
                 }
                 Output::SaveDocument(_)
                 | Output::KeepBeforeSplit(_)

@@ -622,6 +622,9 @@ impl World {
         let cuts = self.mute(node);
         if self.may_hang_for_ever() && self.host(node).powered && self.random.permille(400) {
             self.host(node).hang = Some((Hang::Messages, self.now));
+            if self.random.permille(150) {
+                self.kill_daemon(node, TOKEN_MS / 8);
+            }
             if self.hosts.len() == 2 && self.setting.auto_tie_breaker.is_some() {
                 // The sides are equal, and only that of the tie breaker can continue.
                 let peer = self.any_other_node(node);

@@ -48,9 +48,9 @@ impl World {
         self.is_cut(from, to) || self.muted.contains(&(from, to))
     }
 
-    /// Returns `true` if a firewall blocks the connections of `node` to all its peers.
+    /// Returns `true` if a firewall on `node` blocks its connections to all its peers.
     pub(crate) fn is_muted(&self, node: NodeId) -> bool {
-        self.hosts.len() > 1
+        self.firewalled.contains(&node)
             && self.hosts.keys().all(|peer| *peer == node || self.muted.contains(&(node, *peer)))
     }
 
@@ -254,6 +254,7 @@ impl World {
     /// Blocks everything except heartbeats from and to `node`, and returns the affected directions.
     pub(crate) fn mute(&mut self, node: NodeId) -> Directions {
         let directions = self.connections_of(node);
+        self.firewalled.extend(directions.first().map(|_| node));
         for (from, to) in directions.iter().copied() {
             if self.muted.insert((from, to)) && from == node {
                 self.schedule_connection_timeout(from, to);
@@ -310,6 +311,7 @@ impl World {
                 self.release(from, to);
             }
         }
+        self.firewalled.retain(|node| self.muted.iter().any(|(from, _)| from == node));
     }
 
     /// Delivers, in order, the messages from `from` to `to` that a network fault has held back.

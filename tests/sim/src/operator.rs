@@ -93,7 +93,8 @@ impl World {
         let cannot_fence = self.setting.fencing == Fencing::Failing && self.calm;
         // A node that was given up while it had a lockspace asks to be fenced, and a pause can make
         // a stop time out.
-        let has_cause = self.operator.has_given_up || self.counts_failed_stop(target);
+        let has_cause = self.operator.has_given_up
+            || RESOURCES.iter().any(|id| self.counts_failed_stop(target, id));
         if cannot_fence && has_cause && self.sees_running(node, target) {
             self.causes.note(self.now, target, Harm::Serious);
             self.reset(target, "the operator reboots it");
@@ -102,13 +103,11 @@ impl World {
         }
     }
 
-    /// Returns `true` if the daemon of `node` knows that a stop has failed or timed out there.
-    pub(crate) fn counts_failed_stop(&self, node: NodeId) -> bool {
+    /// Returns `true` if the daemon of `node` knows that a stop of `id` has failed or timed out there.
+    pub(crate) fn counts_failed_stop(&self, node: NodeId, id: &str) -> bool {
         let daemon = self.hosts.get(&node).and_then(|host| host.core.as_ref());
-        RESOURCES.into_iter().any(|id| {
-            let name = format!("fail-count-{id}#stop_0");
-            daemon.is_some_and(|one| one.core.attributes().get(node, &name).is_some())
-        })
+        let name = format!("fail-count-{id}#stop_0");
+        daemon.is_some_and(|one| one.core.attributes().get(node, &name).is_some())
     }
 
     /// Returns `true` if `node` hears `other`, learns from its pcsd that it runs the cluster, or

@@ -44,9 +44,11 @@ impl World {
         };
         if is_due && !self.is_awaiting_dc() {
             let further: &[Step] = match self.setting.kind {
-                Kind::Ffsplit | Kind::Lms => &[Step::WentOn, Step::Confirmed, Step::VoteGranted],
+                Kind::Ffsplit | Kind::Lms => {
+                    &[Step::WentOn, Step::Confirmed, Step::GaveWay, Step::VoteGranted]
+                }
                 Kind::Plain | Kind::Arbitrator if self.hosts.len() > 2 => &[],
-                _ => &[Step::WentOn, Step::Confirmed],
+                _ => &[Step::WentOn, Step::Confirmed, Step::GaveWay],
             };
             self.arm_second_fault(further);
             let node = self.aim(node);
@@ -70,7 +72,7 @@ impl World {
             self.schedule.trigger = self.random.pick(&steps).copied();
             self.schedule.skips = match self.schedule.trigger {
                 Some(Step::Resize) => self.random.below(2 * self.hosts.len() as u64 + 1),
-                Some(Step::WentOn | Step::Election) => 0,
+                Some(Step::WentOn | Step::GaveWay | Step::Election) => 0,
                 _ => self.random.weighted(&[(3, 0), (1, 1)]),
             };
         }

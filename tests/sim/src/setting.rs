@@ -10,6 +10,10 @@ use crate::state::remotes::{FAR, GUEST, INNER, VM};
 pub const RESOURCES: [&str; 11] =
     ["a", "b", "first", "second", FAR, VM, INNER, FS, MACHINE, DB, ADDRESS];
 
+/// The pairs of resources of which the first starts before the second, and stops after it.
+pub const ORDERS: [(&str, &str); 4] =
+    [("a", "b"), ("first", "second"), (FS, MACHINE), (DB, ADDRESS)];
+
 /// A cloned file system.
 pub const FS: &str = "fs";
 /// A virtual machine that needs [`FS`] and migrates live.

@@ -16,6 +16,8 @@ pub(crate) enum Step {
     WentOn,
     /// The quorum device has voted for one half.
     VoteGranted,
+    /// A node has given its log up, and waits for a copy of the winner's.
+    GaveWay,
     /// A step of adding or removing a node.
     Resize,
     /// A kernel has stopped a lockspace.

@@ -268,6 +268,8 @@ pub struct World {
     pub(crate) cut: BTreeMap<(NodeId, NodeId), u32>,
     /// The `(sender, receiver)` pairs between which only heartbeats get through.
     pub(crate) muted: BTreeSet<(NodeId, NodeId)>,
+    /// The nodes whose firewall has caused an entry of `muted`.
+    pub(crate) firewalled: BTreeSet<NodeId>,
     /// The time at which a direction was last removed from `muted`.
     pub(crate) unmuted_at: u64,
     /// The running fence agents.
@@ -333,6 +335,7 @@ impl World {
             wires: BTreeMap::new(),
             cut: BTreeMap::new(),
             muted: BTreeSet::new(),
+            firewalled: BTreeSet::new(),
             unmuted_at: 0,
             agents: BTreeMap::new(),
             devices_fail_until: 0,

@@ -4,12 +4,12 @@
 //! Such a node may have active resources only while its partition is busy, that is, shortly after
 //! an operation or a fault began or ended.
 //!
-//! Exemptions: maintenance mode prevents the stop, and a resource whose stop failed stays active.
-//! If a stop has timed out, that node is exempt, because its other stops may be ordered after it.
+//! Exemptions: maintenance mode prevents the stop. A resource whose stop has failed or timed out
+//! stays active, and so does one that must stop after it.
 //! Hung processes and members without connections are covered by invariant 10.
 
 use crate::host::Host;
-use crate::setting::{DB, Fencing, RESOURCES};
+use crate::setting::{DB, Fencing, ORDERS, RESOURCES};
 use crate::world::World;
 
 /// The maximum time for which a node without quorum may be idle and still have active resources. It
@@ -42,10 +42,11 @@ pub(crate) fn check(world: &World) -> Result<(), String> {
         if has_mute_member || world.now < since.max(world.unmuted_at).saturating_add(limit_ms) {
             continue;
         }
-        if world.counts_failed_stop(*node) {
-            continue;
-        }
-        let may_remain = |id| demotes && id == DB && !host.is_promoted();
+        let is_blocked = |id| {
+            let dependents = ORDERS.iter().filter(|(first, _)| *first == id).map(|(_, then)| *then);
+            dependents.chain([id]).any(|one| world.counts_failed_stop(*node, one))
+        };
+        let may_remain = |id| (demotes && id == DB && !host.is_promoted()) || is_blocked(id);
         if let Some(id) =
             RESOURCES.into_iter().find(|id| host.active.contains(*id) && !may_remain(*id))
         {
