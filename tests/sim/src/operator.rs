@@ -37,11 +37,19 @@ impl World {
         }
         match self.calm {
             // With all hosts back, the cluster must recover by itself.
-            true => (self.operator.has_removed_voter
-                || self.hosts.values().any(|host| host.is_gone))
-            .then_some(REACTION_MS),
+            true => (self.hosts.iter())
+                .any(|(node, host)| host.is_gone || self.misses_removed_voter(*node))
+                .then_some(REACTION_MS),
             false => self.setting.advice_after_ms,
         }
+    }
+
+    /// Returns `true` if `node` needs a recovery because a removed node is still a voter.
+    pub(crate) fn misses_removed_voter(&self, node: NodeId) -> bool {
+        self.hosts.get(&node).and_then(|host| host.core.as_ref()).is_some_and(|daemon| {
+            daemon.core.consensus().voters().iter().any(|id| !self.hosts.contains_key(id))
+                && matches!(daemon.core.way_back(), Some(WayBack::Recover | WayBack::Unblock))
+        })
     }
 
     /// Reads the status on each node, and types the command that one has advised for long enough.

@@ -161,8 +161,6 @@ impl World {
         self.end_daemon(node);
         self.end_executor(node);
         if in_order && self.destroy_if_removed(node) {
-            let mut others = self.hosts.values().filter_map(|host| host.core.as_ref());
-            self.operator.has_removed_voter |= others.all(|other| other.core.is_leaving());
             return;
         }
         let delay_ms = self.random.between(500, 8_000);

@@ -100,15 +100,8 @@ fn must_elect(world: &World, view: &View) -> bool {
             && host.sbd.disk_lost_until <= world.now
             && view.members.keys().all(|other| !world.is_blocked(*node, *other))
     };
-    let misses_removed_voter = |node: &NodeId| {
-        let daemon = world.hosts.get(node).and_then(|host| host.core.as_ref());
-        daemon.is_some_and(|daemon| {
-            daemon.core.consensus().voters().iter().any(|id| !world.hosts.contains_key(id))
-                && daemon.core.way_back() == Some(WayBack::Recover)
-        })
-    };
     (can_fence || fencing == Fencing::Disabled)
-        && !view.members.keys().any(misses_removed_voter)
+        && !view.members.keys().any(|node| world.misses_removed_voter(*node))
         && world.client.configured
         && world.causes.lets_resources_stop()
         && view.members.keys().all(is_ready)

@@ -12,8 +12,6 @@ pub(crate) struct Operator {
     pub(crate) command: Option<Command>,
     /// `true` once the operator has agreed to give up changes.
     pub(crate) has_given_up: bool,
-    /// `true` if a host was removed while the others were stopping, so that it may keep its vote.
-    pub(crate) has_removed_voter: bool,
     /// The time at which the last recovery command succeeded.
     pub(crate) recovered_at: u64,
     /// The hosts that were given up in a cluster with only watchdogs. They stay off until the faults
