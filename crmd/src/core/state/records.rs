@@ -22,10 +22,17 @@ pub(in crate::core) struct Records {
     /// proposal.
     proposed: BTreeMap<NodeId, (NodeRecord, Monotonic)>,
     /// The boots of each node that appeared in a membership view or a record, oldest first.
-    boots: BTreeMap<NodeId, Vec<BootId>>,
-    /// The boots that this node knows only from records. Their order relative to a boot that it has
+    boots: BTreeMap<NodeId, Vec<KnownBoot>>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct KnownBoot {
+    id: BootId,
+    /// `true` once a record has named it. A replaced log may do so again, out of order.
+    is_recorded: bool,
+    /// `false` if it is known only from a record. Its order relative to a boot that this node has
     /// seen is unknown until a record names that boot.
-    unseen: BTreeMap<NodeId, Vec<BootId>>,
+    is_ordered: bool,
 }
 
 impl Records {
@@ -48,15 +55,17 @@ impl Records {
     pub(in crate::core) fn note_boots(&mut self, view: &View) {
         for record in self.committed.values() {
             let known = self.boots.entry(record.node).or_default();
-            let unseen = self.unseen.entry(record.node).or_default();
-            if !known.contains(&record.boot) {
-                known.push(record.boot);
-                unseen.push(record.boot);
-            } else if !unseen.is_empty() && !unseen.contains(&record.boot) {
-                // The log shows that they have preceded this boot, although they were applied after
-                // it was seen.
-                known.sort_by_key(|boot| !unseen.contains(boot));
-                unseen.clear();
+            match known.iter_mut().find(|boot| boot.id == record.boot) {
+                None => {
+                    known.push(KnownBoot { id: record.boot, is_recorded: true, is_ordered: false });
+                }
+                Some(boot) if !boot.is_recorded => {
+                    boot.is_recorded = true;
+                    // The others have preceded this boot, although they were applied after it was seen.
+                    known.sort_by_key(|boot| boot.is_ordered);
+                    known.iter_mut().for_each(|boot| boot.is_ordered = true);
+                }
+                Some(_) => {}
             }
         }
         view.members.values().for_each(|member| self.note_boot(member.id, member.boot));
@@ -64,23 +73,23 @@ impl Records {
 
     /// Remembers `boot` as the latest one of a node.
     pub(in crate::core) fn note_boot(&mut self, node: NodeId, boot: BootId) {
-        self.unseen.entry(node).or_default().retain(|other| *other != boot);
         let known = self.boots.entry(node).or_default();
-        known.retain(|other| *other != boot);
-        known.push(boot);
+        let is_recorded = known.iter().any(|other| other.id == boot && other.is_recorded);
+        known.retain(|other| other.id != boot);
+        known.push(KnownBoot { id: boot, is_recorded, is_ordered: true });
         let surplus = known.len().saturating_sub(BOOTS_MAX);
         known.drain(..surplus);
     }
 
     /// Returns the latest known boot of a node.
     pub(in crate::core) fn latest_boot(&self, node: NodeId) -> Option<BootId> {
-        self.boots.get(&node)?.last().copied()
+        self.boots.get(&node)?.last().map(|boot| boot.id)
     }
 
     /// Returns `true` if `boot` was fenced, or is known and not the node's latest one.
     pub(in crate::core) fn has_ended(&self, node: NodeId, boot: BootId) -> bool {
         let earlier = self.boots.get(&node).and_then(|known| known.split_last());
-        earlier.is_some_and(|(_, earlier)| earlier.contains(&boot))
+        earlier.is_some_and(|(_, earlier)| earlier.iter().any(|one| one.id == boot))
             || self
                 .get(node)
                 .is_some_and(|one| one.boot == boot && one.state == RecordState::Fenced)
@@ -180,5 +189,16 @@ mod tests {
             records.replace([(node, record)].into(), &View::default());
         }
         assert_eq!(records.latest_boot(node), Some(BootId(3)));
+    }
+
+    #[test]
+    fn a_log_that_is_applied_again_does_not_change_the_order_of_boots() {
+        let (node, mut records) = (NodeId(2), Records::default());
+        records.note_boot(node, BootId(1));
+        for boot in [1, 2, 1, 2] {
+            let record = NodeRecord::new(node, BootId(boot), RecordState::Active);
+            records.replace([(node, record)].into(), &View::default());
+        }
+        assert_eq!(records.latest_boot(node), Some(BootId(2)));
     }
 }
