@@ -9,7 +9,7 @@ use pengine::FenceDevice;
 
 use super::archive::Archive;
 use super::clients::Clients;
-use super::context::{Context, cuts_storage};
+use super::context::Context;
 use super::discovery::Discovery;
 use super::fencing::{Cancellation, Fencing, distrust_reason};
 use super::handover::Handovers;
@@ -23,6 +23,7 @@ use super::self_fencing::{self, GuardedRemote, WatchdogGuarantee};
 
 mod records;
 mod requests;
+mod storage;
 
 /// The fencer of one node. It coordinates the fencings requested on this node, and runs fence
 /// agents on behalf of any member.
@@ -216,13 +217,6 @@ impl Fencer {
         })
     }
 
-    /// Returns `true` if `record` is a fencing whose devices all leave its target running.
-    pub fn only_cuts_off(&self, record: &Record) -> bool {
-        record.request.action.ends_boot()
-            && !record.devices.is_empty()
-            && record.devices.iter().all(|device| self.context.catalog.unfences(device))
-    }
-
     /// Returns the devices, sorted by descending priority.
     pub fn devices(&self) -> &[FenceDevice] {
         self.context.catalog.devices()
@@ -321,110 +315,14 @@ impl Fencer {
         self.context.history.proof_of(target).is_some_and(|record| record.devices.is_empty())
     }
 
-    /// Returns `true` while an unfencing of this node is under way.
-    pub fn is_being_unfenced(&self) -> bool {
-        let mut open = self.context.history.open();
-        open.any(|one| one.is_unfencing() && one.request.target.node == Some(self.me()))
-    }
-
-    /// Returns `true` while a member is unfencing `node` in the given boot.
-    pub fn awaits_unfencing(&self, node: NodeId, boot: model::BootId) -> bool {
-        self.context.in_progress().any(|record| {
-            let target = &record.request.target;
-            record.is_unfencing() && (target.node, target.boot) == (Some(node), Some(boot))
-        })
-    }
-
-    /// Returns `true` if `target` was cut off from its storage during its given boot and no known
-    /// unfencing has followed, even if that fencing no longer counts as a proof.
-    pub fn may_be_cut_off(&self, target: &Target) -> bool {
-        let Context { history, catalog, .. } = &self.context;
-        let own = history
-            .all()
-            .filter(|one| one.state == State::Done && one.request.target.is_same(target));
-        let last = own.filter(|one| cuts_storage(catalog, one)).max_by_key(|one| one.ended);
-        last.is_some_and(|one| one.request.action.ends_boot())
-    }
-
     /// Returns the fencing that this node could not carry out with a device that needs its access to
     /// the storage, unless such a device has worked since.
     pub fn refused_fencing(&self) -> Option<FencingId> {
         self.jobs.refused()
     }
 
-    /// Returns `true` if `target` was unfenced in its given boot, by devices that have not changed since,
-    /// and no fencing is known to have followed.
-    pub fn was_unfenced(&self, target: &Target) -> bool {
-        let Context { history, catalog, .. } = &self.context;
-        let is_unchanged = |(id, then): (&String, &String)| {
-            catalog.device(id).is_some_and(|one| super::device::digest(one) == *then)
-        };
-        history.all().chain(history.archive().records()).any(|one| {
-            one.state == State::Done
-                && one.is_unfencing()
-                && one.request.target.is_same(target)
-                && one.parameters.iter().all(is_unchanged)
-        }) && self.late_cut(target).is_none()
-    }
-
     pub fn is_done(&self, id: FencingId) -> bool {
         self.context.history.get(id).is_some_and(|record| record.state == State::Done)
-    }
-
-    /// Returns `true` if the last successful fencing of `node` has left it running, and neither an
-    /// unfencing nor a confirmation has followed.
-    pub fn was_only_cut_off(&self, node: NodeId) -> bool {
-        let history = &self.context.history;
-        let all = history.all().chain(history.archive().records());
-        let records = all.filter(|one| one.state == State::Done);
-        let own = records.filter(|one| one.request.target.node == Some(node));
-        own.max_by_key(|one| one.ended).is_some_and(|last| self.only_cuts_off(last))
-    }
-
-    /// Returns the fencing that has cut `target` off after the unfencing of its given boot. It may be
-    /// meant for an earlier boot, because a device does not tell boots apart. The nodes' clocks decide.
-    pub fn late_cut(&self, target: &Target) -> Option<FencingId> {
-        let Context { history, catalog, .. } = &self.context;
-        let done = || {
-            history.all().chain(history.archive().records()).filter(|one| {
-                one.request.target.node == target.node
-                    && one.state == State::Done
-                    && cuts_storage(catalog, one)
-            })
-        };
-        let last =
-            done().max_by_key(|one| one.ended).filter(|one| one.request.action.ends_boot())?;
-        let is_unfencing = |one: &Record| one.is_unfencing() && one.request.target.is_same(target);
-        done().any(is_unfencing).then_some(last.id)
-    }
-
-    /// Returns the fencing that has cut `target` off from its storage or network during its given
-    /// boot, unless that was undone.
-    pub fn storage_fencing(&self, target: &Target) -> Option<&Record> {
-        let Context { history, catalog, .. } = &self.context;
-        let is_match = |record: &&Record| {
-            (record.request.target.node, record.request.target.boot) == (target.node, target.boot)
-        };
-        let returned = history.returned().filter(is_match);
-        history
-            .proof_of(target)
-            .into_iter()
-            .chain(returned)
-            .find(|record| cuts_storage(catalog, record))
-    }
-
-    /// Returns `true` if a cluster has unfenced `target` after `since` and after its last fencing.
-    pub fn was_unfenced_since(&self, target: &Target, since: model::WallTime) -> bool {
-        let history = &self.context.history;
-        let is_match = |record: &&Record| {
-            let Request { target: theirs, action, by_cluster, .. } = &record.request;
-            (theirs.node, theirs.boot) == (target.node, target.boot)
-                && record.state == State::Done
-                && (action.ends_boot() || (*by_cluster && record.completes.is_none()))
-        };
-        let all = history.all().chain(history.archive().records()).filter(is_match);
-        all.max_by_key(|record| record.ended)
-            .is_some_and(|last| !last.request.action.ends_boot() && last.ended > Some(since))
     }
 
     fn me(&self) -> NodeId {

@@ -697,6 +697,7 @@ impl Fencing {
     fn must_interrupt(&self, context: &Context, level: &Sequence) -> bool {
         self.early_result(context, Some(level)).is_some()
             || (level.done().next().is_none() && self.has_rival(context))
+            || level.is_outdated(context, &self.request, &self.offers)
     }
 
     /// Ends the fencing if it is no longer needed. Must only be called while none of its agents is

@@ -86,6 +86,19 @@ impl Sequence {
         Self::new(devices.into_iter().map(step).collect())
     }
 
+    /// Returns `true` if the current step is a reboot, and the target must stay off by now.
+    pub(super) fn is_outdated(
+        &self,
+        context: &Context,
+        request: &Request,
+        offers: &OfferTable,
+    ) -> bool {
+        self.current().filter(|step| step.action == Action::Reboot).is_some_and(|step| {
+            let anew = Self::for_level(context, vec![step.device.clone()], request, offers);
+            anew.current().is_some_and(|step| step.action == Action::Off)
+        })
+    }
+
     /// Returns the steps that switch these devices on.
     pub(super) fn power_on(devices: Vec<String>) -> Self {
         let on = |device| Step { device, action: Action::On, effect: StepEffect::Restores };

@@ -559,3 +559,16 @@ fn an_operator_learns_that_a_node_has_booted_instead_of_being_switched_off() {
     let state = &world.ended[&NodeId(1)][0].state;
     assert!(matches!(state, State::Failed(why) if why.contains("started again")), "{state:?}");
 }
+
+#[test]
+fn a_reboot_that_still_waits_for_its_delay_keeps_the_target_off_on_request() {
+    let mut world =
+        TestCluster::new(5, &config(&[("f", "pcmk_host_check=none|pcmk_delay_base=4s")], ""));
+    members(&mut world, &[1, 2, 3]);
+    world.fence(2, request(4, Action::Reboot, true));
+    world.run(1_000);
+    world.send_event(NodeId(2), Event::KeepOff([NodeId(4)].into()));
+    world.run(10_000);
+    let actions: Vec<&str> = world.used.iter().map(|one| one.split(' ').nth(1).unwrap()).collect();
+    assert_eq!(actions, ["off"]);
+}
