@@ -115,7 +115,7 @@ fn stopped_peer(world: &mut World) -> TestResult {
             world.until_output(
                 0,
                 "pcs status",
-                &["ser2 was told to continue", "type 'pcs quorum unblock'"],
+                &["ser2 has continued", "type 'pcs quorum unblock'"],
             )?;
             ensure(world.host(1).is_up(), || "ser2 must not be fenced unasked".to_owned())?;
             world.run_ok(0, "pcs quorum unblock")?;

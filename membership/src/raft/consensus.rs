@@ -404,6 +404,7 @@ impl Consensus {
                     self.config.nodelist = nodes.clone();
                 }
                 self.promoted_elsewhere.retain(|node, _| nodes.contains(node));
+                self.successor.take_if(|node| !nodes.contains(node));
                 self.desired_nodes = nodes;
             }
             Event::Dispensable(dispensable) => self.dispensable = dispensable,

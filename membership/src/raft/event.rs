@@ -196,12 +196,13 @@ pub enum Effect {
     /// This node must discard its log in favor of the log of `winner`. Archive the CIB for the
     /// operator, stop local resources and reset to an empty state.
     ///
-    /// The `Persist` that follows archives the log's own files. A `Restore` follows once a leader
-    /// admits this node.
+    /// A `Restore` follows once a leader admits this node, or `UndoReset` if none does.
     ///
     /// `unapplied` has the data of the entries that are not known to be committed. They belong into
     /// the archive, because a power loss can make a node forget a commit.
     ArchiveAndReset { winner: NodeId, reason: ResetReason, unapplied: Vec<Vec<u8>> },
+    /// Return to the state from before the last `ArchiveAndReset`.
+    UndoReset,
     /// This node, or its half of the voters, has continued without the others.
     WentAlone { generation: Generation, licence: Licence },
     /// This node has stopped participating in the log until the node daemon restarts. Resources

@@ -42,7 +42,8 @@ impl NodeCore {
             raft::Effect::Commit { .. }
             | raft::Effect::Restore { .. }
             | raft::Effect::NeedSnapshot { .. }
-            | raft::Effect::ArchiveAndReset { .. } => {
+            | raft::Effect::ArchiveAndReset { .. }
+            | raft::Effect::UndoReset => {
                 self.with_store(now, StoreOperation::Effect(effect), out);
             }
             raft::Effect::Leadership(leadership) => {
@@ -105,12 +106,20 @@ impl NodeCore {
                 self.start_task(now, Task::Apply { data, proposal }, out);
             }
             raft::Effect::Restore { index: _, data } => {
+                self.former_store = None;
                 self.start_task(now, Task::Restore { data }, out);
+            }
+            raft::Effect::UndoReset => {
+                self.store = self.former_store.take().unwrap_or_default();
+                self.store.drop_head();
+                self.publish_config(now, out);
+                self.publish_node_records(now);
             }
             raft::Effect::NeedSnapshot { index } => {
                 self.start_task(now, Task::Snapshot { index }, out);
             }
             raft::Effect::ArchiveAndReset { winner, mut reason, unapplied } => {
+                self.former_store = Some(self.store.clone());
                 for data in unapplied {
                     // Raft's own entries do not decode, and change no configuration.
                     if let (Ok(Applied::Config), raft::ResetReason::GivenUp { has_changes }) =

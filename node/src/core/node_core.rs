@@ -96,6 +96,8 @@ pub struct NodeCore {
     /// The time since which configuration changes have waited for a node to offer its existing
     /// `cib.xml` as the cluster's initial configuration.
     pub(super) offer_awaited_since: Option<model::Monotonic>,
+    /// The state of a log that has given way, until the winner's has arrived.
+    pub(super) former_store: Option<Store>,
     /// `true` while the log is replayed at startup. Only the final configuration is published.
     pub(super) is_opening: bool,
     /// The components' effects that have not been processed yet.
@@ -190,6 +192,7 @@ impl NodeCore {
             raise_level_at: now.monotonic,
             offers_refused: BTreeSet::new(),
             offer_awaited_since: None,
+            former_store: None,
             is_opening: true,
             queue: VecDeque::new(),
             settings,

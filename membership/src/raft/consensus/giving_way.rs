@@ -2,7 +2,7 @@
 //!
 //! The handshake decides which log wins, but its data arrives later, in a leader's snapshot. Until
 //! then the former log stays on disk, because it may become the last copy. It is marked with its
-//! successor, so that only a promotion can continue it.
+//! successor, so that it does not vote as if nothing had happened.
 
 use model::NodeId;
 
@@ -10,11 +10,18 @@ use super::Consensus;
 use super::peers::Replica;
 use super::phase::Replacement;
 use crate::raft::event::{Effect, ResetReason};
-use crate::raft::record::{Ancestor, Base, InternalState, Record, Snapshot};
+use crate::raft::memory::MemoryLog;
+use crate::raft::record::{Ancestor, Base, Hard, InternalState, Record, Snapshot};
 
 /// A log that has given way and is still on disk.
 pub(super) struct FormerLog {
-    base: Base,
+    log: MemoryLog,
+    own: InternalState,
+    applied: u64,
+    delivered_index: u64,
+    store: u64,
+    version: (u64, u64),
+    successor: NodeId,
     /// The record that archives it once it is replaced.
     pub(super) archive: Record,
 }
@@ -30,30 +37,43 @@ impl Consensus {
         out: &mut Vec<Effect>,
     ) {
         let mut records = Vec::new();
-        if let Some(raw) = self.phase.raw().filter(|_| !self.blank) {
+        if !self.blank {
+            let unapplied = self.unapplied().map(<[u8]>::to_vec).collect();
+            out.push(Effect::ArchiveAndReset { winner, reason, unapplied });
             let name = format!("{}-g{}", reason.archive_name(), self.generation().0);
             let archive = Record::archive(name);
             match reason {
                 // Neither is a complete copy.
                 ResetReason::RolledBack | ResetReason::CreationIncomplete => records.push(archive),
                 ResetReason::Stale | ResetReason::Diverged | ResetReason::GivenUp { .. } => {
-                    let base = raw.store().base(self.store, false);
-                    self.former = Some(FormerLog { base, archive });
+                    self.former = self.set_log_aside(winner, archive);
                 }
             }
-            let unapplied = self.unapplied().map(<[u8]>::to_vec).collect();
-            out.push(Effect::ArchiveAndReset { winner, reason, unapplied });
         }
         let blank = self.blank_log(theirs);
-        records.push(match &mut self.former {
+        records.push(match &self.former {
             Some(former) => {
-                let hard = former.base.hard.get_or_insert_default();
-                hard.successor = winner.0;
-                Record::hard(*hard)
+                Record::hard(Hard { successor: former.successor.0, ..former.log.hard_record() })
             }
             None => Record::base(blank.clone()),
         });
         self.replace(blank, records, Replacement::Adopted, out);
+    }
+
+    fn set_log_aside(&mut self, successor: NodeId, archive: Record) -> Option<FormerLog> {
+        let raw = self.phase.raw_mut()?;
+        let mut log = std::mem::take(raw.mut_store());
+        log.set_conf(raw.raft.prs().conf().to_conf_state());
+        Some(FormerLog {
+            log,
+            own: self.own.clone(),
+            applied: self.applied,
+            delivered_index: self.delivered_index,
+            store: self.store,
+            version: self.version,
+            successor,
+            archive,
+        })
     }
 
     /// Prepares a node without a log to join the log with the history `lineage`.
@@ -82,7 +102,15 @@ impl Consensus {
         let Some(former) = self.former.take() else { return false };
         tracing::info!("the newer configuration did not arrive; this node keeps its own");
         self.end_all_sessions();
-        self.resume(former.base, out);
+        self.own = former.own;
+        self.applied = former.applied;
+        self.delivered_index = former.delivered_index;
+        self.store = former.store;
+        self.version = former.version;
+        self.successor = Some(former.successor);
+        self.blank = false;
+        out.push(Effect::UndoReset);
+        self.start_raft(former.log, out);
         self.greet_all(out);
         true
     }

@@ -109,6 +109,9 @@ pub(super) struct Greeting {
     pub(super) last_term: u64,
     #[prost(uint64, tag = "14")]
     pub(super) last_index: u64,
+    /// `true` if the sender does not vote; see [`Consensus::superseded_by`].
+    #[prost(bool, tag = "15")]
+    is_superseded: bool,
 }
 
 /// The session state for one peer.
@@ -323,6 +326,7 @@ impl Consensus {
             is_stuck: !self.has_voter_majority(),
             last_term,
             last_index,
+            is_superseded: self.superseded_by().is_some(),
         };
         let packet = Packet {
             from: Some(self.my_token(to)),
@@ -378,10 +382,12 @@ impl Consensus {
         })
     }
 
-    /// Returns `true` if a node is present and still has its copy of the log, which it needs to
-    /// vote.
+    /// Returns `true` if a node is present and has a copy of the log that is not superseded.
     pub(super) fn can_vote(&self, node: NodeId) -> bool {
-        self.is_present(node) && !self.is_foreign_store(node)
+        let greeting = self.peers.get(&node).and_then(Replica::greeting);
+        self.is_present(node)
+            && !self.is_foreign_store(node)
+            && greeting.is_none_or(|greeting| !greeting.is_superseded)
     }
 
     /// Processes a packet from a peer.
@@ -401,11 +407,7 @@ impl Consensus {
         match body {
             Body::Greeting(greeting) => self.greeted(from, token, to, greeting, out),
             Body::Raft(message) => {
-                // A log that was given up must not help other voters to a majority.
-                if self.check_session(from, token, to, lineage, out)
-                    && self.superseded_by().is_none()
-                {
-                    self.heard.insert(from, self.now);
+                if self.check_session(from, token, to, lineage, out) {
                     self.step_raft(from, &message, out);
                 }
             }
@@ -470,7 +472,8 @@ impl Consensus {
         if let Some(known) = self.promoted_elsewhere.get_mut(&from) {
             *known = lineage::promoted_at(&greeting.lineage);
         }
-        self.successor.take_if(|successor| *successor == from);
+        let waits_too = greeting.blank && greeting.lineage != self.own.lineage;
+        self.successor.take_if(|successor| *successor == from && !waits_too);
         if self.own.lineage.is_empty() || greeting.lineage.is_empty() {
             self.meet_empty(from, token, &greeting, out);
             if is_new && !self.peer(from).is_usable() {
@@ -515,7 +518,8 @@ impl Consensus {
             }
             Relation::Diverged { fork } => {
                 self.peer(from).theirs = None;
-                if self.loses(from, &greeting, fork) {
+                // A former log may be better than the peer's, and is compared when it is back.
+                if self.former.is_none() && self.loses(from, &greeting, fork) {
                     let reason = if self.is_untouched() {
                         ResetReason::CreationIncomplete
                     } else {
@@ -639,6 +643,13 @@ impl Consensus {
             return;
         };
         let kind = message.get_msg_type();
+        // The other voters have a leader without this one.
+        self.successor.take_if(|_| kind == Kind::MsgHeartbeat);
+        // A log that was given up must not help other voters to a majority.
+        if self.superseded_by().is_some() {
+            return;
+        }
+        self.heard.insert(from, self.now);
         let is_vote = matches!(kind, Kind::MsgRequestVote | Kind::MsgRequestPreVote);
         if is_vote && self.known_leader() == Some(from) {
             // A node that requests votes is no longer the leader.

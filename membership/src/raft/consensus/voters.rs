@@ -409,7 +409,7 @@ impl Consensus {
                 && peer.is_some_and(Replica::is_usable)
                 && self.is_foreign_store(*node)
         };
-        !others.is_empty() && others.iter().all(was_wiped)
+        self.successor.is_none() && !others.is_empty() && others.iter().all(was_wiped)
     }
 
     /// Returns all other voters, or `None` if this node is not a voter or the configuration is

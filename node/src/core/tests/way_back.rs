@@ -337,7 +337,7 @@ fn a_node_that_knows_that_it_was_given_up_neither_fences_nor_accepts_changes() {
     let id = cluster.change(ONE, r#"<crm_config><cluster_property_set id="x"/></crm_config>"#);
     cluster.run(1_000);
     assert_ne!(cluster.code(id), Some(ExitCode::Ok));
-    assert!(cluster.replies[&id].message.starts_with("n2 was told to continue"));
+    assert!(cluster.replies[&id].message.starts_with("n2 has continued"));
     assert_eq!(cluster.active_nodes("a"), [TWO]);
     cluster.held.clear();
     cluster.view(&[ONE, TWO], true);

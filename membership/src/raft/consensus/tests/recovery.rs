@@ -168,3 +168,25 @@ fn an_interrupted_copy_is_repeated_when_the_winner_returns() {
     assert_eq!((world.core(1).superseded_by(), world.missing_at(1)), (None, Vec::new()));
     assert_eq!(world.nodes[1].archives, 1);
 }
+
+#[test]
+fn a_log_that_has_given_way_does_not_count_for_a_majority() {
+    for (nodes, has_majority) in [(3, false), (5, true)] {
+        let mut world = World::new(3, nodes, true);
+        world.until_whole(3_000).expect("a new cluster forms");
+        (1..nodes as usize).for_each(|index| world.crash(index));
+        world.run(500);
+        recover(&mut world, 0);
+        world.run(500);
+        world.boot(1);
+        while !world.core(1).is_replacing() {
+            world.step();
+        }
+        world.crash(0);
+        world.run(500);
+        (2..nodes as usize).for_each(|index| world.boot(index));
+        world.run(8_000);
+        assert_eq!(world.core(2).has_voter_majority(), has_majority);
+        assert_eq!(world.core(1).superseded_by().is_none(), has_majority);
+    }
+}

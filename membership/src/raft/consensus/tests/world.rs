@@ -48,6 +48,7 @@ pub(super) struct Node {
     pub(super) batches: VecDeque<Batch>,
     /// The replicated state: all applied writes in order.
     pub(super) state: Vec<u64>,
+    former_state: Vec<u64>,
     pub(super) leadership: Leadership,
     pub(super) view: View,
     next_view: Option<(u64, View)>,
@@ -124,6 +125,7 @@ impl World {
             marked,
             batches: VecDeque::new(),
             state: Vec::new(),
+            former_state: Vec::new(),
             leadership: Leadership::default(),
             view: View::default(),
             next_view: None,
@@ -332,9 +334,12 @@ impl World {
                             "the lineages of {id} and {winner} have diverged"
                         ));
                     }
-                    self.nodes[index].state.clear();
+                    self.nodes[index].former_state = std::mem::take(&mut self.nodes[index].state);
                     self.nodes[index].resets += 1;
                     self.note(|| format!("{id} gives way to {winner}: {reason:?}"));
+                }
+                Effect::UndoReset => {
+                    self.nodes[index].state = std::mem::take(&mut self.nodes[index].former_state);
                 }
                 Effect::WentAlone { generation, licence } => {
                     self.nodes[index].went_alone += 1;
