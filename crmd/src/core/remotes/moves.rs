@@ -28,6 +28,10 @@ impl Controller {
                 }
                 if node == router && !self.is_arriving(section, resource) {
                     self.undo_move(Arc::make_mut(section), router, resource);
+                } else if ends_with(section, router, resource, "start") {
+                    // The connection was started anew without waiting for the fencing of `node`.
+                    let uuid = &self.identity.uuid;
+                    show_success(Arc::make_mut(section), node, resource, "stop", uuid);
                 } else if let Some(all) = history_mut(Arc::make_mut(section), node, resource) {
                     // A monitor that was started while the move was undone would show the
                     // connection as active on its former router.

@@ -118,3 +118,20 @@ fn a_failed_start_or_move_on_a_former_router_does_not_fence_a_connected_node() {
         assert_eq!(cluster.sent_like("stop"), [""; 0]);
     }
 }
+
+#[test]
+fn an_abandoned_move_does_not_count_once_another_router_has_started_the_connection() {
+    let mut cluster = moving("migrate_from far");
+    cluster.lose("ser3");
+    cluster.slow.clear();
+    cluster.run(500);
+    let failed = crate::core::testing::record("device", "stop", 0, 1, 99);
+    cluster.world.report(2, failed);
+    cluster.confirm_off("ser3");
+    cluster.run(500);
+    assert_eq!(cluster.sent_like("start far"), ["start far on ser1"]);
+    cluster.world.handle(Event::Replan { reason: "a test".to_owned() });
+    cluster.run(500);
+    assert!(cluster.wants_fencing("ser2"));
+    assert_undisturbed(&cluster, "ser1");
+}
