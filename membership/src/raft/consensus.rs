@@ -146,7 +146,7 @@ pub struct Consensus {
     /// The log that is on disk while this node is blank. Nothing is written meanwhile.
     former: Option<FormerLog>,
     /// The node to whose log this one has given way before; see [`giving_way`].
-    successor: Option<NodeId>,
+    successor: Option<giving_way::Successor>,
 
     now: Monotonic,
     ticked: Monotonic,
@@ -323,7 +323,8 @@ impl Consensus {
         // A new store ID makes the leader remove this node and add it again.
         self.store = if base.blank { self.make_store() } else { base.store };
         self.blank = base.blank;
-        self.successor = base.hard.and_then(|hard| node_id(hard.successor.into()));
+        let successor = base.hard.and_then(giving_way::Successor::read);
+        self.successor = successor.filter(|one| self.desired_nodes.contains(&one.node));
         if self.own.lineage.is_empty() {
             return;
         }
@@ -404,7 +405,7 @@ impl Consensus {
                     self.config.nodelist = nodes.clone();
                 }
                 self.promoted_elsewhere.retain(|node, _| nodes.contains(node));
-                self.successor.take_if(|node| !nodes.contains(node));
+                self.successor.take_if(|one| !nodes.contains(&one.node));
                 self.desired_nodes = nodes;
             }
             Event::Dispensable(dispensable) => self.dispensable = dispensable,

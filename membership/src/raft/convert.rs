@@ -36,7 +36,7 @@ pub(super) fn entry_from_record(entry: &LogEntry) -> eraftpb::Entry {
 }
 
 pub(super) fn hard_to_record(hard: &eraftpb::HardState) -> Hard {
-    Hard { term: hard.term, vote: hard.vote, commit: hard.commit, successor: 0 }
+    Hard { term: hard.term, vote: hard.vote, commit: hard.commit, ..Hard::default() }
 }
 
 pub(super) fn hard_from_record(hard: &Hard) -> eraftpb::HardState {

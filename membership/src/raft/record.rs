@@ -120,6 +120,9 @@ pub struct Hard {
     /// The node to whose log this one has given way, or 0. That log did not arrive.
     #[prost(uint32, tag = "4")]
     pub successor: u32,
+    /// The generation of the last promotion of that node's log, or 0.
+    #[prost(uint64, tag = "5")]
+    pub successor_promotion: u64,
 }
 
 /// A record that appends entries to the log.

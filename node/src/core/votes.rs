@@ -315,6 +315,13 @@ impl NodeCore {
         };
         let name = self.name_of(*node);
         let text = match objection {
+            // An earlier version takes this node for a voter, and so sees no need to recover.
+            Objection::Newer if self.consensus.superseded_by().is_some() => {
+                format!(
+                    "{}. If it refuses there, first stop the cluster on this node",
+                    is_newer(&name)
+                )
+            }
             Objection::Newer => is_newer(&name),
             Objection::Rival => {
                 format!("the same was typed on {name}, which goes on; nothing was done here")

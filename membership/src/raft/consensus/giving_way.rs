@@ -6,12 +6,31 @@
 
 use model::NodeId;
 
-use super::Consensus;
 use super::peers::Replica;
 use super::phase::Replacement;
+use super::{Consensus, node_id};
 use crate::raft::event::{Effect, ResetReason};
+use crate::raft::lineage;
 use crate::raft::memory::MemoryLog;
 use crate::raft::record::{Ancestor, Base, Hard, InternalState, Record, Snapshot};
+
+/// The log to which this node's log has given way.
+#[derive(Clone, Copy)]
+pub(super) struct Successor {
+    pub(super) node: NodeId,
+    /// The generation of its last promotion, which a promotion of this log must outrank.
+    pub(super) promotion: u64,
+}
+
+impl Successor {
+    pub(super) fn read(hard: Hard) -> Option<Self> {
+        Some(Self { node: node_id(hard.successor.into())?, promotion: hard.successor_promotion })
+    }
+
+    pub(super) fn mark(self, hard: Hard) -> Hard {
+        Hard { successor: self.node.0, successor_promotion: self.promotion, ..hard }
+    }
+}
 
 /// A log that has given way and is still on disk.
 pub(super) struct FormerLog {
@@ -21,7 +40,7 @@ pub(super) struct FormerLog {
     delivered_index: u64,
     store: u64,
     version: (u64, u64),
-    successor: NodeId,
+    successor: Successor,
     /// The record that archives it once it is replaced.
     pub(super) archive: Record,
 }
@@ -46,21 +65,21 @@ impl Consensus {
                 // Neither is a complete copy.
                 ResetReason::RolledBack | ResetReason::CreationIncomplete => records.push(archive),
                 ResetReason::Stale | ResetReason::Diverged | ResetReason::GivenUp { .. } => {
-                    self.former = self.set_log_aside(winner, archive);
+                    let promotion = lineage::promoted_at(&theirs);
+                    self.former =
+                        self.set_log_aside(Successor { node: winner, promotion }, archive);
                 }
             }
         }
         let blank = self.blank_log(theirs);
         records.push(match &self.former {
-            Some(former) => {
-                Record::hard(Hard { successor: former.successor.0, ..former.log.hard_record() })
-            }
+            Some(former) => Record::hard(former.successor.mark(former.log.hard_record())),
             None => Record::base(blank.clone()),
         });
         self.replace(blank, records, Replacement::Adopted, out);
     }
 
-    fn set_log_aside(&mut self, successor: NodeId, archive: Record) -> Option<FormerLog> {
+    fn set_log_aside(&mut self, successor: Successor, archive: Record) -> Option<FormerLog> {
         let raw = self.phase.raw_mut()?;
         let mut log = std::mem::take(raw.mut_store());
         log.set_conf(raw.raft.prs().conf().to_conf_state());

@@ -129,6 +129,8 @@ pub(super) struct Replica {
     /// See [`Consensus::has_met`].
     pub(super) met: bool,
     greeted: Option<Monotonic>,
+    /// The value of `Greeting::is_superseded` that was last sent to the peer.
+    told_superseded: bool,
 }
 
 impl Replica {
@@ -289,14 +291,15 @@ impl Consensus {
         }
     }
 
-    /// Resends the handshake message to members that still have no session.
+    /// Resends the handshake message to members that have no session or an outdated message.
     pub(super) fn greet_again(&mut self, out: &mut Vec<Effect>) {
         let (me, now) = (self.config.node, self.now);
+        let is_superseded = self.superseded_by().is_some();
         let members: Vec<NodeId> = self.view.members.keys().copied().collect();
         for node in members.into_iter().filter(|node| *node != me) {
             let peer = self.peer(node);
             let due = peer.greeted.is_none_or(|at| now.since(at) >= GREETING_INTERVAL_MS);
-            if !peer.is_usable() && due {
+            if (!peer.is_usable() && due) || peer.told_superseded != is_superseded {
                 let heard = peer.heard.as_ref().map(|(token, _)| *token);
                 self.greet(node, heard, out);
             }
@@ -328,6 +331,7 @@ impl Consensus {
             last_index,
             is_superseded: self.superseded_by().is_some(),
         };
+        self.peer(to).told_superseded = greeting.is_superseded;
         let packet = Packet {
             from: Some(self.my_token(to)),
             to: echo,
@@ -473,7 +477,7 @@ impl Consensus {
             *known = lineage::promoted_at(&greeting.lineage);
         }
         let waits_too = greeting.blank && greeting.lineage != self.own.lineage;
-        self.successor.take_if(|successor| *successor == from && !waits_too);
+        self.successor.take_if(|successor| successor.node == from && !waits_too);
         if self.own.lineage.is_empty() || greeting.lineage.is_empty() {
             self.meet_empty(from, token, &greeting, out);
             if is_new && !self.peer(from).is_usable() {

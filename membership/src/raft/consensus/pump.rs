@@ -36,7 +36,7 @@ impl Consensus {
     ) -> u64 {
         if let Some(successor) = self.successor {
             for hard in records.iter_mut().filter_map(Record::hard_mut) {
-                hard.successor = successor.0;
+                *hard = successor.mark(*hard);
             }
         }
         self.seq += 1;

@@ -178,7 +178,7 @@ impl Consensus {
     pub fn superseded_by(&self) -> Option<NodeId> {
         let latest = self.promoted_elsewhere.iter().max_by_key(|(_, promotion)| **promotion);
         let later = latest.filter(|(_, promotion)| **promotion > self.last_promotion());
-        later.map(|(node, _)| *node).or(self.successor)
+        later.map(|(node, _)| *node).or(self.successor.map(|one| one.node))
     }
 
     /// Returns `true` while the whole log is being replaced on disk.

@@ -508,7 +508,9 @@ impl Consensus {
         let (generation, salt, unlicensed) = match licence {
             Licence::Promoted { at } => {
                 changes.insert(0, VoterChange::Promote(me));
-                let known = self.promoted_elsewhere.values().copied().fold(current, u64::max);
+                let seen = self.promoted_elsewhere.values().copied();
+                let known =
+                    seen.chain(self.successor.map(|one| one.promotion)).fold(current, u64::max);
                 (promoted_generation(known, at.0), self.version.1, false)
             }
             Licence::Fenced | Licence::Wiped => (current + 1, u64::from(me.0), false),

@@ -59,15 +59,17 @@ impl NodeCore {
             missing.iter().partition(|node| self.view.members.contains_key(node));
         if !emptied.is_empty() && !away.is_empty() {
             let text = format!(
-                "{} came back without the log and cannot vote: start {}",
+                "{} came back without the current log and cannot vote: start {}",
                 self.names(&emptied),
                 self.names(&away)
             );
             return (ObstacleKind::ConfigurationMissing, text);
         }
         if away.is_empty() {
-            let text =
-                format!("{} came back without the log and cannot vote", self.names(&emptied));
+            let text = format!(
+                "{} came back without the current log and cannot vote",
+                self.names(&emptied)
+            );
             return (ObstacleKind::ConfigurationMissing, text);
         }
         let is_alone = self.view.members.len() <= 1;

@@ -169,24 +169,48 @@ fn an_interrupted_copy_is_repeated_when_the_winner_returns() {
     assert_eq!(world.nodes[1].archives, 1);
 }
 
+/// Returns a cluster whose second node has given way to the promoted first one, which crashed before
+/// it sent its log. All other nodes are off.
+fn interrupted_copy_of_a_promoted_log(nodes: u32) -> World {
+    let mut world = World::new(3, nodes, true);
+    world.until_whole(3_000).expect("a new cluster forms");
+    (1..nodes as usize).for_each(|index| world.crash(index));
+    world.run(500);
+    recover(&mut world, 0);
+    world.run(500);
+    world.boot(1);
+    while !world.core(1).is_replacing() {
+        world.step();
+    }
+    world.crash(0);
+    world.run(500);
+    world
+}
+
 #[test]
 fn a_log_that_has_given_way_does_not_count_for_a_majority() {
     for (nodes, has_majority) in [(3, false), (5, true)] {
-        let mut world = World::new(3, nodes, true);
-        world.until_whole(3_000).expect("a new cluster forms");
-        (1..nodes as usize).for_each(|index| world.crash(index));
-        world.run(500);
-        recover(&mut world, 0);
-        world.run(500);
-        world.boot(1);
-        while !world.core(1).is_replacing() {
-            world.step();
-        }
-        world.crash(0);
-        world.run(500);
+        let mut world = interrupted_copy_of_a_promoted_log(nodes);
         (2..nodes as usize).for_each(|index| world.boot(index));
         world.run(8_000);
         assert_eq!(world.core(2).has_voter_majority(), has_majority);
         assert_eq!(world.core(1).superseded_by().is_none(), has_majority);
+        for index in 2..nodes as usize {
+            assert_eq!(world.core(index).can_vote(NodeId(2)), has_majority);
+        }
     }
+}
+
+#[test]
+fn a_promotion_outranks_the_log_that_did_not_arrive_whatever_the_clock_says() {
+    let mut world = interrupted_copy_of_a_promoted_log(3);
+    world.crash(1);
+    world.boot(1);
+    world.run(2_000);
+    recover(&mut world, 1);
+    world.run(500);
+    let promotion = world.core(1).last_promotion();
+    world.crash(1);
+    world.boot(0);
+    assert!(promotion > world.core(0).last_promotion());
 }
