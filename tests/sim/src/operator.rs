@@ -18,6 +18,7 @@ use crate::invariants::healthy_node::Harm;
 use crate::invariants::kept_writes;
 use crate::setting::{Fencing, RESOURCES};
 use crate::state::recovery::{Command, CommandKind};
+use crate::state::remotes::{CONNECTION, REMOTE};
 use crate::world::World;
 
 /// The time after which the operator follows the advice if hosts are known to be destroyed.
@@ -218,7 +219,23 @@ impl World {
             return self.end_command();
         }
         self.operator.has_given_up |= next.is_none() || is_word;
+        if next.is_none() {
+            self.reboot_unknown_remote(node);
+        }
         self.send_request(node, request);
+    }
+
+    /// Reboots a remote node that the configuration of `node` lacks, as the manual says. Only the
+    /// changes that are given up know that it runs resources.
+    fn reboot_unknown_remote(&mut self, node: NodeId) {
+        let daemon = self.hosts.get(&node).and_then(|host| host.core.as_ref());
+        let is_unknown =
+            daemon.is_some_and(|one| one.core.store().committed().find_id(CONNECTION).is_none());
+        if is_unknown && self.is_remote(REMOTE) && self.host(REMOTE).powered {
+            self.causes.note(self.now, REMOTE, Harm::Serious);
+            self.reset(REMOTE, "the operator reboots it");
+            self.host(REMOTE).lost_with.clear();
+        }
     }
 
     /// Handles the response to a request of the running command.
