@@ -8,7 +8,8 @@
 //!   one, a vote on a new connection counts only after the length of a lease.
 //! - `lms` never takes a vote back, and protects the holder only against new clients. A denied
 //!   client therefore asks again on a new connection. So does a client whose partition changes
-//!   while it waits, because a rival may have won against a part of that partition.
+//!   while it waits, because a rival may have won against a part of that partition. If only
+//!   watchdogs fence, the holder also keeps asking, and gives the vote up to a better rival.
 
 use std::mem::{Discriminant, discriminant};
 

@@ -252,9 +252,14 @@ impl Session {
     }
 
     fn is_polling(&self, settings: &Settings, question: &DeviceQuestion) -> bool {
-        settings.is_lms()
-            && self.decision == Decision::Open
-            && self.ring == Some(RingId::of(question))
+        let may_change = match self.decision {
+            Decision::Open => settings.is_lms(),
+            Decision::Granted { since } => {
+                settings.recheck_ms(self.members).is_some_and(|ms| self.last_sent < since + ms)
+            }
+            Decision::Denied { .. } => false,
+        };
+        may_change && self.ring == Some(RingId::of(question))
     }
 
     /// Returns the time of the next echo or request for the vote.

@@ -33,6 +33,8 @@ pub struct Settings {
     pub config_version: u64,
     pub token_ms: u64,
     pub device: DeviceSettings,
+    /// The timeout of the watchdog, if only a watchdog fences this host.
+    pub watchdog_ms: Option<u64>,
 }
 
 /// Returns the silence after which the server drops a client.
@@ -50,6 +52,7 @@ impl Settings {
             config_version: conf.totem.config_version,
             token_ms,
             device: conf.quorum.device.clone()?,
+            watchdog_ms: None,
         })
     }
 
@@ -61,7 +64,17 @@ impl Settings {
         // The server drops a node after 1.2 timeouts. A drop within the token delays nothing.
         device.timeout_ms = device.timeout_ms.map(|ms| ms.min(limit_ms.max(self.token_ms) * 5 / 6));
         device.heuristics.sync_timeout_ms = device.heuristics.sync_timeout_ms.min(limit_ms);
+        self.watchdog_ms = Some(watchdog_ms);
         self
+    }
+
+    /// Returns the time for which a partition of this size repeats its request after a grant.
+    ///
+    /// `lms` can also grant its vote to a rival that grows while it waits, and watchdogs would end
+    /// neither side. A rival that waits longer than this is reset. A node of a pair cannot grow.
+    pub(super) fn recheck_ms(&self, members: usize) -> Option<u64> {
+        self.watchdog_ms
+            .filter(|_| self.is_lms() && self.nodes.len() > 2 && self.needs_vote(members))
     }
 
     /// Returns the algorithm that the server is asked for.

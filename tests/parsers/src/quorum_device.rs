@@ -69,6 +69,7 @@ fn receive(mut input: &[u8], algorithm: DeviceAlgorithm) -> bool {
         config_version: 1,
         token_ms: 1_000,
         device: DeviceSettings { algorithm, tls: DeviceTls::Off, ..DeviceSettings::default() },
+        watchdog_ms: None,
     };
     let (mut client, mut now, mut out) = (Client::new(), Monotonic(0), Vec::new());
     let question = DeviceQuestion { view: 7, members: nodes };

@@ -17,6 +17,7 @@ fn settings(change: impl FnOnce(&mut Settings)) -> Settings {
         config_version: 0,
         token_ms: 1_000,
         device: DeviceSettings { host: "q".into(), ..DeviceSettings::default() },
+        watchdog_ms: None,
     };
     change(&mut settings);
     settings
@@ -468,4 +469,29 @@ fn a_partition_that_changes_while_lms_decides_asks_on_a_new_connection() {
     bench.ask(3, &[1, 3]);
     assert!(bench.position(|e| *e == Effect::Close) < bench.position(is_view));
     assert_eq!(bench.answers(), [(10_000, 3, Denied), (10_000, 3, Granted)]);
+}
+
+#[test]
+fn with_only_watchdogs_a_new_holder_gives_the_lms_vote_up_to_a_better_rival() {
+    let cases = [
+        (4, true, 500, true),
+        (4, true, 3_500, false),
+        (4, false, 500, false),
+        (2, true, 500, false),
+    ];
+    for (nodes, has_watchdog, rival_after_ms, gives_up) in cases {
+        let mut bench = Bench::new(settings(|settings| {
+            lms(settings);
+            settings.nodes = (1..=nodes).map(NodeId).collect();
+            settings.watchdog_ms = has_watchdog.then_some(3_000);
+        }));
+        bench.ask(1, &Vec::from_iter(1..=nodes));
+        bench.run(10_000);
+        bench.ask(2, &[1]);
+        bench.run(rival_after_ms);
+        bench.vote = Vote::Nack;
+        bench.run(100);
+        let last = bench.answers().last().map(|(_, view, vote)| (*view, *vote));
+        assert_eq!(last, Some((2, if gives_up { Denied } else { Granted })));
+    }
 }
