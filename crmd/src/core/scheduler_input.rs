@@ -85,6 +85,11 @@ impl Controller {
                 }
             }
         }
+        for node in self.last_routers() {
+            let (set, name, value) = (None, SHUTDOWN.to_owned(), None);
+            let hidden = StatusChange::Attribute { node, set, name, value };
+            status::apply(Arc::make_mut(&mut section), &hidden);
+        }
         for node in self.lock_holders.all().filter(|node| self.section.state_of(*node).is_some()) {
             let (name, value) = (pengine::LOCKSPACES_ATTRIBUTE.to_owned(), Some("true".to_owned()));
             let mark = StatusChange::Attribute { node, set: None, name, value };

@@ -350,7 +350,8 @@ impl Controller {
         };
         let is_unknown = self.awaited_remotes().any(|(remote, _)| !remote.watch.has_joined)
             || (self.has_unfenced_rival() && self.remotes.listed().any(is_not_timed))
-            || self.unaccounted_remotes().next().is_some();
+            || self.unaccounted_remotes().next().is_some()
+            || !self.last_routers().is_empty();
         if !is_unknown || !Safeguard::AwaitRemoteNodes.is_enabled() {
             return BTreeSet::new();
         }
@@ -389,6 +390,23 @@ impl Controller {
             .filter(|one| executing_node(one).is_some_and(may_connect))
             .map(|one| one.id)
             .collect()
+    }
+
+    /// Returns the cluster nodes that must connect to a remote node before they leave, because no
+    /// other one stays. The scheduler would fence the remote node instead of stopping its resources.
+    pub(in crate::core) fn last_routers(&self) -> Vec<NodeId> {
+        let needs_router = |(node, remote): (NodeId, &Remote)| {
+            remote.container.is_none()
+                && remote.route.is_none()
+                && !remote.watch.is_overdue
+                && self.is_missing(node)
+        };
+        let routers =
+            self.cluster_view.members.keys().copied().filter(|node| !self.is_arbitrator(*node));
+        let is_due = self.duty() == Duty::Dc
+            && routers.clone().all(|node| self.members.is_leaving(node))
+            && self.remotes.listed().any(needs_router);
+        routers.filter(|_| is_due).collect()
     }
 
     /// Returns the starts of connections, and all actions that precede them.

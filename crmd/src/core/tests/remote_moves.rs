@@ -135,3 +135,18 @@ fn an_abandoned_move_does_not_count_once_another_router_has_started_the_connecti
     assert!(cluster.wants_fencing("ser2"));
     assert_undisturbed(&cluster, "ser1");
 }
+
+#[test]
+fn the_last_routers_connect_and_stop_the_resources_of_a_remote_node_before_they_leave() {
+    let mut cluster = cluster();
+    cluster.lose("ser2");
+    for node in [1, 3] {
+        cluster.world.handle(Event::LeaveAsked { node: NodeId(node) });
+    }
+    cluster.confirm_off("ser2");
+    cluster.run(1_000);
+    assert!(!cluster.wants_fencing("far"), "{:?}", cluster.world.journal());
+    assert_eq!(cluster.sent_like("start").len(), 1, "{:?}", cluster.sent);
+    assert_eq!(cluster.sent_like("stop web"), ["stop web on far"]);
+    assert_eq!(cluster.sent_like("stop far").len(), 1);
+}
