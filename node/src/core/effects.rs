@@ -78,10 +78,6 @@ impl NodeCore {
                 };
                 self.going_alone.succeed();
                 self.clear_all_condemned(now);
-                if matches!(licence, raft::Licence::Unlicensed | raft::Licence::Promoted { .. }) {
-                    self.going_alone.begin(Arc::clone(self.store.committed()));
-                    out.push(Output::KeepBeforeSplit(Arc::clone(self.store.committed())));
-                }
                 let what = if is_half { "without the missing nodes" } else { "alone from now on" };
                 self.record_local_warning(now, format!("goes on {what}: {how}"), out);
             }

@@ -231,9 +231,9 @@ pub enum Output {
     SaveDocument(Arc<Element>),
     /// Save a copy of this node's superseded CIB for the operator.
     Archive { document: Arc<Element>, why: String },
-    /// Save a copy of the CIB at the moment a two-node cluster splits. After the split, each node
-    /// may change its CIB independently.
-    KeepBeforeSplit(Arc<Element>),
+    /// Save a copy of the CIB at the moment the log continues without some nodes, or delete that
+    /// copy because they are back.
+    KeepBeforeSplit(Option<Arc<Element>>),
     /// Save the configuration changes made without quorum for the next run of the daemon, replacing
     /// the saved ones. An empty string clears them.
     KeepDecisions(String),

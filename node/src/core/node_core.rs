@@ -401,6 +401,7 @@ impl NodeCore {
         if self.going_alone.note_sole_voter(self.consensus.is_sole_voter()) {
             out.push(Output::SoleVoter);
         }
+        self.keep_shared_configuration(out);
         self.publish_log_claim(out);
     }
 

@@ -8,6 +8,7 @@
 //! absent voters it can do without.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use crmd::core::entry::RecordState;
 use crmd::core::{Now, marks_unfencing};
@@ -21,6 +22,25 @@ use super::node_core::NodeCore;
 use super::state::{Pending, Withdrawal};
 
 impl NodeCore {
+    /// Saves the configuration when the log continues with fewer voters, until all nodes vote again.
+    /// If one of the others wins later, it shows which changes only this side has made.
+    pub(super) fn keep_shared_configuration(&mut self, out: &mut Vec<Output>) {
+        let voters = self.consensus.voters();
+        if self.consensus.is_replacing() || !voters.contains(&self.settings.me) {
+            return;
+        }
+        if self.going_alone.note_voters(voters.len()) {
+            let document = Arc::clone(self.store.committed());
+            self.going_alone.begin(Arc::clone(&document));
+            out.push(Output::KeepBeforeSplit(Some(document)));
+        }
+        let is_whole = self.leadership.leader.is_some()
+            && self.settings.nodelist.keys().all(|node| voters.contains(node));
+        if self.going_alone.note_whole(is_whole) {
+            out.push(Output::KeepBeforeSplit(None));
+        }
+    }
+
     /// Returns the voters that this partition can continue without once they have ended.
     pub(super) fn lost_voters(&self) -> Option<BTreeSet<NodeId>> {
         if self.leadership.acting

@@ -67,6 +67,7 @@ pub(super) struct Host {
     pub(super) warnings: Vec<String>,
     /// The configurations of the logs that the daemon has discarded.
     pub(super) archives: Vec<Arc<cib::Element>>,
+    pub(super) before_split: Option<Arc<cib::Element>>,
     /// `true` if the daemon's event loop is stalled, so that its messages stay queued.
     pub(super) stalled: bool,
     /// The standby and maintenance changes made without quorum, as the daemon saved them.
@@ -186,6 +187,7 @@ impl Cluster {
             left_in_order: false,
             warnings: Vec::new(),
             archives: Vec::new(),
+            before_split: None,
             stalled: false,
             decisions: String::new(),
             attributes: String::new(),
@@ -638,13 +640,13 @@ impl Cluster {
                 }
                 Output::KeepAttributes(text) => self.host(id).attributes = text,
                 Output::Archive { document, .. } => self.host(id).archives.push(document),
+                Output::KeepBeforeSplit(document) => self.host(id).before_split = document,
                 Output::KeepMet(text) => self.host(id).met = text,
                 Output::KeepDecisions(text) => self.host(id).decisions = text,
                 Output::SaveDocument(_) => self.host(id).documents += 1,
                 Output::Dlm(message) => self.host(id).for_dlm.push(message),
                 Output::StopFenceAgent { .. }
                 | Output::Remote(_)
-                | Output::KeepBeforeSplit(_)
                 | Output::Alert(_)
                 | Output::LogCreated
                 | Output::SaveInput { .. }

@@ -128,7 +128,7 @@ pub(crate) enum FileWrite {
     /// the local one.
     Archive { document: Arc<Element>, why: String },
     /// The CIB at the time a two-node cluster split.
-    BeforeSplit(Arc<Element>),
+    BeforeSplit(Option<Arc<Element>>),
     /// A file with changes that were made without the replicated log.
     Change { path: PathBuf, text: String, result: ResultSender },
     /// This node's transient attributes. An empty string discards them.
@@ -317,7 +317,15 @@ impl Writer {
                 result.send_replace(Some(written));
             }
             FileWrite::Archive { document, why } => archive(&self.cib_dir, &document, &why),
-            FileWrite::BeforeSplit(document) => {
+            FileWrite::BeforeSplit(None) => {
+                let path = self.cib_dir.join(BEFORE_SPLIT);
+                if let Err(error) = std::fs::remove_file(&path)
+                    && error.kind() != std::io::ErrorKind::NotFound
+                {
+                    tracing::error!("cannot delete {}: {error}", path.display());
+                }
+            }
+            FileWrite::BeforeSplit(Some(document)) => {
                 let path = self.cib_dir.join(BEFORE_SPLIT);
                 let text = document.to_xml();
                 if let Err(error) =
@@ -390,14 +398,14 @@ impl Writer {
     }
 }
 
-/// The file that holds the CIB as it was when a two-node cluster split.
+/// The file that holds the CIB as it was when the log continued without some nodes.
 const BEFORE_SPLIT: &str = "cib-before-split.xml";
 
 /// The file with the standby and maintenance changes that were made without quorum and are not in
 /// the CIB yet.
 pub(crate) const DECISIONS: &str = "without-quorum.json";
 
-/// Returns the changes that this node made since its two-node cluster split, as a patch without
+/// Returns the changes that this node made since the cluster split, as a patch without
 /// version checks. Returns `None` if there are none or the CIB from before the split cannot be
 /// read.
 fn own_changes(cib_dir: &Path, document: &Element) -> Option<Element> {

@@ -31,6 +31,10 @@ pub(in crate::core) struct GoingAlone {
     reported_sole_voter: bool,
     /// The CIB at the time when this node started to run without the other node.
     before: Option<Arc<Element>>,
+    /// The number of voters when this node last was one of them.
+    voters: usize,
+    /// `true` while all nodes are voters and have a leader.
+    is_whole: bool,
 }
 
 impl GoingAlone {
@@ -45,6 +49,16 @@ impl GoingAlone {
         let configuration = ["configuration"];
         let before = self.before.as_ref().and_then(|before| before.at(&configuration));
         before.is_none() || before != document.at(&configuration)
+    }
+
+    /// Records the number of voters. Returns `true` if it has fallen.
+    pub(in crate::core) fn note_voters(&mut self, voters: usize) -> bool {
+        voters < std::mem::replace(&mut self.voters, voters)
+    }
+
+    /// Records whether all nodes are voters and have a leader. Returns `true` if that has just begun.
+    pub(in crate::core) fn note_whole(&mut self, is_whole: bool) -> bool {
+        !std::mem::replace(&mut self.is_whole, is_whole) && is_whole
     }
 
     /// Starts afresh in a new view.

@@ -604,3 +604,21 @@ fn a_member_repeats_the_failed_fencing_that_it_needs_for_the_licence() {
     cluster.run(2 * DEADTIME_MS);
     assert_eq!(cluster.active_nodes("a").len(), 1, "{:?}", cluster.fenced);
 }
+
+#[test]
+fn the_base_of_the_patch_is_the_last_configuration_that_both_nodes_had() {
+    for is_orderly in [false, true] {
+        let mut cluster = given_up(false);
+        start_alone(&mut cluster, ONE, true);
+        cluster.view(&[ONE, TWO], true);
+        cluster.run(3_000);
+        assert_eq!(cluster.host(TWO).before_split, None);
+        write(&mut cluster, TWO, "shared");
+        remove(&mut cluster, ONE, is_orderly);
+        write(&mut cluster, TWO, "alone");
+        cluster.power_off(TWO);
+        start_alone(&mut cluster, TWO, true);
+        let base = cluster.host(TWO).before_split.clone().unwrap();
+        assert!(base.find_id("shared").is_some() && base.find_id("alone").is_none());
+    }
+}
