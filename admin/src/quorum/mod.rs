@@ -73,7 +73,7 @@ fn age_warning(cib: &Element) -> String {
     let lost = "changes that only the missing nodes have are given up";
     match cib.get("cib-last-written") {
         Some(at) => {
-            format!("The configuration of this node was changed last on {at} (UTC); newer {lost}")
+            format!("The configuration of this node has all changes up to {at} (UTC); newer {lost}")
         }
         None => format!("Newer configuration {lost}"),
     }
