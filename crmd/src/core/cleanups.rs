@@ -129,6 +129,10 @@ impl Controller {
             ids.extend(connections);
             ids
         });
+        // The ID of a cloned primitive also selects its numbered instances.
+        let is_selected = |id: &str| {
+            wanted.as_ref().is_none_or(|ids| ids.contains(id) || ids.contains(base_id(id)))
+        };
         let mut targets = Vec::new();
         for state in self.status().children() {
             let Some(node) = status::node_of(state) else {
@@ -140,17 +144,22 @@ impl Controller {
             let resources = state.at(&["lrm", "lrm_resources"]);
             for history in resources.into_iter().flat_map(Element::children) {
                 let Some(id) = history.id() else { continue };
-                // The ID of a cloned primitive also selects its numbered instances.
-                let base = id.split(':').next().unwrap_or(id);
-                let is_selected =
-                    wanted.as_ref().is_none_or(|w| w.contains(id) || w.contains(base));
                 // Only a request that names the node releases a shutdown lock.
-                if is_selected && (cleanup.node.is_some() || !is_locked(history)) {
+                if is_selected(id) && (cleanup.node.is_some() || !is_locked(history)) {
                     let failed =
                         last_failure_in(history).is_some_and(|entry| !is_good_probe(entry));
                     targets.push((node, ResourceId::from(id), failed));
                 }
             }
+            // A fail count outlives the history that a restarted executor has lost.
+            let counted = self
+                .attributes
+                .names(node)
+                .filter_map(|name| Some(name.strip_prefix("fail-count-")?.rsplit_once('#')?.0));
+            let lacks_history = |id: &&str| status::history_of(state, id).is_none();
+            let counted: BTreeSet<_> =
+                counted.filter(|id| is_selected(id)).filter(lacks_history).collect();
+            targets.extend(counted.into_iter().map(|id| (node, ResourceId::from(id), false)));
         }
         targets
     }

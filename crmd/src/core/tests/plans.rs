@@ -301,6 +301,23 @@ fn cleanup_forgets_failures_and_history_so_that_the_resource_is_probed() {
 }
 
 #[test]
+fn cleanup_resets_a_fail_count_whose_history_is_lost() {
+    for (resource, count) in [(None, None), (Some("grp"), None), (Some("other"), Some("INFINITY"))]
+    {
+        let mut world = World::formed();
+        for history in [vec![record("web", "start", 0, 1, 1)], Vec::new()] {
+            world.histories.insert(NodeId(2), history);
+            world.handle(Event::Reconnected { node: NodeId(2) });
+            world.advance(10);
+        }
+        assert!(world.entry("web_last_0").is_none());
+        let resource = resource.map(Into::into);
+        world.handle(Event::Cleanup(Cleanup { resource, only_failed: true, ..Cleanup::default() }));
+        assert_eq!(world.attribute(2, "fail-count-web#start_0"), count);
+    }
+}
+
+#[test]
 fn missing_configuration_entries_are_requested_once() {
     let mut world = World::new();
     world.set_view(&[1, 2, 3], true);
