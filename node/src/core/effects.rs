@@ -76,7 +76,7 @@ impl NodeCore {
                     }
                     raft::Licence::Wiped => "all others have lost their part of the log",
                 };
-                self.going_alone.succeed();
+                self.going_alone.succeed(licence);
                 self.clear_all_condemned(now);
                 let what = if is_half { "without the missing nodes" } else { "alone from now on" };
                 self.record_local_warning(now, format!("goes on {what}: {how}"), out);

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use cib::Element;
+use membership::raft::Licence;
 use model::Monotonic;
 
 use crate::core::message::ToolId;
@@ -35,6 +36,10 @@ pub(in crate::core) struct GoingAlone {
     voters: usize,
     /// `true` while all nodes are voters and have a leader.
     is_whole: bool,
+    /// The licence of a success that [`Self::note_voters`] has not seen yet.
+    licence: Option<Licence>,
+    /// `true` if nodes that were not fenced may continue, too. Their split then stays the base.
+    has_rival: bool,
 }
 
 impl GoingAlone {
@@ -51,13 +56,19 @@ impl GoingAlone {
         before.is_none() || before != document.at(&configuration)
     }
 
-    /// Records the number of voters. Returns `true` if it has fallen.
+    /// Records the number of voters. Returns `true` if the log has just continued without some, and
+    /// the configuration must be saved.
     pub(in crate::core) fn note_voters(&mut self, voters: usize) -> bool {
-        voters < std::mem::replace(&mut self.voters, voters)
+        let has_fallen = voters < std::mem::replace(&mut self.voters, voters);
+        let licence = self.licence.take();
+        let is_due = (has_fallen || licence.is_some()) && !self.has_rival;
+        self.has_rival |= licence == Some(Licence::Unlicensed);
+        is_due
     }
 
     /// Records whether all nodes are voters and have a leader. Returns `true` if that has just begun.
     pub(in crate::core) fn note_whole(&mut self, is_whole: bool) -> bool {
+        self.has_rival &= !is_whole;
         !std::mem::replace(&mut self.is_whole, is_whole) && is_whole
     }
 
@@ -122,8 +133,8 @@ impl GoingAlone {
     }
 
     /// Forgets why earlier attempts were rejected.
-    pub(in crate::core) fn succeed(&mut self) {
-        self.why_not = None;
+    pub(in crate::core) fn succeed(&mut self, licence: Licence) {
+        (self.why_not, self.licence) = (None, Some(licence));
     }
 
     /// Records why an attempt to become the only voter was rejected. Returns `true` if the reason

@@ -608,7 +608,8 @@ fn a_member_repeats_the_failed_fencing_that_it_needs_for_the_licence() {
 #[test]
 fn the_base_of_the_patch_is_the_last_configuration_that_both_nodes_had() {
     for is_orderly in [false, true] {
-        let mut cluster = given_up(false);
+        let mut cluster = given_up(is_orderly);
+        assert!(cluster.host(TWO).before_split.as_ref().unwrap().find_id("new").is_none());
         start_alone(&mut cluster, ONE, true);
         cluster.view(&[ONE, TWO], true);
         cluster.run(3_000);
