@@ -395,25 +395,30 @@ impl Controller {
     /// Returns the cluster nodes that must connect to a remote node before they leave, because no
     /// other one stays. The scheduler would fence the remote node instead of stopping its resources.
     pub(in crate::core) fn last_routers(&self) -> Vec<NodeId> {
-        let needs_router = |(node, remote): (NodeId, &Remote)| {
-            remote.container.is_none()
-                && remote.route.is_none()
-                && !remote.watch.is_overdue
-                && self.is_missing(node)
-        };
-        let routers =
-            self.cluster_view.members.keys().copied().filter(|node| !self.is_arbitrator(*node));
+        let members = self.cluster_view.members.keys().copied();
+        let routers = members.filter(|node| !self.is_arbitrator(*node));
         let is_due = self.duty() == Duty::Dc
             && routers.clone().all(|node| self.members.is_leaving(node))
-            && self.remotes.listed().any(needs_router);
-        routers.filter(|_| is_due).collect()
+            && !self.has_unfenced_rival()
+            && self.remotes.listed().any(|(node, _)| self.needs_router(node));
+        routers.filter(|node| is_due && self.may_start(*node)).collect()
     }
 
-    /// Returns the starts of connections, and all actions that precede them.
+    /// Returns `true` if a remote node may run resources, and there is still time to connect to it.
+    fn needs_router(&self, node: NodeId) -> bool {
+        self.remotes.get(node).is_some_and(|remote| {
+            remote.container.is_none() && remote.route.is_none() && !remote.watch.is_overdue
+        }) && self.is_missing(node)
+    }
+
+    /// Returns the starts of connections, and all actions that precede them. Routers that leave make
+    /// only the connections that keep them.
     fn needed_for_connections(&self, graph: &TransitionGraph) -> BTreeSet<ActionId> {
+        let stays = self.last_routers().is_empty();
         let connects = |action: &&GraphAction| {
+            let remote = action.resource.as_ref().and_then(|one| self.remotes.id(&one.id));
             action.task == Task::Agent(AgentAction::Start)
-                && action.resource.as_ref().is_some_and(|one| self.remotes.id(&one.id).is_some())
+                && remote.is_some_and(|node| stays || self.needs_router(node))
         };
         graph.with_inputs(graph.actions.values().filter(connects).map(|one| one.id).collect())
     }

@@ -150,3 +150,18 @@ fn the_last_routers_connect_and_stop_the_resources_of_a_remote_node_before_they_
     assert_eq!(cluster.sent_like("stop web"), ["stop web on far"]);
     assert_eq!(cluster.sent_like("stop far").len(), 1);
 }
+
+#[test]
+fn routers_that_have_shut_down_do_not_wait_for_a_connection() {
+    let mut cluster = cluster();
+    cluster.slow.push("stop web");
+    for node in [1, 2, 3] {
+        cluster.world.handle(Event::LeaveAsked { node: NodeId(node) });
+    }
+    cluster.run(1_000);
+    cluster.lose("ser2");
+    cluster.confirm_off("ser2");
+    cluster.slow.clear();
+    cluster.run(30_000);
+    assert!(cluster.wants_fencing("far") || cluster.sent_like("stop far").len() == 1);
+}
