@@ -403,7 +403,8 @@ impl Client {
     fn become_newcomer(&mut self, now: Monotonic, out: &mut Vec<Effect>) {
         let (Some(link), Some(question)) = (&self.link, &self.question) else { return };
         let Stage::Open(session) = &link.stage else { return };
-        let is_overtaken = session.is_overtaken(&link.settings, question);
+        let is_overtaken = session.is_overtaken(&link.settings, question)
+            || session.has_waited_too_long(now, &link.settings);
         if !is_overtaken && link.ask_again_at(question).is_none_or(|at| now < at) {
             return;
         }
@@ -501,7 +502,10 @@ impl Link {
         let Stage::Open(session) = &self.stage else { return None };
         let Decision::Denied { since } = session.decision else { return None };
         let is_same_view = session.ring == Some(RingId::of(question));
-        self.settings.is_lms().then_some(if is_same_view { since + ASK_AGAIN_MS } else { since })
+        // Another member may hold the vote, and would lose its check while this client is away.
+        let check_ms = self.settings.recheck_ms(question.members.len()).unwrap_or(0);
+        let wait_ms = ASK_AGAIN_MS.max(check_ms + check_ms / 3);
+        self.settings.is_lms().then_some(if is_same_view { since + wait_ms } else { since })
     }
 
     fn on_greeting(

@@ -69,6 +69,8 @@ pub(super) struct Session {
     pub(super) ring: Option<RingId>,
     /// The number of members in that view.
     members: usize,
+    /// The time at which that view was sent.
+    asked_at: Monotonic,
     heuristics: Option<HeuristicsResult>,
     pub(super) decision: Decision,
 }
@@ -99,6 +101,7 @@ impl Session {
             configured: None,
             ring: None,
             members: 0,
+            asked_at: now,
             heuristics: None,
             decision: Decision::Open,
         };
@@ -226,6 +229,7 @@ impl Session {
         let has_changed = std::mem::replace(&mut self.heuristics, heuristics) != heuristics;
         if is_new {
             (self.decision, self.members) = (Decision::Open, question.members.len());
+            self.asked_at = now;
         }
         match heuristics {
             _ if !is_new && !has_changed => {}
@@ -249,6 +253,13 @@ impl Session {
             && self.ring.is_some_and(|ring| ring != RingId::of(question))
             && settings.needs_vote(self.members)
             && settings.needs_vote(question.members.len())
+    }
+
+    /// Returns `true` if a rival may have got the vote, and may no longer check whether it keeps it.
+    pub(super) fn has_waited_too_long(&self, now: Monotonic, settings: &Settings) -> bool {
+        self.decision == Decision::Open
+            && self.ring.is_some()
+            && settings.recheck_ms(self.members).is_some_and(|ms| now >= self.asked_at + ms)
     }
 
     fn is_polling(&self, settings: &Settings, question: &DeviceQuestion) -> bool {

@@ -71,10 +71,10 @@ impl Settings {
     /// Returns the time for which a partition of this size repeats its request after a grant.
     ///
     /// `lms` can also grant its vote to a rival that grows while it waits, and watchdogs would end
-    /// neither side. A rival that waits longer than this is reset. A node of a pair cannot grow.
+    /// neither side. A rival that waits longer than this asks anew. A node of a pair cannot grow.
     pub(super) fn recheck_ms(&self, members: usize) -> Option<u64> {
-        self.watchdog_ms
-            .filter(|_| self.is_lms() && self.nodes.len() > 2 && self.needs_vote(members))
+        let can_have_rival = self.is_lms() && self.nodes.len() > 2 && self.needs_vote(members);
+        self.watchdog_ms.filter(|_| can_have_rival).map(|ms| ms / 2)
     }
 
     /// Returns the algorithm that the server is asked for.

@@ -475,7 +475,7 @@ fn a_partition_that_changes_while_lms_decides_asks_on_a_new_connection() {
 fn with_only_watchdogs_a_new_holder_gives_the_lms_vote_up_to_a_better_rival() {
     let cases = [
         (4, true, 500, true),
-        (4, true, 3_500, false),
+        (4, true, 1_600, false),
         (4, false, 500, false),
         (2, true, 500, false),
     ];
@@ -493,5 +493,22 @@ fn with_only_watchdogs_a_new_holder_gives_the_lms_vote_up_to_a_better_rival() {
         bench.run(100);
         let last = bench.answers().last().map(|(_, view, vote)| (*view, *vote));
         assert_eq!(last, Some((2, if gives_up { Denied } else { Granted })));
+    }
+}
+
+#[test]
+fn with_only_watchdogs_a_client_asks_anew_only_when_a_holder_has_ended_its_check() {
+    for (vote, closed_at) in [(Vote::WaitForReply, 13_000), (Vote::Nack, 14_000)] {
+        let mut bench = Bench::new(settings(|settings| {
+            lms(settings);
+            settings.nodes = (1..=4).map(NodeId).collect();
+            settings.watchdog_ms = Some(6_000);
+        }));
+        bench.ask(1, &[1, 2, 3, 4]);
+        bench.run(10_000);
+        bench.vote = vote;
+        bench.ask(2, &[1, 3]);
+        bench.run(4_500);
+        assert_eq!(bench.times(|e| *e == Effect::Close), [closed_at]);
     }
 }
