@@ -64,6 +64,9 @@ impl Controller {
                 self.forget_removed_guest(now, node, out);
             }
             let is_missing = may_judge && self.is_missing(node) && !self.has_unfenced_rival();
+            if is_missing {
+                self.check_connecting_router(now, node, out);
+            }
             self.time_absence(now, node, is_missing);
             self.time_connecting(now, node, out);
             self.journal_if_overdue(now, node, out);
@@ -176,6 +179,33 @@ impl Controller {
             && remote.container.as_ref().is_none_or(exists)
     }
 
+    /// Lets an attempt to connect count against a remote node only if its router still responds.
+    fn check_connecting_router(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
+        let Some(remote) = self.remotes.get(node).filter(|one| !one.watch.is_overdue) else {
+            return;
+        };
+        let starts = self.in_flight.keys().filter(|key| {
+            key.is(&AgentAction::Start) && key.resource.as_str() == remote.name.as_str()
+        });
+        let routers = starts.filter_map(|key| Some((key.node, self.members.get(key.node)?)));
+        let Some((router, member)) = routers.min_by_key(|(_, member)| member.is_silent()) else {
+            return;
+        };
+        let (is_silent, awaits_answer) = (member.is_silent(), member.awaits_history());
+        let Some(Remote { watch, .. }) = self.remotes.get_mut(node) else { return };
+        if is_silent {
+            (watch.due, watch.search, watch.asked_router) = (None, Search::Unplanned, None);
+        } else if watch.due.is_some_and(|due| now.monotonic >= due) {
+            let is_new = watch.asked_router.replace(router) != Some(router);
+            if is_new || awaits_answer {
+                watch.due = Some(now.monotonic + POSTPONE_MS);
+            }
+            if is_new {
+                self.reconnected(now, router, out);
+            }
+        }
+    }
+
     fn time_absence(&mut self, now: Now, node: NodeId, is_missing: bool) {
         let is_queued = is_missing && self.is_start_queued(node);
         let has_plan = self.planning.is_idle() && self.planning.failure().is_none();
@@ -202,7 +232,7 @@ impl Controller {
             && !watch.is_overdue
             && (search > watch.search || watch.search == Search::Unplanned)
         {
-            (watch.search, watch.due) = (search, None);
+            (watch.search, watch.due, watch.asked_router) = (search, None, None);
         }
         let is_untried = is_queued || (may_be_blocked && watch.search < Search::Connecting);
         if is_untried && !watch.is_overdue && watch.due.is_some_and(|due| now.monotonic >= due) {

@@ -69,6 +69,8 @@ pub(in crate::core) struct Watch {
     /// `true` if that time has passed.
     pub(in crate::core) is_overdue: bool,
     pub(in crate::core) search: Search,
+    /// The router that was asked for a sign of life when its time to connect had passed.
+    pub(in crate::core) asked_router: Option<NodeId>,
     /// The time at which resources stop waiting for the connection that is starting.
     pub(in crate::core) slow_at: Option<Monotonic>,
     pub(in crate::core) arming: Arming,

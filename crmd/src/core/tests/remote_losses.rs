@@ -639,3 +639,15 @@ fn a_remote_node_is_not_fenced_while_its_connection_waits_for_a_silent_member() 
     cluster.run(2 * DEADTIME_MS);
     assert!(!cluster.wants_fencing("far"), "{:?}", cluster.sent);
 }
+
+#[test]
+fn the_attempt_of_a_router_that_does_not_respond_does_not_count() {
+    let mut cluster = with_remote_node();
+    cluster.slow = vec!["start far"];
+    cluster.lose("ser2");
+    cluster.run(500);
+    let router = cluster.sent_like("start far on")[0].rsplit(' ').next().unwrap().to_owned();
+    cluster.world.histories.remove(&cluster.id(&router));
+    cluster.run(2 * DEADTIME_MS);
+    assert!(!cluster.wants_fencing("far"), "{:?}", cluster.sent);
+}
