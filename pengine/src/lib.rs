@@ -51,7 +51,11 @@ use model::WallTime;
 
 /// Computes the plan for a CIB, including its status section, at the time `now`.
 pub fn schedule(input: &Element, now: WallTime, options: &Options) -> Plan {
-    schedule_into(input, now, options, Tree::default())
+    let plan = schedule_into(input, now, options, Tree::default());
+    if options.resolves_migration_cycles {
+        return report::migration_cycles::resolve(plan, input, now, options);
+    }
+    plan
 }
 
 /// Like [`schedule`], but streams the transition graph to `graph`, so that a large graph need not
@@ -73,7 +77,10 @@ fn decide(
     options: &Options,
     record: state::decision::Record,
 ) -> order::flags::Ordered {
-    let unpacked = read::configuration::unpack(input, now, options);
+    let mut unpacked = read::configuration::unpack(input, now, options);
+    for rsc in unpacked.cluster.resources.iter_mut().filter(|one| !one.is_remote) {
+        rsc.allow_migrate &= !options.forbidden_migrations.contains(&rsc.id);
+    }
     let constrained = constraints::apply::apply(unpacked);
     let placed = place::assign::place(constrained, record);
     let planned = actions::create::actions(placed, options);

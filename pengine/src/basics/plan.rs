@@ -131,12 +131,22 @@ pub struct Options {
     /// `true` if a cluster node is unfenced before anything must start there. Without its storage,
     /// it could not fence a lost peer.
     pub unfences_idle_nodes: bool,
+    /// `true` if [`schedule`](crate::schedule) replaces a plan in which a live migration waits for
+    /// itself. Pacemaker's plans keep such a cycle.
+    pub resolves_migration_cycles: bool,
+    /// The resources that restart if they move. It does not apply to connections to remote nodes.
+    pub forbidden_migrations: Vec<String>,
 }
 
 impl Options {
     /// Returns the options for a plan that the controller carries out.
     pub fn for_controller() -> Self {
-        Self { trusts_live_connections: true, unfences_idle_nodes: true, ..Self::default() }
+        Self {
+            trusts_live_connections: true,
+            unfences_idle_nodes: true,
+            resolves_migration_cycles: true,
+            ..Self::default()
+        }
     }
 }
 

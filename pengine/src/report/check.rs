@@ -91,11 +91,29 @@ fn read(graph: &Element) -> BTreeMap<&str, Action<'_>> {
 /// Returns a message naming an action that can never run because of an ordering cycle, or `None` if
 /// there is no cycle.
 pub fn cycle(graph: &Element) -> Option<String> {
-    // Repeatedly remove actions without pending inputs (Kahn's algorithm).
     let actions = read(graph);
+    let first = stuck(&actions).next()?;
+    Some(format!("{} of {} waits for itself", first.operation, first.resource))
+}
+
+/// Returns the resources whose live migration can never begin because of an ordering cycle. A plan
+/// with a fencing has none, because the controller plans again after it.
+pub(crate) fn stuck_migrations(graph: &Element) -> Vec<String> {
+    let has = |operation| graph.descendants().any(|one| one.get("operation") == Some(operation));
+    if !has("migrate_to") || has("stonith") {
+        return Vec::new();
+    }
+    let actions = read(graph);
+    let migrations = stuck(&actions).filter(|one| one.operation == "migrate_to");
+    migrations.map(|one| one.resource.to_owned()).collect()
+}
+
+/// Returns the actions that are in an ordering cycle or wait for one.
+fn stuck<'a>(actions: &'a BTreeMap<&str, Action<'a>>) -> impl Iterator<Item = &'a Action<'a>> {
+    // Repeatedly remove actions without pending inputs (Kahn's algorithm).
     let mut waits: BTreeMap<&str, usize> = BTreeMap::new();
     let mut followers: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
-    for (id, action) in &actions {
+    for (id, action) in actions {
         let inside: BTreeSet<&str> =
             action.inputs.iter().copied().filter(|input| actions.contains_key(input)).collect();
         waits.insert(id, inside.len());
@@ -105,9 +123,7 @@ pub fn cycle(graph: &Element) -> Option<String> {
     }
     let mut ready: Vec<&str> =
         waits.iter().filter(|(_, count)| **count == 0).map(|(id, _)| *id).collect();
-    let mut done = 0;
     while let Some(id) = ready.pop() {
-        done += 1;
         for follower in followers.get(id).into_iter().flatten() {
             if let Some(count) = waits.get_mut(follower) {
                 *count -= 1;
@@ -117,11 +133,7 @@ pub fn cycle(graph: &Element) -> Option<String> {
             }
         }
     }
-    let stuck = waits.iter().filter(|(_, count)| **count > 0).find_map(|(id, _)| {
-        let action = actions.get(id)?;
-        Some(format!("{} of {} waits for itself", action.operation, action.resource))
-    });
-    (done < actions.len()).then(|| stuck.unwrap_or_else(|| "an ordering cycle".to_owned()))
+    waits.into_iter().filter(|(_, count)| *count > 0).filter_map(|(id, _)| actions.get(id))
 }
 
 fn check_unusable_nodes(nodes: &[NodeStatus], actions: &BTreeMap<&str, Action<'_>>) -> Vec<String> {
