@@ -92,7 +92,8 @@ impl Controller {
         self.emit(StatusChange::Operation { node: router, record, migration: None }, out);
     }
 
-    /// Deletes the failures of a working connection on its former routers, which are then probed.
+    /// Deletes the failures and abandoned moves of a working connection on its former routers, which
+    /// are then probed.
     ///
     /// The scheduler would fence the remote node for them, although they say nothing about it.
     pub(super) fn clear_former_routers(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
@@ -111,9 +112,15 @@ impl Controller {
                         || (has_moved && is_operation(last, "migrate_from")))
             })
         };
+        let was_started = ends_with(self.status(), router, resource.as_str(), "start");
+        let is_outdated = |other: &NodeId| {
+            has_failed(other)
+                || (was_started
+                    && ends_with(self.status(), *other, resource.as_str(), "migrate_to"))
+        };
         let members = self.cluster_view.members.keys().copied();
         let former = members.filter(|other| *other != router && self.members.is_responsive(*other));
-        let former: Vec<NodeId> = former.filter(has_failed).collect();
+        let former: Vec<NodeId> = former.filter(is_outdated).collect();
         if former.is_empty()
             || self.is_moving(remote)
             || !is_active(self.status(), router, resource.as_str())

@@ -133,6 +133,9 @@ fn an_abandoned_move_does_not_count_once_another_router_has_started_the_connecti
     cluster.world.handle(Event::Replan { reason: "a test".to_owned() });
     cluster.run(500);
     assert!(cluster.wants_fencing("ser2"));
+    let history = cluster.world.controller.resource_history(NodeId(2), &"far".into());
+    let mut entries = history.into_iter().flat_map(cib::Element::children);
+    assert!(entries.all(|entry| entry.get("operation") != Some("migrate_to")));
     assert_undisturbed(&cluster, "ser1");
 }
 
