@@ -72,7 +72,7 @@ fn check(case: &Path, bless: bool) -> Result<(), Failed> {
     }
     // Schedule again without recording scores. The scheduler then takes shortcuts, which must not
     // change the plan.
-    let unlisted = Options { scores: false, ..options };
+    let unlisted = Options { scores: false, ..options.clone() };
     let unlisted = pengine::schedule(&document, now, &unlisted);
     if unlisted.graph.to_xml() != plan.graph.to_xml() {
         return Err("the plan is another one when scores are not listed".into());
