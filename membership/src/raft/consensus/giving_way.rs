@@ -6,9 +6,8 @@
 
 use model::NodeId;
 
-use super::peers::Replica;
+use super::Consensus;
 use super::phase::Replacement;
-use super::{Consensus, node_id};
 use crate::raft::event::{Effect, ResetReason};
 use crate::raft::lineage;
 use crate::raft::memory::MemoryLog;
@@ -24,7 +23,8 @@ pub(super) struct Successor {
 
 impl Successor {
     pub(super) fn read(hard: Hard) -> Option<Self> {
-        Some(Self { node: node_id(hard.successor.into())?, promotion: hard.successor_promotion })
+        let successor = Self { node: NodeId(hard.successor), promotion: hard.successor_promotion };
+        (hard.successor != 0).then_some(successor)
     }
 
     pub(super) fn mark(self, hard: Hard) -> Hard {
@@ -110,7 +110,7 @@ impl Consensus {
     /// Opens the former log again if no member can send the new one. Returns `true` if it did.
     pub(super) fn return_to_former_log(&mut self, out: &mut Vec<Effect>) -> bool {
         let may_have_copy = |node: &NodeId| {
-            self.peers.get(node).and_then(Replica::greeting).is_none_or(|greeting| {
+            self.peers.get(node).and_then(|peer| peer.greeting()).is_none_or(|greeting| {
                 !greeting.blank && greeting.lineage.starts_with(&self.own.lineage)
             })
         };
