@@ -6,6 +6,7 @@
 
 mod attempt;
 mod election;
+mod former_log;
 mod giving_way;
 mod grant;
 mod half;
@@ -30,7 +31,7 @@ use raft::{RawNode, StateRole};
 use crate::core::STUCK_MS;
 
 use self::attempt::Attempt;
-use self::giving_way::FormerLog;
+use self::former_log::{FormerLog, Successor};
 use self::peers::Replica;
 use self::phase::{Phase, Stopped};
 use super::event::{Config, Dispensable, Effect, Event, Leadership, Rejection, RequestId};
@@ -146,7 +147,7 @@ pub struct Consensus {
     /// The log that is on disk while this node is blank. Nothing is written meanwhile.
     former: Option<FormerLog>,
     /// The node to whose log this one has given way before; see [`giving_way`].
-    successor: Option<giving_way::Successor>,
+    successor: Option<Successor>,
 
     now: Monotonic,
     ticked: Monotonic,
@@ -323,7 +324,7 @@ impl Consensus {
         // A new store ID makes the leader remove this node and add it again.
         self.store = if base.blank { self.make_store() } else { base.store };
         self.blank = base.blank;
-        let successor = base.hard.and_then(giving_way::Successor::read);
+        let successor = base.hard.and_then(Successor::read);
         self.successor = successor.filter(|one| self.desired_nodes.contains(&one.node));
         if self.own.lineage.is_empty() {
             return;

@@ -7,43 +7,11 @@
 use model::NodeId;
 
 use super::Consensus;
+use super::former_log::{FormerLog, Successor};
 use super::phase::Replacement;
 use crate::raft::event::{Effect, ResetReason};
 use crate::raft::lineage;
-use crate::raft::memory::MemoryLog;
-use crate::raft::record::{Ancestor, Base, Hard, InternalState, Record, Snapshot};
-
-/// The log to which this node's log has given way.
-#[derive(Clone, Copy)]
-pub(super) struct Successor {
-    pub(super) node: NodeId,
-    /// The generation of its last promotion, which a promotion of this log must outrank.
-    pub(super) promotion: u64,
-}
-
-impl Successor {
-    pub(super) fn read(hard: Hard) -> Option<Self> {
-        let successor = Self { node: NodeId(hard.successor), promotion: hard.successor_promotion };
-        (hard.successor != 0).then_some(successor)
-    }
-
-    pub(super) fn mark(self, hard: Hard) -> Hard {
-        Hard { successor: self.node.0, successor_promotion: self.promotion, ..hard }
-    }
-}
-
-/// A log that has given way and is still on disk.
-pub(super) struct FormerLog {
-    log: MemoryLog,
-    own: InternalState,
-    applied: u64,
-    delivered_index: u64,
-    store: u64,
-    version: (u64, u64),
-    successor: Successor,
-    /// The record that archives it once it is replaced.
-    pub(super) archive: Record,
-}
+use crate::raft::record::{Ancestor, Base, InternalState, Record, Snapshot};
 
 impl Consensus {
     /// Sets this node's log aside, and prepares to join the log of `winner`, whose history is
