@@ -146,7 +146,7 @@ pub struct Consensus {
     blank: bool,
     /// The log that is on disk while this node is blank. Nothing is written meanwhile.
     former: Option<FormerLog>,
-    /// The node to whose log this one has given way before; see [`giving_way`].
+    /// The log that has superseded this one but did not arrive; see [`giving_way`].
     successor: Option<Successor>,
 
     now: Monotonic,

@@ -1,4 +1,4 @@
-//! What a node keeps of a log that has given way to that of another node.
+//! The state of a superseded log, which is kept until its replacement is on disk.
 
 use model::NodeId;
 
