@@ -299,10 +299,7 @@ impl NodeCore {
             );
             return Outcome::refused(ExitCode::Unsafe, text);
         }
-        let has_stopped = self.store.records().get(&node).is_some_and(|record| {
-            let is_empty = record.state == RecordState::Clean && record.left_running.is_empty();
-            is_empty && Some(record.boot) == target.boot
-        });
+        let has_stopped = self.has_stopped_everything(node, target.boot);
         let (client, user) = (caller.client, Some(caller.user));
         let event = match has_stopped {
             true => Event::ConfirmStopped { target, client, user },
@@ -310,6 +307,21 @@ impl NodeCore {
         };
         self.notify_fencer(now, event);
         Outcome::done()
+    }
+
+    /// Tells the fencer of a member that leaves without a clean stop, which no fence device explains.
+    pub(super) fn handle_peer_left(&mut self, now: Now, node: NodeId) {
+        let boot = self.view.members.get(&node).map(|member| member.boot);
+        if !self.has_stopped_everything(node, boot) {
+            self.notify_fencer(now, Event::LeftRunning(node));
+        }
+    }
+
+    fn has_stopped_everything(&self, node: NodeId, boot: Option<BootId>) -> bool {
+        self.store.records().get(&node).is_some_and(|record| {
+            let is_empty = record.state == RecordState::Clean && record.left_running.is_empty();
+            is_empty && Some(record.boot) == boot
+        })
     }
 
     fn alert_of_fencing(&mut self, now: Now, record: &Record, out: &mut Vec<Output>) {

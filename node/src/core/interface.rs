@@ -145,6 +145,8 @@ pub enum Input {
     Listen { ms: u64 },
     /// A node that is still heard has left the view. Fencing waits at least `ms` milliseconds.
     HoldFencing { ms: u64 },
+    /// A peer's heartbeats announce that its daemon exits. The view without it follows.
+    PeerLeft(NodeId),
     /// The token timeout has changed to this many milliseconds.
     Token(u64),
     /// The node list in corosync.conf has changed.

@@ -245,6 +245,7 @@ impl NodeCore {
             }
             Input::PromotedElsewhere { by, promotion } => self.note_promotion(now, by, promotion),
             Input::Listen { ms } => self.listening.begin(now.monotonic, ms),
+            Input::PeerLeft(node) => self.handle_peer_left(now, node),
             Input::HoldFencing { ms } => self.await_absent_nodes(now, ms),
             Input::Token(token_ms) => {
                 self.settings.token_ms = token_ms;

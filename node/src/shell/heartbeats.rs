@@ -30,6 +30,8 @@ pub(super) enum GroupInput {
     /// A member's daemon restarted before the member was declared lost. Its resources are
     /// unaffected.
     Restarted(NodeId),
+    /// A peer's daemon has announced its exit.
+    PeerLeft(NodeId),
     /// This node must not act against missing peers for `ms` milliseconds.
     Listen {
         ms: u64,
@@ -217,7 +219,7 @@ fn input(notice: Notice, name: &impl Fn(&NodeId) -> String) -> Option<GroupInput
                     ("lost", format!("{name} is lost: silent for {silent_ms} ms"))
                 }
                 PeerChange::Rebooted => ("rebooted", format!("{name} was booted again")),
-                PeerChange::Left => ("left", format!("{name} has left")),
+                PeerChange::Left => return Some(GroupInput::PeerLeft(node)),
             };
             let is_warning = matches!(change, PeerChange::Lost { .. } | PeerChange::Rebooted);
             GroupInput::Info { kind, text, is_warning }

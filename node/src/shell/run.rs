@@ -263,6 +263,12 @@ impl Daemon {
             GroupInput::StartsAlone(value) => self.step(Input::StartsAlone(value)),
             GroupInput::EvenSplit(rule) => self.step(Input::EvenSplit(rule)),
             GroupInput::AskDevice(question) => self.io.network.ask_device(question),
+            GroupInput::PeerLeft(node) => {
+                let text = format!("{} has left", self.core.name_of(node));
+                tracing::info!(target: exec::log::MEMBERSHIP, "{text}");
+                self.emit_event("left", &text);
+                self.step(Input::PeerLeft(node));
+            }
             GroupInput::Listen { ms } => self.step(Input::Listen { ms }),
             GroupInput::HoldFencing { ms } => self.step(Input::HoldFencing { ms }),
             GroupInput::Warning(warning) => {

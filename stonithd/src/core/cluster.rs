@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::{BootId, NodeId, NodeName, View};
+use model::{BootId, Monotonic, NodeId, NodeName, View};
 
 use super::request::Target;
 
@@ -19,6 +19,8 @@ pub(super) struct Cluster {
     /// Nodes that have connected but are not members yet. They have received the fencing history,
     /// so they must also receive updates to it.
     joining: BTreeSet<NodeId>,
+    /// The boot and the time in which each node's daemon last exited without stopping everything.
+    exits: BTreeMap<NodeId, (BootId, Monotonic)>,
 }
 
 impl Cluster {
@@ -31,6 +33,7 @@ impl Cluster {
             token_ms: 0,
             announced_boots,
             joining: BTreeSet::new(),
+            exits: BTreeMap::new(),
         }
     }
 
@@ -54,6 +57,22 @@ impl Cluster {
         if !self.is_present(node) {
             self.joining.insert(node);
         }
+    }
+
+    /// Records that a member's daemon has announced its exit.
+    pub(super) fn note_exit(&mut self, now: Monotonic, node: NodeId) {
+        self.exits.extend(self.view.members.get(&node).map(|member| (node, (member.boot, now))));
+    }
+
+    /// Returns `true` if the target has not gone silent since a device confirmed it off at `since`.
+    ///
+    /// A daemon that announces its exit shows that its host is running. Within a token timeout, the
+    /// announcement may have been on its way when the device acted.
+    pub(super) fn still_answers(&self, target: &Target, since: Monotonic) -> bool {
+        let exit = target.node.and_then(|node| self.exits.get(&node));
+        let has_exited = exit
+            .is_some_and(|(boot, at)| Some(*boot) == target.boot && *at > since + self.token_ms);
+        (self.is_member(target) || has_exited) && !self.has_rebooted(target)
     }
 
     /// Returns the nodes that must receive every update of a fencing record.

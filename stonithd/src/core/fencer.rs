@@ -82,6 +82,7 @@ impl Fencer {
                 self.configure(self.context.catalog.config(), out);
             }
             Event::View(view) => self.install_view(view, out),
+            Event::LeftRunning(node) => self.context.cluster.note_exit(now.monotonic, node),
             Event::Fence { client, request } => self.fence(client, request, out),
             Event::Guarded(guard) => {
                 if self.context.self_fencing.record_announcement(guard) {

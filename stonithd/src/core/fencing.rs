@@ -114,7 +114,7 @@ enum Phase {
     Settling { level: Sequence, boot: BootId, until: Monotonic },
     /// All devices of a level have reported success. Waits for the target to drop out of the
     /// membership.
-    Verifying { level: Sequence, silent_by: Monotonic },
+    Verifying { level: Sequence, since: Monotonic },
     /// Switches devices on again. A step that fails is skipped.
     Restoring { steps: Sequence, call: Option<OpenCall> },
 }
@@ -340,9 +340,7 @@ impl Fencing {
                         Transition::Continue(Phase::Acting { level, call: None })
                     }
                 }
-                Phase::Verifying { level, silent_by } => {
-                    self.verify(context, level, silent_by, out)
-                }
+                Phase::Verifying { level, since } => self.verify(context, level, since, out),
                 Phase::Restoring { steps, call } => self.restore(context, steps, call, out),
             };
             match transition {
@@ -461,8 +459,8 @@ impl Fencing {
         out: &mut Outbox<'_>,
     ) -> Transition {
         if level.current().is_none() {
-            let silent_by = context.now.monotonic + 2 * context.cluster.token_ms() + AGREEMENT_MS;
-            return Transition::Continue(Phase::Verifying { level, silent_by });
+            let since = context.now.monotonic;
+            return Transition::Continue(Phase::Verifying { level, since });
         }
         if self.must_interrupt(context, &level) {
             return Transition::Continue(self.abandon(context));
@@ -529,7 +527,7 @@ impl Fencing {
         &mut self,
         context: &Context,
         level: Sequence,
-        silent_by: Monotonic,
+        since: Monotonic,
         out: &mut Outbox<'_>,
     ) -> Transition {
         if self.role == Role::Repetition {
@@ -537,9 +535,8 @@ impl Fencing {
         }
         let (cluster, target) = (&context.cluster, &self.request.target);
         let silencing = || level.done().filter(|step| step.effect.silences());
-        let still_answers = silencing().next().is_some()
-            && cluster.is_member(target)
-            && !cluster.has_rebooted(target);
+        let still_answers = silencing().next().is_some() && cluster.still_answers(target, since);
+        let silent_by = since + 2 * cluster.token_ms() + AGREEMENT_MS;
         let mut must_wait = still_answers;
         if let Role::Adoption { is_whole_level } = self.role {
             let catalog = &context.catalog;
@@ -557,7 +554,7 @@ impl Fencing {
         }
         let deadline = if still_answers { level.power_cut_by().max(silent_by) } else { silent_by };
         if must_wait && context.now.monotonic < deadline {
-            return Transition::Wait(Phase::Verifying { level, silent_by });
+            return Transition::Wait(Phase::Verifying { level, since });
         }
         if let Some(why) = self.missed_off(context) {
             return Transition::End(State::Failed(why));

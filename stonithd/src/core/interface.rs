@@ -25,6 +25,8 @@ pub enum Event {
     Arbitrator(bool),
     /// A new membership view was installed.
     View(View),
+    /// A member's daemon has announced its exit, and resources may still run on its host.
+    LeftRunning(NodeId),
     /// All remote nodes whose watchdog is recorded in the replicated log.
     GuardedRemotes(BTreeMap<NodeId, super::self_fencing::GuardedRemote>),
     /// A request to fence a node. `client` receives a response when the fencing ends.

@@ -175,3 +175,21 @@ fn the_wait_for_the_watchdog_of_a_connected_remote_node_has_a_deadline() {
     world.run(timeout_ms + 1_000);
     assert!(world.outcomes(1).concat().contains("the watchdog of n11 has not reset it"));
 }
+
+#[test]
+fn a_target_whose_daemon_exits_after_the_confirmation_was_not_off() {
+    for (after_ms, device) in [(500, "a"), (5_000, "b")] {
+        let mut world = world("");
+        world.fence(1, request(3, Action::Reboot, true));
+        world.send_event(NodeId(1), Event::Token(1_000));
+        world.run_until_used(1);
+        world.run(after_ms);
+        world.send_event(NodeId(1), Event::LeftRunning(NodeId(3)));
+        world.view(&[1, 2].map(NodeId));
+        world.run(100_000);
+        assert_eq!(
+            world.outcomes(2),
+            [format!("n3 off: {device} on n1 confirms 'reboot': Success")]
+        );
+    }
+}
