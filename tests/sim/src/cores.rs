@@ -107,6 +107,7 @@ impl World {
             device: DeviceClient::default(),
             view_at: now,
             known_members: Default::default(),
+            proposed: Vec::new(),
             worked_at: now,
             job_ends_at: 0,
             stood_in_until: 0,

@@ -202,6 +202,11 @@ impl World {
         self.counts.remote_fencings += u64::from(self.is_remote(node));
         let outcome = self.causes.check_fencing(node);
         self.record_check(outcome);
+        let records = self.host(node).core.iter().flat_map(|one| one.core.fencer().records());
+        let mut own = records.filter(|record| record.id.by == node && !record.has_ended());
+        if own.any(|record| !record.devices.is_empty()) {
+            self.causes.note_failure();
+        }
     }
 
     /// Reports a fence agent's result to the node daemon on the agent's host.

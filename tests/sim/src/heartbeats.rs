@@ -1,7 +1,7 @@
 //! Simulates the heartbeat thread of each node daemon, which runs the membership state machine.
 
 use membership::core::beat::Heartbeat;
-use membership::core::{Effect, Event};
+use membership::core::{Effect, Event, PeerChange};
 use model::group::LinkId;
 use model::{Monotonic, NodeId, View};
 use node::core::Input;
@@ -54,6 +54,9 @@ impl World {
             match effect {
                 Effect::Send { link, to, heartbeat } => {
                     let proposal = &heartbeat.proposal;
+                    if let Some(daemon) = self.daemon_of(node, life) {
+                        daemon.proposed.clone_from(&proposal.members);
+                    }
                     if heartbeat
                         .installed
                         .as_ref()
@@ -98,7 +101,11 @@ impl World {
                 }
                 Effect::MemberRestarted { node: other, .. } => self.break_wire(node, other),
                 Effect::Peer { node: peer, change } => {
-                    self.note(|| format!("n{node} sees n{peer}: {change:?}"))
+                    self.note(|| format!("n{node} sees n{peer}: {change:?}"));
+                    if change == PeerChange::Left {
+                        let input = Box::new(Input::PeerLeft(peer));
+                        self.after(1, SimEvent::Input { node, life, input });
+                    }
                 }
                 Effect::AnswerUnlisted { link, heartbeat } => {
                     self.send_heartbeat(node, link, sender.as_slice(), &heartbeat);
@@ -165,14 +172,26 @@ impl World {
             self.counts.arbitrator_losses += u64::from(self.setting.arbitrator == Some(other));
             self.break_wire(node, other);
             self.reach_step(Step::LossSeen, node, other);
-            let accused = self.host(other).core.as_ref().and_then(|daemon| daemon.group.view());
-            let is_in_use =
-                accused.is_some_and(|view| view.quorate) && self.setting.arbitrator != Some(other);
+            let is_in_use = self.keeps_quorum(other) && self.setting.arbitrator != Some(other);
             if is_current && had_witness && is_in_use {
                 let outcome = self.causes.check_view(node, view, other);
                 self.record_check(outcome);
             }
         }
+    }
+
+    /// Returns `true` if `node` has quorum, and has not given up most of its view for being absent.
+    fn keeps_quorum(&self, node: NodeId) -> bool {
+        let Some(daemon) = self.hosts.get(&node).and_then(|host| host.core.as_ref()) else {
+            return false;
+        };
+        daemon.group.view().is_some_and(|view| {
+            let is_given_up = |member: &&NodeId| {
+                !daemon.proposed.contains(member) && self.causes.was_absent(**member)
+            };
+            view.quorate
+                && 2 * view.members.keys().filter(is_given_up).count() <= view.members.len()
+        })
     }
 
     /// Suspends or resumes a node's heartbeats by making its main loop appear stuck.

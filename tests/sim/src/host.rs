@@ -183,6 +183,8 @@ pub(crate) struct DaemonInstance {
     /// Every node that this daemon has seen as a cluster member, with the number that identifies
     /// the run of that node's daemon.
     pub(crate) known_members: BTreeMap<NodeId, Incarnation>,
+    /// The members that the last heartbeat has proposed.
+    pub(crate) proposed: Vec<NodeId>,
     /// The time of the last input or output, other than a tick, a ping or a raft message.
     pub(crate) worked_at: u64,
     /// The time at which the last background job ends. Committed entries wait for it.

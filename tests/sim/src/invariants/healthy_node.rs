@@ -20,6 +20,7 @@
 //! - Each further failure of a node, the network or a device permits one more fencing of an affected
 //!   node, because the confirmation of the first fencing may have been lost. A command, a clock step
 //!   or a failed resource permits none.
+//! - So does the fencing of a node that has a device fence another one, whose result is then lost.
 //! - With `no-quorum-policy=ignore` and more than two nodes, so does each boot. An absent node may
 //!   still take the booted one for fenced.
 //! - So does a host that joins by its last heartbeats, after it has lost its power. Nobody can tell

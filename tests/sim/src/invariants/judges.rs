@@ -10,7 +10,8 @@
 //!   one is faulty.
 //! - Neither is a view whose members were all absent, because none of them is a
 //!   witness. They can only form a view and then merge with the others.
-//! - A view may exclude a node that has no quorum anyway. That node must still not be fenced.
+//! - A view may exclude a node that has no quorum anyway, or has given up a majority that was really
+//!   absent. That node must still not be fenced.
 //! - A view may exclude an arbitrator, which is never fenced. The ranking prefers that to the loss of
 //!   any other node.
 //! - A view that is replaced before the main loop receives it is not checked. A resumed node passes
@@ -21,6 +22,11 @@ use model::{NodeId, View};
 use super::healthy_node::{Causes, Harm};
 
 impl Causes {
+    /// Returns `true` if `node` was paused or isolated.
+    pub(crate) fn was_absent(&self, node: NodeId) -> bool {
+        self.has(node, Harm::Absence)
+    }
+
     /// Returns an error if the node `judge` was itself paused or isolated and acts against
     /// `accused`, a node that no fault has affected. `measure` describes the action.
     pub(crate) fn check_judge(
