@@ -126,9 +126,8 @@ impl NodeCore {
         if !record.doubted && !may_have_served && self.trusts_records() {
             return false;
         }
-        let is_cleared = if self.starts_without_log() {
-            is_member
-        } else {
+        // Without the log, no record shows that a member has reported. The controller knows that.
+        let is_cleared = !self.starts_without_log() && {
             let was_never_started = record.state == RecordState::Clean && record.boot == BootId(0);
             // A node that has just given up its own log may still be stopping its resources.
             let is_back = self.shares_log(node)

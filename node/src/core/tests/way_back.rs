@@ -515,6 +515,28 @@ fn if_quorum_is_ignored_a_boot_also_voids_the_fencings_of_a_partition_without_qu
     assert_eq!(cluster.fenced, ["off n3", "off n4", "off n5", "on n3", "on n4", "on n5"]);
 }
 
+#[test]
+fn if_quorum_is_ignored_a_member_that_may_have_served_apart_must_report_before_a_start() {
+    let mut cluster =
+        Cluster::with(5, &[FENCED, &[("no-quorum-policy", "ignore")]].concat(), &["a"]);
+    (1..=5).for_each(|node| cluster.power_off(NodeId(node)));
+    cluster.held.extend([(ONE, TWO), (TWO, ONE)]);
+    start_alone(&mut cluster, TWO, false);
+    cluster.run(DEADTIME_MS);
+    assert_eq!(cluster.active_nodes("a"), [TWO]);
+    cluster.held.clear();
+    cluster.host(TWO).executor_ignores_commands = true;
+    cluster.start(ONE, false);
+    cluster.view(&[ONE, TWO], false);
+    cluster.run(DEADTIME_MS);
+    assert_eq!(cluster.core(ONE).controller().unknown_members().collect::<Vec<_>>(), [TWO]);
+    assert_eq!(cluster.active_nodes("a"), [TWO]);
+    cluster.host(TWO).executor_ignores_commands = false;
+    cluster.run(DEADTIME_MS);
+    assert_eq!(cluster.core(ONE).controller().unknown_members().count(), 0);
+    assert_eq!(cluster.active_nodes("a").len(), 1);
+}
+
 /// Returns four nodes of which two are off. Only the second node has met their last boots.
 fn half_without_licence() -> Cluster {
     let (mut cluster, four) = (Cluster::with(4, FENCED, &["a"]), NodeId(4));
