@@ -183,7 +183,7 @@ pub enum Event {
     /// given record is not in the replicated log yet.
     CutOff(NodeRecord),
     /// A node that may have continued alone was fenced, so it cannot tell which remote nodes it has
-    /// used. Sent to the DC before [`Event::Fenced`].
+    /// used. Sent before [`Event::Fenced`].
     DoubtedNodeEnded(NodeId),
     /// The members that the fencing history shows as unfenced in their current boots.
     OnceUnfenced(BTreeSet<NodeId>),

@@ -350,6 +350,21 @@ impl NodeCore {
         }
     }
 
+    /// Voids the proofs that remote nodes are off, if the `fenced` node may have connected to them
+    /// since. That is possible if quorum is ignored, and leaves no record.
+    pub(super) fn void_remote_proofs(&mut self, now: Now, fenced: NodeId) {
+        if !self.starts_without_log() || !self.settings.nodelist.contains_key(&fenced) {
+            return;
+        }
+        let absent = self.controller.remote_nodes().filter(|one| !one.is_connected);
+        let absent: BTreeSet<NodeId> = absent.map(|one| one.id).collect();
+        self.notify_fencer(now, stonithd::core::Event::VoidProofs(absent.clone()));
+        self.notify_fencer(now, stonithd::core::Event::VoidRunning(absent));
+        if self.duty() == Duty::Coordinator {
+            self.notify_controller(now, crmd::core::Event::DoubtedNodeEnded(fenced));
+        }
+    }
+
     /// Writes new and ended doubts to the log, unless that could overwrite a newer record.
     pub(super) fn record_doubts(&mut self, now: Now) {
         if self.duty() != Duty::Dc {

@@ -380,6 +380,9 @@ impl NodeCore {
                     self.admit_members(now);
                 }
                 self.publish_end_of_doubt(now, node);
+                if !record.was_member {
+                    self.void_remote_proofs(now, node);
+                }
                 let proof = record.proof.clone();
                 controller::Event::Fenced { node, boot: Some(boot), proof }
             }

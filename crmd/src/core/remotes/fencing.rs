@@ -111,9 +111,11 @@ impl Controller {
         let is_doubted = |(node, remote): &(NodeId, &Remote)| {
             let was_fenced =
                 self.records.get(*node).is_some_and(|one| one.state == RecordState::Fenced);
+            // The fencings of a coordinator change no record.
+            let is_off = self.duty() != Duty::Dc && self.is_shown_fenced(*node);
             remote.container.is_none()
                 && !self.view.members.contains_key(node)
-                && self.is_empty(*node)
+                && (is_off || self.is_empty(*node))
                 && (all || was_fenced)
         };
         let doubted: Vec<_> = self.remotes.listed().filter(is_doubted).map(|one| one.0).collect();

@@ -523,7 +523,7 @@ impl Controller {
         self.is_shown_fenced(node) || (has_mark.contains(&true) && self.is_empty(node))
     }
 
-    fn is_shown_fenced(&self, node: NodeId) -> bool {
+    pub(super) fn is_shown_fenced(&self, node: NodeId) -> bool {
         let time = self.section.state_of(node).and_then(|state| state.get("node_fenced"));
         time.is_some_and(|time| time != "0")
     }

@@ -627,6 +627,15 @@ fn if_quorum_is_ignored_the_last_fencing_starts_nothing_beside_a_disabled_remote
     cluster.world.handle(Event::Unproven([].into()));
     cluster.run(2 * DEADTIME_MS);
     assert!(cluster.wants_fencing("far"));
+    // A node that has outlived that fencing may have used the next boot.
+    let proof = "it is off".to_owned();
+    cluster.world.handle(Event::Fenced { node: cluster.id("far"), boot: None, proof });
+    cluster.world.effects.clear();
+    cluster.run(2 * DEADTIME_MS);
+    assert!(!cluster.wants_fencing("far"));
+    cluster.world.handle(Event::DoubtedNodeEnded(NodeId(2)));
+    cluster.run(2 * DEADTIME_MS);
+    assert!(cluster.wants_fencing("far"));
 }
 
 #[test]

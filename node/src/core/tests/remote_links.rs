@@ -88,6 +88,29 @@ fn a_connected_remote_node_whose_executor_stops_responding_is_fenced() {
 }
 
 #[test]
+fn if_quorum_is_ignored_the_fencing_of_a_cluster_node_voids_that_of_a_remote_node() {
+    let mut cluster = Cluster::with(3, &[FENCED, &[("no-quorum-policy", "ignore")]].concat(), &[]);
+    let far = "<primitive id='far' class='ocf' provider='pacemaker' type='remote'/>";
+    cluster.change(ROUTER, &format!("<resources>{far}</resources>"));
+    cluster.run(100);
+    cluster.slow_agents = Some(Vec::new());
+    [2, 3].into_iter().for_each(|node| cluster.power_off(NodeId(node)));
+    cluster.view(&[ROUTER], false);
+    cluster.run(1_000);
+    let is_off = |cluster: &Cluster| {
+        let core = cluster.core(ROUTER);
+        core.fencer().is_off(&core.target("far"))
+    };
+    cluster.act(ROUTER, Action::ConfirmOff { target: "far".to_owned() });
+    cluster.run(100);
+    assert!(is_off(&cluster));
+    let (node, run, _) = cluster.slow_agents.as_mut().unwrap().remove(0);
+    cluster.input(node, Input::FenceAgentEnded { run, result: Ok("Success".to_owned()) });
+    cluster.run(100);
+    assert!(!is_off(&cluster));
+}
+
+#[test]
 fn a_node_that_loses_the_quorum_ends_the_attempts_to_connect_for_good() {
     let mut cluster = connecting();
     cluster.view(&[ROUTER], false);
