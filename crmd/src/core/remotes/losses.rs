@@ -374,12 +374,11 @@ impl Controller {
                 executing_node(action).is_some_and(|node| self.remotes.contains(node))
             });
         }
-        // A missing remote node has no deadline yet while an absent cluster node is unfenced.
-        let is_not_timed = |(node, remote): (NodeId, &Remote)| {
+        // A missing remote node counts even before it has a deadline.
+        let is_awaited = |(node, remote): (NodeId, &Remote)| {
             self.is_missing(node) && !remote.watch.is_overdue && !remote.watch.has_joined
         };
-        let is_unknown = self.awaited_remotes().any(|(remote, _)| !remote.watch.has_joined)
-            || (self.has_unfenced_rival() && self.remotes.listed().any(is_not_timed))
+        let is_unknown = self.remotes.listed().any(is_awaited)
             || self.unaccounted_remotes().next().is_some()
             || !self.last_routers().is_empty();
         if !is_unknown || !Safeguard::AwaitRemoteNodes.is_enabled() {

@@ -639,6 +639,31 @@ fn if_quorum_is_ignored_the_last_fencing_starts_nothing_beside_a_disabled_remote
 }
 
 #[test]
+fn the_end_of_maintenance_starts_nothing_beside_a_missing_remote_node() {
+    let role = super::remote_cluster::meta_attributes("far", &[("target-role", "Stopped")]);
+    let disabled = FAR.replace("/>", &format!(">{role}</primitive>"));
+    let mut cluster = with_remote_node();
+    cluster.properties = vec![("maintenance-mode", "true")];
+    cluster.configure(&[&disabled, WEB], &[("web", "ser2")]);
+    cluster.run(1_000);
+    cluster.close_link("far");
+    cluster.world.histories.values_mut().for_each(Vec::clear);
+    // The result of the device's start follows the plan before any other event.
+    cluster.active.retain(|(_, id)| id == "web");
+    cluster.forget_status();
+    cluster.replace_dc();
+    cluster.run(1_000);
+    cluster.world.controller.note_maintenance(&[("far".to_owned(), true)], &mut Vec::new());
+    cluster.sent.clear();
+    cluster.properties.clear();
+    cluster.configure(&[&disabled, WEB], &[("web", "ser2")]);
+    cluster.run(1_000);
+    assert_eq!(cluster.sent_like("start web"), [""; 0]);
+    cluster.run(2 * DEADTIME_MS);
+    assert!(cluster.wants_fencing("far"));
+}
+
+#[test]
 fn a_remote_node_is_not_fenced_while_its_connection_waits_for_a_silent_member() {
     let mut cluster = with_remote_node();
     cluster.world.histories.remove(&NodeId(2));
