@@ -7,7 +7,8 @@
 //! The node that runs a fencing (its *coordinator*) sends a request to run a device (a *call*). An
 //! attempt to switch a node off starts only in direct response to such a call. After any wait, the
 //! coordinator must confirm the call again. Otherwise, if the coordinator were lost, the call would
-//! not be withdrawn when the target returns.
+//! not be withdrawn when the target returns. The call of a node outside the view waits until that
+//! node is a member, because it may rely on a quorum that has ended.
 
 use std::collections::VecDeque;
 
@@ -137,13 +138,16 @@ impl Job {
 
     /// Returns `true` if the fence agent may start now. Otherwise asks the requesting node to
     /// confirm that it is still needed, unless that question is already pending.
-    fn check_consent(&mut self, now: Monotonic, out: &mut Outbox<'_>) -> bool {
+    fn check_consent(&mut self, context: &Context, out: &mut Outbox<'_>) -> bool {
         let Work::Call { origin: CallOrigin { call, .. }, .. } = &self.work else { return true };
         if !call.confirms_attempts || !call.action.ends_boot() {
             return true;
         }
+        if !context.cluster.is_present(call.fencing.by) {
+            return false;
+        }
         match self.consent {
-            Consent::Given(at) if at == now => return true,
+            Consent::Given(at) if at == context.now.monotonic => return true,
             Consent::Given(_) => {
                 out.send(
                     call.fencing.by,
@@ -387,7 +391,7 @@ impl Jobs {
         let timeout_ms = device::timeout_ms(&device, traits, action, default_ms);
         let action = action.to_owned();
         let Some(job) = self.queue.get_mut(index) else { return Ok(()) };
-        if !job.check_consent(now, out) {
+        if !job.check_consent(context, out) {
             return Ok(());
         }
         let deadline = job.deadline.unwrap_or(now + timeout_ms);

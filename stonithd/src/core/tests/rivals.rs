@@ -135,3 +135,17 @@ fn an_isolated_member_cancels_its_delayed_fencing() {
     world.run(20_000);
     assert_eq!(world.used, [""; 0]);
 }
+
+#[test]
+fn a_member_runs_no_agent_for_a_coordinator_that_it_has_lost() {
+    let mut world = TestCluster::new(4, &config(&[("f", "pcmk_host_check=none")], ""));
+    world.send_event(NodeId(2), Event::Active(vec!["f".to_owned()]));
+    // Only `n1` still has the former view.
+    world.split(&[], &[2, 3]);
+    world.fence(1, request(4, Action::Reboot, true));
+    world.run(1_000);
+    assert_eq!(world.used, [""; 0]);
+    heal(&mut world);
+    world.run(1_000);
+    assert_eq!(world.used, ["f reboot n4 on n2"]);
+}
