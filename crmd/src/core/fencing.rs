@@ -241,6 +241,7 @@ impl Controller {
         if asked.is_some_and(|asked| asked != boot) || (asked.is_none() && is_here) {
             // Do not record the fencing. It targeted an earlier boot, or an operator confirmed as
             // off a node that is a member.
+            asked.into_iter().for_each(|asked| self.fencings.note_outlived(node, asked));
             if asked.is_some_and(|asked| self.fencings.get_mut(node, asked, true).is_some()) {
                 self.plan_for_later_boot(now, node, true);
             }
@@ -263,8 +264,9 @@ impl Controller {
         }
     }
 
-    /// Records the end of a lost node's earlier boot, if its current boot has reported that it runs
-    /// nothing and was never given resources. Returns `true` in that case.
+    /// Records the end of a lost node's earlier boot, if its current boot was never given resources.
+    /// Returns `true` in that case. Only a report of the current boot, or a confirmation for the
+    /// earlier one, shows which of the two came first.
     ///
     /// This happens if a slow fence agent hits a boot that the DC saw before it learned of the
     /// fencing.
@@ -275,10 +277,16 @@ impl Controller {
         out: &mut Vec<Effect>,
     ) -> bool {
         let node = member.id;
-        let is_held = self.members.get(node).is_some_and(|one| one.has_joined())
-            && !self.has_active_history(node)
-            && !self.is_absent_target(node);
-        let Some(earlier) = self.earlier_record(member).filter(|_| is_held) else { return false };
+        let is_held = |earlier: &&NodeRecord| {
+            let is_empty = match self.members.get(node).is_some_and(MemberState::has_joined) {
+                true => !self.has_active_history(node),
+                false => {
+                    self.fencings.is_outlived(node, earlier.boot) && !self.unproven.contains(&node)
+                }
+            };
+            is_empty && !self.is_absent_target(node)
+        };
+        let Some(earlier) = self.earlier_record(member).filter(is_held) else { return false };
         if earlier.may_run() {
             let proof = format!("{} has started again since", member.name);
             let fenced = NodeRecord::new(node, earlier.boot, RecordState::Fenced);

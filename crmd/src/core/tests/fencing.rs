@@ -183,6 +183,22 @@ fn a_record_newer_than_the_view_does_not_count_as_a_reboot() {
 }
 
 #[test]
+fn a_boot_that_has_not_joined_is_down_if_the_recorded_one_was_confirmed_off() {
+    for is_confirmed in [false, true] {
+        let (mut world, node) = (World::formed(), NodeId(2));
+        world.histories.remove(&node);
+        world.boots.insert(node, BootId(22));
+        world.set_view(&[1, 2, 3], true);
+        if is_confirmed {
+            world.handle(Event::Fenced { node, boot: Some(BootId(2)), proof: "it is off".into() });
+        }
+        world.set_view(&[1, 3], true);
+        assert_eq!(world.node_state(2) == ("down".into(), "down".into()), is_confirmed);
+        assert_eq!(world.records[&node].state == RecordState::Fenced, is_confirmed);
+    }
+}
+
+#[test]
 fn a_late_confirmation_proves_nothing_of_a_later_boot() {
     let mut world = fencing();
     assert_eq!(fence_requests(&world), [BootId(2)]);
