@@ -52,8 +52,8 @@ use model::WallTime;
 /// Computes the plan for a CIB, including its status section, at the time `now`.
 pub fn schedule(input: &Element, now: WallTime, options: &Options) -> Plan {
     let plan = schedule_into(input, now, options, Tree::default());
-    if options.resolves_migration_cycles {
-        return report::migration_cycles::resolve(plan, input, now, options);
+    if options.resolves_cycles {
+        return report::cycles::resolve(plan, input, now, options);
     }
     plan
 }

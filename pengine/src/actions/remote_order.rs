@@ -51,7 +51,7 @@ pub(crate) fn all(planned: &mut Planned, options: &crate::Options) {
             && !cluster[connection].failed
             && state(planned, node, connection) == ConnectionState::Alive;
         let Placed { cluster, book, .. } = &mut planned.placed;
-        if is_start && !is_trusted {
+        if is_start && !is_trusted && !options.stops_before_connecting {
             order_stop_after_connect(book, rsc, node, connection);
         }
         if let Some(container) = cluster[connection].container {

@@ -131,11 +131,14 @@ pub struct Options {
     /// `true` if a cluster node is unfenced before anything must start there. Without its storage,
     /// it could not fence a lost peer.
     pub unfences_idle_nodes: bool,
-    /// `true` if [`schedule`](crate::schedule) replaces a plan in which a live migration waits for
-    /// itself. Pacemaker's plans keep such a cycle.
-    pub resolves_migration_cycles: bool,
+    /// `true` if [`schedule`](crate::schedule) replaces a plan in which a live migration or a
+    /// connection waits for itself. Pacemaker's plans keep such a cycle.
+    pub resolves_cycles: bool,
     /// The resources that restart if they move. It does not apply to connections to remote nodes.
     pub forbidden_migrations: Vec<String>,
+    /// `true` if a resource that moves to a remote or guest node stops without waiting for the
+    /// connection to that node.
+    pub stops_before_connecting: bool,
 }
 
 impl Options {
@@ -144,7 +147,7 @@ impl Options {
         Self {
             trusts_live_connections: true,
             unfences_idle_nodes: true,
-            resolves_migration_cycles: true,
+            resolves_cycles: true,
             ..Self::default()
         }
     }

@@ -108,6 +108,12 @@ pub(crate) fn stuck_migrations(graph: &Element) -> Vec<String> {
     migrations.map(|one| one.resource.to_owned()).collect()
 }
 
+/// Returns `true` for a plan without a fencing that has an action on a connection, and a cycle.
+pub(crate) fn may_have_stuck_connection(graph: &Element) -> bool {
+    let has = |name, value| graph.descendants().any(|one| one.get(name) == Some(value));
+    has("type", "remote") && !has("operation", "stonith") && cycle(graph).is_some()
+}
+
 /// Returns the actions that are in an ordering cycle or wait for one.
 fn stuck<'a>(actions: &'a BTreeMap<&str, Action<'a>>) -> impl Iterator<Item = &'a Action<'a>> {
     // Repeatedly remove actions without pending inputs (Kahn's algorithm).

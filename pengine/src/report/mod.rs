@@ -4,6 +4,7 @@
 pub mod agent_parameters;
 pub(crate) mod attribute_names;
 pub mod check;
+pub(crate) mod cycles;
 pub mod explain;
 mod explain_capacity;
 mod explain_cause;
@@ -11,7 +12,6 @@ mod explain_order;
 mod explain_rule;
 pub(crate) mod fence_devices;
 pub(crate) mod links;
-pub(crate) mod migration_cycles;
 pub mod parameter_digests;
 pub mod relations;
 pub mod status;

@@ -1,0 +1,111 @@
+//! Replaces a plan that waits for itself because of an order that only shortens an outage.
+//!
+//! - A migration waits for the start of a clone that it needs, and the clone's stops wait for the
+//!   migration. If one instance stops while another starts, the plan can never run.
+//! - A resource that moves to a guest node stops when that node is connected. If the guest restarts
+//!   first, a stop on it may wait for that resource.
+
+use cib::Element;
+use model::WallTime;
+
+use crate::basics::plan::{Options, Plan};
+use crate::report::check;
+
+/// Returns `plan`, or one without its cycle. In that one the migrations of the cycle are restarts, and
+/// no stop waits for a new connection.
+pub(crate) fn resolve(plan: Plan, input: &Element, now: WallTime, options: &Options) -> Plan {
+    let forbidden_migrations = check::stuck_migrations(&plan.graph);
+    let stops_before_connecting = check::may_have_stuck_connection(&plan.graph);
+    if forbidden_migrations.is_empty() && !stops_before_connecting {
+        return plan;
+    }
+    let options = Options { forbidden_migrations, stops_before_connecting, ..options.clone() };
+    let other = crate::schedule_into(input, now, &options, crate::Tree::default());
+    if check::cycle(&other.graph).is_none() { other } else { plan }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const AGENT: &str = "class='ocf' provider='test' type='Dummy'";
+
+    fn started(id: &str, agent: &str) -> String {
+        format!(
+            "<lrm_resource id='{id}' {agent}><lrm_rsc_op id='{id}_last_0' operation='start' \
+             operation_key='{id}_start_0' call-id='1' rc-code='0' op-status='0' interval='0' \
+             transition-key='1:1:0:u' transition-magic='0:0;1:1:0:u'/></lrm_resource>"
+        )
+    }
+
+    /// Returns a cluster of the nodes `a`, `b` and `c`. Any other node with a history is a guest.
+    fn input(configuration: &str, histories: [(&str, String); 3]) -> Element {
+        let states = histories.map(|(name, history)| {
+            let is_guest = !["a", "b", "c"].contains(&name);
+            format!(
+                "<node_state id='{name}' uname='{name}' remote_node='{is_guest}' in_ccm='true' \
+                 crmd='online' join='member' expected='member'><lrm id='{name}'>\
+                 <lrm_resources>{history}</lrm_resources></lrm></node_state>"
+            )
+        });
+        let text = format!(
+            "<cib validate-with='none' have-quorum='1' dc-uuid='a'><configuration><crm_config>\
+             <cluster_property_set id='o'><nvpair id='f' name='stonith-enabled' value='false'/>\
+             <nvpair id='p' name='enable-startup-probes' value='false'/></cluster_property_set>\
+             </crm_config><nodes><node id='a' uname='a'/><node id='b' uname='b'/>\
+             <node id='c' uname='c'/></nodes>{configuration}</configuration>\
+             <status>{}</status></cib>",
+            states.concat()
+        );
+        cib::parse(&text).unwrap()
+    }
+
+    /// Returns the controller's plan for an input whose plain plan has a cycle.
+    fn resolved(input: &Element) -> Plan {
+        let plain = crate::schedule(input, WallTime(0), &Options::default());
+        assert!(check::cycle(&plain.graph).is_some());
+        let plan = crate::schedule(input, WallTime(0), &Options::for_controller());
+        assert_eq!(check::cycle(&plan.graph), None);
+        plan
+    }
+
+    #[test]
+    fn a_migration_in_a_cycle_becomes_a_restart() {
+        // The machine prefers `b` and needs a clone, which must start there and stop on `c`.
+        let configuration = format!(
+            "<resources><clone id='fs-clone'><primitive id='fs' {AGENT}/></clone>\
+             <primitive id='vm' {AGENT}><meta_attributes id='m'>\
+             <nvpair id='n' name='allow-migrate' value='true'/></meta_attributes></primitive>\
+             </resources><constraints><rsc_order id='first' first='fs-clone' then='vm'/>\
+             <rsc_location id='k' rsc='vm' node='b' score='100'/>\
+             <rsc_location id='l' rsc='fs-clone' node='c' score='-INFINITY'/></constraints>"
+        );
+        let (fs, vm) = (started("fs", AGENT), started("vm", AGENT));
+        let histories = [("a", format!("{fs}{vm}")), ("b", String::new()), ("c", fs)];
+        let plan = resolved(&input(&configuration, histories));
+        let machine = plan.report.actions.iter().find(|one| one.subject == "vm").unwrap();
+        assert_eq!(machine.verb, "Move");
+    }
+
+    #[test]
+    fn a_resource_stops_at_once_if_the_restart_of_its_next_guest_waits_for_that() {
+        let configuration = format!(
+            "<resources><primitive id='vm' {AGENT}><meta_attributes id='m'>\
+             <nvpair id='n' name='remote-node' value='guest'/></meta_attributes></primitive>\
+             <primitive id='db' {AGENT}/><primitive id='web' {AGENT}/></resources>\
+             <constraints><rsc_order id='first' first='db' then='web'/>\
+             <rsc_location id='j' rsc='vm' node='b' score='100'/>\
+             <rsc_location id='k' rsc='db' node='guest' score='100'/>\
+             <rsc_location id='l' rsc='web' node='guest' score='100'/></constraints>"
+        );
+        let connection = started("guest", "class='ocf' provider='pacemaker' type='remote'");
+        let histories = [
+            ("a", started("vm", AGENT) + &connection),
+            ("b", started("web", AGENT)),
+            ("guest", started("db", AGENT)),
+        ];
+        let plan = resolved(&input(&configuration, histories));
+        let web = plan.report.actions.iter().find(|one| one.subject == "web").unwrap();
+        assert_eq!(web.verb, "Move");
+    }
+}
