@@ -572,6 +572,11 @@ impl World {
         } else {
             crate::scheduler::plan(document, now)
         };
+        let traced = answer.as_ref().ok().filter(|_| self.trace.is_some());
+        if let Some(cycle) = traced.and_then(|answer| pengine::check::cycle(&answer.graph)) {
+            let input = document.to_xml_compact();
+            self.note(|| format!("n{node} gets a plan in which {cycle}, for the input {input}"));
+        }
         let took = if self.calm { 2 } else { self.random.between(1, 40) };
         let input = match answer {
             Ok(answer) => Input::Planned { plan, graph: answer.graph, severity: answer.severity },

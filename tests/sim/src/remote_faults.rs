@@ -224,7 +224,9 @@ impl World {
         let choices = [(2, side), (2, &[][..]), (1, rest)];
         let without = if is_unplugged { side } else { self.random.weighted(&choices) };
         self.note(|| format!("  n{REMOTE} is cut off from {without:?}"));
-        if !without.is_empty() && 2 * without.len() >= self.hosts.len() {
+        // A last node cannot tell the loss of its own cable from that of the remote node.
+        let is_last = self.hosts.iter().all(|(id, host)| without.contains(id) || !host.powered);
+        if !without.is_empty() && (is_last || 2 * without.len() >= self.hosts.len()) {
             self.causes.mark_affected(REMOTE);
         }
         self.cut_remote(REMOTE, without)
