@@ -51,7 +51,8 @@ pub(crate) fn all(planned: &mut Planned, options: &crate::Options) {
             && !cluster[connection].failed
             && state(planned, node, connection) == ConnectionState::Alive;
         let Placed { cluster, book, .. } = &mut planned.placed;
-        if is_start && !is_trusted && !options.stops_before_connecting {
+        let stops_early = options.early_stops.iter().any(|id| *id == cluster[rsc].id);
+        if is_start && !is_trusted && !stops_early {
             order_stop_after_connect(book, rsc, node, connection);
         }
         if let Some(container) = cluster[connection].container {

@@ -136,9 +136,8 @@ pub struct Options {
     pub resolves_cycles: bool,
     /// The resources that restart if they move. It does not apply to connections to remote nodes.
     pub forbidden_migrations: Vec<String>,
-    /// `true` if a resource that moves to a remote or guest node stops without waiting for the
-    /// connection to that node.
-    pub stops_before_connecting: bool,
+    /// The resources that stop without waiting for the connection to their next node.
+    pub early_stops: Vec<String>,
 }
 
 impl Options {

@@ -96,22 +96,11 @@ pub fn cycle(graph: &Element) -> Option<String> {
     Some(format!("{} of {} waits for itself", first.operation, first.resource))
 }
 
-/// Returns the resources whose live migration can never begin because of an ordering cycle. A plan
-/// with a fencing has none, because the controller plans again after it.
-pub(crate) fn stuck_migrations(graph: &Element) -> Vec<String> {
-    let has = |operation| graph.descendants().any(|one| one.get("operation") == Some(operation));
-    if !has("migrate_to") || has("stonith") {
-        return Vec::new();
-    }
+/// Returns the resources whose `operation` can never begin because of an ordering cycle.
+pub(crate) fn stuck_resources(graph: &Element, operation: &str) -> Vec<String> {
     let actions = read(graph);
-    let migrations = stuck(&actions).filter(|one| one.operation == "migrate_to");
-    migrations.map(|one| one.resource.to_owned()).collect()
-}
-
-/// Returns `true` for a plan without a fencing that has an action on a connection, and a cycle.
-pub(crate) fn may_have_stuck_connection(graph: &Element) -> bool {
-    let has = |name, value| graph.descendants().any(|one| one.get(name) == Some(value));
-    has("type", "remote") && !has("operation", "stonith") && cycle(graph).is_some()
+    let stuck = stuck(&actions).filter(|one| one.operation == operation);
+    stuck.map(|one| one.resource.to_owned()).collect()
 }
 
 /// Returns the actions that are in an ordering cycle or wait for one.

@@ -11,17 +11,27 @@ use model::WallTime;
 use crate::basics::plan::{Options, Plan};
 use crate::report::check;
 
-/// Returns `plan`, or one without its cycle. In that one the migrations of the cycle are restarts, and
-/// no stop waits for a new connection.
+/// Returns `plan`, or one without its cycle that gives up as little as possible. A plan with a
+/// fencing stays, because the controller plans again after that.
 pub(crate) fn resolve(plan: Plan, input: &Element, now: WallTime, options: &Options) -> Plan {
-    let forbidden_migrations = check::stuck_migrations(&plan.graph);
-    let stops_before_connecting = check::may_have_stuck_connection(&plan.graph);
-    if forbidden_migrations.is_empty() && !stops_before_connecting {
-        return plan;
-    }
-    let options = Options { forbidden_migrations, stops_before_connecting, ..options.clone() };
-    let other = crate::schedule_into(input, now, &options, crate::Tree::default());
-    if check::cycle(&other.graph).is_none() { other } else { plan }
+    let has = |name, value| plan.graph.descendants().any(|one| one.get(name) == Some(value));
+    let stuck = |operation, is_relevant: bool| match is_relevant && !has("operation", "stonith") {
+        true => check::stuck_resources(&plan.graph, operation),
+        false => Vec::new(),
+    };
+    let stops = stuck("stop", has("type", "remote"));
+    let migrations = stuck("migrate_to", has("operation", "migrate_to"));
+    let remedies =
+        [(stops.clone(), Vec::new()), (Vec::new(), migrations.clone()), (stops, migrations)];
+    remedies
+        .into_iter()
+        .filter(|(stops, migrations)| !stops.is_empty() || !migrations.is_empty())
+        .map(|(early_stops, forbidden_migrations)| {
+            let options = Options { early_stops, forbidden_migrations, ..options.clone() };
+            crate::schedule_into(input, now, &options, crate::Tree::default())
+        })
+        .find(|other| check::cycle(&other.graph).is_none())
+        .unwrap_or(plan)
 }
 
 #[cfg(test)]
