@@ -138,16 +138,13 @@ impl Job {
 
     /// Returns `true` if the fence agent may start now. Otherwise asks the requesting node to
     /// confirm that it is still needed, unless that question is already pending.
-    fn check_consent(&mut self, context: &Context, out: &mut Outbox<'_>) -> bool {
+    fn check_consent(&mut self, now: Monotonic, out: &mut Outbox<'_>) -> bool {
         let Work::Call { origin: CallOrigin { call, .. }, .. } = &self.work else { return true };
         if !call.confirms_attempts || !call.action.ends_boot() {
             return true;
         }
-        if !context.cluster.is_present(call.fencing.by) {
-            return false;
-        }
         match self.consent {
-            Consent::Given(at) if at == context.now.monotonic => return true,
+            Consent::Given(at) if at == now => return true,
             Consent::Given(_) => {
                 out.send(
                     call.fencing.by,
@@ -362,7 +359,9 @@ impl Jobs {
         let is_due =
             |job: &&Job| matches!(job.state, JobState::Queued { not_before } if not_before <= now);
         let Some(job) = self.queue.get(index).filter(is_due) else { return Ok(()) };
-        if context.is_view_stale() && job.calls().any(|call| call.action.ends_boot()) {
+        let is_doubtful =
+            |call: &Call| context.is_view_stale() || !context.cluster.is_present(call.fencing.by);
+        if job.calls().last().is_some_and(|call| call.action.ends_boot() && is_doubtful(call)) {
             return Ok(());
         }
         let missing = || format!("there is no device {}", job.device);
@@ -391,7 +390,7 @@ impl Jobs {
         let timeout_ms = device::timeout_ms(&device, traits, action, default_ms);
         let action = action.to_owned();
         let Some(job) = self.queue.get_mut(index) else { return Ok(()) };
-        if !job.check_consent(context, out) {
+        if !job.check_consent(now, out) {
             return Ok(());
         }
         let deadline = job.deadline.unwrap_or(now + timeout_ms);
