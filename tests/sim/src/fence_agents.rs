@@ -13,6 +13,7 @@ use crate::devices::{AgentRun, Device};
 use crate::host::FenceRun;
 use crate::invariants::{arbitrator, remote_nodes, unfencing};
 use crate::protection::Protection;
+use crate::setting::Fencing;
 use crate::state::remotes::GUEST;
 use crate::step::Step;
 use crate::watchdog::MSGWAIT_MS;
@@ -204,8 +205,9 @@ impl World {
         self.record_check(outcome);
         let records = self.host(node).core.iter().flat_map(|one| one.core.fencer().records());
         let mut own = records.filter(|record| record.id.by == node && !record.has_ended());
-        if own.any(|record| !record.devices.is_empty()) {
-            self.causes.note_failure();
+        let acts = own.any(|record| record.is_fencing() && !record.devices.is_empty());
+        if acts && self.setting.fencing != Fencing::Storage {
+            self.causes.note_lost_result();
         }
     }
 

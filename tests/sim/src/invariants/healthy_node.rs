@@ -143,6 +143,11 @@ impl Causes {
         self.failures += 1;
     }
 
+    /// Records that a fencing has ended the node that waited for the result of another one.
+    pub(crate) fn note_lost_result(&mut self) {
+        self.failures += 1;
+    }
+
     pub(crate) fn note_cut(&mut self, from: NodeId, to: NodeId) {
         self.cut.extend([from, to]);
     }

@@ -49,7 +49,10 @@ pub(crate) fn check_fencing(world: &World, by: NodeId, target: NodeId) -> Result
 
 /// Allows the fencing of the remote node if several faults have kept it from the cluster too long.
 pub(crate) fn excuse_long_absence(world: &mut World) {
-    let router = world.router_of(REMOTE).and_then(|node| world.hosts.get(&node)?.core.as_ref());
+    let router = world.router_of(REMOTE).and_then(|node| world.hosts.get(&node));
+    // A router on which a stop has failed is about to be fenced.
+    let router = router.filter(|host| host.failed_stops.is_empty());
+    let router = router.and_then(|host| host.core.as_ref());
     let is_heard = router.is_some_and(|daemon| {
         let is_running = daemon.frozen_until.max(daemon.stalled_until) <= world.now;
         is_running && daemon.core.view().quorate && daemon.core.dc().is_some()
