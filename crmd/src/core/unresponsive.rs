@@ -44,7 +44,9 @@ impl Controller {
         if self.is_arbitrator(node) {
             return Treatment::Ignore;
         }
-        if self.duty() != Duty::Dc || !self.config.options().fencing {
+        // If quorum is ignored, nothing starts before a member that may have served has reported.
+        let blocks_starts = self.ignores_missing_quorum() && self.unproven.contains(&node);
+        if !(self.duty() == Duty::Dc || blocks_starts) || !self.config.options().fencing {
             return Treatment::Wait;
         }
         let was_fenced = self.records.get(node).is_some_and(|r| r.state == RecordState::Fenced);

@@ -531,10 +531,11 @@ fn if_quorum_is_ignored_a_member_that_may_have_served_apart_must_report_before_a
     cluster.run(DEADTIME_MS);
     assert_eq!(cluster.core(ONE).controller().unknown_members().collect::<Vec<_>>(), [TWO]);
     assert_eq!(cluster.active_nodes("a"), [TWO]);
-    cluster.host(TWO).executor_ignores_commands = false;
+    cluster.run(180_000);
+    assert!(cluster.fenced.contains(&"reboot n2".to_owned()), "{:?}", cluster.fenced);
+    cluster.view(&[ONE], false);
     cluster.run(DEADTIME_MS);
-    assert_eq!(cluster.core(ONE).controller().unknown_members().count(), 0);
-    assert_eq!(cluster.active_nodes("a").len(), 1);
+    assert_eq!(cluster.active_nodes("a"), [ONE]);
 }
 
 /// Returns four nodes of which two are off. Only the second node has met their last boots.
