@@ -351,9 +351,11 @@ impl NodeCore {
     }
 
     /// Voids the proofs that remote nodes are off, if the `fenced` node may have connected to them
-    /// since. That is possible if quorum is ignored, and leaves no record.
+    /// since. That leaves no record if quorum is ignored, but it must have fenced this node first.
     pub(super) fn void_remote_proofs(&mut self, now: Now, fenced: NodeId) {
-        if !self.starts_without_log() || !self.settings.nodelist.contains_key(&fenced) {
+        let may_have_served =
+            self.starts_without_log() && (self.policy.unfencing || !self.trusts_records());
+        if !may_have_served || !self.settings.nodelist.contains_key(&fenced) {
             return;
         }
         let absent = self.controller.remote_nodes().filter(|one| !one.is_connected);

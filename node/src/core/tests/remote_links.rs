@@ -94,9 +94,9 @@ fn if_quorum_is_ignored_the_fencing_of_a_cluster_node_voids_that_of_a_remote_nod
     cluster.change(ROUTER, &format!("<resources>{far}</resources>"));
     cluster.run(100);
     cluster.slow_agents = Some(Vec::new());
-    [2, 3].into_iter().for_each(|node| cluster.power_off(NodeId(node)));
-    cluster.view(&[ROUTER], false);
-    cluster.run(1_000);
+    (1..=3).for_each(|node| cluster.power_off(NodeId(node)));
+    super::way_back::start_alone(&mut cluster, ROUTER, false);
+    cluster.run(super::way_back::DEADTIME_MS);
     let is_off = |cluster: &Cluster| {
         let core = cluster.core(ROUTER);
         core.fencer().is_off(&core.target("far"))
