@@ -241,7 +241,6 @@ impl Controller {
         if asked.is_some_and(|asked| asked != boot) || (asked.is_none() && is_here) {
             // Do not record the fencing. It targeted an earlier boot, or an operator confirmed as
             // off a node that is a member.
-            asked.into_iter().for_each(|asked| self.fencings.note_outlived(node, asked));
             if asked.is_some_and(|asked| self.fencings.get_mut(node, asked, true).is_some()) {
                 self.plan_for_later_boot(now, node, true);
             }
@@ -265,8 +264,8 @@ impl Controller {
     }
 
     /// Records the end of a lost node's earlier boot, if its current boot was never given resources.
-    /// Returns `true` in that case. Only a report of the current boot, or a confirmation for the
-    /// earlier one, shows which of the two came first.
+    /// Returns `true` in that case. Without a report of the current boot, the record must have
+    /// been known before that boot, because a view can be older than a record.
     ///
     /// This happens if a slow fence agent hits a boot that the DC saw before it learned of the
     /// fencing.
@@ -281,7 +280,8 @@ impl Controller {
             let is_empty = match self.members.get(node).is_some_and(MemberState::has_joined) {
                 true => !self.has_active_history(node),
                 false => {
-                    self.fencings.is_outlived(node, earlier.boot) && !self.unproven.contains(&node)
+                    self.records.was_recorded_before(earlier, member.boot)
+                        && !self.unproven.contains(&node)
                 }
             };
             is_empty && !self.is_absent_target(node)

@@ -562,7 +562,6 @@ impl NodeCore {
             self.publish_fenced_nodes(now);
             self.publish_storage_fencings(now);
             self.publish_outdated_records(now);
-            self.confirm_rebooted(now, &model::View::default());
         }
     }
 

@@ -21,8 +21,6 @@ pub(in crate::core) struct Fencings {
     /// For each node, the boot ID of its last logged fencing, so that a fencing is logged only
     /// once.
     logged: BTreeMap<NodeId, BootId>,
-    /// For each node, a boot that was confirmed off when a later one had already been seen.
-    outlived: BTreeMap<NodeId, BootId>,
 }
 
 /// A pending fencing request.
@@ -52,15 +50,6 @@ impl Fencings {
     /// Returns `true` if no fencing or unfencing request is pending.
     pub(in crate::core) fn is_idle(&self) -> bool {
         self.under_way.is_empty()
-    }
-
-    /// Records that an earlier boot of a node has ended.
-    pub(in crate::core) fn note_outlived(&mut self, node: NodeId, boot: BootId) {
-        self.outlived.insert(node, boot);
-    }
-
-    pub(in crate::core) fn is_outlived(&self, node: NodeId, boot: BootId) -> bool {
-        self.outlived.get(&node) == Some(&boot)
     }
 
     /// Records a new pending fencing or unfencing request for a node.

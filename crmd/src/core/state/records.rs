@@ -33,6 +33,8 @@ struct KnownBoot {
     /// `false` if it is known only from a record. Its order relative to a boot that this node has
     /// seen is unknown until a record names that boot.
     is_ordered: bool,
+    /// The boot that the node's record named when this one was first seen.
+    follows: Option<BootId>,
 }
 
 impl Records {
@@ -57,7 +59,13 @@ impl Records {
             let known = self.boots.entry(record.node).or_default();
             match known.iter_mut().find(|boot| boot.id == record.boot) {
                 None => {
-                    known.push(KnownBoot { id: record.boot, is_recorded: true, is_ordered: false });
+                    let id = record.boot;
+                    known.push(KnownBoot {
+                        id,
+                        is_recorded: true,
+                        is_ordered: false,
+                        follows: None,
+                    });
                 }
                 Some(boot) if !boot.is_recorded => {
                     boot.is_recorded = true;
@@ -74,11 +82,20 @@ impl Records {
     /// Remembers `boot` as the latest one of a node.
     pub(in crate::core) fn note_boot(&mut self, node: NodeId, boot: BootId) {
         let known = self.boots.entry(node).or_default();
-        let is_recorded = known.iter().any(|other| other.id == boot && other.is_recorded);
+        let (is_recorded, follows) = match known.iter().find(|other| other.id == boot) {
+            Some(same) => (same.is_recorded, same.follows),
+            None => (false, self.committed.get(&node).map(|record| record.boot)),
+        };
         known.retain(|other| other.id != boot);
-        known.push(KnownBoot { id: boot, is_recorded, is_ordered: true });
+        known.push(KnownBoot { id: boot, is_recorded, is_ordered: true, follows });
         let surplus = known.len().saturating_sub(BOOTS_MAX);
         known.drain(..surplus);
+    }
+
+    /// Returns `true` if the boot of `record` was recorded before this node first saw `boot`.
+    pub(in crate::core) fn was_recorded_before(&self, record: &NodeRecord, boot: BootId) -> bool {
+        let mut known = self.boots.get(&record.node).into_iter().flatten();
+        known.any(|one| one.id == boot && one.follows == Some(record.boot))
     }
 
     /// Returns the latest known boot of a node.

@@ -183,18 +183,21 @@ fn a_record_newer_than_the_view_does_not_count_as_a_reboot() {
 }
 
 #[test]
-fn a_boot_that_has_not_joined_is_down_if_the_recorded_one_was_confirmed_off() {
-    for is_confirmed in [false, true] {
-        let (mut world, node) = (World::formed(), NodeId(2));
+fn a_boot_that_has_not_joined_ends_the_recorded_one_only_if_it_is_later() {
+    for is_later in [false, true] {
+        let (mut world, node, other) = (World::formed(), NodeId(2), BootId(22));
         world.histories.remove(&node);
-        world.boots.insert(node, BootId(22));
-        world.set_view(&[1, 2, 3], true);
-        if is_confirmed {
-            world.handle(Event::Fenced { node, boot: Some(BootId(2)), proof: "it is off".into() });
+        if is_later {
+            world.boots.insert(node, other);
+            world.set_view(&[1, 2, 3], true);
+        } else {
+            world.records.insert(node, NodeRecord::new(node, other, RecordState::Active));
+            world.handle(Event::NodeRecords(world.records.clone()));
         }
+        world.lead(2);
         world.set_view(&[1, 3], true);
-        assert_eq!(world.node_state(2) == ("down".into(), "down".into()), is_confirmed);
-        assert_eq!(world.records[&node].state == RecordState::Fenced, is_confirmed);
+        assert_eq!(world.node_state(2) == ("down".into(), "down".into()), is_later);
+        assert_eq!(world.records[&node].state == RecordState::Fenced, is_later);
     }
 }
 
