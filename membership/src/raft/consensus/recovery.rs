@@ -95,7 +95,11 @@ impl Consensus {
                 return NewestCopy::Unknown(node);
             };
             let last = (greeting.last_term, greeting.last_index);
-            if newest.is_none_or(|(known, _)| last > known) {
+            // Of two equal copies, the one that has applied a change of the voters is newer.
+            let knows_voters = greeting.is_stuck
+                && self.has_voter_majority()
+                && !self.pending_voter_changes().is_empty();
+            if newest.is_none_or(|(known, _)| last > known || (last == known && knows_voters)) {
                 newest = Some((last, NewestCopy::On(node)));
             }
         }

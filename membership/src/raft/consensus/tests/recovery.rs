@@ -6,7 +6,7 @@ use model::NodeId;
 use super::faults::Faults;
 use super::world::World;
 use crate::raft::consensus::CommitBlocker;
-use crate::raft::event::{Event, Objection, Rejection, RequestId};
+use crate::raft::event::{Event, NewestCopy, Objection, Rejection, RequestId};
 
 /// Returns a five-node cluster in which only nodes 3 and 4 remain. Node 4 lacks the last
 /// acknowledged write.
@@ -213,4 +213,35 @@ fn a_promotion_outranks_the_log_that_did_not_arrive_whatever_the_clock_says() {
     world.crash(1);
     world.boot(0);
     assert!(promotion > world.core(0).last_promotion());
+}
+
+#[test]
+fn of_two_equal_copies_the_one_that_knows_of_a_new_voter_is_newer() {
+    let mut world = World::new(7, 4, true);
+    world.until_whole(3_000).expect("a new cluster forms");
+    for index in [3, 2] {
+        let (id, node) = (world.request(), world.nodes[index].id);
+        world.handle_event(0, Event::Leave { id, node });
+        world.run(200);
+        world.crash(index);
+        world.run(200);
+    }
+    world.boot(3);
+    world.run(2_000);
+    assert_eq!(world.core(0).voters().len(), 3);
+    world.boot(2);
+    let all_four = (0..2_000).any(|_| {
+        world.step();
+        world.core(0).voters().len() == 4
+    });
+    assert!(all_four);
+    world.cut_off(1);
+    world.crash(2);
+    world.crash(3);
+    world.run(1_000);
+    world.heal();
+    world.run(1_000);
+    assert!(world.core(1).has_voter_majority() && !world.core(0).has_voter_majority());
+    assert_eq!(world.core(0).newest_copy(), NewestCopy::Here);
+    assert_eq!(world.core(1).newest_copy(), NewestCopy::On(NodeId(1)));
 }
