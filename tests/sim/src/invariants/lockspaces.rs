@@ -248,6 +248,8 @@ pub(crate) fn check(world: &mut World) -> Result<(), String> {
                 |core: &NodeCore| core.consensus().generation() < world.operator.promotion;
             let side = host.core.as_ref().is_some_and(|daemon| is_given_up(&daemon.core));
             let cores = hosts.values().filter_map(|host| Some(&host.core.as_ref()?.core));
+            // A node that waits for a copy of the winning log still shows the records of its own.
+            let cores = cores.filter(|core| core.consensus().has_copy());
             let stores = cores.filter(|core| is_given_up(core) == side).map(NodeCore::store);
             // A copy of the log from before the start can have the record of an earlier stop.
             let mut current = stores.filter(|store| store.lockspaces().change() >= one.change);
