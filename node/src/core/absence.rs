@@ -144,7 +144,8 @@ impl NodeCore {
         };
         !is_cleared
             && policy.fencing
-            && node != self.settings.me
+            // This node raises no doubt about itself, but only its report ends a recorded one.
+            && (node != self.settings.me || record.doubted)
             && self.settings.nodelist.contains_key(&node)
             && !self.controller.is_arbitrator(node)
             && self.fencing_proof(node).is_none()

@@ -323,3 +323,26 @@ fn a_peer_that_has_booted_without_bringing_a_dc_stays_off_until_the_survivor_ser
     assert_eq!(actions, [("off".to_owned(), false), ("on".to_owned(), true)]);
     assert_eq!(cluster.active_nodes("a"), [ONE]);
 }
+
+#[test]
+fn a_dc_does_not_end_the_doubt_about_itself_before_its_executor_has_reported() {
+    let mut cluster = given_up(false);
+    cluster.held.extend([(ONE, TWO), (TWO, ONE)]);
+    start_alone(&mut cluster, ONE, true);
+    cluster.run(DEADTIME_MS);
+    cluster.host(ONE).executor_ignores_commands = true;
+    cluster.held.clear();
+    cluster.start(TWO, false);
+    cluster.view(&[ONE, TWO], true);
+    cluster.run(3_000);
+    cluster.kill_daemon(ONE);
+    cluster.start(ONE, false);
+    cluster.view(&[ONE, TWO], true);
+    cluster.act(TWO, Action::Leave { all: false });
+    cluster.run(DEADTIME_MS);
+    assert_eq!(cluster.dc(), ONE);
+    cluster.start(TWO, false);
+    cluster.view(&[ONE, TWO], true);
+    cluster.run(5_000);
+    assert!(cluster.active_nodes("a").len() <= 1);
+}
