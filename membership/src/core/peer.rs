@@ -157,6 +157,13 @@ impl Contact {
         self.is_overdue(now) || self.missed_at.is_some_and(|at| is_remembered(now, at, token_ms))
     }
 
+    /// Like [`Self::was_missed`], but ignores a loss that has ended more than a token timeout ago.
+    pub(super) fn was_missed_since_return(&self, now: Monotonic, token_ms: u64) -> bool {
+        let has_settled = self.returned_at.is_some_and(|at| now.since(at) >= token_ms);
+        let is_steady = has_settled && self.missed_at == self.returned_at && !self.is_overdue(now);
+        self.was_missed(now, token_ms) && !is_steady
+    }
+
     /// Returns the last time at which the peer's heartbeats were overdue, if that was recently.
     pub(super) fn last_missed(&self, now: Monotonic, token_ms: u64) -> Option<Monotonic> {
         let last = self.missed_at.or(self.returned_at);
@@ -429,6 +436,7 @@ impl Peer {
         (age(contact.usable_since()), contact.eligible_from.since(now)).hash(hasher);
         contact.last_missed(now, token_ms).map(|at| now.since(at)).hash(hasher);
         contact.was_missed(now, token_ms).hash(hasher);
+        contact.was_missed_since_return(now, token_ms).hash(hasher);
         contact.presumed_until.map(|until| until.since(now)).hash(hasher);
     }
 

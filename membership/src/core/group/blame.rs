@@ -54,10 +54,12 @@ impl Group {
     /// In a two-member view, a node cannot distinguish its own fault from its peer's, so it never
     /// counts as isolated.
     pub(super) fn is_isolated(&self, now: Monotonic) -> bool {
+        self.misses_most(|contact| contact.was_missed(now, self.conf.token_ms))
+    }
+
+    fn misses_most(&self, is_missed: impl Fn(&Contact) -> bool) -> bool {
         let members = self.view().map_or(0, |view| view.members.len());
-        let token_ms = self.conf.token_ms;
-        let steady =
-            self.member_contacts().filter(|(_, contact)| !contact.was_missed(now, token_ms));
+        let steady = self.member_contacts().filter(|(_, contact)| !is_missed(contact));
         Safeguard::IsolatedNodeAbstains.is_enabled()
             && members > 2
             && 2 * (steady.count() + 1) <= members
@@ -114,10 +116,12 @@ impl Group {
     }
 
     /// Returns the members whose heartbeats were recently overdue. The result is empty if this node
-    /// misses the heartbeats of most members, because the fault may then be local.
+    /// misses the heartbeats of most members, because the fault may then be local. A split that has
+    /// healed does not count, or no witness would be left for the next fault.
     pub(super) fn suspects(&self, now: Monotonic) -> Suspects {
         let token_ms = self.conf.token_ms;
-        let abstains = !Safeguard::IsolatedNodeAbstains.is_enabled() || self.is_isolated(now);
+        let abstains = !Safeguard::IsolatedNodeAbstains.is_enabled()
+            || self.misses_most(|contact| contact.was_missed_since_return(now, token_ms));
         let contacts = self.member_contacts().filter(|_| !abstains);
         let missed = contacts
             .filter_map(|(node, contact)| Some((node, contact.last_missed(now, token_ms)?)));

@@ -131,6 +131,21 @@ fn the_earlier_loss_of_another_node_is_no_sign_of_a_local_fault() {
     assert!(net.host(3).group.suspects(now).is_steadier(NodeId(1), NodeId(2)));
 }
 
+#[test]
+fn a_split_that_has_healed_leaves_witnesses_for_the_next_fault() {
+    let mut net = formed(4, 0);
+    [(1, 2), (1, 4), (3, 2), (3, 4)].into_iter().for_each(|(one, two)| net.cut_both(one, two));
+    net.run(3_000);
+    net.heal();
+    net.run(4_000);
+    [2, 3, 4].into_iter().for_each(|peer| net.cut_both(1, peer));
+    net.run(800);
+    let now = net.now;
+    for witness in [2, 3] {
+        assert!(net.host(witness).group.suspects(now).is_steadier(NodeId(4), NodeId(1)));
+    }
+}
+
 /// Drops all heartbeats sent to the given nodes for half a token timeout.
 fn isolate_briefly(net: &mut Net, nodes: &[u32]) {
     for node in nodes {
