@@ -2,6 +2,7 @@
 //! connection.
 
 use crate::actions::planned::Planned;
+use crate::basics::entry::base_name;
 use crate::basics::index::{ActionIx, NodeIx, ResourceIx};
 use crate::basics::role::Role;
 use crate::basics::task::{self, Task};
@@ -51,7 +52,8 @@ pub(crate) fn all(planned: &mut Planned, options: &crate::Options) {
             && !cluster[connection].failed
             && state(planned, node, connection) == ConnectionState::Alive;
         let Placed { cluster, book, .. } = &mut planned.placed;
-        let stops_early = options.early_stops.iter().any(|id| *id == cluster[rsc].id);
+        let stops_early =
+            options.early_stops.iter().any(|id| base_name(id) == base_name(&cluster[rsc].id));
         if is_start && !is_trusted && !stops_early {
             order_stop_after_connect(book, rsc, node, connection);
         }

@@ -99,23 +99,31 @@ mod tests {
 
     #[test]
     fn a_resource_stops_at_once_if_the_restart_of_its_next_guest_waits_for_that() {
-        let configuration = format!(
-            "<resources><primitive id='vm' {AGENT}><meta_attributes id='m'>\
-             <nvpair id='n' name='remote-node' value='guest'/></meta_attributes></primitive>\
-             <primitive id='db' {AGENT}/><primitive id='web' {AGENT}/></resources>\
-             <constraints><rsc_order id='first' first='db' then='web'/>\
-             <rsc_location id='j' rsc='vm' node='b' score='100'/>\
-             <rsc_location id='k' rsc='db' node='guest' score='100'/>\
-             <rsc_location id='l' rsc='web' node='guest' score='100'/></constraints>"
+        let primitive = format!("<primitive id='web' {AGENT}/>");
+        let clone = format!(
+            "<clone id='all'><meta_attributes id='c'><nvpair id='x' name='clone-max' value='1'/>\
+             </meta_attributes>{primitive}</clone>"
         );
-        let connection = started("guest", "class='ocf' provider='pacemaker' type='remote'");
-        let histories = [
-            ("a", started("vm", AGENT) + &connection),
-            ("b", started("web", AGENT)),
-            ("guest", started("db", AGENT)),
-        ];
-        let plan = resolved(&input(&configuration, histories));
-        let web = plan.report.actions.iter().find(|one| one.subject == "web").unwrap();
-        assert_eq!(web.verb, "Move");
+        for (id, web) in [("web", primitive), ("all", clone)] {
+            let configuration = format!(
+                "<resources><primitive id='vm' {AGENT}><meta_attributes id='m'>\
+                 <nvpair id='n' name='remote-node' value='guest'/></meta_attributes></primitive>\
+                 <primitive id='db' {AGENT}/>{web}</resources>\
+                 <constraints><rsc_order id='first' first='db' then='{id}'/>\
+                 <rsc_location id='j' rsc='vm' node='b' score='100'/>\
+                 <rsc_location id='k' rsc='db' node='guest' score='100'/>\
+                 <rsc_location id='l' rsc='{id}' node='guest' score='100'/></constraints>"
+            );
+            let connection = started("guest", "class='ocf' provider='pacemaker' type='remote'");
+            let histories = [
+                ("a", started("vm", AGENT) + &connection),
+                ("b", started("web", AGENT)),
+                ("guest", started("db", AGENT)),
+            ];
+            let plan = resolved(&input(&configuration, histories));
+            let web =
+                plan.report.actions.iter().find(|one| one.subject.starts_with("web")).unwrap();
+            assert_eq!(web.verb, "Move");
+        }
     }
 }
