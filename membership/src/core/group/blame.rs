@@ -122,7 +122,10 @@ impl Group {
         let token_ms = self.conf.token_ms;
         let abstains = !Safeguard::IsolatedNodeAbstains.is_enabled()
             || self.misses_most(|contact| contact.was_missed_since_return(now, token_ms));
-        let contacts = self.member_contacts().filter(|_| !abstains);
+        let is_only_split = |contact: &Contact| {
+            contact.was_missed(now, token_ms) && !contact.was_missed_since_return(now, token_ms)
+        };
+        let contacts = self.member_contacts().filter(|(_, one)| !abstains && !is_only_split(one));
         let missed = contacts
             .filter_map(|(node, contact)| Some((node, contact.last_missed(now, token_ms)?)));
         Suspects { missed_at: missed.collect(), token_ms }

@@ -138,6 +138,8 @@ fn a_split_that_has_healed_leaves_witnesses_for_the_next_fault() {
     net.run(3_000);
     net.heal();
     net.run(4_000);
+    let now = net.now;
+    assert!(!net.host(3).group.suspects(now).is_steadier(NodeId(1), NodeId(2)));
     [2, 3, 4].into_iter().for_each(|peer| net.cut_both(1, peer));
     net.run(800);
     let now = net.now;
