@@ -15,6 +15,7 @@
 use model::{AgentAction, NodeId, Operation, View};
 
 use crate::configuration::DC_DEADTIME_MS;
+use crate::host::DaemonInstance;
 use crate::setting::Fencing;
 use crate::state::remotes::{FAR, GUEST, INNER, REMOTE};
 use crate::world::World;
@@ -50,8 +51,12 @@ pub(crate) fn check_fencing(world: &World, by: NodeId, target: NodeId) -> Result
 /// Allows the fencing of the remote node if several faults have kept it from the cluster too long.
 pub(crate) fn excuse_long_absence(world: &mut World) {
     let router = world.router_of(REMOTE).and_then(|node| world.hosts.get(&node));
-    // A router on which a stop has failed is about to be fenced.
-    let router = router.filter(|host| host.failed_stops.is_empty());
+    // A router that is being fenced for a failed stop serves no longer.
+    let is_target = |daemon: &DaemonInstance| {
+        daemon.core.fencer().targets().any(|one| one.node == Some(daemon.core.settings().me))
+    };
+    let router = router
+        .filter(|host| host.failed_stops.is_empty() || !host.core.as_ref().is_some_and(is_target));
     let router = router.and_then(|host| host.core.as_ref());
     let is_heard = router.is_some_and(|daemon| {
         let is_running = daemon.frozen_until.max(daemon.stalled_until) <= world.now;
