@@ -45,7 +45,8 @@ impl Controller {
             return Treatment::Ignore;
         }
         // If quorum is ignored, nothing starts before a member that may have served has reported.
-        let blocks_starts = self.ignores_missing_quorum() && self.unproven.contains(&node);
+        let blocks_starts =
+            self.ignores_missing_quorum() && self.unproven.contains(&node) && !member.has_joined();
         if !(self.duty() == Duty::Dc || blocks_starts) || !self.config.options().fencing {
             return Treatment::Wait;
         }

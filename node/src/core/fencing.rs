@@ -201,8 +201,11 @@ impl NodeCore {
     ) {
         let action = Action::parse(action).unwrap_or(Action::Reboot);
         // After a reboot, a node that was given up and cannot reach this one would fence it in turn.
-        let action =
-            if action.ends_boot() && self.is_given_up(node) { Action::Off } else { action };
+        // Without the log, a member that does not report would be fenced again after each boot.
+        let stays_off = self.is_given_up(node)
+            || (self.starts_without_log()
+                && self.controller.unknown_members().any(|other| other == node));
+        let action = if action.ends_boot() && stays_off { Action::Off } else { action };
         if !self.settings.nodelist.contains_key(&node) && self.name_of(node) == node.to_string() {
             // A device could take the ID for the number of another node's outlet.
             let reason = format!(

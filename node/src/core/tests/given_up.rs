@@ -344,5 +344,5 @@ fn a_dc_does_not_end_the_doubt_about_itself_before_its_executor_has_reported() {
     cluster.start(TWO, false);
     cluster.view(&[ONE, TWO], true);
     cluster.run(5_000);
-    assert!(cluster.active_nodes("a").len() <= 1);
+    assert_eq!(cluster.active_nodes("a"), [ONE]);
 }

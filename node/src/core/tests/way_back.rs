@@ -532,7 +532,7 @@ fn if_quorum_is_ignored_a_member_that_may_have_served_apart_must_report_before_a
     assert_eq!(cluster.core(ONE).controller().unknown_members().collect::<Vec<_>>(), [TWO]);
     assert_eq!(cluster.active_nodes("a"), [TWO]);
     cluster.run(180_000);
-    assert!(cluster.fenced.contains(&"reboot n2".to_owned()), "{:?}", cluster.fenced);
+    assert!(cluster.fenced.contains(&"off n2".to_owned()), "{:?}", cluster.fenced);
     cluster.view(&[ONE], false);
     cluster.run(DEADTIME_MS);
     assert_eq!(cluster.active_nodes("a"), [ONE]);
