@@ -127,7 +127,9 @@ fn check_former_members(
         }
         let theirs = lockspace(&world.hosts, *other, name);
         let is_live = theirs.is_some_and(|one| one.instance == instance && one.may_hold_locks());
-        if is_live && !(is_kept && has_comm) {
+        // `exclude_others` keeps the storage from a kernel that leaves a live member out.
+        let is_left_out = member.is_none() && own.is_excluded;
+        if is_live && !is_left_out && !(is_kept && has_comm) {
             return Err(format!("a directory of the live member n{other} was made again"));
         }
     }
