@@ -172,7 +172,7 @@ impl NodeCore {
             && !self.view.members.keys().all(|node| self.shares_log(*node))
     }
 
-    /// Fences the missing voters again whose proof is for another boot than this node has seen last.
+    /// Fences the missing voters again whose proof is void, or not for the boot that this node saw last.
     ///
     /// The coordinator needs no further proof, but it may not have met them. Only this node could then
     /// hold the licence. It tries once in each view, and again after each further proof. A failed
@@ -189,7 +189,14 @@ impl NodeCore {
                 one.id.by == self.settings.me && matches!(one.state, State::Failed(_))
             })
         });
-        proofs.retain(|one| one.proves_off());
+        // A proof may be void here and still count on the coordinator.
+        proofs.retain(|one| {
+            let target = &one.request.target;
+            let is_last =
+                target.node.map(|node| self.controller.boot_to_fence(node)) == target.boot;
+            let has_acted = one.state == State::Done && one.request.action.ends_boot();
+            one.proves_off() || (has_acted && is_last && !one.returned && !one.refuted)
+        });
         let repetition = |node: NodeId| {
             let proof = proofs.iter().rfind(|one| one.request.target.node == Some(node))?;
             self.consensus.has_met(node).then(|| (node, proof.request.action.to_string()))

@@ -562,6 +562,21 @@ fn a_half_continues_if_only_a_member_has_met_the_last_boot_of_a_missing_voter() 
 }
 
 #[test]
+fn a_half_continues_if_the_proofs_are_void_on_the_only_member_that_has_met_the_voters() {
+    let mut cluster = half_without_licence();
+    cluster.view(&[ONE, TWO], true);
+    let deadline = cluster.now + 2 * DEADTIME_MS;
+    while cluster.fenced.len() < 2 {
+        assert!(cluster.now < deadline, "the coordinator fences both missing nodes");
+        cluster.run(10);
+    }
+    let (now, void) = (cluster.clocks(), stonithd::core::Event::VoidProofs([NodeId(4)].into()));
+    cluster.host(TWO).core.as_mut().unwrap().notify_fencer(now, void);
+    cluster.run(2 * DEADTIME_MS);
+    assert_eq!(cluster.active_nodes("a").len(), 1, "{:?}", cluster.fenced);
+}
+
+#[test]
 fn the_operator_continues_a_half_whose_coordinator_has_not_met_a_missing_voter() {
     let mut cluster = half_without_licence();
     cluster.devices_work = false;
