@@ -279,7 +279,10 @@ impl NodeCore {
     /// The other nodes will then treat this node as lost and rely on its watchdog, so the watchdog
     /// must stay armed if any resource is still running.
     pub(super) fn handle_release(&mut self, now: Now, out: &mut Vec<Output>) {
-        if self.has_lockspace() && Safeguard::LockHolderNeverClean.is_enabled() {
+        // The log may have accepted a join of which this node has not heard.
+        let is_joining = !self.is_recorded_clean(self.settings.me)
+            && self.dlm.report().is_some_and(|report| !report.lockspaces.is_empty());
+        if (self.has_lockspace() || is_joining) && Safeguard::LockHolderNeverClean.is_enabled() {
             return self.leave_as_lost(now, out);
         }
         let lacks_dc =

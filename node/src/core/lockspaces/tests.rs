@@ -3,6 +3,7 @@
 use std::net::{IpAddr, Ipv4Addr};
 
 use dlm::core::link::{FromNode, Refusal, ToNode};
+use dlm::core::report::{LocalLockspace, Phase, Report};
 use dlm::core::table::{Action, Entry, Instance, Request};
 use model::NodeId;
 
@@ -103,6 +104,24 @@ fn a_node_leaves_in_order_only_without_a_lockspace() {
         assert_eq!(cluster.host(node).left_in_order, !has_lockspace);
         assert_eq!(cluster.fenced.len(), usize::from(has_lockspace), "{nodes} nodes");
         assert!(!cluster.core(cluster.dc()).store().lockspaces().hosts().contains_key(&node));
+    }
+}
+
+#[test]
+fn a_node_without_quorum_keeps_its_watchdog_while_a_join_is_pending() {
+    for is_joining in [false, true] {
+        let mut cluster = Cluster::with(3, FENCED, &[]);
+        let node = cluster.follower();
+        cluster.view(&[node], false);
+        let pending =
+            LocalLockspace { phase: Phase::Joining, change: 0, members: Vec::new(), pause: None };
+        let lockspaces = is_joining.then(|| ("data".to_owned(), pending)).into_iter().collect();
+        cluster.input(node, Input::Dlm(DlmInput::Up { address: ADDRESS }));
+        cluster.input(node, Input::Dlm(DlmInput::Message(ToNode::Report(Report { lockspaces }))));
+        cluster.act(node, ToolAction::Leave { all: false });
+        cluster.run(5_000);
+        assert!(cluster.host(node).left);
+        assert_eq!(cluster.host(node).left_in_order, !is_joining);
     }
 }
 
