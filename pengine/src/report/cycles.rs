@@ -21,10 +21,11 @@ pub(crate) fn resolve(plan: Plan, input: &Element, now: WallTime, options: &Opti
     };
     let stops = stuck("stop", has("type", "remote"));
     let migrations = stuck("migrate_to", has("operation", "migrate_to"));
-    let remedies =
-        [(stops.clone(), Vec::new()), (Vec::new(), migrations.clone()), (stops, migrations)];
-    remedies
+    let both =
+        (!stops.is_empty() && !migrations.is_empty()).then(|| (stops.clone(), migrations.clone()));
+    [(stops, Vec::new()), (Vec::new(), migrations)]
         .into_iter()
+        .chain(both)
         .filter(|(stops, migrations)| !stops.is_empty() || !migrations.is_empty())
         .map(|(early_stops, forbidden_migrations)| {
             let options = Options { early_stops, forbidden_migrations, ..options.clone() };
