@@ -551,6 +551,18 @@ fn half_without_licence() -> Cluster {
     cluster
 }
 
+/// Returns [`half_without_licence`] just after its coordinator has fenced the missing nodes.
+fn half_after_first_fencings() -> Cluster {
+    let mut cluster = half_without_licence();
+    cluster.view(&[ONE, TWO], true);
+    let deadline = cluster.now + 2 * DEADTIME_MS;
+    while cluster.fenced.len() < 2 {
+        assert!(cluster.now < deadline, "the coordinator fences both missing nodes");
+        cluster.run(10);
+    }
+    cluster
+}
+
 #[test]
 fn a_half_continues_if_only_a_member_has_met_the_last_boot_of_a_missing_voter() {
     let mut cluster = half_without_licence();
@@ -563,13 +575,7 @@ fn a_half_continues_if_only_a_member_has_met_the_last_boot_of_a_missing_voter() 
 
 #[test]
 fn a_half_continues_if_the_proofs_are_void_on_the_only_member_that_has_met_the_voters() {
-    let mut cluster = half_without_licence();
-    cluster.view(&[ONE, TWO], true);
-    let deadline = cluster.now + 2 * DEADTIME_MS;
-    while cluster.fenced.len() < 2 {
-        assert!(cluster.now < deadline, "the coordinator fences both missing nodes");
-        cluster.run(10);
-    }
+    let mut cluster = half_after_first_fencings();
     let (now, void) = (cluster.clocks(), stonithd::core::Event::VoidProofs([NodeId(4)].into()));
     cluster.host(TWO).core.as_mut().unwrap().notify_fencer(now, void);
     cluster.run(2 * DEADTIME_MS);
@@ -628,13 +634,7 @@ fn a_node_that_ignores_quorum_fences_a_node_that_its_configuration_lacks() {
 
 #[test]
 fn a_member_repeats_the_failed_fencing_that_it_needs_for_the_licence() {
-    let mut cluster = half_without_licence();
-    cluster.view(&[ONE, TWO], true);
-    let deadline = cluster.now + 2 * DEADTIME_MS;
-    while cluster.fenced.len() < 2 {
-        assert!(cluster.now < deadline, "the coordinator fences both missing nodes");
-        cluster.run(10);
-    }
+    let mut cluster = half_after_first_fencings();
     cluster.devices_work = false;
     cluster.run(DEADTIME_MS);
     assert_eq!(cluster.active_nodes("a"), []);
