@@ -126,7 +126,7 @@ impl NodeCore {
         if !record.doubted && !may_have_served && self.trusts_records() {
             return false;
         }
-        // Without the log, no record shows that a member has reported. The controller knows that.
+        // Without the log, the doubt stays, and the controller waits for the report of each member.
         let is_cleared = !self.starts_without_log() && {
             let was_never_started = record.state == RecordState::Clean && record.boot == BootId(0);
             // A node that has just given up its own log may still be stopping its resources.
@@ -352,7 +352,7 @@ impl NodeCore {
     }
 
     /// Voids the proofs that remote nodes are off, if the `fenced` node may have connected to them
-    /// since. That leaves no record if quorum is ignored, but it must have fenced this node first.
+    /// since. If quorum is ignored, it can do so without a record, after it has fenced this node.
     pub(super) fn void_remote_proofs(&mut self, now: Now, fenced: NodeId) {
         let may_have_served =
             self.starts_without_log() && (self.policy.unfencing || !self.trusts_records());

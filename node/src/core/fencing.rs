@@ -312,7 +312,7 @@ impl NodeCore {
         Outcome::done()
     }
 
-    /// Tells the fencer of a member that leaves without a clean stop, which no fence device explains.
+    /// Tells the fencer if a member leaves without a clean stop, so that it is not taken for off.
     pub(super) fn handle_peer_left(&mut self, now: Now, node: NodeId) {
         let boot = self.view.members.get(&node).map(|member| member.boot);
         if !self.has_stopped_everything(node, boot) {

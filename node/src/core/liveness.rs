@@ -65,8 +65,8 @@ impl NodeCore {
             // Report the unreachable node only if this node reaches a majority, or if that node has
             // started nothing since it booted. In the second case the report cannot lead to a
             // fencing.
-            // A member that may have continued alone is fenced as if it were absent. Without the
-            // log that holds for all of them, so only a partition of two has no better judge.
+            // A member that may have continued alone is fenced as if it were absent. A partition
+            // without quorum doubts all its members, so there this applies only if it has two.
             let is_doubted = (!self.starts_without_log() || self.view.members.len() == 2)
                 && self.store.records().get(&node).is_some_and(|one| self.is_doubted(one));
             if self.may_report() || self.controller.has_started_nothing(node) || is_doubted {
