@@ -518,3 +518,30 @@ fn only_maintenance_mode_withdraws_a_queued_stop_for_a_lost_ticket() {
         assert_eq!(cluster.active.iter().any(|(_, id)| id == "a"), is_active);
     }
 }
+
+#[test]
+fn a_plan_that_has_missed_a_start_elsewhere_is_not_the_last_one() {
+    let mut cluster = Cluster::new(&[&primitive("x", &[]), &primitive("y", &[])], &[]);
+    cluster.slow = vec!["start y", "stop x on ser2"];
+    cluster.crash("y", "ser2");
+    cluster.run(1_000);
+    cluster.active.insert(("ser2".to_owned(), "x".to_owned()));
+    cluster
+        .world
+        .handle(Event::Cleanup(Cleanup { resource: Some("x".into()), ..Cleanup::default() }));
+    assert_eq!(
+        cluster.next_calls(),
+        "stop y on ser2, start y on ser2, stop x on ser2, stop x on ser1"
+    );
+    // The next plan finds `x` only on ser2, and arrives after its start on ser1 has begun.
+    (cluster.schedules, cluster.slow) = (false, vec!["stop x on ser2"]);
+    cluster.run(1_000);
+    cluster.slow = vec!["start x"];
+    assert_eq!(cluster.next_calls(), "start x on ser1");
+    cluster.schedules = true;
+    assert_eq!(cluster.next_calls(), "stop y on ser2, start y on ser1");
+    cluster.release();
+    cluster.run(60_000);
+    cluster.sent.clear();
+    assert_eq!(replan(&mut cluster), "");
+}

@@ -46,6 +46,8 @@ pub(super) struct Transitions {
     last: Option<Terms>,
     /// The operations that the last plan has left out.
     deferred: BTreeSet<OperationKey>,
+    /// The starts of the transitions when the last plan was requested.
+    starts: PlannedStarts,
     /// The resources whose own operation delays an urgent action of the last plan.
     urgent_after: BTreeSet<String>,
     /// `true` if an operation that no plan knows has ended since the last plan was requested.
@@ -54,6 +56,13 @@ pub(super) struct Transitions {
     needs_recheck: bool,
     /// `true` from an abort until its operations are withdrawn.
     must_withdraw: bool,
+}
+
+/// The starts of the transitions that were not aborted.
+#[derive(Clone, Debug, Default)]
+struct PlannedStarts {
+    begun: BTreeSet<OperationKey>,
+    waiting: BTreeSet<OperationKey>,
 }
 
 impl Transitions {
@@ -183,6 +192,7 @@ impl Transitions {
     /// to request. `running` has the actions whose results are still expected.
     pub(super) fn hand_over(&mut self, mut busy: Busy, running: &BTreeSet<ActionRef>, dc: NodeId) {
         let (mut in_progress, mut partial) = (BTreeSet::new(), BTreeSet::new());
+        self.starts = PlannedStarts::default();
         for Transition { terms, runner } in self.by_number.values_mut() {
             let is_free = |action: &&GraphAction| {
                 matches!(action.task, Task::Fence | Task::Shutdown)
@@ -204,6 +214,9 @@ impl Transitions {
                 let dropped = sets_in([ActionState::Skipped, ActionState::Failed]);
                 partial.extend(dropped.iter().map(|(set, _)| *set).filter(|set| own.contains(set)));
                 in_progress.extend(own);
+                self.starts.waiting.extend(starts(runner, ActionState::Waiting));
+                self.starts.begun.extend(starts(runner, ActionState::InFlight));
+                self.starts.begun.extend(starts(runner, ActionState::Done));
             }
             // The DC must not leave, because the next one would not know the follow-ups.
             if let Some((set, _)) = open.iter().find(|(_, id)| runner.is_follow_up(*id)) {
@@ -262,20 +275,9 @@ impl Transitions {
     /// Gives a set a continuation if a new plan places it elsewhere than the transition at work on it.
     /// The places of unrelated resources can decide between equally good nodes.
     fn await_changed_sets(&mut self, new: &Runner) {
-        use ActionState::{Done, InFlight, Skipped, Waiting};
-        let starts = |runner: &Runner, state| {
-            let starts = runner
-                .actions_in(state)
-                .filter(|one| one.runs(&AgentAction::Start) || one.runs(&AgentAction::MigrateFrom));
-            let open = starts.filter(|one| one.base_id().is_some_and(|id| !self.is_awaited(id)));
-            open.filter_map(OperationKey::of_action).collect::<BTreeSet<_>>()
-        };
-        let old = |state| {
-            let runners = self.runners().filter(|one| one.aborted().is_none());
-            runners.flat_map(|one| starts(one, state)).collect::<BTreeSet<_>>()
-        };
-        let wanted = &starts(new, Skipped) - &(&old(InFlight) | &old(Done));
-        for key in &wanted ^ &old(Waiting) {
+        let PlannedStarts { begun, waiting } = std::mem::take(&mut self.starts);
+        let wanted = starts(new, ActionState::Skipped).filter(|key| !begun.contains(key)).collect();
+        for key in waiting.symmetric_difference(&wanted) {
             self.busy.await_set_of(base_id(key.resource.as_str()));
         }
     }
@@ -362,6 +364,14 @@ impl Transitions {
         }
         by_set.into_values().collect()
     }
+}
+
+/// Returns the actions in `state` that make a resource active on a node.
+fn starts(runner: &Runner, state: ActionState) -> impl Iterator<Item = OperationKey> {
+    runner
+        .actions_in(state)
+        .filter(|one| one.runs(&AgentAction::Start) || one.runs(&AgentAction::MigrateFrom))
+        .filter_map(OperationKey::of_action)
 }
 
 /// Returns the promotions of resources that have a skipped probe. The scheduler does not order a
