@@ -79,7 +79,9 @@ fn decide(
 ) -> order::flags::Ordered {
     let mut unpacked = read::configuration::unpack(input, now, options);
     for rsc in unpacked.cluster.resources.iter_mut().filter(|one| !one.is_remote) {
-        rsc.allow_migrate &= !options.forbidden_migrations.contains(&rsc.id);
+        let id = basics::entry::base_name(&rsc.id);
+        rsc.allow_migrate &=
+            options.forbidden_migrations.iter().all(|one| basics::entry::base_name(one) != id);
     }
     let constrained = constraints::apply::apply(unpacked);
     let placed = place::assign::place(constrained, record);

@@ -134,12 +134,10 @@ impl Controller {
             self.members.note_probed(&self.members.with_new_executor());
             self.note_probed_remotes();
         }
-        // The scheduler resolves a cycle only in a plan that neither fences nor unfences.
+        // The scheduler resolves a cycle only in a plan without a fencing.
         let fences_member = |action: &GraphAction| {
-            let node = executing_node(action).filter(|node| self.nodelist.contains_key(node));
-            let was_unfenced = |node| self.duty() == Duty::Dc && !self.is_quarantined(node);
-            action.task == Task::Fence
-                && node.is_some_and(|node| action.is_fencing() || was_unfenced(node))
+            action.is_fencing()
+                && executing_node(action).is_some_and(|node| self.nodelist.contains_key(&node))
         };
         if waiting > 0
             && runner.actions_in(ActionState::Done).any(fences_member)

@@ -23,6 +23,7 @@ struct Action<'a> {
     resource: &'a str,
     /// `true` if the resource is an instance of an anonymous clone. An orphan can have the same ID.
     is_instance: bool,
+    is_unfencing: bool,
     inputs: Vec<&'a str>,
 }
 
@@ -80,12 +81,18 @@ fn read(graph: &Element) -> BTreeMap<&str, Action<'_>> {
                 node: text("on_node"),
                 resource,
                 is_instance: long_id.is_some_and(|id| id != resource && id.contains(':')),
+                is_unfencing: is_unfencing(action),
                 inputs: inputs.clone(),
             };
             actions.insert(text("id"), read);
         }
     }
     actions
+}
+
+/// Returns `true` if an action of a graph is an unfencing.
+fn is_unfencing(action: &Element) -> bool {
+    action.child("attributes").and_then(|all| all.get("CRM_meta_stonith_action")) == Some("on")
 }
 
 /// Returns a message naming an action that can never run because of an ordering cycle, or `None` if
@@ -96,9 +103,13 @@ pub fn cycle(graph: &Element) -> Option<String> {
     Some(format!("{} of {} waits for itself", first.operation, first.resource))
 }
 
-/// Returns the resources whose `operation` can never begin because of an ordering cycle.
+/// Returns the resources whose `operation` can never begin because of an ordering cycle. Returns
+/// none if the plan fences a node, because the controller plans again after that.
 pub(crate) fn stuck_resources(graph: &Element, operation: &str) -> Vec<String> {
     let actions = read(graph);
+    if actions.values().any(|one| one.operation == "stonith" && !one.is_unfencing) {
+        return Vec::new();
+    }
     let stuck = stuck(&actions).filter(|one| one.operation == operation);
     stuck.map(|one| one.resource.to_owned()).collect()
 }
@@ -109,8 +120,9 @@ fn stuck<'a>(actions: &'a BTreeMap<&str, Action<'a>>) -> impl Iterator<Item = &'
     let mut waits: BTreeMap<&str, usize> = BTreeMap::new();
     let mut followers: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for (id, action) in actions {
-        let inside: BTreeSet<&str> =
-            action.inputs.iter().copied().filter(|input| actions.contains_key(input)).collect();
+        // The controller runs an unfencing first if it is part of a cycle.
+        let inputs = action.inputs.iter().copied().filter(|_| !action.is_unfencing);
+        let inside: BTreeSet<&str> = inputs.filter(|input| actions.contains_key(input)).collect();
         waits.insert(id, inside.len());
         for input in inside {
             followers.entry(input).or_default().push(id);

@@ -11,11 +11,10 @@ use model::WallTime;
 use crate::basics::plan::{Options, Plan};
 use crate::report::check;
 
-/// Returns `plan`, or one without its cycle that gives up as little as possible. A plan with a
-/// fencing stays, because the controller plans again after that.
+/// Returns `plan`, or one without its cycle that gives up as little as possible.
 pub(crate) fn resolve(plan: Plan, input: &Element, now: WallTime, options: &Options) -> Plan {
     let has = |name, value| plan.graph.descendants().any(|one| one.get(name) == Some(value));
-    let stuck = |operation, is_relevant: bool| match is_relevant && !has("operation", "stonith") {
+    let stuck = |operation, is_relevant: bool| match is_relevant {
         true => check::stuck_resources(&plan.graph, operation),
         false => Vec::new(),
     };
@@ -80,22 +79,54 @@ mod tests {
         plan
     }
 
-    #[test]
-    fn a_migration_in_a_cycle_becomes_a_restart() {
-        // The machine prefers `b` and needs a clone, which must start there and stop on `c`.
+    /// Returns the input in which the machine `vm` prefers `b` and needs a clone, which must start
+    /// there and stop on `c`. `id` is the top-level resource of the machine.
+    fn with_machine(id: &str, before: &str, after: &str) -> Element {
         let configuration = format!(
             "<resources><clone id='fs-clone'><primitive id='fs' {AGENT}/></clone>\
-             <primitive id='vm' {AGENT}><meta_attributes id='m'>\
-             <nvpair id='n' name='allow-migrate' value='true'/></meta_attributes></primitive>\
-             </resources><constraints><rsc_order id='first' first='fs-clone' then='vm'/>\
-             <rsc_location id='k' rsc='vm' node='b' score='100'/>\
+             {before}<primitive id='vm' {AGENT}><meta_attributes id='m'>\
+             <nvpair id='n' name='allow-migrate' value='true'/></meta_attributes></primitive>{after}\
+             </resources><constraints><rsc_order id='first' first='fs-clone' then='{id}'/>\
+             <rsc_location id='j' rsc='{id}' node='a' score='-INFINITY'/>\
+             <rsc_location id='k' rsc='{id}' node='b' score='100'/>\
              <rsc_location id='l' rsc='fs-clone' node='c' score='-INFINITY'/></constraints>"
         );
         let (fs, vm) = (started("fs", AGENT), started("vm", AGENT));
-        let histories = [("a", format!("{fs}{vm}")), ("b", String::new()), ("c", fs)];
-        let plan = resolved(&input(&configuration, histories));
-        let machine = plan.report.actions.iter().find(|one| one.subject == "vm").unwrap();
-        assert_eq!(machine.verb, "Move");
+        input(&configuration, [("a", format!("{fs}{vm}")), ("b", String::new()), ("c", fs)])
+    }
+
+    fn verb_of_machine(plan: &Plan) -> &str {
+        &plan.report.actions.iter().find(|one| one.subject.starts_with("vm")).unwrap().verb
+    }
+
+    #[test]
+    fn a_migration_in_a_cycle_becomes_a_restart() {
+        assert_eq!(verb_of_machine(&resolved(&with_machine("vm", "", ""))), "Move");
+    }
+
+    #[test]
+    fn a_forbidden_migration_covers_the_instances_of_a_clone() {
+        let clone = "<clone id='all'><meta_attributes id='c'>\
+                     <nvpair id='x' name='clone-max' value='1'/></meta_attributes>";
+        let input = with_machine("all", clone, "</clone>");
+        for (forbidden_migrations, verb) in [(vec![], "Migrate"), (vec!["vm".to_owned()], "Move")] {
+            let options = Options { forbidden_migrations, ..Options::default() };
+            assert_eq!(verb_of_machine(&crate::schedule(&input, WallTime(0), &options)), verb);
+        }
+    }
+
+    #[test]
+    fn a_plan_with_an_unfencing_loses_its_cycle() {
+        let device = "<primitive id='disk' class='stonith' type='fence_test'><meta_attributes id='d'>\
+                      <nvpair id='u' name='provides' value='unfencing'/></meta_attributes></primitive>";
+        let text = with_machine("vm", device, "").to_xml_compact();
+        let text =
+            text.replace(r#""stonith-enabled" value="false""#, r#""stonith-enabled" value="true""#);
+        let defaults = "<rsc_defaults><meta_attributes id='e'>\
+                        <nvpair id='r' name='requires' value='fencing'/></meta_attributes>\
+                        </rsc_defaults></configuration>";
+        let plan = resolved(&cib::parse(&text.replace("</configuration>", defaults)).unwrap());
+        assert!(plan.report.actions.iter().any(|one| one.verb == "Fence (on)"));
     }
 
     #[test]

@@ -634,21 +634,6 @@ fn an_unfencing_in_a_dependency_cycle_runs_first() {
 }
 
 #[test]
-fn a_plan_that_is_left_with_a_cycle_after_an_unfencing_is_made_again() {
-    let mut world = World::formed();
-    let unfencing = crate::core::testing::cluster_event(1, "stonith", 2)
-        .replace("</crm_event>", "<attributes CRM_meta_stonith_action=\"on\"/></crm_event>");
-    let plan = [unfencing, operation(2, "start", 2, 0, &[3]), operation(3, "stop", 3, 0, &[2])];
-    world.graphs.push_back(graph(&plan.concat()));
-    world.handle(Event::Replan { reason: "test".into() });
-    world.advance(10);
-    let asked = world.plan_requests.len();
-    world.handle(Event::Unfenced { node: NodeId(2), boot: model::BootId(2) });
-    world.advance(100);
-    assert_eq!(world.plan_requests.len(), asked + 1);
-}
-
-#[test]
 fn a_failed_reload_counts_as_a_failed_start_unless_failures_are_ignored() {
     for (on_fail, count) in [("restart", Some("INFINITY")), ("ignore", None)] {
         let mut world = World::formed();
