@@ -57,6 +57,9 @@ impl Controller {
         for node in recorded {
             self.show_left_running(node, out);
         }
+        if self.section.take_staleness() {
+            self.forget_excused_remotes(out);
+        }
         self.clear_absent_shutdown_requests(out);
         let reason = match (duty, quorate) {
             (Duty::Dc, _) => "there is a new DC",
@@ -176,6 +179,7 @@ impl Controller {
         let reported = state.and_then(|state| state.get("boot-id")).unwrap_or_default();
         let boot = match presence {
             Presence::Down => return false,
+            Presence::Lost if self.shows_left_running(node) => return false,
             Presence::Lost => self.records.get(node).map(|record| record.boot),
             Presence::Member(_) | Presence::Pending(_) => {
                 self.view.members.get(&node).map(|member| member.boot)
@@ -188,6 +192,7 @@ impl Controller {
     /// for lost members.
     pub(super) fn view_changed(&mut self, now: Now, view: View, out: &mut Vec<Effect>) {
         self.had_quorum |= view.quorate;
+        self.section.note_quorum(view.quorate);
         let old = std::mem::replace(&mut self.view, view);
         self.records.note_boots(&self.view);
         if self.duty() == Duty::Member {

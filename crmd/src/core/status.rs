@@ -253,6 +253,14 @@ pub(super) fn node_state(status: &mut Element, node: NodeId) -> &mut Element {
     }
 }
 
+/// Removes the history of a remote node, and its [`RemoteMark::Closed`].
+pub(super) fn reopen(section: &mut Element, node: NodeId) {
+    apply(section, &StatusChange::ForgetHistory { node });
+    for state in section.children_mut().filter(|state| node_of(state) == Some(node)) {
+        state.unset(RemoteMark::Closed.attribute().0);
+    }
+}
+
 fn set_presence(state: &mut Element, name: &NodeName, presence: Presence) {
     let (since, join, expected) = match presence {
         Presence::Member(since) => (since.secs(), "member", "member"),

@@ -129,7 +129,27 @@ impl Controller {
             self.emit(StatusChange::ForgetNode { node }, out);
         }
         self.update_remote_states(now, out);
-        !doubted.is_empty()
+        let has_forgotten = all && self.forget_excused_remotes(out);
+        has_forgotten || !doubted.is_empty()
+    }
+
+    /// Forgets the status of the absent remote nodes that are not awaited only because of that status.
+    /// Another partition may have used them since it was written. Returns `true` if there was one.
+    pub(in crate::core) fn forget_excused_remotes(&mut self, out: &mut Vec<Effect>) -> bool {
+        let is_excused = |(node, remote): &(NodeId, &Remote)| {
+            let is_left_alone = self.is_in_maintenance(*node)
+                || remote.container.as_ref().is_some_and(|id| self.is_left_running(id));
+            self.config.options().fencing
+                && self.hides_resources(*node)
+                && (self.has_mark(*node, RemoteMark::Closed)
+                    || (is_left_alone && self.history_of(*node).is_some()))
+        };
+        let nodes: Vec<_> = self.remotes.listed().filter(is_excused).map(|one| one.0).collect();
+        if !nodes.is_empty() {
+            // Send the whole section, which members with an older version can read, too.
+            self.rewrite(out, |section| nodes.iter().for_each(|id| status::reopen(section, *id)));
+        }
+        !nodes.is_empty()
     }
 
     /// Handles [`Event::DoubtedNodeEnded`](crate::core::Event::DoubtedNodeEnded).

@@ -2,6 +2,7 @@
 
 use model::{BootId, Incarnation, Member, NodeId, NodeName, View};
 
+use crate::core::attributes::Changed;
 use crate::core::controller::Controller;
 use crate::core::entry::{NodeRecord, RecordState};
 use crate::core::graph::TransitionGraph;
@@ -197,9 +198,14 @@ impl Controller {
             self.want_plan(now, Urgency::Soon, format!("{name} was removed"));
         }
         if !new.is_empty() {
+            let is_new = |one: &Changed| new.iter().any(|(node, _)| *node == one.node);
+            let attributes: Vec<Changed> = self.attributes.all().filter(is_new).collect();
             // Send the whole section, which members with an older version can read, too.
             self.rewrite(out, |section| {
                 new.iter().for_each(|(node, name)| status::add_remote(section, *node, name));
+                for Changed { node, set, name, value } in attributes {
+                    status::apply(section, &StatusChange::Attribute { node, set, name, value });
+                }
             });
         }
     }

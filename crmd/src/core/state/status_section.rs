@@ -23,6 +23,9 @@ pub(in crate::core) struct StatusSection {
     /// `true` if a member with an earlier version may show an ended operation as pending. It removes
     /// neither the entry of a withdrawn operation nor one that it has received in a snapshot.
     may_diverge: bool,
+    has_quorum: bool,
+    /// `true` if this node has lacked quorum since it last received the whole section.
+    is_stale: bool,
 }
 
 impl Default for StatusSection {
@@ -34,6 +37,8 @@ impl Default for StatusSection {
             snapshot_requested_at: None,
             pending: PendingOperations::default(),
             may_diverge: false,
+            has_quorum: false,
+            is_stale: false,
         }
     }
 }
@@ -64,6 +69,16 @@ impl StatusSection {
     pub(in crate::core) fn take_correction(&mut self) -> Option<StatusUpdate> {
         let is_due = self.pending().next().is_none() && std::mem::take(&mut self.may_diverge);
         is_due.then(|| self.snapshot())
+    }
+
+    pub(in crate::core) fn note_quorum(&mut self, has_quorum: bool) {
+        self.has_quorum = has_quorum;
+        self.is_stale |= !has_quorum;
+    }
+
+    /// Returns `true` once if another partition may have acted since this copy was written.
+    pub(in crate::core) fn take_staleness(&mut self) -> bool {
+        self.has_quorum && std::mem::take(&mut self.is_stale)
     }
 
     fn apply(&mut self, change: &StatusChange) {
@@ -130,6 +145,7 @@ impl StatusSection {
             self.sequence = update.sequence;
             if whole {
                 self.snapshot_requested_at = None;
+                self.is_stale = !self.has_quorum;
             }
             return false;
         }

@@ -14,4 +14,5 @@ mod remote_moves;
 mod remote_removals;
 mod remote_watchdogs;
 mod shutdown_locks;
+mod stale_status;
 mod waiting;
