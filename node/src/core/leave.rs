@@ -280,8 +280,8 @@ impl NodeCore {
     /// must stay armed if any resource is still running.
     pub(super) fn handle_release(&mut self, now: Now, out: &mut Vec<Output>) {
         // The log may have accepted a join of which this node has not heard.
-        let is_joining = !self.is_recorded_clean(self.settings.me)
-            && self.dlm.report().is_some_and(|report| !report.lockspaces.is_empty());
+        let is_joining =
+            !self.is_recorded_clean(self.settings.me) && self.dlm.has_reported_lockspace();
         if (self.has_lockspace() || is_joining) && Safeguard::LockHolderNeverClean.is_enabled() {
             return self.leave_as_lost(now, out);
         }

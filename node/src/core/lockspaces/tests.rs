@@ -109,7 +109,7 @@ fn a_node_leaves_in_order_only_without_a_lockspace() {
 
 #[test]
 fn a_node_without_quorum_keeps_its_watchdog_while_a_join_is_pending() {
-    for is_joining in [false, true] {
+    for (is_joining, has_ended) in [(false, true), (true, false), (true, true)] {
         let mut cluster = Cluster::with(3, FENCED, &[]);
         let node = cluster.follower();
         cluster.view(&[node], false);
@@ -118,6 +118,9 @@ fn a_node_without_quorum_keeps_its_watchdog_while_a_join_is_pending() {
         let lockspaces = is_joining.then(|| ("data".to_owned(), pending)).into_iter().collect();
         cluster.input(node, Input::Dlm(DlmInput::Up { address: ADDRESS }));
         cluster.input(node, Input::Dlm(DlmInput::Message(ToNode::Report(Report { lockspaces }))));
+        if has_ended {
+            cluster.input(node, Input::Dlm(DlmInput::Down));
+        }
         cluster.act(node, ToolAction::Leave { all: false });
         cluster.run(5_000);
         assert!(cluster.host(node).left);

@@ -23,6 +23,8 @@ struct Connection {
 #[derive(Debug, Default)]
 pub(in crate::core) struct DlmClient {
     connection: Option<Connection>,
+    /// `true` if the last report of any connection had a lockspace.
+    has_reported_lockspace: bool,
     /// The lock holders that the controller knows.
     holders: BTreeSet<NodeId>,
     /// The last expulsion of each node that this node has proposed.
@@ -47,7 +49,14 @@ impl DlmClient {
         self.connection.as_ref().map(|connection| &connection.report)
     }
 
+    /// Returns `true` if the kernel had or was joining a lockspace at the last report, even if
+    /// `dlm_controld` has ended since.
+    pub(in crate::core) fn has_reported_lockspace(&self) -> bool {
+        self.has_reported_lockspace
+    }
+
     pub(in crate::core) fn set_report(&mut self, report: Report) {
+        self.has_reported_lockspace = !report.lockspaces.is_empty();
         if let Some(connection) = &mut self.connection {
             connection.report = report;
         }
