@@ -66,8 +66,10 @@ impl NodeCore {
             // started nothing since it booted. In the second case the report cannot lead to a
             // fencing.
             // A member that may have continued alone is fenced as if it were absent. A partition
-            // without quorum doubts all its members, so there this applies only if it has two.
-            let is_doubted = (!self.starts_without_log() || self.view.members.len() == 2)
+            // without quorum doubts all its members, so there this applies only if it has two,
+            // and nothing shows that the fault is this node's.
+            let is_only_judge = self.view.members.len() == 2 && !self.pings.is_port_closed();
+            let is_doubted = (!self.starts_without_log() || is_only_judge)
                 && self.store.records().get(&node).is_some_and(|one| self.is_doubted(one));
             if self.may_report() || self.controller.has_started_nothing(node) || is_doubted {
                 self.report_fault(now, node, Fault::Connection);

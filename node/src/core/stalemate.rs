@@ -42,6 +42,7 @@ impl NodeCore {
 
     /// Handles the result of a test connection to this node's own port.
     pub(super) fn own_port_tested(&mut self, now: Monotonic, is_open: bool, out: &mut Vec<Output>) {
+        self.pings.port_tested(is_open);
         if let Withdrawal::Withdrawn { until } = self.withdrawal {
             if is_open && now >= until {
                 self.withdrawal = Withdrawal::Returning { until: now + FAILURE_TIMEOUT_MS };

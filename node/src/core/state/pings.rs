@@ -54,6 +54,8 @@ pub(in crate::core) struct Pings {
     /// The time of the last ping round in which no majority responded. This node itself may have
     /// been faulty during that round.
     isolated_at: u64,
+    /// `true` if the last test connection to this node's own port has failed.
+    is_port_closed: bool,
     /// `true` if a message from any other member has arrived since this daemon started.
     has_had_message: bool,
     /// The time since the last message from any other member. It advances only while there are
@@ -101,6 +103,14 @@ impl Pings {
     /// Returns `true` once if a ping of `node` waits for a response.
     pub(in crate::core) fn take_unanswered(&mut self, node: NodeId) -> bool {
         self.unanswered.remove(&node)
+    }
+
+    pub(in crate::core) fn port_tested(&mut self, is_open: bool) {
+        self.is_port_closed = !is_open;
+    }
+
+    pub(in crate::core) fn is_port_closed(&self) -> bool {
+        self.is_port_closed
     }
 
     pub(in crate::core) fn executor_responded(&mut self) {

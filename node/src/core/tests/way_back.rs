@@ -538,6 +538,21 @@ fn if_quorum_is_ignored_a_member_that_may_have_served_apart_must_report_before_a
     assert_eq!(cluster.active_nodes("a"), [ONE]);
 }
 
+#[test]
+fn if_quorum_is_ignored_a_coordinator_with_a_closed_port_does_not_blame_its_only_peer() {
+    for is_closed in [false, true] {
+        let mut cluster =
+            Cluster::with(5, &[FENCED, &[("no-quorum-policy", "ignore")]].concat(), &["a"]);
+        (1..=5).for_each(|node| cluster.power_off(NodeId(node)));
+        cluster.held.extend([(ONE, TWO), (TWO, ONE)]);
+        [ONE, TWO].into_iter().for_each(|node| cluster.start(node, false));
+        cluster.host(ONE).port_is_closed = is_closed;
+        cluster.view(&[ONE, TWO], false);
+        cluster.run(180_000);
+        assert_eq!(cluster.fenced.contains(&"off n2".to_owned()), !is_closed);
+    }
+}
+
 /// Returns four nodes of which two are off. Only the second node has met their last boots.
 fn half_without_licence() -> Cluster {
     let (mut cluster, four) = (Cluster::with(4, FENCED, &["a"]), NodeId(4));
