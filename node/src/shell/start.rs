@@ -10,6 +10,7 @@ use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 use std::process::ExitCode;
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use nix::fcntl::{Flock, FlockArg};
 use tokio::runtime::Handle;
@@ -65,6 +66,9 @@ use super::trust::Trust;
 /// The capacity of each input queue. The event loop handles thousands of inputs per second.
 const INBOX_MAX: usize = 4096;
 
+/// The time for which a daemon that restarts itself waits for its files to be written.
+const RESTART_WAIT: Duration = Duration::from_millis(250);
+
 /// The exit status after which systemd does not restart the daemon.
 const NO_RESTART: u8 = 100;
 
@@ -115,10 +119,15 @@ pub fn main() -> ExitCode {
         exec::notify::ready("running");
         tracing::info!("the node daemon has started (version {})", model::version::get());
         let ended = daemon.run(first).await.map_err(|e| fatal(format!("failed to run: {e}")));
-        // Wait for the file writer thread to finish, unless the daemon is restarting and must be
-        // back before it is declared lost. Not waiting is safe because files are replaced
-        // atomically.
-        if !matches!(ended, Ok(End::StartAgain)) && file_writer.join().is_err() {
+        // Wait for the file writer thread to finish. A daemon that restarts must be back before it
+        // is declared lost, so it waits only for a moment, in which the changes that the full disk
+        // has refused are saved. Files are replaced atomically.
+        if matches!(ended, Ok(End::StartAgain)) {
+            let start = Instant::now();
+            while !file_writer.is_finished() && start.elapsed() < RESTART_WAIT {
+                tokio::time::sleep(RESTART_WAIT / 50).await;
+            }
+        } else if file_writer.join().is_err() {
             tracing::error!("the thread that writes files has failed; cib.xml may be out of date");
         }
         // Clear the recorded start failure again. A second daemon may have recorded one meanwhile,
