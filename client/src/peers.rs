@@ -188,10 +188,14 @@ pub async fn send_request(
     fields: &Fields,
     limit: Duration,
 ) -> Result<PcsdResponse, PcsdError> {
+    // An address that drops packets must leave time for the next one.
+    let addresses = u32::try_from(peer.host.dest_list.len()).unwrap_or(u32::MAX);
+    let share =
+        if addresses > 1 { CONNECT_TIMEOUT.min(limit / addresses) } else { CONNECT_TIMEOUT };
     let asked = async {
         let mut last = PcsdError::Unreachable("no address is known".to_owned());
         for destination in &peer.host.dest_list {
-            match connect(destination, peer.host.fingerprint.clone()).await {
+            match connect(destination, peer.host.fingerprint.clone(), share).await {
                 Ok((stream, fingerprint)) => {
                     let token = &peer.host.token;
                     let body = exchange(stream, &destination.addr, token, request, fields).await?;
@@ -249,6 +253,7 @@ pub async fn send_local(
 async fn connect(
     destination: &Destination,
     pinned: Option<String>,
+    limit: Duration,
 ) -> Result<(tokio_rustls::client::TlsStream<TcpStream>, String), PcsdError> {
     let unreachable = |error: std::io::Error| PcsdError::Unreachable(reason(&error));
     let provider = Arc::new(rustls::crypto::ring::default_provider());
@@ -276,7 +281,7 @@ async fn connect(
             }
         })
     };
-    let stream = tokio::time::timeout(CONNECT_TIMEOUT, connected)
+    let stream = tokio::time::timeout(limit, connected)
         .await
         .unwrap_or_else(|_| Err(PcsdError::Unreachable("Connection timed out".to_owned())))?;
     let shown = stream.get_ref().1.peer_certificates().and_then(|chain| chain.first());
@@ -358,6 +363,18 @@ mod tests {
         );
         let text = PcsdError::Unreachable("Connection refused".into()).text("n1");
         assert_eq!(text, "Unable to connect to n1 (Connection refused)");
+    }
+
+    #[test]
+    fn a_silent_address_leaves_time_for_the_next() {
+        let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let ports = [silent.local_addr().unwrap().port(), 1];
+        let dest_list = ports.map(|port| Destination { addr: "127.0.0.1".into(), port }).to_vec();
+        let host = KnownHost { dest_list, token: String::new(), fingerprint: None };
+        let peer = RemoteHost { name: "n1".into(), host };
+        let limit = Duration::from_secs(4);
+        let response = block_on(send_request(&peer, Request::Status, &Vec::new(), limit)).unwrap();
+        assert_eq!(response.unwrap_err(), PcsdError::Unreachable("Connection refused".into()));
     }
 
     #[test]
