@@ -99,8 +99,9 @@ impl LiveInfo {
         // Most signs outlast the node until a timeout. A fencing cancels them for that long. A later
         // sign comes from a new boot.
         let fencing = self.last_fencing(&node.name).filter(|one| !one.is_confirmation());
-        let is_fenced_since =
-            |time: i64| fencing.is_some_and(|one| one.ended.is_some_and(|ended| ended >= time));
+        // A fencing in the future shows only that a clock is wrong.
+        let ended = fencing.and_then(|one| one.ended).filter(|ended| *ended <= now.unix_secs());
+        let is_fenced_since = |time: i64| ended.is_some_and(|ended| ended >= time);
         let ago = |secs: i64| now.unix_secs().saturating_sub(secs);
         let heard = self.membership.node(node.id);
         if let Some(heard) = heard
@@ -215,9 +216,12 @@ mod tests {
             (unreadable, SignOfLife::UnreadableHeartbeats),
             (denied(2, DeviceAlgorithm::FiftyFifty), SignOfLife::DeviceVote),
         ] {
-            for (ended, device, lives) in
-                [(998, Some("power"), false), (500, Some("power"), true), (998, None, true)]
-            {
+            for (ended, device, lives) in [
+                (998, Some("power"), false),
+                (500, Some("power"), true),
+                (5_000, Some("power"), true),
+                (998, None, true),
+            ] {
                 info.fencings = vec![Fencing {
                     target: "n2".to_owned(),
                     action: "off".to_owned(),
