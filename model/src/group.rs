@@ -213,7 +213,7 @@ impl Quorum {
             let missing: Vec<String> = self.waiting_for.iter().map(|id| name(*id)).collect();
             return format!(
                 "not quorate: waiting for {} to be seen once (wait_for_all); start what is \
-                 missing, or run 'pcs quorum unblock' if it is certainly off",
+                 missing, or type the command that 'pcs status' names",
                 missing.join(", ")
             );
         }
@@ -226,7 +226,7 @@ impl Quorum {
             }
             Some(Some(DeviceVote::Unreachable)) => "; the quorum device is unreachable",
         };
-        let recover = "start them, or run 'pcs quorum recover' if they are certainly off";
+        let recover = "start them, or type the command that 'pcs status' names";
         match self.by_log {
             Some(ByLog::TooFewVoters) => {
                 return format!(

@@ -107,7 +107,7 @@ fn wait_for_all_withholds_quorum_until_all_nodes_were_seen() {
     assert_eq!(
         early.explain(|id| format!("n{id}")),
         "not quorate: waiting for n3 to be seen once (wait_for_all); start what is missing, \
-         or run 'pcs quorum unblock' if it is certainly off"
+         or type the command that 'pcs status' names"
     );
     assert!(is_quorate(&mut votes, 1..=3));
     assert!(is_quorate(&mut votes, [1, 2]));

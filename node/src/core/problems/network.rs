@@ -121,10 +121,7 @@ impl NodeCore {
                         "this node has older quorum settings than {by}, so it gets \
                          no quorum by its own quorum device, tie breaker or two_node"
                     ),
-                    &format!(
-                        "On {by}, run 'pcs cluster sync', then 'pcs cluster reload corosync'. If \
-                         {by} is lost, run 'pcs quorum unblock'"
-                    ),
+                    &format!("On {by}, run 'pcs cluster sync', then 'pcs cluster reload corosync'"),
                 )),
                 Warning::NotInNodelist { node } => all.push(nodelist(
                     format!(
