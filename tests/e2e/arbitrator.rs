@@ -14,6 +14,9 @@ pub(crate) const TESTS: &[Scenario] = &[
         World::with_hosts(3, 1, losses)
     })
     .needs(&[NFTABLES]),
+    scenario("a_recovery_does_not_fence_a_missing_arbitrator", || {
+        World::with_hosts(3, 1, recovered)
+    }),
     scenario("a_pair_with_an_arbitrator_needs_only_watchdogs", || {
         World::with_hosts(3, 1, watchdogs)
     }),
@@ -146,6 +149,19 @@ fn losses(world: &mut World) -> TestResult {
     let fencings: Vec<_> = entries.iter().filter(|one| one.what == "fence begin").collect();
     ensure(fencings.len() == 3, || format!("three failures caused these fencings: {fencings:?}"))?;
     check_no_agent_ran(world)?;
+    world.check_never_active_twice()
+}
+
+fn recovered(world: &mut World) -> TestResult {
+    start_pair(world, "true", "pcs stonith create power fence_lab pcmk_host_list=ser1,ser2,ser3")?;
+    world.run_ok(0, ADD)?;
+    world.until_output(0, "pcs status", &[ONLINE])?;
+    world.run_ok(0, "pcs cluster stop ser3")?;
+    world.crash(1)?;
+    world.until_output(0, "pcs status", &["pcs quorum recover ser2 ser3"])?;
+    world.expect_output(0, "pcs quorum recover ser2 ser3 --yes", &["Node: ser2 fenced"])?;
+    ensure(world.host(ARBITRATOR).is_up(), || "the arbitrator was switched off".to_owned())?;
+    world.wait_started_on(0, "one", 0)?;
     world.check_never_active_twice()
 }
 

@@ -139,6 +139,9 @@ fn left_running(world: &mut World) -> TestResult {
     world.until_output(1, "pcs status", &["WITHOUT quorum"])?;
     let why = ["ser1 is up, and has left one running", "pcs stonith confirm ser1"];
     world.expect_failure(1, "pcs quorum unblock --force", &why)?;
+    world.run_ok(1, "mv /var/lib/pcsd/known-hosts /run/known-hosts")?;
+    let why = ["ser1 is up, but its pcsd cannot be asked", "pcs stonith confirm ser1"];
+    world.expect_failure(1, "pcs quorum unblock --force", &why)?;
     world.power.set_broken(false)?;
     world.run_ok(1, "pcs quorum unblock --force")?;
     world.wait_started_on(1, "one", 1)?;

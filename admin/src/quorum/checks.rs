@@ -1,8 +1,11 @@
 //! The requests of a recovery, and the reasons to refuse one.
 
+use std::collections::BTreeMap;
 use std::fmt::Display;
 
 use model::ExitCode;
+use status::diagnosis::HostReport;
+use status::fencings::Fencing;
 use status::live::{LiveInfo, ObstacleKind, WayBack};
 use status::way_back::SignOfLife;
 
@@ -82,6 +85,12 @@ pub(super) enum Refusal {
     )]
     LeftRunning { node: String, resources: Vec<String> },
     #[error(
+        "{node} is up, but its pcsd cannot be asked what runs there; that needs root and 'pcs host \
+         auth {node}'. Or make sure that nothing runs there, type 'pcs stonith confirm {node}', and \
+         repeat this command"
+    )]
+    Unasked { node: String },
+    #[error(
         "the members of this partition have {present} votes, fewer cannot be expected; nothing was done"
     )]
     TooFewVotes { present: u32 },
@@ -96,7 +105,10 @@ pub(super) enum Refusal {
 impl Refusal {
     pub(super) fn code(&self) -> ExitCode {
         match self {
-            Self::Member(_) | Self::Alive { .. } | Self::LeftRunning { .. } => ExitCode::Unsafe,
+            Self::Member(_)
+            | Self::Alive { .. }
+            | Self::LeftRunning { .. }
+            | Self::Unasked { .. } => ExitCode::Unsafe,
             _ => ExitCode::Error,
         }
     }
@@ -122,6 +134,31 @@ pub(super) fn names(request: &RecoveryRequest, info: &LiveInfo) -> Result<(), Re
     } else {
         Ok(())
     }
+}
+
+/// Returns `true` if an operator has confirmed that an absent node is off.
+pub(super) fn is_confirmed(info: &LiveInfo, node: &String) -> bool {
+    info.fenced_nodes().contains(node)
+        && info.last_fencing(node).is_some_and(Fencing::is_confirmation)
+}
+
+/// Checks that each of the `unfenced` nodes is down, is confirmed, or reports that it runs nothing.
+pub(super) fn word(
+    info: &LiveInfo,
+    unfenced: &[String],
+    reports: &BTreeMap<String, HostReport>,
+) -> Result<(), Refusal> {
+    for node in unfenced.iter().filter(|node| !is_confirmed(info, node)).cloned() {
+        let is_up = info.nodes.iter().any(|one| one.name == node && one.pcsd == Some(true));
+        match reports.get(&node).map(|report| report.left_running.clone()) {
+            Some(resources) if !resources.is_empty() => {
+                return Err(Refusal::LeftRunning { node, resources });
+            }
+            None if is_up => return Err(Refusal::Unasked { node }),
+            Some(_) | None => {}
+        }
+    }
+    Ok(())
 }
 
 /// Checks that the node daemon will accept the request once the missing nodes are off.
@@ -178,6 +215,19 @@ mod tests {
     use status::live::LiveNode;
 
     use super::*;
+
+    #[test]
+    fn the_word_for_a_host_that_is_up_needs_its_report_or_a_confirmation() {
+        let (n2, node) = (["n2".to_owned()], "n2".to_owned());
+        let info = |pcsd| LiveInfo {
+            nodes: vec![LiveNode { id: 2, name: node.clone(), pcsd, ..LiveNode::default() }],
+            ..LiveInfo::default()
+        };
+        let (up, empty) = (info(Some(true)), [(node.clone(), HostReport::default())].into());
+        assert!(word(&info(Some(false)), &n2, &BTreeMap::new()).is_ok());
+        assert!(word(&up, &n2, &empty).is_ok());
+        assert!(matches!(word(&up, &n2, &BTreeMap::new()), Err(Refusal::Unasked { .. })));
+    }
 
     #[test]
     fn a_request_that_the_daemon_would_refuse_is_refused_before_any_fencing() {

@@ -17,18 +17,22 @@ use cib::Element;
 use model::ExitCode;
 use pcs::text::{plural, quoted};
 use status::diagnosis::HostReport;
-use status::fencings::Fencing;
+use status::fencings::{Fencing, Outcome};
 use status::live::{LiveInfo, WayBack};
 use status::time::Time;
 use wire::tools::action::{ExpectedVotes, Fence, Kind, Recover, Unblock};
 
 pub use self::checks::RecoveryRequest;
-use self::checks::Refusal;
+use self::checks::{Refusal, is_confirmed};
 use crate::status::{Inquiry, ask_absent};
 use crate::{Error, Progress, Result, Session};
 
 /// The time to wait for a DC after the node daemon has accepted a request.
 const DC_TIMEOUT: Duration = Duration::from_secs(60);
+/// The age after which a check for signs of life is repeated before a fencing.
+const CHECK_LIFETIME: Duration = Duration::from_secs(5);
+/// The time within which the node daemon notices that a host no longer accepts connections.
+const HOST_CHECK_TIMEOUT: Duration = Duration::from_secs(12);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// A recovery that has passed all checks. Nothing has been changed yet.
@@ -37,6 +41,7 @@ pub struct CheckedRecovery {
     request: RecoveryRequest,
     /// The number of the view in which the checks were made.
     view: u64,
+    checked_at: Instant,
     missing: Vec<String>,
     has_device: bool,
     /// `true` if the missing nodes cannot have quorum, so that their watchdogs reset them.
@@ -92,12 +97,6 @@ fn nobody_given_up(switched_off: &[String]) -> String {
     )
 }
 
-/// Returns `true` if an operator has confirmed that an absent node is off.
-fn is_confirmed(info: &LiveInfo, node: &String) -> bool {
-    info.fenced_nodes().contains(node)
-        && info.last_fencing(node).is_some_and(Fencing::is_confirmation)
-}
-
 pub(crate) fn now() -> Time {
     Time::from_unix_secs(status::clock::scheduler().0.secs())
 }
@@ -121,21 +120,29 @@ impl Session {
         // Access lists may hide a device.
         let has_device =
             self.is_filtered() || pcs::resource::primitives(&cib).any(pcs::resource::is_stonith);
-        Ok(CheckedRecovery { request, view: info.view, missing, has_device, trusts_watchdogs })
+        let (view, checked_at) = (info.view, Instant::now());
+        Ok(CheckedRecovery { request, view, checked_at, missing, has_device, trusts_watchdogs })
     }
 
-    /// Switches the missing nodes off. An earlier fencing does not count, because the node may have
-    /// booted since.
+    /// Switches the missing nodes off, except arbitrators. An earlier fencing does not count, because
+    /// the node may have booted since.
     pub fn fence_missing(&mut self, checked: CheckedRecovery) -> Result<FencedRecovery> {
         let (mut switched_off, mut unfenced, mut by_watchdog) =
             (Vec::new(), Vec::new(), Vec::new());
-        for node in &checked.missing {
-            // A missing node may have joined during the previous fencing.
-            if self.cluster()?.info()?.missing_nodes() != checked.missing {
-                return Err(checked
-                    .request
-                    .refused(&Refusal::MembersChanged, &nobody_given_up(&switched_off)));
-            }
+        let (mut targets, arbitrators) = (checked.missing.clone(), self.arbitrators()?);
+        targets.retain(|node| !arbitrators.contains(node));
+        for (index, node) in targets.iter().enumerate() {
+            // A missing node may have joined or booted during a question or the previous fencing.
+            let info = self.cluster()?.info()?;
+            let outcome = if info.missing_nodes() != checked.missing {
+                Err(Refusal::MembersChanged)
+            } else if checked.checked_at.elapsed() > CHECK_LIFETIME {
+                self.check_lifeless(info, &targets[index..]).map(drop)
+            } else {
+                Ok(())
+            };
+            outcome
+                .map_err(|why| checked.request.refused(&why, &nobody_given_up(&switched_off)))?;
             match self.switch_off(node, &checked)? {
                 Switched::ByDevice => {
                     self.report_fenced(node);
@@ -178,12 +185,16 @@ impl Session {
         }
         self.report_step(Progress::Action(format!("Fencing {node}...")));
         let fence = Fence { target: node.to_owned(), action: "off".to_owned(), ..Fence::default() };
-        let earlier = self.cluster()?.info()?.last_fencing(node).cloned();
+        // The times of the records may come from a wrong clock, so they do not show which are new.
+        let earlier = self.cluster()?.info()?.fencings;
+        let is_new = |one: &&Fencing| {
+            one.target == node && one.outcome == Outcome::Done && !earlier.contains(one)
+        };
         let mut outcome = self.cluster()?.act(Kind::Fence(fence.clone()))?;
         let info = self.cluster()?.info()?;
         // The request fails if it has joined a reboot that was under way.
         if outcome.code != ExitCode::Ok.code()
-            && info.last_fencing(node) != earlier.as_ref()
+            && info.fencings.iter().any(|one| is_new(&one) && one.action != "on" && !one.refuted)
             && info.missing_nodes() == checked.missing
         {
             outcome = self.cluster()?.act(Kind::Fence(fence))?;
@@ -194,7 +205,9 @@ impl Session {
         let info = self.cluster()?.info()?;
         let by_watchdog =
             |one: &Fencing| one.devices.iter().any(|id| id == stonithd::core::WATCHDOG_DEVICE);
-        Ok(match info.last_fencing(node).is_some_and(by_watchdog) {
+        // The fencer may have answered with an earlier result.
+        let fencing = info.fencings.iter().find(is_new).or_else(|| info.last_fencing(node));
+        Ok(match fencing.is_some_and(by_watchdog) {
             true => Switched::ByWatchdog,
             false => Switched::ByDevice,
         })
@@ -207,12 +220,22 @@ impl Session {
         let CheckedRecovery { request, view, missing, .. } = checked;
         // The fencing and the operator's answer can take minutes, so check again. A fenced node may
         // even have returned and left.
-        let info = self.cluster()?.info()?;
-        let checked = match info.view == view && info.missing_nodes() == missing {
-            true => self.check_word(info, &unfenced),
-            false => Err(Refusal::MembersChanged),
-        };
-        checked.map_err(|why| request.refused(&why, &nobody_given_up(&switched_off)))?;
+        let start = Instant::now();
+        loop {
+            let info = self.cluster()?.info()?;
+            let checked = match info.view == view && info.missing_nodes() == missing {
+                true => self.check_word(info, &unfenced),
+                false => Err(Refusal::MembersChanged),
+            };
+            match checked {
+                Ok(()) => break,
+                // The host may have been switched off since the node daemon last tried it.
+                Err(Refusal::Unasked { .. }) if start.elapsed() < HOST_CHECK_TIMEOUT => {
+                    self.cluster()?.pause(10 * POLL_INTERVAL);
+                }
+                Err(why) => return Err(request.refused(&why, &nobody_given_up(&switched_off))),
+            }
+        }
         self.send_recovery(&request)?;
         if !unfenced.is_empty() {
             self.warn(Progress::Action(format!(
@@ -239,7 +262,11 @@ impl Session {
         let fenced = self.fence_missing(checked)?;
         if let Some(node) = fenced.unfenced.iter().find(|node| !is_confirmed(&info, node)) {
             let why = Refusal::Unconfirmed { node: node.clone() };
-            return Err(request.refused(&why, "The votes were not changed"));
+            let result = match fenced.switched_off.as_slice() {
+                [] => "The votes were not changed".to_owned(),
+                off => format!("The votes were not changed. {}", nobody_given_up(off)),
+            };
+            return Err(request.refused(&why, &result));
         }
         self.complete_recovery(fenced)
     }
@@ -256,17 +283,11 @@ impl Session {
             .map_err(|why| Error::Refused { message: why.to_string(), code: why.code() })
     }
 
-    /// Refuses the operator's word for `unfenced` nodes that run the cluster, or that have left
-    /// resources running and are not confirmed one by one.
+    /// Refuses the operator's word for `unfenced` nodes that run the cluster. A host that is up must
+    /// be confirmed by itself, unless its pcsd reports that it has left nothing running.
     fn check_word(&self, info: LiveInfo, unfenced: &[String]) -> Result<(), Refusal> {
-        let reports = self.check_lifeless(info.clone(), unfenced)?.into_iter();
-        let mut open = reports.filter(|(node, _)| !is_confirmed(&info, node));
-        match open.find(|(_, report)| !report.left_running.is_empty()) {
-            Some((node, report)) => {
-                Err(Refusal::LeftRunning { node, resources: report.left_running })
-            }
-            None => Ok(()),
-        }
+        let reports = self.check_lifeless(info.clone(), unfenced)?;
+        checks::word(&info, unfenced, &reports)
     }
 
     /// Refuses if one of `nodes` evidently runs the cluster. Returns the reports of their pcsd.
