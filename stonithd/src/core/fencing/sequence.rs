@@ -81,15 +81,7 @@ impl Sequence {
             } else {
                 StepEffect::CutsPower
             };
-            let action = match action {
-                _ if is_split => Action::Off,
-                // A reboot also ends the boot, which is all that the cluster needs for safety.
-                Action::Off if request.by_cluster && offers.any(&device, |one| one.lacks_off) => {
-                    Action::Reboot
-                }
-                Action::Off | Action::On | Action::Reboot => action,
-            };
-            Step { device, action, effect }
+            Step { device, action: if is_split { Action::Off } else { action }, effect }
         };
         Self::new(devices.into_iter().map(step).collect())
     }

@@ -194,19 +194,3 @@ fn a_node_that_must_be_fenced_asks_the_next_member_if_the_first_does_not_answer(
     world.run(6_000);
     assert_eq!(world.used, ["a off n1 on n3"]);
 }
-
-#[test]
-fn a_device_without_off_reboots_a_node_that_the_cluster_wants_off() {
-    for (by_cluster, call) in [(true, "a reboot n3 on n1"), (false, "a off n3 on n1")] {
-        let mut world = without_third(&[("a", ANY)], &[]);
-        let traits =
-            AgentTraits { actions: ["reboot".to_owned()].into(), ..AgentTraits::default() };
-        for node in [1, 2].map(NodeId) {
-            let (agent, traits) = ("fence_x".to_owned(), Ok(traits.clone()));
-            world.send_event(node, Event::Described { agent, traits });
-        }
-        world.fence(1, request(3, Action::Off, by_cluster));
-        world.run_until_used(1);
-        assert_eq!(world.used[0], call);
-    }
-}
