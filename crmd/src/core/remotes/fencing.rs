@@ -139,10 +139,13 @@ impl Controller {
         let is_excused = |(node, remote): &(NodeId, &Remote)| {
             let is_left_alone = self.is_in_maintenance(*node)
                 || remote.container.as_ref().is_some_and(|id| self.is_left_running(id));
+            // Nothing waits for the replica of a bundle, whose history alone shows its promotion.
+            let is_replica =
+                remote.container.as_ref().is_some_and(|id| !self.hosts_any_resource(id));
             self.config.options().fencing
                 && self.hides_resources(*node)
                 && (self.has_mark(*node, RemoteMark::Closed)
-                    || (is_left_alone && self.history_of(*node).is_some()))
+                    || (is_left_alone && !is_replica && self.history_of(*node).is_some()))
         };
         let nodes: Vec<_> = self.remotes.listed().filter(is_excused).map(|one| one.0).collect();
         if !nodes.is_empty() {

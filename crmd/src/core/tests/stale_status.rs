@@ -54,7 +54,7 @@ fn that_also_holds_if_its_connection_may_not_start() {
 }
 
 #[test]
-fn a_node_that_has_left_an_unmanaged_resource_is_awaited_only_after_a_promotion() {
+fn a_node_that_has_left_an_unmanaged_resource_is_not_awaited_before_a_promotion() {
     for is_promoted in [false, true] {
         let mut cluster = Cluster::new(&[FAR, WEB], &[("far", "ser2"), ("web", "far")]);
         let web = primitive("web", &[("is-managed", "false")]);
