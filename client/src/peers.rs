@@ -25,6 +25,9 @@ use crate::hosts::reason;
 /// The connection timeout. A host on the same network normally responds within milliseconds.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// The head start of an address before the next one. It may drop all packets.
+const NEXT_ADDRESS_DELAY: Duration = Duration::from_millis(250);
+
 /// The body of a response with status 403. A colon and a reason may follow.
 pub const FORBIDDEN_BODY: &str = "Permission denied";
 
@@ -181,22 +184,29 @@ pub fn block_on<T>(work: impl Future<Output = T>) -> Result<T, RuntimeError> {
     Ok(runtime.block_on(work))
 }
 
-/// Sends a request to one host, trying its addresses in order.
+/// Sends a request to one host, at the first of its addresses that accepts a connection.
 pub async fn send_request(
     peer: &RemoteHost,
     request: Request,
     fields: &Fields,
     limit: Duration,
 ) -> Result<PcsdResponse, PcsdError> {
-    // An address that drops packets must leave time for the next one.
-    let addresses = u32::try_from(peer.host.dest_list.len()).unwrap_or(u32::MAX);
-    let share =
-        if addresses > 1 { CONNECT_TIMEOUT.min(limit / addresses) } else { CONNECT_TIMEOUT };
     let asked = async {
+        let mut attempts = JoinSet::new();
+        for (turn, destination) in (0..).zip(peer.host.dest_list.clone()) {
+            let pinned = peer.host.fingerprint.clone();
+            attempts.spawn(async move {
+                if turn > 0 {
+                    tokio::time::sleep(turn * NEXT_ADDRESS_DELAY).await;
+                }
+                connect(&destination, pinned).await.map(|made| (destination, made))
+            });
+        }
         let mut last = PcsdError::Unreachable("no address is known".to_owned());
-        for destination in &peer.host.dest_list {
-            match connect(destination, peer.host.fingerprint.clone(), share).await {
-                Ok((stream, fingerprint)) => {
+        while let Some(Ok(attempt)) = attempts.join_next().await {
+            match attempt {
+                Ok((destination, (stream, fingerprint))) => {
+                    drop(attempts);
                     let token = &peer.host.token;
                     let body = exchange(stream, &destination.addr, token, request, fields).await?;
                     return Ok(PcsdResponse { body, fingerprint });
@@ -253,7 +263,6 @@ pub async fn send_local(
 async fn connect(
     destination: &Destination,
     pinned: Option<String>,
-    limit: Duration,
 ) -> Result<(tokio_rustls::client::TlsStream<TcpStream>, String), PcsdError> {
     let unreachable = |error: std::io::Error| PcsdError::Unreachable(reason(&error));
     let provider = Arc::new(rustls::crypto::ring::default_provider());
@@ -281,7 +290,7 @@ async fn connect(
             }
         })
     };
-    let stream = tokio::time::timeout(limit, connected)
+    let stream = tokio::time::timeout(CONNECT_TIMEOUT, connected)
         .await
         .unwrap_or_else(|_| Err(PcsdError::Unreachable("Connection timed out".to_owned())))?;
     let shown = stream.get_ref().1.peer_certificates().and_then(|chain| chain.first());
@@ -367,14 +376,16 @@ mod tests {
 
     #[test]
     fn a_silent_address_leaves_time_for_the_next() {
-        let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-        let ports = [silent.local_addr().unwrap().port(), 1];
+        let silent = [(); 2].map(|()| std::net::TcpListener::bind("127.0.0.1:0").unwrap());
+        let ports = silent.each_ref().map(|one| one.local_addr().unwrap().port());
         let dest_list = ports.map(|port| Destination { addr: "127.0.0.1".into(), port }).to_vec();
         let host = KnownHost { dest_list, token: String::new(), fingerprint: None };
         let peer = RemoteHost { name: "n1".into(), host };
-        let limit = Duration::from_secs(4);
+        let limit = Duration::from_secs(3);
         let response = block_on(send_request(&peer, Request::Status, &Vec::new(), limit)).unwrap();
-        assert_eq!(response.unwrap_err(), PcsdError::Unreachable("Connection refused".into()));
+        assert_eq!(response.unwrap_err(), PcsdError::TimedOut(limit));
+        silent[1].set_nonblocking(true).unwrap();
+        silent[1].accept().unwrap();
     }
 
     #[test]
