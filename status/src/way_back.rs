@@ -82,10 +82,19 @@ impl LiveInfo {
 
     /// Returns the latest fencing or confirmation that has succeeded for a node.
     pub fn last_fencing(&self, node: &str) -> Option<&Fencing> {
-        let all = self.fencings.iter().filter(|one| {
+        self.fencings_of(node).max_by_key(|one| (one.ended, one.end_time))
+    }
+
+    /// Like [`Self::last_fencing`], without the records that a wrong clock has dated after `now`.
+    pub fn last_fencing_until(&self, node: &str, now: Time) -> Option<&Fencing> {
+        let past = self.fencings_of(node).filter(|one| one.ended <= Some(now.unix_secs()));
+        past.max_by_key(|one| (one.ended, one.end_time))
+    }
+
+    fn fencings_of(&self, node: &str) -> impl Iterator<Item = &Fencing> {
+        self.fencings.iter().filter(move |one| {
             one.target == node && one.outcome == Outcome::Done && one.action != "on" && !one.refuted
-        });
-        all.max_by_key(|one| (one.ended, one.end_time))
+        })
     }
 
     /// Returns the missing nodes that evidently run the cluster.
@@ -98,10 +107,9 @@ impl LiveInfo {
         let secs = |ms: u64| i64::try_from(ms / 1000).unwrap_or(i64::MAX);
         // Most signs outlast the node until a timeout. A fencing cancels them for that long. A later
         // sign comes from a new boot.
-        let fencing = self.last_fencing(&node.name).filter(|one| !one.is_confirmation());
-        // A fencing in the future shows only that a clock is wrong.
-        let ended = fencing.and_then(|one| one.ended).filter(|ended| *ended <= now.unix_secs());
-        let is_fenced_since = |time: i64| ended.is_some_and(|ended| ended >= time);
+        let fencing = self.last_fencing_until(&node.name, now).filter(|one| !one.is_confirmation());
+        let is_fenced_since =
+            |time: i64| fencing.is_some_and(|one| one.ended.is_some_and(|ended| ended >= time));
         let ago = |secs: i64| now.unix_secs().saturating_sub(secs);
         let heard = self.membership.node(node.id);
         if let Some(heard) = heard

@@ -139,7 +139,7 @@ pub(super) fn names(request: &RecoveryRequest, info: &LiveInfo) -> Result<(), Re
 /// Returns `true` if an operator has confirmed that an absent node is off.
 pub(super) fn is_confirmed(info: &LiveInfo, node: &String) -> bool {
     info.fenced_nodes().contains(node)
-        && info.last_fencing(node).is_some_and(Fencing::is_confirmation)
+        && info.last_fencing_until(node, super::now()).is_some_and(Fencing::is_confirmation)
 }
 
 /// Checks that each of the `unfenced` nodes is down, is confirmed, or reports that it runs nothing.
