@@ -8,6 +8,13 @@ use model::quorum_device::{FailedHeuristic, HeuristicFailure};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
+/// The time to wait for a command that was killed.
+const KILL_TIMEOUT: Duration = Duration::from_millis(200);
+
+async fn cancelled(mut cancel: watch::Receiver<()>) {
+    while cancel.changed().await.is_ok() {}
+}
+
 /// Runs all commands in parallel and returns those that failed, by name. A command's process group
 /// is killed after the timeout, or when the sender of `cancel` is dropped.
 pub(super) async fn run_all(
@@ -15,8 +22,8 @@ pub(super) async fn run_all(
     timeout_ms: u64,
     cancel: watch::Receiver<()>,
 ) -> Vec<FailedHeuristic> {
-    let limits =
-        Limits { grace: Duration::ZERO, ..Limits::within(Duration::from_millis(timeout_ms)) };
+    let limit = Duration::from_millis(timeout_ms);
+    let limits = Limits { grace: Duration::ZERO, ..Limits::within(limit) };
     let mut running = JoinSet::new();
     for (name, words) in commands {
         let mut words = words.into_iter();
@@ -26,10 +33,19 @@ pub(super) async fn run_all(
             environment: exec::agent_environment().into_iter().collect(),
             stdin: Vec::new(),
         };
-        let mut cancel = cancel.clone();
+        let cancel = cancel.clone();
         running.spawn(async move {
-            let cancelled = async move { while cancel.changed().await.is_ok() {} };
-            let cause = match exec::run(&program, &limits, cancelled).await.ending {
+            // A process that waits for a disk survives SIGKILL, and must not hold up the vote.
+            let give_up = async {
+                let _in_time = tokio::time::timeout(limit, cancelled(cancel.clone())).await;
+                tokio::time::sleep(KILL_TIMEOUT).await;
+            };
+            let ending = tokio::select! {
+                biased;
+                finished = exec::run(&program, &limits, cancelled(cancel.clone())) => finished.ending,
+                () = give_up => Termination::TimedOut,
+            };
+            let cause = match ending {
                 Termination::Exited(0) => return None,
                 Termination::Exited(code) => HeuristicFailure::Exited { code },
                 Termination::Signalled(signal) => HeuristicFailure::Killed { signal },
