@@ -104,6 +104,15 @@ pub(crate) fn put(paths: &Paths, request: &FileRequest) -> FileOutcome {
     let code = match &existing {
         Some(old) if *old == content => return done(FileCode::SameContent),
         Some(_) if !request.rewrite_existing => return done(FileCode::Conflict),
+        // The daemon would keep the old key, and its peers would fence it after its next restart.
+        Some(_)
+            if request.kind == FileKind::CorosyncAuthkey
+                && std::os::unix::net::UnixStream::connect(paths.node_socket()).is_ok() =>
+        {
+            let message = "the key cannot change while the cluster runs; stop it with \
+                           'pcs cluster stop --all' first";
+            return FileOutcome { code: FileCode::Unexpected, message: message.to_owned() };
+        }
         Some(_) => FileCode::Rewritten,
         None => FileCode::Written,
     };
@@ -178,7 +187,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_is_not_replaced_unless_asked() {
+    fn a_key_is_replaced_only_if_asked_and_while_no_daemon_uses_it() {
         let root = tempfile::tempdir().unwrap();
         let paths = Paths::under(Some(root.path().into()));
         let kind = FileKind::CorosyncAuthkey;
@@ -187,6 +196,9 @@ mod tests {
         assert_eq!(code(b"one", false), FileCode::SameContent);
         assert_eq!(code(b"two", false), FileCode::Conflict);
         assert_eq!(code(b"two", true), FileCode::Rewritten);
+        std::fs::create_dir_all(paths.run_dir()).unwrap();
+        let _daemon = std::os::unix::net::UnixListener::bind(paths.node_socket()).unwrap();
+        assert_eq!(code(b"three", true), FileCode::Unexpected);
         assert_eq!(store::read(&paths.corosync_authkey()).unwrap().unwrap(), b"two");
     }
 
