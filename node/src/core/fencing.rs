@@ -417,7 +417,30 @@ impl NodeCore {
         if self.view.members.contains_key(&node) {
             return None;
         }
-        self.fencer.proof(&self.target(self.settings.nodelist.get(&node)?.as_str()))
+        let listed = self.settings.nodelist.get(&node).map(NodeName::as_str);
+        let name = listed.or_else(|| Some(self.removed_nodes().find(|one| one.0 == node)?.1))?;
+        self.fencer.proof(&self.target(name))
+    }
+
+    /// Returns the absent nodes that were removed from corosync.conf, and may still vote or run
+    /// resources.
+    fn removed_nodes(&self) -> impl Iterator<Item = (NodeId, &str)> {
+        self.controller.seen_nodes().filter(|(node, _)| {
+            !self.settings.nodelist.contains_key(node) && !self.view.members.contains_key(node)
+        })
+    }
+
+    /// Returns the nodes on which no sbd daemon reads its mailbox. A node that has stopped in order
+    /// matters only if it has left resources running.
+    pub fn nodes_without_sbd(&self) -> Vec<String> {
+        let stopped = self.store.records().values().filter(|one| {
+            one.state == RecordState::Clean
+                && !one.left_running.is_empty()
+                && !self.view.members.contains_key(&one.node)
+        });
+        let mut nodes = self.fencer.unguarded();
+        nodes.extend(stopped.map(|one| self.name_of(one.node)));
+        nodes
     }
 
     /// Notifies a new DC's controller of the nodes that were confirmed off before it took over, so
@@ -429,6 +452,7 @@ impl NodeCore {
             .iter()
             .filter(|(node, _)| !self.view.members.contains_key(*node))
             .map(|(node, name)| (*node, name.clone()))
+            .chain(self.removed_nodes().map(|(node, name)| (node, name.into())))
             .chain(
                 self.controller
                     .remote_nodes()

@@ -64,7 +64,7 @@ impl SbdClient {
         core: &NodeCore,
         silence: Option<Silence>,
     ) -> bool {
-        self.note_unguarded(core.fencer().unguarded());
+        self.note_unguarded(core.nodes_without_sbd());
         let state = self.reporter.report(now, core, self.two_node, silence);
         state.inspect(|state| self.send_state(state)) == Some(ClusterState::Healthy)
     }

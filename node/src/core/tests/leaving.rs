@@ -441,3 +441,22 @@ fn two_leaving_nodes_do_not_pass_the_leadership_back_and_forth() {
     }
     assert!(last <= before.map(|term| term + 3), "from {before:?} to {last:?}");
 }
+
+#[test]
+fn a_node_that_has_left_resources_running_reads_no_mailbox() {
+    let mut cluster = Cluster::with(2, FENCED, &["a", "b"]);
+    let (dc, node) = (cluster.dc(), cluster.follower());
+    let is_listed = |cluster: &Cluster| {
+        cluster.core(dc).nodes_without_sbd().contains(&cluster.core(dc).name_of(node))
+    };
+    cluster.input(node, Input::Guarded { watchdog_ms: 0, ends_after_ms: u64::MAX });
+    let maintenance = r#"<crm_config><cluster_property_set id="p">
+        <nvpair id="m" name="maintenance-mode" value="true"/></cluster_property_set></crm_config>"#;
+    cluster.change(dc, maintenance);
+    cluster.run(1_000);
+    assert!(!is_listed(&cluster));
+    cluster.act(node, Action::Leave { all: false });
+    cluster.run(10_000);
+    cluster.view(&[dc], true);
+    assert!(is_listed(&cluster));
+}
