@@ -125,6 +125,8 @@ pub enum Event {
     /// Quorum no longer has to wait for all nodes (`wait_for_all`), because an operator said so or
     /// the replicated log has only one voting node left.
     WaitForAllSatisfied,
+    /// The previous daemon had quorum a moment ago, and did not leave.
+    Restarted,
     /// The local state of the replicated log has changed.
     Log(Box<LogClaim>),
     /// The quorum device has answered [`Effect::AskDevice`], or has changed its vote.

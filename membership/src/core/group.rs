@@ -189,6 +189,7 @@ impl Group {
                 self.newer = NewerSettings::default();
                 self.has_changes = true;
             }
+            Event::Restarted => (self.history.is_resuming, self.has_changes) = (true, true),
             Event::Log(claim) => {
                 self.log = Some(*claim);
                 self.has_changes = true;

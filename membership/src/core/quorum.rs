@@ -134,6 +134,8 @@ pub struct VoteHistory {
     pub last_quorate: Option<(u64, BTreeSet<NodeId>)>,
     /// `true` if this daemon has had quorum, by votes or by the log.
     pub has_had_quorum: bool,
+    /// `true` from a restart with quorum until the quorum device first answers.
+    pub is_resuming: bool,
     /// The time at which `last_man_standing` will lower the expected votes.
     pub last_man_standing_at: Option<Monotonic>,
     /// `true` if an operator has set the expected votes since this daemon started.
@@ -244,10 +246,15 @@ pub fn compute_quorum(
     let has_votes = total >= needed || by_tie_breaker;
     let is_majority = of_nodes > history.expected.max(nodelist.values().sum()) / 2;
     // Nodes that boot need the device, because an operator may have let the others continue.
-    let has_lasted = history.has_had_quorum || members.values().any(|claim| claim.quorate);
-    let outlasts_device = support.device == Some(DeviceVote::Unreachable)
-        && (has_lasted || history.is_set_by_operator)
-        && with_device >= needed;
+    let has_lasted = history.has_had_quorum
+        || history.is_resuming
+        || members.values().any(|claim| claim.quorate);
+    // The first answer after a restart takes two tokens, which a watchdog may not allow.
+    let is_silent =
+        support.device.map_or(history.is_resuming, |vote| vote == DeviceVote::Unreachable);
+    history.is_resuming &= support.device.is_none();
+    let outlasts_device =
+        is_silent && (has_lasted || history.is_set_by_operator) && with_device >= needed;
     // `ffsplit` denies its vote to fewer than half of the nodes, even if no others are left.
     let is_recovered = history.is_set_by_operator
         && of_nodes >= history.expected

@@ -126,6 +126,7 @@ enum Command {
     Resolved(u64, Addresses),
     Leave,
     WaitForAllSatisfied,
+    Restarted,
     Log(Box<LogClaim>),
     Device(DeviceAnswer, Option<Duration>),
     ExpectedVotes(u32),
@@ -298,6 +299,11 @@ impl Handle {
     /// Stops `wait_for_all` from blocking quorum, even though not all nodes have been seen.
     pub fn wait_for_all_satisfied(&self) {
         self.send(Command::WaitForAllSatisfied);
+    }
+
+    /// Reports that the previous daemon had quorum a moment ago.
+    pub fn restarted(&self) {
+        self.send(Command::Restarted);
     }
 
     /// Reports what this node knows about the replicated log.

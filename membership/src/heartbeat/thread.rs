@@ -210,6 +210,9 @@ pub(super) fn run(start: Start, inbox: &Inbox, notify: impl FnMut(Notice)) {
     // Restart the timeout that detects a hung controller, so that the time spent resolving host
     // names does not count against it.
     thread.shared.alive_ms.fetch_max(now.0, Ordering::Relaxed);
+    // Without any claim, the peers would take this node for an older version until it has read its
+    // log, and a half would lose its quorum. An empty claim leaves the verdict to them.
+    thread.handle_event(Event::Log(Box::default()));
     thread.handle_event(Event::Tick { late_ms: 0 });
     while !thread.left && !thread.stop {
         // Compute the deadline from the time of the last event, not from the current time. If the
@@ -456,6 +459,7 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
                 }
                 Ok(Command::Leave) => self.handle_event(Event::LeaveRequested),
                 Ok(Command::WaitForAllSatisfied) => self.handle_event(Event::WaitForAllSatisfied),
+                Ok(Command::Restarted) => self.handle_event(Event::Restarted),
                 Ok(Command::Log(claim)) => self.handle_event(Event::Log(claim)),
                 Ok(Command::Device(answer, end)) => self.device_answered(answer, end),
                 Ok(Command::ExpectedVotes(votes)) => self.handle_event(Event::ExpectedVotes(votes)),

@@ -81,7 +81,6 @@ pub use names::Nodelist;
 pub use node_core::NodeCore;
 pub use remote_io::{LinkEvent, RemoteInput, RemoteOutput};
 
-/// The time within which a restarted node daemon in a two-node cluster keeps the quorum that it had
-/// before the restart. After a longer absence, the other node may have changed the configuration on
-/// its own.
+/// The time within which a restarted node daemon keeps the quorum that it had before the restart.
+/// After a longer absence, the other nodes may have changed the configuration on their own.
 pub const QUORUM_MEMORY_MS: u64 = 10_000;

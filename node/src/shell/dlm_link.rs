@@ -85,6 +85,12 @@ impl DlmLink {
         Ok(Self { listener, address, connection: None })
     }
 
+    /// Takes the address of a new first link. `dlm_controld` learns it when it connects again.
+    pub(super) fn set_address(&mut self, address: IpAddr) -> Option<DlmInput> {
+        let is_new = self.address.replace(address) != Some(address);
+        self.connection.take_if(|_| is_new).map(|_| DlmInput::Down)
+    }
+
     /// Waits for the next event. Returns `None` if this node has no address. This is cancel safe.
     pub(super) async fn next(&mut self) -> Option<DlmInput> {
         let address = self.address?;
@@ -136,5 +142,24 @@ impl DlmLink {
             // `next` repeats the write, and reports its error.
             let _written = connection.write();
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn dlm_controld_learns_a_new_first_link() {
+        let root = tempfile::tempdir().unwrap();
+        let socket = root.path().join("dlm.sock");
+        let (old, new) = (IpAddr::from([10, 0, 0, 1]), IpAddr::from([10, 0, 1, 1]));
+        let mut link = DlmLink::bind(&socket, Some(old)).unwrap();
+        let _first = UnixStream::connect(&socket).await.unwrap();
+        link.next().await;
+        assert!(link.set_address(old).is_none());
+        assert!(matches!(link.set_address(new), Some(DlmInput::Down)));
+        let _second = UnixStream::connect(&socket).await.unwrap();
+        assert!(matches!(link.next().await, Some(DlmInput::Up { address }) if address == new));
     }
 }

@@ -170,6 +170,11 @@ impl Heartbeats {
         self.handle.addresses(node)
     }
 
+    /// Reports that the previous daemon had quorum a moment ago.
+    pub(super) fn restarted(&self) {
+        self.handle.restarted();
+    }
+
     /// Marks `wait_for_all` as satisfied.
     pub(super) fn wait_for_all_satisfied(&self) {
         self.handle.wait_for_all_satisfied();

@@ -25,13 +25,12 @@ const CHECK_TIMEOUT: Duration = Duration::from_secs(10);
 /// machine requests them.
 pub(super) struct LivenessChecks {
     executor_socket: PathBuf,
-    own_addresses: Vec<SocketAddr>,
     running: JoinSet<Option<Input>>,
 }
 
 impl LivenessChecks {
-    pub(super) fn new(executor_socket: PathBuf, own_addresses: Vec<SocketAddr>) -> Self {
-        Self { executor_socket, own_addresses, running: JoinSet::new() }
+    pub(super) fn new(executor_socket: PathBuf) -> Self {
+        Self { executor_socket, running: JoinSet::new() }
     }
 
     /// Returns the next result of a check as an input for the state machine, or `None` if no check
@@ -71,8 +70,7 @@ impl LivenessChecks {
     }
 
     /// Tests whether a TCP connection to one of this node's own addresses can be made.
-    pub(super) fn test_own_port(&mut self) {
-        let addresses = self.own_addresses.clone();
+    pub(super) fn test_own_port(&mut self, addresses: Vec<SocketAddr>) {
         self.running.spawn(async move {
             for address in addresses {
                 if let Ok(Ok(_)) = timeout(CHECK_TIMEOUT / 2, TcpStream::connect(address)).await {

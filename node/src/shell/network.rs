@@ -1,5 +1,6 @@
 //! The daemon's communication with the other nodes: heartbeats, connections and probes of pcsd.
 
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use corosync_conf::Conf;
@@ -72,6 +73,10 @@ impl Network {
         &self.heartbeats
     }
 
+    pub(super) fn own_addresses(&self) -> Vec<SocketAddr> {
+        self.heartbeats.addresses(self.me)
+    }
+
     pub(super) fn device(&self) -> &QuorumDevice {
         &self.device
     }
@@ -117,10 +122,12 @@ impl Network {
         }
     }
 
-    /// Refreshes the addresses of unconnected members, and checks whether pcsd is reachable on
+    /// Refreshes the addresses of this node and of unconnected members, and checks whether pcsd is reachable on
     /// offline nodes. `now` is the time since the daemon's start. Returns what the doubted
     /// nodes have reported about their logs.
     pub(super) fn probe(&mut self, now: Duration, core: &NodeCore) -> Vec<Input> {
+        let own = self.own_addresses();
+        self.peers.listen_on(&own);
         self.update_addresses(core.view());
         self.device.follow_timeouts(&self.heartbeats);
         let doubted = core.doubted_nodes();

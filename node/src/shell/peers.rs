@@ -89,6 +89,9 @@ pub(crate) struct Peers {
     trust: Arc<Trust>,
     inbox: mpsc::Sender<PeerInput>,
     outboxes: BTreeMap<NodeId, Outbox>,
+    incoming: Incoming,
+    /// The server at each address of this node, or `None` if that address could not be bound.
+    servers: BTreeMap<SocketAddr, Option<tokio::task::JoinHandle<()>>>,
 }
 
 #[derive(Debug)]
@@ -172,6 +175,21 @@ impl Drop for Outbox {
     }
 }
 
+/// Binds the socket on which peers connect over one link.
+pub(crate) fn listener(address: SocketAddr) -> std::io::Result<std::net::TcpListener> {
+    let socket = socket2::Socket::new(
+        socket2::Domain::for_address(address),
+        socket2::Type::STREAM,
+        Some(socket2::Protocol::TCP),
+    )?;
+    // Reuse the address, so that a restarted daemon need not wait for its predecessor's connections
+    // to time out.
+    socket.set_reuse_address(true)?;
+    socket.bind(&address.into())?;
+    socket.listen(64)?;
+    Ok(socket.into())
+}
+
 impl Peers {
     /// Starts serving peers on `listeners`. Outgoing connections start with `configure`.
     pub(crate) fn start(
@@ -181,27 +199,51 @@ impl Peers {
         inbox: mpsc::Sender<PeerInput>,
     ) -> std::io::Result<Self> {
         let incoming = Incoming { inbox: inbox.clone(), newest: Arc::default() };
-        for listener in listeners {
-            listener.set_nonblocking(true)?;
-            let listener = tokio::net::TcpListener::from_std(listener)?;
-            let stream =
-                tonic::transport::server::TcpIncoming::from(listener).with_nodelay(Some(true));
-            let service = PeerServer::new(incoming.clone()).max_decoding_message_size(MESSAGE_MAX);
-            let server = Server::builder()
-                .tls_config(trust.server().timeout(HANDSHAKE_TIMEOUT))
-                .map_err(std::io::Error::other)?
-                .http2_keepalive_interval(Some(PING_INTERVAL))
-                .http2_keepalive_timeout(Some(PING_INTERVAL))
-                .serve_with_incoming(service, stream);
-            tokio::spawn(async move {
-                if let Err(error) = server.await {
-                    tracing::error!(
-                        "this node no longer accepts connections from other nodes: {error}"
-                    );
-                }
-            });
+        let (outboxes, servers) = (BTreeMap::new(), BTreeMap::new());
+        let mut peers = Self { me, trust, inbox, outboxes, incoming, servers };
+        listeners.into_iter().try_for_each(|listener| peers.serve(listener))?;
+        Ok(peers)
+    }
+
+    fn serve(&mut self, listener: std::net::TcpListener) -> std::io::Result<()> {
+        let address = listener.local_addr()?;
+        listener.set_nonblocking(true)?;
+        let listener = tokio::net::TcpListener::from_std(listener)?;
+        let stream = tonic::transport::server::TcpIncoming::from(listener).with_nodelay(Some(true));
+        let service = PeerServer::new(self.incoming.clone()).max_decoding_message_size(MESSAGE_MAX);
+        let server = Server::builder()
+            .tls_config(self.trust.server().timeout(HANDSHAKE_TIMEOUT))
+            .map_err(std::io::Error::other)?
+            .http2_keepalive_interval(Some(PING_INTERVAL))
+            .http2_keepalive_timeout(Some(PING_INTERVAL))
+            .serve_with_incoming(service, stream);
+        let task = tokio::spawn(async move {
+            if let Err(error) = server.await {
+                tracing::error!(
+                    "this node no longer accepts connections from other nodes: {error}"
+                );
+            }
+        });
+        self.servers.insert(address, Some(task));
+        Ok(())
+    }
+
+    /// Accepts new connections at exactly these addresses. Call this periodically, because links
+    /// change with corosync.conf, and the host may get an address later.
+    pub(crate) fn listen_on(&mut self, own: &[SocketAddr]) {
+        self.servers.retain(|address, task| {
+            let is_kept = own.contains(address);
+            task.iter().filter(|_| !is_kept).for_each(tokio::task::JoinHandle::abort);
+            is_kept
+        });
+        for address in own {
+            if self.servers.get(address).is_none_or(Option::is_none)
+                && let Err(error) = listener(*address).and_then(|one| self.serve(one))
+                && self.servers.insert(*address, None).is_none()
+            {
+                tracing::warn!("cannot listen on TCP {address} yet: {error}");
+            }
         }
-        Ok(Self { me, trust, inbox, outboxes: BTreeMap::new() })
     }
 
     /// Updates the set of peers, connecting to new ones and dropping removed ones.
@@ -482,7 +524,7 @@ impl Stream for BatchStream {
 }
 
 /// The gRPC service for incoming peer connections.
-#[derive(Clone)]
+#[derive(Clone, Debug)]
 struct Incoming {
     inbox: mpsc::Sender<PeerInput>,
     /// The sequence number of each node's newest connection. Messages from older connections are
@@ -562,6 +604,20 @@ mod tests {
         let (inbox, inputs) = mpsc::channel(16);
         let hello = Hello { node, ..Hello::default() };
         (Peers::start(hello, Arc::new(trust), listeners, inbox).unwrap(), inputs)
+    }
+
+    #[tokio::test]
+    async fn a_link_accepts_connections_as_soon_as_its_address_can_be_bound() {
+        let occupant = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let addresses = vec![occupant.local_addr().unwrap()];
+        let (mut receiver, _received) = start(2, Vec::new());
+        receiver.listen_on(&addresses);
+        drop(occupant);
+        receiver.listen_on(&addresses);
+        let (mut sender, mut links) = start(1, Vec::new());
+        sender.configure(&[PeerAddress { id: NodeId(2), name: "peer".to_owned(), addresses }]);
+        let input = tokio::time::timeout(Duration::from_secs(60), links.recv()).await;
+        assert!(matches!(input, Ok(Some(PeerInput::Up(..)))));
     }
 
     #[tokio::test]

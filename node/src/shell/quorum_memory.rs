@@ -1,4 +1,4 @@
-//! Lets a restarted node daemon in a two-node cluster keep its previous quorum.
+//! Lets a restarted node daemon keep its previous quorum.
 //!
 //! `wait_for_all` is meant for a node that is starting, so it must not apply after a daemon crash.
 //! Otherwise, if the surviving node's daemon crashed while fencing the peer, the node would wait

@@ -231,6 +231,13 @@ impl Daemon {
         for input in self.io.network.probe(now, &self.core) {
             self.step(input);
         }
+        // The kernel keeps its address while it has a lockspace.
+        if self.core.dlm_report().is_none_or(|report| report.lockspaces.is_empty())
+            && let Some(first) = self.io.network.own_addresses().first()
+            && let Some(input) = self.io.dlm.set_address(first.ip())
+        {
+            self.step(Input::Dlm(input));
+        }
         self.report_facts();
     }
 
@@ -471,7 +478,9 @@ impl Daemon {
                 Output::Remote(output) => self.io.remotes.carry_out(output),
                 Output::PingExecutor => self.io.checks.ping_executor(),
                 Output::RestartExecutor => self.io.checks.restart_executor(),
-                Output::TestOwnPort => self.io.checks.test_own_port(),
+                Output::TestOwnPort => {
+                    self.io.checks.test_own_port(self.io.network.own_addresses())
+                }
                 Output::SuspendHeartbeats(suspend) => {
                     if suspend {
                         tracing::warn!(

@@ -16,12 +16,12 @@ use nix::fcntl::{Flock, FlockArg};
 use tokio::runtime::Handle;
 use tokio::sync::{mpsc, oneshot};
 
-use corosync_conf::{Conf, NodeEntry};
+use corosync_conf::Conf;
 use crmd::inputs::Inputs;
 use exec::files::{self, FileOptions, Owner};
 use exec::log::Setup;
 use exec::pacemaker::{Settings as HostSettings, StartState};
-use membership::heartbeat::{self, Addresses, LinkError};
+use membership::heartbeat::{self, LinkError};
 use membership::raft::log_store::LogStore;
 use membership::seal::AuthKey;
 use model::{Incarnation, NodeName, Paths};
@@ -138,6 +138,9 @@ pub fn main() -> ExitCode {
     });
     match ended {
         Ok(End::StartAgain) => {
+            // A background job or a name lookup must not delay the next daemon.
+            runtime.shutdown_background();
+            large.shutdown_background();
             tracing::warn!(
                 "the disk has space again; the node daemon restarts to catch up with the configuration"
             );
@@ -233,9 +236,11 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
     }
 
     let (addresses, unresolved) = heartbeat::resolve(&conf);
-    let listeners = listen(&me, &addresses, &unresolved)?;
     let own_addresses: Vec<SocketAddr> =
-        listeners.iter().filter_map(|one| one.local_addr().ok()).collect();
+        addresses.get(&me.id).into_iter().flat_map(|links| links.values().copied()).collect();
+    let quorum_memory = QuorumMemory::new(paths);
+    let is_restarting = quorum_memory.is_recent();
+    let listeners = listen(&own_addresses, &unresolved, is_restarting)?;
     let view_file = paths.cib_dir().join("view");
     let attributes_file = paths.run_dir().join("attributes.json");
     let identity = membership::core::Identity {
@@ -298,10 +303,12 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
             found.remarks.extend(saved.as_ref().err().map(ToString::to_string));
             serde_json::to_string(&saved.ok()?).ok()
         });
-    let quorum_memory = QuorumMemory::new(paths);
     quorum_memory.forget_left_running();
-    if is_written && conf.nodes.len() == 2 && quorum_memory.is_recent() {
-        heartbeats.wait_for_all_satisfied();
+    if is_written && is_restarting {
+        heartbeats.restarted();
+        if conf.nodes.len() == 2 {
+            heartbeats.wait_for_all_satisfied();
+        }
     }
     let (clock, token_ms) = (Clock::start(), heartbeats.token_ms());
     let mut nodelist = nodelist(&conf);
@@ -398,7 +405,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
         remotes,
         planner,
         fence_agents: FenceAgents::new(paths),
-        checks: LivenessChecks::new(paths.lrmd_socket(), own_addresses),
+        checks: LivenessChecks::new(paths.lrmd_socket()),
         alerts: Alerts::new(),
         sbd: SbdClient::new(paths, &conf),
         tool_inputs,
@@ -486,48 +493,40 @@ fn next_incarnation(path: &Path) -> Result<Incarnation, Fatal> {
     Ok(Incarnation(next))
 }
 
-/// Listens on every link of this node, at the addresses that the heartbeats use.
+/// Listens on every link of this node, at the addresses that the heartbeats use. A daemon that
+/// `is_restarting` accepts a missing address, because its node would be fenced otherwise.
 fn listen(
-    me: &NodeEntry,
-    known: &Addresses,
+    own: &[SocketAddr],
     failed: &[LinkError],
+    is_restarting: bool,
 ) -> Result<Vec<TcpListener>, Fatal> {
-    let own: Vec<SocketAddr> =
-        known.get(&me.id).into_iter().flat_map(|links| links.values().copied()).collect();
     if let (true, Some(error)) = (own.is_empty(), failed.first()) {
         return Err(fatal(model::with_causes(error)));
     }
-    let listening = own.into_iter().map(|address| {
-        listener(address).map_err(|error| {
-            let hint = match error.kind() {
-                io::ErrorKind::AddrInUse => {
-                    "another program uses it: end that (corosync?) or give this cluster another \
-                     mcastport"
-                }
-                io::ErrorKind::AddrNotAvailable => {
-                    "this host has no such address: configure it, or correct ringX_addr in \
-                     corosync.conf"
-                }
-                _ => "see the reason",
-            };
-            fatal(format!("cannot listen on TCP {address}: {error}; {hint}"))
-        })
-    });
-    listening.collect()
-}
-
-fn listener(address: SocketAddr) -> io::Result<TcpListener> {
-    let socket = socket2::Socket::new(
-        socket2::Domain::for_address(address),
-        socket2::Type::STREAM,
-        Some(socket2::Protocol::TCP),
-    )?;
-    // Reuse the address, so that a restarted daemon need not wait for its predecessor's connections
-    // to time out.
-    socket.set_reuse_address(true)?;
-    socket.bind(&address.into())?;
-    socket.listen(64)?;
-    Ok(socket.into())
+    let mut listeners = Vec::new();
+    for address in own {
+        let error = match super::peers::listener(*address) {
+            Ok(listener) => {
+                listeners.push(listener);
+                continue;
+            }
+            Err(error) => error,
+        };
+        let hint = match error.kind() {
+            io::ErrorKind::AddrNotAvailable if is_restarting => continue,
+            io::ErrorKind::AddrNotAvailable => {
+                "this host has no such address: configure it, or correct ringX_addr in \
+                 corosync.conf"
+            }
+            io::ErrorKind::AddrInUse => {
+                "another program uses it: end that (corosync?) or give this cluster another \
+                 mcastport"
+            }
+            _ => "see the reason",
+        };
+        return Err(fatal(format!("cannot listen on TCP {address}: {error}; {hint}")));
+    }
+    Ok(listeners)
 }
 
 fn random_u64() -> Result<u64, Fatal> {

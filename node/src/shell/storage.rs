@@ -106,11 +106,10 @@ impl Storage {
         }
     }
 
-    /// Saves the quorum state of a two-node cluster, so that the daemon can restore it after a
-    /// restart.
+    /// Saves the quorum state, so that the daemon can restore it after a restart.
     pub(super) fn save_quorum(&self, core: &NodeCore) {
         // Keep the value that the previous daemon saved until the first membership is known.
-        if core.settings().nodelist.len() == 2 && !core.view().members.is_empty() {
+        if !core.view().members.is_empty() {
             self.quorum_memory.note(core.view().quorate);
         }
     }

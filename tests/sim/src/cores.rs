@@ -126,8 +126,11 @@ impl World {
         self.carry_out(node, life, false, first);
         self.inherit_fence_agents(node, life);
         let is_recent = |(then, at)| then == boot && now - at <= node::core::QUORUM_MEMORY_MS;
-        if conf.nodes.len() == 2 && self.host(node).had_quorum.is_some_and(is_recent) {
-            self.group_event(node, Event::WaitForAllSatisfied);
+        if self.host(node).had_quorum.is_some_and(is_recent) {
+            self.group_event(node, Event::Restarted);
+            if conf.nodes.len() == 2 {
+                self.group_event(node, Event::WaitForAllSatisfied);
+            }
         }
         self.group_event(node, Event::Tick { late_ms: 0 });
         self.after(BUSY_TICK_MS, SimEvent::DaemonTick { node, life });

@@ -248,6 +248,21 @@ fn votes_give_no_quorum_to_nodes_that_could_not_write_the_log() {
 }
 
 #[test]
+fn a_restarted_survivor_waits_for_the_device_only_while_its_peer_may_run() {
+    let mut votes = Votes::new(2, with_device(1));
+    votes.history.is_resuming = true;
+    for (device, share, expected) in [
+        (None, Share::Half, false),
+        (None, Share::Everything, true),
+        (Some(DeviceVote::Denied), Share::Everything, false),
+        (None, Share::Everything, false),
+    ] {
+        votes.support = Support { device, log: Some(share) };
+        assert_eq!(is_quorate(&mut votes, [2]), expected, "{device:?} {share:?}");
+    }
+}
+
+#[test]
 fn the_device_is_not_needed_once_the_other_nodes_are_off() {
     let mut votes = Votes::new(2, with_device(1));
     votes.support = Support { device: Some(DeviceVote::Unreachable), log: Some(Share::Majority) };

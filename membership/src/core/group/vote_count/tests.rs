@@ -56,6 +56,23 @@ fn a_half_emits_its_view_with_the_answer_of_the_device() {
 }
 
 #[test]
+fn a_daemon_that_still_reads_its_log_costs_a_half_no_quorum() {
+    let mut net = with_device(4);
+    let voters: BTreeSet<NodeId> = (1..=4).map(NodeId).collect();
+    let claim = LogClaim { position: (1, 5), met: voters.clone(), voters, ..LogClaim::default() };
+    (1..=2).for_each(|id| net.handle_event(id, Event::Log(Box::new(claim.clone()))));
+    (3..=4).for_each(|id| net.crash(id));
+    net.run(1_500);
+    answer(&mut net, 1, DeviceVote::Granted);
+    net.take_effects(1);
+    net.start(2, true);
+    net.handle_event(2, Event::Log(Box::default()));
+    net.run(1_500);
+    answer(&mut net, 1, DeviceVote::Granted);
+    assert_eq!(emitted(&mut net, 1), [(2, true)]);
+}
+
+#[test]
 fn a_silent_device_costs_the_quorum_until_it_answers() {
     let mut net = with_device(2);
     net.crash(2);
