@@ -41,9 +41,9 @@ impl Session {
 
     /// Reads the state of the running cluster, if the node daemon responds in time.
     ///
-    /// The state is only used for a warning, so the command continues without it. It must be
-    /// possible to stop a node even if its daemon hangs.
-    fn status_if_responsive(&self) -> Option<Status> {
+    /// The command continues without it, because it must be possible to stop a node even if its
+    /// daemon hangs.
+    pub(crate) fn status_if_responsive(&self) -> Option<Status> {
         let (sender, receiver) = mpsc::channel();
         let endpoint = self.host().endpoint.clone();
         std::thread::spawn(move || {

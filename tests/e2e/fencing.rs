@@ -67,6 +67,9 @@ pub(crate) const TESTS: &[Scenario] = &[
         "a_lost_node_that_is_removed_must_be_off_before_its_resource_starts_elsewhere",
         || World::with_fencing(3, removed_while_lost),
     ),
+    scenario("a_pair_continues_when_its_lost_node_is_removed_and_then_confirmed_off", || {
+        World::with_fencing(2, removed_from_pair)
+    }),
 ];
 
 fn removed_while_lost(world: &mut World) -> TestResult {
@@ -81,6 +84,8 @@ fn removed_while_lost(world: &mut World) -> TestResult {
     world.until_output(other, "pcs status", &["UNCLEAN", "must be confirmed off"])?;
     world.expect_output(other, "pcs resource status one", &[&format!("Started {name}")])?;
     ensure(world.journal.count("one", "start end")? == 1, || "it was started twice".to_owned())?;
+    let add = format!("pcs cluster node add {name}");
+    world.expect_failure(other, &add, &["may still run resources"])?;
     world.crash(home)?;
     world.expect_output(
         other,
@@ -88,6 +93,20 @@ fn removed_while_lost(world: &mut World) -> TestResult {
         &["confirmed fenced"],
     )?;
     world.until_output(other, "pcs resource status one", &["Started"])?;
+    world.check_never_active_twice()
+}
+
+fn removed_from_pair(world: &mut World) -> TestResult {
+    world.run_ok(0, "pcs resource create one ocf:test:journal")?;
+    let home = world.wait_started(0, "one")?;
+    let (other, name) = (1 - home, world.name(home).to_owned());
+    world.until_idle(other)?;
+    world.power.set_broken(true)?;
+    world.crash(home)?;
+    world.until_output(other, "pcs status", &["must be confirmed off"])?;
+    world.run_ok(other, &format!("pcs cluster node remove {name} --skip-offline"))?;
+    world.run_ok(other, &format!("pcs stonith confirm {name} --force"))?;
+    world.wait_started_on(other, "one", other)?;
     world.check_never_active_twice()
 }
 

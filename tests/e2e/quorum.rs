@@ -39,6 +39,12 @@ pub(crate) const TESTS: &[Scenario] = &[
     scenario("a_local_restore_uses_the_backup_only_if_no_node_has_a_configuration", || {
         World::with_cluster(2, 1, restored_locally)
     }),
+    scenario("no_command_on_an_outdated_node_deletes_the_newer_files_of_its_peer", || {
+        World::with_cluster(2, 1, outdated_node)
+    }),
+    scenario("a_link_that_is_added_to_a_running_cluster_accepts_connections", || {
+        World::with_cluster(2, 2, added_link)
+    }),
 ];
 
 const GIVEN_UP: &str = "changes that only the missing nodes have are given up";
@@ -146,6 +152,36 @@ fn left_running(world: &mut World) -> TestResult {
     world.run_ok(1, "pcs quorum unblock --force")?;
     world.wait_started_on(1, "one", 1)?;
     world.check_never_active_twice()
+}
+
+fn outdated_node(world: &mut World) -> TestResult {
+    world.run_ok(0, "cp /etc/corosync/corosync.conf /run/old")?;
+    world.run_ok(1, "pcs cluster config update totem token=4000")?;
+    world.run_ok(0, "cp /run/old /etc/corosync/corosync.conf")?;
+    let why = ["'ser2' has a newer corosync.conf"];
+    world.expect_failure(0, "pcs cluster config update totem token=5000", &why)?;
+    world.run_ok(1, "pcs cluster sync")?;
+
+    world.run_ok(0, "pcs cluster stop")?;
+    world.run_ok(1, "pcs resource create later ocf:test:journal")?;
+    world.expect_failure(0, "pcs cluster node remove ser2", &["may be only on 'ser2'"])?;
+    world.run_ok(0, "pcs cluster start --wait=60 && pcs cluster node remove ser2")?;
+    world.wait_started_on(0, "later", 0)
+}
+
+fn added_link(world: &mut World) -> TestResult {
+    let address = |node| world.host(node).address(1).ok_or_else(|| "no second link".to_owned());
+    let (first, second) = (address(0)?, address(1)?);
+    let listeners = format!("ss -Hltn src {second} | wc -l");
+    world.run_ok(0, "pcs cluster link remove 1")?;
+    world.until_output(1, &listeners, &["0"])?;
+    let update = format!("pcs cluster link update 0 ser2={second}");
+    world.expect_failure(0, &update, &["No link that works would stay unchanged"])?;
+    world.run_ok(0, &format!("pcs cluster link add ser1={first} ser2={second}"))?;
+    world.until_output(1, &listeners, &["1"])?;
+    world.until_output(0, "pcs cluster link remove 0", &["ser2: Succeeded"])?;
+    world.run_ok(1, "pcs cluster stop && pcs cluster start --wait=60")?;
+    world.run_ok(1, "pcs resource create one ocf:test:journal --wait=60").map(drop)
 }
 
 fn restored_locally(world: &mut World) -> TestResult {

@@ -121,8 +121,8 @@ pub(super) fn of(action: &Action, force: bool) -> Vec<String> {
             all.push(format!("Any other cluster on {node} is destroyed."));
         }
         Action::NodeRemove { node } if force => all.push(format!(
-            "{node} is removed even if the other nodes lose quorum. If it does not respond, it is \
-             not stopped and keeps its files, so make sure that it is off."
+            "{node} is removed even if the other nodes lose quorum or lack its latest changes. If it \
+             does not respond, it is not stopped and keeps its files, so make sure that it is off."
         )),
         Action::ClusterStop { nodes } if force && !nodes.is_empty() => {
             all.push("It stops even if the other nodes lose quorum.".to_owned());

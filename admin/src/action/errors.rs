@@ -52,6 +52,7 @@ impl Error {
             | Self::Hosts(
                 HostsError::Unreachable(_)
                 | HostsError::QuorumLoss { .. }
+                | HostsError::LastCopy { .. }
                 | HostsError::Lockspace(_)
                 | HostsError::SetupIncomplete { .. },
             )

@@ -181,6 +181,9 @@ impl Session {
         skipped.retain(|name| reached.iter().all(|peer| peer.name != *name));
         if let (Action::NodeRemove { node }, false) = (action, force) {
             self.require_quorum_without(std::slice::from_ref(node))?;
+            let (leaving, staying): (Vec<_>, Vec<_>) =
+                reached.into_iter().partition(|peer| peer.name == *node);
+            self.require_other_copy(&staying, &leaving)?;
         }
         Ok(skipped)
     }

@@ -56,7 +56,7 @@ impl Session {
     }
 
     /// Runs an edit of the links like [`Self::change_corosync_conf`]. Without `force`, it fails if
-    /// it changes the addresses that existing lockspaces use.
+    /// it changes the addresses that existing lockspaces use, or all links that work.
     pub fn change_links(
         &mut self,
         force: bool,
@@ -69,6 +69,7 @@ impl Session {
         let is_valid = edit(&mut after, &mut Vec::new()).is_ok();
         if is_valid && !force && !self.host().conf_file.is_detached() {
             self.require_first_link_kept(&before, &after)?;
+            self.require_working_link(&before, &after)?;
         }
         self.change_corosync_conf(offline, edit)
     }
@@ -148,12 +149,33 @@ impl Session {
         rewrite(&path, text.as_bytes()).map_err(|source| HostsError::WriteDetached { path, source })
     }
 
+    /// Fails if one of `peers` has a later version of corosync.conf than `conf`, for example because
+    /// this host was off during a change. An edit here would undo that change.
+    pub(super) fn require_newest_conf(
+        &self,
+        peers: &[RemoteHost],
+        conf: &Document,
+    ) -> Result<(), HostsError> {
+        let version = |text: &str| {
+            corosync_conf::load(text, "corosync.conf").ok().map(|conf| conf.totem.config_version)
+        };
+        let (host, request) = (self.host(), Request::GetCorosyncConf);
+        let Some(own) = version(&conf.to_string()) else { return Ok(()) };
+        for (node, text) in host.request_all(peers, request, &Fields::new(), host.timeout())? {
+            if text.is_ok_and(|text| version(&text) > Some(own)) {
+                return Err(HostsError::OutdatedConf { node });
+            }
+        }
+        Ok(())
+    }
+
     /// Increments the version of corosync.conf, sends the file to `peers` and makes them reload it.
     pub(super) fn update_conf(
         &self,
         peers: &[RemoteHost],
         conf: &mut Document,
     ) -> Result<(), HostsError> {
+        self.require_newest_conf(peers, conf)?;
         raise_version(conf);
         let text = conf.to_string();
         // Validate the file here, instead of letting each node reject it.

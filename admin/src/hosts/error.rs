@@ -116,6 +116,27 @@ pub enum HostsError {
     )]
     QuorumLoss { nodes: Vec<String> },
     #[error(
+        "The current configuration may be only on {}; start the cluster on the nodes that stay, use \
+         --force to override",
+        quoted(nodes)
+    )]
+    LastCopy { nodes: Vec<String> },
+    #[error(
+        "The removed node '{node}' may still run resources, and the new node would get its ID; switch \
+         it off and run 'pcs stonith confirm {node}' first"
+    )]
+    RemovedNodeNotOff { node: String },
+    #[error(
+        "'{node}' has a newer corosync.conf than this host; run 'pcs cluster sync' and 'pcs cluster \
+         reload corosync' there first"
+    )]
+    OutdatedConf { node: String },
+    #[error(
+        "No link that works would stay unchanged, so nodes could lose each other and be fenced; add \
+         another link first or stop the cluster, use --force to override"
+    )]
+    LastLink,
+    #[error(
         "Unable to {change} while it runs on {}, stop it with 'pcs cluster stop --all' first",
         quoted(nodes)
     )]

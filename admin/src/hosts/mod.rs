@@ -16,6 +16,7 @@ mod external;
 mod failure;
 mod files;
 mod joining;
+mod links;
 mod lockspace_error;
 mod lockspaces;
 mod nodes;

@@ -1,12 +1,12 @@
 //! Adds nodes to a cluster and removes nodes from it.
 
 use std::slice;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use client::peers::send_request;
-use pcs::cluster::protocol::{FileKind, Request};
+use pcs::cluster::protocol::{FileKind, JoinState, Request};
 use pcs::cluster::setup::NewNode;
-use pcs::cluster::{arbitrator, members};
+use pcs::cluster::{arbitrator, config, members};
 
 use super::conf::update_steps;
 use super::requests::names;
@@ -16,6 +16,9 @@ use super::{
 };
 use crate::plan::{HostStep, NodeEvent, Nodes};
 use crate::{Result, Session};
+
+/// The time for which a removal waits for the nodes that stay to get a DC.
+const ELECTION_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A request to add a known host to the cluster of this host.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -57,7 +60,8 @@ impl AddNodeRequest {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RemoveNodesRequest {
     pub nodes: Vec<String>,
-    /// `true` to proceed although the other nodes lose quorum, or a node keeps a lockspace.
+    /// `true` to proceed although the other nodes lose quorum or lack changes, or a node keeps a
+    /// lockspace or does not stop.
     pub force: bool,
     pub offline: Offline,
 }
@@ -84,7 +88,9 @@ impl Session {
         let mut conf = before.document.clone();
         self.validate(|reports| request.add_to(&mut conf, &node, reports))?;
         self.refuse_remote_name(&node)?;
+        self.refuse_used_id(&conf, &node.name)?;
         let members = self.reachable(peers(&known, &node_names(&before))?, request.offline)?;
+        self.require_newest_conf(&members, &conf)?;
         self.check_new_hosts(&newcomer, request.force)?;
         let sbd = if request.arbitrator {
             self.check_arbitrator(request, &members, &newcomer)?;
@@ -147,13 +153,15 @@ impl Session {
         let staying = self.reachable(peers(&known, &staying)?, request.offline)?;
         let leaving = self.reachable(leaving, request.offline)?;
         let reached = names(&leaving);
+        let mut remaining = [staying.as_slice(), &leaving].concat();
+        self.require_newest_conf(&remaining, &conf)?;
         if !request.force {
             self.require_quorum_without(&reached)?;
+            self.require_other_copy(&staying, &leaving)?;
             self.require_lockspaces_released(&Nodes::Named(request.nodes.clone()), true)?;
         }
         let not_destroyed: Vec<String> =
             request.nodes.iter().filter(|name| !reached.contains(name)).cloned().collect();
-        let mut remaining = [staying.as_slice(), &leaving].concat();
         if !not_destroyed.is_empty() {
             self.validate(|reports| members::remove_nodes(&mut conf, &not_destroyed, reports))?;
             if leaving.is_empty() {
@@ -163,6 +171,9 @@ impl Session {
         }
         // Remove the nodes one at a time, so that the remaining nodes recalculate quorum after each.
         for peer in &leaving {
+            if !request.force {
+                self.drain(peer)?;
+            }
             self.destroy_remains(slice::from_ref(peer), &Fields::new())?;
             remaining.retain(|other| other.name != peer.name);
             let name = slice::from_ref(&peer.name);
@@ -175,6 +186,44 @@ impl Session {
         let is_left_in_cib = !self.remove_from_cib(&staying, &request.nodes)?;
         self.invalidate_cache();
         Ok(NodeRemoval { not_destroyed, is_left_in_cib })
+    }
+
+    /// Fails if the new node `name` has the ID of a removed node that may still run resources. The
+    /// cluster would take its boot for the end of that node.
+    fn refuse_used_id(&self, conf: &corosync_conf::Document, name: &str) -> Result<(), HostsError> {
+        let Some(new) = config::view(conf).nodes.into_iter().find(|one| one.name == name) else {
+            return Ok(());
+        };
+        let mut nodes = self.status_if_responsive().into_iter().flat_map(|status| status.nodes);
+        let former = nodes.find(|one| {
+            one.id == new.nodeid && !one.online && (one.unclean || !one.running.is_empty())
+        });
+        former.map_or(Ok(()), |one| Err(HostsError::RemovedNodeNotOff { node: one.name }))
+    }
+
+    /// Fails if the `leaving` hosts may have changes that the `staying` ones lack, because none of
+    /// those is online with quorum.
+    pub(crate) fn require_other_copy(
+        &self,
+        staying: &[RemoteHost],
+        leaving: &[RemoteHost],
+    ) -> Result<(), HostsError> {
+        let (host, request, start) = (self.host(), Request::PacemakerNodeStatus, Instant::now());
+        if leaving.is_empty() {
+            return Ok(());
+        }
+        loop {
+            let responses = host.request_all(staying, request, &Fields::new(), host.timeout())?;
+            let read = |body: String| serde_json::from_str::<JoinState>(&body).ok();
+            let states: Vec<_> = responses.into_values().flatten().filter_map(read).collect();
+            if states.iter().any(|one| one.online && one.waiting_for.is_none()) {
+                return Ok(());
+            }
+            if !states.iter().any(|one| one.pending) || start.elapsed() > ELECTION_TIMEOUT {
+                return Err(HostsError::LastCopy { nodes: names(leaving) });
+            }
+            run(async { tokio::time::sleep(ELECTION_TIMEOUT / 40).await })?;
+        }
     }
 
     /// Asks `members` in turn to remove `nodes` from the CIB. Returns `false` if all of them fail.

@@ -3,6 +3,7 @@
 use std::convert::Infallible;
 use std::time::Duration;
 
+use client::peers::send_request;
 use pcs::cluster::protocol::Request;
 
 use super::ActionFailure;
@@ -119,6 +120,10 @@ impl Session {
         self.invalidate_cache();
         let Some(peers) = self.remote_hosts(target)? else {
             self.notify(HostProgress::DestroyingHere);
+            if !force {
+                // The destruction kills daemons that have failed to stop, so ignore an error.
+                drop(self.stop_here(Request::ClusterStop));
+            }
             self.stop_here(Request::ClusterDestroy)?;
             self.notify(HostProgress::DestroyedHere);
             return Ok(());
@@ -218,6 +223,16 @@ impl Session {
             Err(error) => return Err(error),
         };
         Err(HostsError::Action(ActionFailure { action, failures, skipped }))
+    }
+
+    /// Stops the cluster on a host that is about to be destroyed. The destruction alone would kill
+    /// the daemons while a slow resource is still stopping.
+    pub(super) fn drain(&self, peer: &RemoteHost) -> Result<(), HostsError> {
+        let fields = Fields::new();
+        let response = run(send_request(peer, Request::ClusterStop, &fields, self.stop_timeout()))?;
+        let failure =
+            |error| HostsError::Requests(vec![HostFailure::of_request(&peer.name, error)]);
+        response.map(drop).map_err(failure)
     }
 
     fn stop_on(&self, peers: &[RemoteHost], all: bool, fields: &Fields) -> Result<(), HostsError> {

@@ -73,6 +73,7 @@ impl Session {
         }
         let all = self.host().cluster_peers()?;
         let peers = self.reachable(all.clone(), offline)?;
+        self.require_newest_conf(&peers, &document)?;
         match change {
             DeviceChange::Add(_) => self.require_device_support(&peers)?,
             DeviceChange::Remove => self.keep_sbd_effective(&mut document, &peers)?,
@@ -113,6 +114,7 @@ impl Session {
         let device = conf.quorum.device.as_ref().filter(|device| device.tls != DeviceTls::Off);
         let Some(device) = device else { return Ok(()) };
         let peers = self.reachable(self.host().cluster_peers()?, offline)?;
+        self.require_newest_conf(&peers, renamed)?;
         Ok(self.set_up_certificates(&self.device_host(&device.host)?, &conf, &peers)?)
     }
 
