@@ -41,7 +41,8 @@ impl NodeCore {
             StoreOperation::Decisions => {
                 let decisions = self.unwritten.decisions.clone();
                 let client = format!("{}/without-quorum", self.name_of(self.settings.me));
-                self.start_task(now, Task::Decide { decisions, client, time: now.wall }, out);
+                let (seed, time) = (self.settings.seed.clone(), now.wall);
+                self.start_task(now, Task::Decide { decisions, seed, client, time }, out);
             }
             StoreOperation::Answer { id, outcome } => self.handle_dc_response(id, outcome, out),
         }

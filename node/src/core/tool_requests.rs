@@ -12,6 +12,7 @@ use membership::raft::Offer;
 use model::{ExitCode, NodeId, OperationName, ResourceId};
 use status::live::Wait;
 
+use super::decisions::{self, Subject};
 use super::interface::{LogProgress, Output};
 use super::message::{
     Action, Ask, Change, Outcome, PeerMessage, Requester, Target, ToolId, ToolRequest,
@@ -494,7 +495,11 @@ impl NodeCore {
     /// Returns `Old` if the cluster is already configured. Returns `TempFail`, which the caller
     /// should retry, if another member has or may have a newer file.
     pub(super) fn may_take_over(&self, from: NodeId) -> Result<(), Outcome> {
-        if !take_over::is_unconfigured(self.store.head()) {
+        // Maintenance mode can be forced before there is a DC, and is kept by the import.
+        let mut head = cib::Element::clone(self.store.head());
+        let maintenance = Subject { node: None, name: decisions::CLUSTER_PROPERTY.to_owned() };
+        decisions::write(&mut head, &maintenance, None);
+        if !take_over::is_unconfigured(&head) {
             let text = "the cluster has a configuration already";
             return Err(Outcome::refused(ExitCode::Old, text));
         }

@@ -191,6 +191,30 @@ mod tests {
 
     const NODES: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
 
+    #[test]
+    fn a_decision_before_the_first_dc_keeps_the_restored_configuration() {
+        let mut seed = crate::core::store::empty_document();
+        let resource = r#"<primitive id="a" class="ocf" provider="sim" type="Thing"/>"#;
+        let resources = seed.child_or_insert("configuration").child_or_insert("resources");
+        resources.push(cib::parse(resource).unwrap());
+        let mut cluster = Cluster::switched_off(3);
+        for node in NODES {
+            cluster.start(node, true);
+            cluster.host(node).core.as_mut().unwrap().settings.seed = Some(seed.clone().into());
+        }
+        cluster.view(&NODES, false);
+        cluster.run(3_000);
+        let subject = Subject { node: None, name: "maintenance-mode".to_owned() };
+        let id = cluster.act(NODES[0], Action::Decide(vec![(subject, Some("true".to_owned()))]));
+        cluster.run(1_000);
+        assert_eq!(cluster.code(id), Some(ExitCode::Ok));
+        cluster.view(&NODES, true);
+        cluster.run(5_000);
+        let document = cluster.core(NODES[0]).store().committed();
+        assert!(document.find_id("a").is_some());
+        assert!(document.find_id("cib-bootstrap-options-maintenance-mode").is_some());
+    }
+
     fn standby(node: &str, value: Option<&str>) -> Action {
         let subject = Subject { node: Some(node.to_owned()), name: "standby".to_owned() };
         Action::Decide(vec![(subject, value.map(str::to_owned))])

@@ -35,7 +35,8 @@ pub(super) enum Task {
         time: WallTime,
     },
     /// Proposes the standby and maintenance changes that were made without quorum.
-    Decide { decisions: Decisions, client: String, time: WallTime },
+    /// They may be the first change, which must begin with the restored configuration `seed`.
+    Decide { decisions: Decisions, seed: Option<Arc<Element>>, client: String, time: WallTime },
     /// Applies a committed entry.
     Apply { data: Vec<u8>, proposal: Option<RequestId> },
     /// Replaces the store with a snapshot.
@@ -159,11 +160,10 @@ impl Task {
         match self {
             // Count the whole CIB in addition to the change, because the whole result is validated.
             Self::Change { change, .. } => store.bytes().saturating_add(change.xml.len()),
-            Self::Configure { seed, .. } => {
+            Self::Configure { seed, .. } | Self::Decide { seed, .. } => {
                 let restores = seed.is_some() && controller_updates::is_untouched(store.head());
                 if restores { usize::MAX } else { 0 }
             }
-            Self::Decide { .. } => 0,
             Self::Apply { data, .. } | Self::Restore { data } => data.len(),
             Self::Snapshot { .. } => store.bytes(),
         }
@@ -204,8 +204,12 @@ impl Task {
                 let made = propose(store, document, "hacluster", &client, time);
                 TaskResult::Change { requester: Requester::Controller, made, offered_by: None }
             }
-            Self::Decide { decisions, client, time } => {
+            Self::Decide { decisions, seed, client, time } => {
                 let mut document = (**store.head()).clone();
+                controller_updates::set_initial_schema(&mut document);
+                if let Some(seed) = &seed {
+                    controller_updates::restore(&mut document, seed);
+                }
                 decisions.write_next(&mut document);
                 let made = propose(store, document, "hacluster", &client, time);
                 TaskResult::Change { requester: Requester::Controller, made, offered_by: None }
