@@ -21,6 +21,40 @@ use crate::systemd::{EXECUTOR_UNIT, PCSD_UNIT, SBD_UNIT, Systemd, UNIT};
 const AUTOSTART_ATTEMPTS: u32 = 12;
 const AUTOSTART_PAUSE: Duration = Duration::from_secs(5);
 
+/// The number of requests to leave. Together they outlast the restart of a node daemon.
+const LEAVE_ATTEMPTS: u32 = 25;
+const LEAVE_PAUSE: Duration = Duration::from_millis(200);
+
+/// Asks the node daemon to leave the cluster. If it dies meanwhile, its successor is asked, because
+/// the stop of the unit would cancel the restart and abandon the resources.
+async fn ask_to_leave(paths: &Paths, all: bool) {
+    for attempt in 1..=LEAVE_ATTEMPTS {
+        match crate::node_daemon::leave(&paths.node_socket(), all).await {
+            Ok(()) => return,
+            Err(error) if attempt == LEAVE_ATTEMPTS => {
+                tracing::warn!("cannot ask the node daemon to leave the cluster: {error}");
+            }
+            Err(_) => tokio::time::sleep(LEAVE_PAUSE).await,
+        }
+    }
+}
+
+/// Clears the runtime state of an earlier boot, which a restarted container keeps.
+fn forget_former_boot(paths: &Paths) -> Result<(), StoreError> {
+    let kernel = std::fs::read_to_string("/proc/sys/kernel/random/boot_id");
+    let (Ok(kernel), Some(ticks)) = (kernel, exec::supervise::start_ticks(1)) else {
+        return Ok(());
+    };
+    let (file, init) = (paths.run_dir().join("init"), format!("{} {ticks}", kernel.trim()));
+    let is_stale = store::read_text(&file)?.is_some_and(|former| former != init);
+    if is_stale && !crate::stored_log::is_in_use(paths) {
+        store::remove(&paths.run_dir())?;
+    }
+    std::fs::create_dir_all(paths.run_dir())
+        .map_err(|source| StoreError::Write { path: paths.run_dir(), source })?;
+    store::write(&file, init.as_bytes(), PUBLIC)
+}
+
 /// The service manager of this host.
 #[derive(Clone, Debug)]
 pub(crate) enum Services {
@@ -40,6 +74,7 @@ impl Services {
         if paths.at("/run/systemd/system").is_dir() {
             return Ok(Self::Systemd(Systemd::default()));
         }
+        forget_former_boot(paths)?;
         let program = exec::own_program()
             .map_err(|source| StoreError::Read { path: "/proc/self/exe".into(), source })?;
         let sbd = SbdDaemon::new(paths.clone(), program.clone());
@@ -83,10 +118,8 @@ impl Services {
                 let states = systemd.states(&[UNIT]).await.unwrap_or_default();
                 // Ask the node daemon to leave before stopping its unit, because `systemctl stop`
                 // cannot tell it that every node is being stopped.
-                if states.values().any(|state| state.running)
-                    && let Err(error) = crate::node_daemon::leave(&paths.node_socket(), all).await
-                {
-                    tracing::warn!("cannot ask the node daemon to leave the cluster: {error}");
+                if states.values().any(|state| state.running) {
+                    ask_to_leave(paths, all).await;
                 }
                 systemd.run(&["stop", UNIT, EXECUTOR_UNIT]).await.map(drop)
             }
@@ -276,6 +309,20 @@ mod tests {
     use model::Paths;
 
     use super::{ExternalServices, SbdDaemon, Services, Supervisor};
+
+    #[test]
+    fn a_restarted_container_is_a_new_boot() {
+        let root = tempfile::tempdir().unwrap();
+        let paths = Paths::under(Some(root.path().into()));
+        let boot = || {
+            super::forget_former_boot(&paths).unwrap();
+            exec::boot_id(&paths.boot_id()).unwrap()
+        };
+        let first = boot();
+        assert_eq!(boot(), first);
+        std::fs::write(paths.run_dir().join("init"), "former").unwrap();
+        assert_ne!(boot(), first);
+    }
 
     #[tokio::test]
     async fn a_cluster_that_is_stopped_while_it_starts_with_the_host_stays_stopped() {
