@@ -67,6 +67,15 @@ fn a_missing_checkpoint_is_named_in_the_error() {
 }
 
 #[test]
+fn a_node_without_the_configuration_makes_no_backup() {
+    let home = TestDir::new();
+    home.write("var/lib/pacemaker/cib/cib.xml", r#"<cib epoch="0" admin_epoch="0"/>"#);
+    home.write("etc/corosync/corosync.conf", CONF);
+    assert!(home.host("config backup all").contains("no copy of the configuration"));
+    assert!(!home.path("all.tar.bz2").exists());
+}
+
+#[test]
 fn a_backup_holds_the_keys_and_is_for_its_owner_only() {
     use std::os::unix::fs::PermissionsExt as _;
     let home = TestDir::new();

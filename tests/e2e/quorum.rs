@@ -42,6 +42,9 @@ pub(crate) const TESTS: &[Scenario] = &[
     scenario("no_command_on_an_outdated_node_deletes_the_newer_files_of_its_peer", || {
         World::with_cluster(2, 1, outdated_node)
     }),
+    scenario("a_backup_is_refused_if_it_lacks_a_node_and_works_if_a_node_is_lost", || {
+        World::with_hosts(2, 1, other_nodes_than_the_backup)
+    }),
     scenario("a_link_that_is_added_to_a_running_cluster_accepts_connections", || {
         World::with_cluster(2, 2, added_link)
     }),
@@ -167,6 +170,22 @@ fn outdated_node(world: &mut World) -> TestResult {
     world.expect_failure(0, "pcs cluster node remove ser2", &["may be only on 'ser2'"])?;
     world.run_ok(0, "pcs cluster start --wait=60 && pcs cluster node remove ser2")?;
     world.wait_started_on(0, "later", 0)
+}
+
+fn other_nodes_than_the_backup(world: &mut World) -> TestResult {
+    world.cluster.set_up_with("mycluster", 1, "--start --wait")?;
+    world.run_ok(0, "pcs property set stonith-enabled=false && pcs config backup /run/one")?;
+    world.run_ok(0, "pcs cluster node add ser2 --start --wait")?;
+    world.run_ok(0, "pcs resource create saved ocf:test:journal")?;
+    world.run_ok(0, "pcs config backup /run/both && pcs cluster stop --all")?;
+    world.expect_failure(0, "pcs config restore /run/one.tar.bz2", &["lacks 'ser2'"])?;
+
+    world.run_ok(0, "pcs host deauth ser2")?;
+    world.crash(1)?;
+    world.run_ok(0, "pcs config restore --local /run/both.tar.bz2")?;
+    world.run(0, "pcs cluster node remove ser2 --skip-offline --force")?;
+    world.run_ok(0, "pcs cluster start --wait=60")?;
+    world.wait_started_on(0, "saved", 0)
 }
 
 fn added_link(world: &mut World) -> TestResult {

@@ -147,6 +147,12 @@ pub enum HostsError {
         quoted(nodes)
     )]
     RestoreWhileRunning { nodes: Vec<String> },
+    #[error(
+        "The backup lacks {}, which could run the resources a second time; use a newer backup, or \
+         remove such a node and destroy the cluster there first",
+        quoted(nodes)
+    )]
+    RestoreOmitsNodes { nodes: Vec<String> },
     #[error("{}", self.messages().join("\n"))]
     RestoreUnreachable(Vec<HostFailure>),
     #[error("The cluster does not run on this host, so there is nothing to reload")]

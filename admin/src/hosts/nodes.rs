@@ -147,8 +147,12 @@ impl Session {
             return Ok(NodeRemoval::default());
         }
         let known = self.host().known_hosts()?;
-        let (leaving, staying): (Vec<String>, Vec<String>) =
+        let (mut leaving, staying): (Vec<String>, Vec<String>) =
             node_names(&before).into_iter().partition(|name| request.nodes.contains(name));
+        if request.force && request.offline == Offline::Skip {
+            // A host that is lost for ever cannot be authenticated, for example after a restore.
+            leaving.retain(|name| known.known_hosts.contains_key(name));
+        }
         let leaving = peers(&known, &leaving)?;
         let staying = self.reachable(peers(&known, &staying)?, request.offline)?;
         let leaving = self.reachable(leaving, request.offline)?;

@@ -1,9 +1,9 @@
 //! Restores a cluster from the files of a backup.
 
-use pcs::cluster::protocol::FileKind;
+use pcs::cluster::protocol::{FileKind, Request};
 
 use super::requests::flag;
-use super::{DeviceCredentials, HostsError, peers};
+use super::{DeviceCredentials, Fields, HostsError, LOCAL_TIMEOUT, node_names, peers};
 use crate::{Result, Session};
 
 /// A request to replace the files of stopped nodes.
@@ -33,7 +33,8 @@ impl Session {
     /// cluster at boot keeps doing so.
     ///
     /// # Errors
-    /// Fails without a change unless all nodes are reachable and stopped.
+    /// Fails without a change unless all nodes are reachable and stopped, and the backup has all
+    /// nodes of the present cluster.
     pub fn restore_cluster(&self, request: &RestoreRequest) -> Result {
         let peers = peers(&self.host().known_hosts()?, &request.nodes)?;
         let (nodes, unreachable) = self.running_nodes(&peers)?;
@@ -43,6 +44,7 @@ impl Session {
         if !nodes.is_empty() {
             return Err(HostsError::RestoreWhileRunning { nodes }.into());
         }
+        self.refuse_omitted_nodes(request)?;
         self.destroy_remains(&peers, &flag("restores"))?;
         self.write_files(&peers, &request.files)?;
         self.copy_credentials(&peers, request.device.as_ref())?;
@@ -51,6 +53,28 @@ impl Session {
             self.write_first_conf(&peers, conf, Some(&request.cib))?;
         } else {
             self.write_conf_with_fallback(&peers, conf, &request.cib)?;
+        }
+        Ok(())
+    }
+
+    /// Fails if a known host has this cluster with a node that the backup lacks. The restored nodes
+    /// would neither wait for that node nor fence it.
+    fn refuse_omitted_nodes(&self, request: &RestoreRequest) -> Result<(), HostsError> {
+        let backup = corosync_conf::load(&request.corosync_conf, "corosync.conf of the backup")?;
+        let (host, kept) = (self.host(), node_names(&backup));
+        let known = host.known_hosts()?;
+        let all = peers(&known, &Vec::from_iter(known.known_hosts.keys().cloned()))?;
+        let texts =
+            host.request_all(&all, Request::GetCorosyncConf, &Fields::new(), LOCAL_TIMEOUT)?;
+        for text in texts.into_values().flatten() {
+            let Ok(conf) = corosync_conf::load(&text, "corosync.conf") else { continue };
+            let mut nodes = node_names(&conf);
+            let is_ours = conf.totem.cluster_name == backup.totem.cluster_name
+                && nodes.iter().any(|name| request.nodes.contains(name));
+            nodes.retain(|name| !kept.contains(name));
+            if is_ours && !nodes.is_empty() {
+                return Err(HostsError::RestoreOmitsNodes { nodes });
+            }
         }
         Ok(())
     }

@@ -62,7 +62,11 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
 
 fn packed(context: &mut Context) -> Cli<Vec<u8>> {
     let mut files = vec![ArchiveEntry::public("version.txt", FORMAT_VERSION)];
-    files.push(ArchiveEntry::public("cib.xml", document(context)?));
+    let text = document(context)?;
+    if cib::parse(&text).is_ok_and(|root| is_placeholder(&root)) {
+        return fail("unable to create tarball: this node has no copy of the configuration yet");
+    }
+    files.push(ArchiveEntry::public("cib.xml", text));
     for (name, place) in BACKUP_FILES {
         files.extend(file(name, &hosts::paths().at(place))?);
     }
@@ -109,6 +113,12 @@ fn document(context: &mut Context) -> Cli<String> {
         let path = path.display();
         fail(format!("unable to create tarball: '{path}' can't be read: {error}"))
     })
+}
+
+/// Returns `true` for the empty document of a node that waits for the configuration.
+fn is_placeholder(root: &cib::Element) -> bool {
+    ["epoch", "admin_epoch"].iter().all(|name| root.get(name) == Some("0"))
+        && root.descendants().all(|one| !matches!(one.name(), "node" | "primitive" | "nvpair"))
 }
 
 fn file(name: &str, path: &Path) -> Cli<Option<ArchiveEntry>> {
