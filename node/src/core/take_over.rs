@@ -11,6 +11,7 @@ use membership::raft::Offer;
 use model::ExitCode;
 
 use super::controller_updates;
+use super::decisions::{self, Subject};
 use super::message::Outcome;
 
 /// The name of the CIB change action that a node uses to offer its `cib.xml` to the DC. A DC that
@@ -73,6 +74,15 @@ pub fn is_unconfigured(document: &Element) -> bool {
             .all(|pair| pair.get("name").is_some_and(|name| AUTOMATIC_PROPERTIES.contains(&name))),
         _ => section.children().next().is_none(),
     })
+}
+
+/// Returns `true` if an existing `cib.xml` may still replace the cluster's configuration.
+/// Maintenance mode can be forced before there is a DC, and the import keeps it.
+pub fn awaits_import(document: &Element) -> bool {
+    let mut document = document.clone();
+    let maintenance = Subject { node: None, name: decisions::CLUSTER_PROPERTY.to_owned() };
+    decisions::write(&mut document, &maintenance, None);
+    is_unconfigured(&document)
 }
 
 /// Returns `true` if two CIBs have the same configuration, ignoring node entries and automatically

@@ -12,7 +12,6 @@ use membership::raft::Offer;
 use model::{ExitCode, NodeId, OperationName, ResourceId};
 use status::live::Wait;
 
-use super::decisions::{self, Subject};
 use super::interface::{LogProgress, Output};
 use super::message::{
     Action, Ask, Change, Outcome, PeerMessage, Requester, Target, ToolId, ToolRequest,
@@ -495,11 +494,7 @@ impl NodeCore {
     /// Returns `Old` if the cluster is already configured. Returns `TempFail`, which the caller
     /// should retry, if another member has or may have a newer file.
     pub(super) fn may_take_over(&self, from: NodeId) -> Result<(), Outcome> {
-        // Maintenance mode can be forced before there is a DC, and is kept by the import.
-        let mut head = cib::Element::clone(self.store.head());
-        let maintenance = Subject { node: None, name: decisions::CLUSTER_PROPERTY.to_owned() };
-        decisions::write(&mut head, &maintenance, None);
-        if !take_over::is_unconfigured(&head) {
+        if !take_over::awaits_import(self.store.head()) {
             let text = "the cluster has a configuration already";
             return Err(Outcome::refused(ExitCode::Old, text));
         }
@@ -516,7 +511,7 @@ impl NodeCore {
             !self.offers_refused.contains(node) && self.offer_of(**node).flatten() > present
         };
         let awaited =
-            self.view.members.keys().find(has_offer).filter(|_| take_over::is_unconfigured(head));
+            self.view.members.keys().find(has_offer).filter(|_| take_over::awaits_import(head));
         let Some(name) = awaited.map(|node| self.name_of(*node)) else { return Ok(()) };
         if now.monotonic.since(*self.offer_awaited_since.get_or_insert(now.monotonic))
             >= take_over::TIMEOUT_MS

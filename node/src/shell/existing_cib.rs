@@ -181,7 +181,8 @@ pub(super) async fn offer(offer: Offer, tools: &mpsc::Sender<ToolInput>, shown: 
         let Some(outcome) = submit_with_retry(change.clone(), tools).await else { return };
         // Retry if the DC says that the cluster is already configured but this node has no
         // configuration yet. The DC's configuration may never be committed.
-        let is_late = outcome.code == ExitCode::Old && is_unconfigured(&shown.document.borrow());
+        let is_late =
+            outcome.code == ExitCode::Old && take_over::awaits_import(&shown.document.borrow());
         if !is_late {
             break outcome;
         }
