@@ -27,8 +27,12 @@ const LEAVE_PAUSE: Duration = Duration::from_millis(200);
 
 /// Asks the node daemon to leave the cluster. If it dies meanwhile, its successor is asked, because
 /// the stop of the unit would cancel the restart and abandon the resources.
-async fn ask_to_leave(paths: &Paths, all: bool) {
+async fn ask_to_leave(systemd: &Systemd, paths: &Paths, all: bool) {
     for attempt in 1..=LEAVE_ATTEMPTS {
+        let states = systemd.states(&[UNIT]).await.unwrap_or_default();
+        if !states.values().any(|state| state.running || state.starting) {
+            return;
+        }
         match crate::node_daemon::leave(&paths.node_socket(), all).await {
             Ok(()) => return,
             Err(error) if attempt == LEAVE_ATTEMPTS => {
@@ -115,12 +119,9 @@ impl Services {
         match self {
             Self::Systemd(systemd) if force => systemd.kill().await,
             Self::Systemd(systemd) => {
-                let states = systemd.states(&[UNIT]).await.unwrap_or_default();
                 // Ask the node daemon to leave before stopping its unit, because `systemctl stop`
                 // cannot tell it that every node is being stopped.
-                if states.values().any(|state| state.running) {
-                    ask_to_leave(paths, all).await;
-                }
+                ask_to_leave(systemd, paths, all).await;
                 systemd.run(&["stop", UNIT, EXECUTOR_UNIT]).await.map(drop)
             }
             Self::Supervised(supervisor, sbd, _) => {

@@ -26,6 +26,8 @@ pub(crate) struct Systemd {
 pub(crate) struct UnitState {
     /// `true` if the unit is active or reloading.
     pub(crate) running: bool,
+    /// `true` if the unit is being started, or waits for its automatic restart.
+    pub(crate) starting: bool,
     /// `true` if the unit starts at boot.
     pub(crate) enabled: bool,
     /// The last status text that the unit's daemon reported.
@@ -88,8 +90,9 @@ fn parse(text: &str) -> BTreeMap<String, UnitState> {
         };
         let note = Some(value("StatusText").to_owned()).filter(|note| !note.is_empty());
         let running = matches!(value("ActiveState"), "active" | "reloading");
+        let starting = value("ActiveState") == "activating";
         let enabled = value("UnitFileState").starts_with("enabled");
-        (value("Id").to_owned(), UnitState { running, enabled, note })
+        (value("Id").to_owned(), UnitState { running, starting, enabled, note })
     };
     text.split("\n\n").map(block).filter(|(name, _)| !name.is_empty()).collect()
 }
@@ -129,8 +132,8 @@ mod tests {
         let systemd = fake_systemctl(directory.path(), text);
         let states = systemd.states(&[UNIT, PCSD_UNIT]).await.unwrap();
         let note = Some("waiting for ser2=".to_owned());
-        assert_eq!(states[UNIT], UnitState { running: true, enabled: true, note });
-        assert_eq!(states[PCSD_UNIT], UnitState::default());
+        assert_eq!(states[UNIT], UnitState { running: true, starting: false, enabled: true, note });
+        assert_eq!(states[PCSD_UNIT], UnitState { starting: true, ..UnitState::default() });
         let notes = std::fs::read_to_string(directory.path().join("notes")).unwrap();
         assert_eq!(notes.lines().count(), 1);
     }
