@@ -151,7 +151,9 @@ impl Session {
             node_names(&before).into_iter().partition(|name| request.nodes.contains(name));
         if request.force && request.offline == Offline::Skip {
             // A host that is lost for ever cannot be authenticated, for example after a restore.
-            leaving.retain(|name| known.known_hosts.contains_key(name));
+            for host in leaving.extract_if(.., |name| !known.known_hosts.contains_key(name)) {
+                self.notify(HostProgress::Skipped { host, error: super::PcsdError::NotAuthorized });
+            }
         }
         let leaving = peers(&known, &leaving)?;
         let staying = self.reachable(peers(&known, &staying)?, request.offline)?;

@@ -68,10 +68,15 @@ impl Session {
             host.request_all(&all, Request::GetCorosyncConf, &Fields::new(), LOCAL_TIMEOUT)?;
         for text in texts.into_values().flatten() {
             let Ok(conf) = corosync_conf::load(&text, "corosync.conf") else { continue };
-            let mut nodes = node_names(&conf);
-            let is_ours = conf.totem.cluster_name == backup.totem.cluster_name
-                && nodes.iter().any(|name| request.nodes.contains(name));
-            nodes.retain(|name| !kept.contains(name));
+            // The cluster or a node may have been renamed since the backup.
+            let is_ours = node_names(&conf).iter().any(|name| request.nodes.contains(name));
+            let nodes: Vec<String> = conf
+                .nodes
+                .values()
+                .filter(|one| backup.nodes.values().all(|old| old.addresses != one.addresses))
+                .map(|one| one.name.to_string())
+                .filter(|name| !kept.contains(name))
+                .collect();
             if is_ours && !nodes.is_empty() {
                 return Err(HostsError::RestoreOmitsNodes { nodes });
             }

@@ -118,7 +118,11 @@ fn document(context: &mut Context) -> Cli<String> {
 /// Returns `true` for the empty document of a node that waits for the configuration.
 fn is_placeholder(root: &cib::Element) -> bool {
     ["epoch", "admin_epoch"].iter().all(|name| root.get(name) == Some("0"))
-        && root.descendants().all(|one| !matches!(one.name(), "node" | "primitive" | "nvpair"))
+        && root.descendants().all(|one| {
+            // Maintenance mode can be forced without a configuration.
+            one.get("name") == Some("maintenance-mode")
+                || !matches!(one.name(), "node" | "primitive" | "nvpair")
+        })
 }
 
 fn file(name: &str, path: &Path) -> Cli<Option<ArchiveEntry>> {
