@@ -183,7 +183,7 @@ fn other_nodes_than_the_backup(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs host deauth ser2")?;
     world.crash(1)?;
     world.run_ok(0, "pcs config restore --local /run/both.tar.bz2")?;
-    world.run(0, "pcs cluster node remove ser2 --skip-offline --force")?;
+    world.run_ok(0, "pcs cluster node remove ser2 --skip-offline --force")?;
     world.run_ok(0, "pcs cluster start --wait=60")?;
     world.wait_started_on(0, "saved", 0)
 }
@@ -198,9 +198,11 @@ fn added_link(world: &mut World) -> TestResult {
     world.expect_failure(0, &update, &["No link that works would stay unchanged"])?;
     world.run_ok(0, &format!("pcs cluster link add ser1={first} ser2={second}"))?;
     world.until_output(1, &listeners, &["1"])?;
-    world.until_output(0, "pcs cluster link remove 0", &["ser2: Succeeded"])?;
-    world.run_ok(1, "pcs cluster stop && pcs cluster start --wait=60")?;
-    world.run_ok(1, "pcs resource create one ocf:test:journal --wait=60").map(drop)
+    world.until_output(0, "pcs cluster link update 0 options mcastport=5500", &["Succeeded"])?;
+    world.until_output(1, "ss -Hltn", &[":5500"])?;
+    world.host(1).cut(0)?;
+    world.run_ok(1, "pcs resource create one ocf:test:journal --wait=60")?;
+    world.expect_output(1, "pcs status", &["Online: [ ser1 ser2 ]"]).map(drop)
 }
 
 fn restored_locally(world: &mut World) -> TestResult {
