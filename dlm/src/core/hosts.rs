@@ -8,7 +8,8 @@ use model::NodeId;
 
 use super::interface::Effect;
 use super::link::Cluster;
-use super::saved::Saved;
+use super::report::Phase;
+use super::saved::{Saved, SavedLockspace};
 use super::table::Host;
 
 /// Updates the hosts. All lockspaces that contain a removed or replaced host must be stopped.
@@ -16,8 +17,13 @@ use super::table::Host;
 /// With `repeat`, also adds the unchanged hosts, which an earlier run may have saved but not made.
 pub(super) fn update(saved: &mut Saved, cluster: &Cluster, repeat: bool, out: &mut Vec<Effect>) {
     let table = &cluster.table;
+    // The log can be replaced while the first joins wait, and its changes then count anew. No other
+    // kernel knows this one yet, so the hosts can simply follow the table.
+    let is_unknown = |one: &SavedLockspace| one.phase == Phase::Joining && one.confirmed == 0;
+    let is_first_join = !saved.lockspaces.is_empty() && saved.lockspaces.values().all(is_unknown);
     let is_outdated = |node: NodeId, known: &Host| match table.hosts().get(&node) {
         _ if node == cluster.me => known.address != cluster.address && saved.lockspaces.is_empty(),
+        host if is_first_join => host != Some(known),
         Some(host) => host.since > known.since,
         None => table.change() > known.since,
     };

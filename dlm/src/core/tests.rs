@@ -244,3 +244,21 @@ fn nothing_starts_until_the_kernel_has_reported_which_lockspace_a_lost_leave_rel
     node.core.handle(node.core.next_deadline().unwrap(), Event::Tick, &mut out);
     assert!(out.iter().any(|effect| matches!(effect, Effect::Start { .. })), "{out:?}");
 }
+
+#[test]
+fn a_host_from_a_log_that_is_replaced_during_the_first_join_is_removed_at_its_expulsion() {
+    let mut node = Node::new();
+    for _ in 0..5 {
+        node.peer(Action::Join { address: ADDRESS });
+        node.apply(&Entry::Expel { node: PEER, boot: BOOT });
+    }
+    node.peer(Action::Join { address: ADDRESS });
+    node.handle(Event::Online("g".to_owned()));
+    node.cluster.table = Table::default();
+    node.peer(Action::Join { address: ADDRESS });
+    node.commit();
+    node.peer_confirms();
+    node.kernel.clear();
+    node.apply(&Entry::Expel { node: PEER, boot: BOOT });
+    assert_eq!(node.kernel[..2], ["stop", "remove host 2"]);
+}
