@@ -25,7 +25,7 @@ use crate::hosts::reason;
 /// The connection timeout. A host on the same network normally responds within milliseconds.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The head start of an address before the next one. It may drop all packets.
+/// The delay before the next address is tried, in case the previous one drops all packets.
 const NEXT_ADDRESS_DELAY: Duration = Duration::from_millis(250);
 
 /// The body of a response with status 403. A colon and a reason may follow.

@@ -133,8 +133,8 @@ impl Controller {
         has_forgotten || !doubted.is_empty()
     }
 
-    /// Forgets the status of the absent remote nodes that are not awaited only because of that status.
-    /// Another partition may have used them since it was written. Returns `true` if there was one.
+    /// Forgets the status of absent remote nodes that are closed or in maintenance, so that starts wait
+    /// for them. Another partition may have used them since. Returns `true` if there was such a node.
     pub(in crate::core) fn forget_excused_remotes(&mut self, out: &mut Vec<Effect>) -> bool {
         let is_excused = |(node, remote): &(NodeId, &Remote)| {
             let is_left_alone = self.is_in_maintenance(*node)
