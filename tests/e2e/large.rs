@@ -6,7 +6,8 @@ use crate::world::{TestResult, World, ensure};
 pub(crate) const TESTS: &[Scenario] =
     &[scenario("changes_of_ten_megabytes_are_made_and_the_dc_stays", || {
         World::with_cluster(3, 1, ten_megabytes)
-    })];
+    })
+    .alone()];
 
 /// Counts how often a node became the DC.
 fn elections(world: &World) -> usize {

@@ -77,6 +77,7 @@ mod web;
 mod web_access;
 mod world;
 
+use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::path::Path;
 use std::process::ExitCode;
@@ -112,6 +113,9 @@ const SLOWEST_COUNT: usize = 10;
 
 /// The path of the optimised program, if this run has built one.
 static OPTIMISED: OnceLock<String> = OnceLock::new();
+
+/// The results of the scenarios that have run before the others, by name.
+static RAN_ALONE: OnceLock<BTreeMap<&str, Result<(), Failed>>> = OnceLock::new();
 
 /// The duration and name of each scenario that has ended.
 static TIMES: Mutex<Vec<(Duration, &str)>> = Mutex::new(Vec::new());
@@ -205,23 +209,27 @@ fn main() -> ExitCode {
 fn run() -> Result<ExitCode, String> {
     let mut arguments = Arguments::from_args();
     let no_hosts = needs::first_missing(needs::HOSTS);
-    let (mut trials, mut runnable) = (Vec::new(), 0);
+    let (mut trials, mut runnable) = (Vec::new(), Vec::new());
     for scenario in selected_scenarios()? {
         let missing = no_hosts.clone().or_else(|| scenario.missing());
         let can_run = missing.is_none();
         let trial = trial(scenario.name, missing);
-        runnable += usize::from(can_run && !arguments.is_filtered_out(&trial));
+        if can_run && !arguments.list && !arguments.is_filtered_out(&trial) {
+            runnable.push(scenario);
+        }
         trials.push(trial);
     }
     trials.extend(checks_without_hosts());
     let mut is_optimised = std::env::var_os("SYSTOLE_PROGRAM").is_some();
-    if !is_optimised && !arguments.list && runnable > UNOPTIMISED_SCENARIOS_MAX {
-        world::show(&format!("building an optimised program for {runnable} scenarios"));
+    if !is_optimised && runnable.len() > UNOPTIMISED_SCENARIOS_MAX {
+        world::show(&format!("building an optimised program for {} scenarios", runnable.len()));
         is_optimised = OPTIMISED.set(optimised::build()?).is_ok();
     }
     // The scenarios mostly wait, but the unoptimised program needs all cores for a single one.
     let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
     arguments.test_threads.get_or_insert(if is_optimised { (2 * cores).min(8) } else { 1 });
+    let alone = runnable.iter().filter(|scenario| scenario.runs_alone);
+    RAN_ALONE.get_or_init(|| alone.map(|scenario| (scenario.name, timed(scenario.name))).collect());
     let conclusion = libtest_mimic::run(&arguments, trials);
     show_slowest();
     Ok(conclusion.exit_code())
@@ -244,13 +252,19 @@ fn trial(name: &'static str, missing: Option<String>) -> Trial {
         }
         Some(reason) => Ok(Completion::ignored_with(reason)),
         None => {
-            let _turn = web::take_turn(name);
-            let began = Instant::now();
-            let result = enter(name);
-            TIMES.lock().unwrap_or_else(PoisonError::into_inner).push((began.elapsed(), name));
-            result.map(|()| Completion::Completed)
+            let earlier = RAN_ALONE.get().and_then(|results| results.get(name)).cloned();
+            earlier.unwrap_or_else(|| timed(name)).map(|()| Completion::Completed)
         }
     })
+}
+
+/// Runs a scenario and records its duration.
+fn timed(name: &'static str) -> Result<(), Failed> {
+    let _turn = web::take_turn(name);
+    let began = Instant::now();
+    let result = enter(name);
+    TIMES.lock().unwrap_or_else(PoisonError::into_inner).push((began.elapsed(), name));
+    result
 }
 
 /// Prints the slowest scenarios, in the format that `.ci/run` reads for its summary.

@@ -11,11 +11,13 @@ pub(crate) struct Scenario {
     needs: &'static [Need],
     /// `true` if `SYSTOLE_SCENARIOS=smoke` selects the scenario.
     pub(crate) is_smoke: bool,
+    /// `true` if no other scenario may run at the same time.
+    pub(crate) runs_alone: bool,
 }
 
 /// Declares a scenario that needs only root and the packages that the README names.
 pub(crate) const fn scenario(name: &'static str, function: fn() -> TestResult) -> Scenario {
-    Scenario { name, function, needs: &[], is_smoke: false }
+    Scenario { name, function, needs: &[], is_smoke: false, runs_alone: false }
 }
 
 impl Scenario {
@@ -27,6 +29,11 @@ impl Scenario {
     /// Adds the scenario to the few that CI also runs without the optional packages.
     pub(crate) const fn smoke(self) -> Self {
         Self { is_smoke: true, ..self }
+    }
+
+    /// Runs the scenario before the others, because its hosts need all of the machine's cores.
+    pub(crate) const fn alone(self) -> Self {
+        Self { runs_alone: true, ..self }
     }
 
     /// Returns the first declared prerequisite that this machine lacks, and how to get it.

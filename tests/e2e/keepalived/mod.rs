@@ -116,14 +116,34 @@ struct Difference<'a> {
     systole: [Observation; 2],
 }
 
+impl Difference<'_> {
+    /// Returns `true` if the only difference is that a stopping keepalived has made fewer calls. It
+    /// does not wait for its scripts to finish, so a busy machine can lose them.
+    fn may_be_lost_calls(&self) -> bool {
+        let ([theirs, their_peer], [ours, our_peer]) = (&self.keepalived, &self.systole);
+        self.event == Event::Stop
+            && (&theirs.state, their_peer) == (&ours.state, our_peer)
+            && theirs.calls.len() < ours.calls.len()
+    }
+}
+
 fn compare(rows: &[Row]) -> TestResult {
     World::with_hosts(pairs::HOSTS, pairs::LINKS, |world| {
         pairs::prepare(world, rows)?;
         let mut differences = Vec::new();
         let completed = Event::SEQUENCE.into_iter().try_for_each(|event| {
             let timeout = if differences.is_empty() { TIMEOUT } else { SHORT_TIMEOUT };
-            pairs::apply(world, event, transition(rows))?;
-            differences.extend(settle(world, rows, event, timeout)?);
+            let mut observe = |event| {
+                pairs::apply(world, event, transition(rows))?;
+                settle(world, rows, event, timeout)
+            };
+            let mut found = observe(event)?;
+            if !found.is_empty() && found.iter().all(Difference::may_be_lost_calls) {
+                // A real difference appears again.
+                observe(Event::Start)?;
+                found = observe(event)?;
+            }
+            differences.extend(found);
             // Log the differences now, because a test that times out shows only the logs.
             let log = lab::enter::directory().join("differences.log");
             TestResult::Ok(std::fs::write(log, report(&mut differences))?)
