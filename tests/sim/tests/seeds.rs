@@ -51,7 +51,7 @@ fn a_seed_is_the_same_run_every_time() {
 }
 
 /// The number of seeds within which the simulator must detect a deliberately disabled safety
-/// mechanism. `.ci/long` uses an optimized build for those that need more seeds.
+/// mechanism. `.ci/run` and `.ci/long` use an optimized build for those that need more seeds.
 const NOTICED_WITHIN: u64 = 400;
 
 fn is_noticed(removed: Protection) -> bool {
@@ -64,18 +64,8 @@ fn an_executor_that_accepts_stale_commands_is_detected() {
 }
 
 #[test]
-fn a_log_that_answers_before_it_has_written_is_noticed() {
-    assert!(is_noticed(Protection::Persistence));
-}
-
-#[test]
 fn a_fence_device_that_lies_is_noticed() {
     assert!(is_noticed(Protection::Proof));
-}
-
-#[test]
-fn a_problem_that_is_never_withdrawn_is_noticed() {
-    assert!(Protection::named("problem-withdrawal").is_some_and(is_noticed));
 }
 
 /// Asserts that a seed with lockspaces passes, but violates invariant 17 with `words` in the message
