@@ -153,7 +153,13 @@ enum Phase {
 enum Goal {
     Down,
     Up,
-    Leaving,
+    /// The node daemon stops the resources and leaves. Both daemons are kept running until then.
+    Leaving {
+        /// `true` if every node of the cluster is being stopped.
+        all: bool,
+    },
+    /// The node daemon has left or is being killed, and the remaining processes are being ended.
+    Ending,
 }
 
 #[derive(Clone, Debug)]
@@ -164,11 +170,19 @@ struct Child {
     reason: Option<String>,
     /// `true` if the daemon has announced an intentional shutdown.
     stopping: bool,
+    /// The number of times that the daemon has died during the stop in progress.
+    deaths_in_leave: usize,
 }
 
 impl Child {
     fn new() -> Self {
-        Self { phase: Phase::Absent, crashes: VecDeque::new(), reason: None, stopping: false }
+        Self {
+            phase: Phase::Absent,
+            crashes: VecDeque::new(),
+            reason: None,
+            stopping: false,
+            deaths_in_leave: 0,
+        }
     }
 
     fn alive(&self) -> bool {
@@ -201,8 +215,8 @@ pub(crate) struct Core {
     starting_until: Option<Monotonic>,
     /// `true` if a start was requested while the daemons of the previous run are still exiting.
     start_again: bool,
-    /// `true` if the stop in progress is forced.
-    forced: bool,
+    /// The reason why the stop in progress cannot stop the resources.
+    stop_error: Option<String>,
 }
 
 impl Default for Core {
@@ -219,7 +233,7 @@ impl Core {
             children: [Child::new(), Child::new()],
             starting_until: None,
             start_again: false,
-            forced: false,
+            stop_error: None,
         }
     }
 
@@ -240,6 +254,9 @@ impl Core {
                 let child = self.child(daemon);
                 if child.phase == Phase::Starting {
                     child.phase = Phase::Up;
+                    if let (Goal::Leaving { all }, Daemon::Daemon) = (self.goal, daemon) {
+                        out.push(Effect::RequestLeave { all });
+                    }
                 }
                 self.finish_start_if_ready(out);
             }
@@ -250,7 +267,8 @@ impl Core {
             }
             Event::LeaveAnswered(Ok(())) => {}
             Event::LeaveAnswered(Err(_)) => {
-                if self.goal == Goal::Leaving && self.child(Daemon::Daemon).alive() {
+                // A daemon that is still starting has not received the request that failed.
+                if matches!(self.goal, Goal::Leaving { .. }) && self.state(Daemon::Daemon).ready {
                     self.terminate(now, Daemon::Daemon, out);
                 }
             }
@@ -304,7 +322,7 @@ impl Core {
 
     fn start(&mut self, now: Monotonic, out: &mut Vec<Effect>) {
         match self.goal {
-            Goal::Leaving => {
+            Goal::Leaving { .. } | Goal::Ending => {
                 let reason =
                     "the cluster is being stopped on this host, try again when it has left";
                 out.push(Effect::StartDone(Err(reason.to_owned())));
@@ -343,34 +361,51 @@ impl Core {
         if self.starting_until.take().is_some() || std::mem::take(&mut self.start_again) {
             out.push(Effect::StartDone(Err("the cluster was stopped meanwhile".to_owned())));
         }
-        let already_leaving = self.goal == Goal::Leaving;
-        self.goal = Goal::Leaving;
-        let daemon_alive = self.child(Daemon::Daemon).alive();
         if force {
-            self.forced = true;
             for daemon in [Daemon::Daemon, Daemon::Executor] {
                 let child = self.child(daemon);
                 if child.alive() {
                     child.phase = Phase::Ending { kill_at: now + TERMINATE_TIMEOUT_MS };
                     out.push(Effect::Kill(daemon));
-                } else {
-                    child.phase = Phase::Absent;
                 }
             }
-            self.finish_leaving(now, out);
-        } else if daemon_alive {
-            if !already_leaving {
+            return self.finish_leaving(now, out);
+        }
+        match (self.goal, self.child(Daemon::Daemon).phase) {
+            (Goal::Leaving { .. } | Goal::Ending, _) => {}
+            (Goal::Up, Phase::Up) => {
+                self.goal = Goal::Leaving { all };
                 out.push(Effect::RequestLeave { all });
             }
-        } else {
-            self.child(Daemon::Daemon).phase = Phase::Absent;
-            self.finish_leaving(now, out);
+            // The request follows when the daemon is ready.
+            (Goal::Up, Phase::Starting) => self.goal = Goal::Leaving { all },
+            (Goal::Up, Phase::BackingOff { .. }) => {
+                self.goal = Goal::Leaving { all };
+                self.spawn(Daemon::Daemon, out);
+            }
+            (Goal::Up, Phase::GaveUp) => self.abandon_resources(now, out),
+            (Goal::Up, Phase::Absent | Phase::Ending { .. }) | (Goal::Down, _) => {
+                self.finish_leaving(now, out);
+            }
         }
+    }
+
+    /// Ends a stop whose node daemon cannot be kept running.
+    fn abandon_resources(&mut self, now: Monotonic, out: &mut Vec<Effect>) {
+        let reason = self.child(Daemon::Daemon).reason.take().unwrap_or_default();
+        self.stop_error = Some(format!(
+            "the node daemon failed before it had left, so resources may still run here: {reason}"
+        ));
+        self.finish_leaving(now, out);
     }
 
     /// Terminates the executor once the node daemon has exited, and completes the stop once both
     /// have exited.
     fn finish_leaving(&mut self, now: Monotonic, out: &mut Vec<Effect>) {
+        self.goal = Goal::Ending;
+        for child in self.children.iter_mut().filter(|child| !child.alive()) {
+            child.phase = Phase::Absent;
+        }
         if self.child(Daemon::Daemon).alive() {
             return;
         }
@@ -380,8 +415,7 @@ impl Core {
         }
         self.children = [Child::new(), Child::new()];
         self.goal = Goal::Down;
-        self.forced = false;
-        out.push(Effect::StopDone(Ok(())));
+        out.push(Effect::StopDone(self.stop_error.take().map_or(Ok(()), Err)));
     }
 
     fn terminate(&mut self, now: Monotonic, daemon: Daemon, out: &mut Vec<Effect>) {
@@ -409,14 +443,19 @@ impl Core {
         child.phase = Phase::Absent;
         match self.goal {
             Goal::Down => self.start_if_asked_again(now, out),
-            Goal::Leaving => {
-                if daemon == Daemon::Executor && !self.forced && self.child(Daemon::Daemon).alive()
+            Goal::Ending => self.finish_leaving(now, out),
+            // The node daemon needs the executor to stop the local resources.
+            Goal::Leaving { .. } if daemon == Daemon::Executor => self.restart(now, daemon, out),
+            Goal::Leaving { .. } if on_purpose => self.finish_leaving(now, out),
+            Goal::Leaving { .. } => {
+                let child = self.child(daemon);
+                child.deaths_in_leave += 1;
+                if child.deaths_in_leave > IMMEDIATE_RESTARTS_MAX
+                    || end == ProcessExit::Code(EXIT_FATAL)
                 {
-                    // Restart the executor, which has exited during a clean stop, because the node
-                    // daemon needs it to stop the local resources.
-                    self.spawn(daemon, out);
+                    self.abandon_resources(now, out);
                 } else {
-                    self.finish_leaving(now, out);
+                    self.spawn(daemon, out);
                 }
             }
             Goal::Up if self.starting_until.is_some() && first_start => {
@@ -435,7 +474,6 @@ impl Core {
             Goal::Up if on_purpose && daemon == Daemon::Daemon => {
                 // The node daemon left cleanly without a stop request through pcsd, so finish the
                 // shutdown.
-                self.goal = Goal::Leaving;
                 self.finish_leaving(now, out);
             }
             Goal::Up if end == ProcessExit::Code(EXIT_FATAL) => {

@@ -114,6 +114,36 @@ fn an_executor_that_dies_during_a_leave_is_restarted() {
 }
 
 #[test]
+fn a_node_daemon_that_dies_during_a_leave_is_restarted_and_asked_again() {
+    let broken = || Event::LeaveAnswered(Err("connection closed".into()));
+    for events in [[broken(), died(Daemon::Daemon)], [died(Daemon::Daemon), broken()]] {
+        let mut core = started();
+        step(&mut core, 100, Event::Stop { all: true, force: false });
+        let effects: Vec<_> =
+            events.into_iter().flat_map(|one| step(&mut core, 200, one)).collect();
+        assert_eq!(effects.last(), Some(&Effect::Spawn(Daemon::Daemon)));
+        let effects = step(&mut core, 300, Event::Ready(Daemon::Daemon));
+        assert_eq!(effects, [Effect::RequestLeave { all: true }]);
+        assert_eq!(core.next_deadline(), None, "a slow stop is not cut short");
+    }
+}
+
+#[test]
+fn a_stop_fails_if_the_node_daemon_keeps_dying() {
+    let mut core = started();
+    step(&mut core, 100, Event::Stop { all: false, force: false });
+    for _ in 0..IMMEDIATE_RESTARTS_MAX {
+        assert_eq!(step(&mut core, 200, died(Daemon::Daemon)), [Effect::Spawn(Daemon::Daemon)]);
+    }
+    assert_eq!(step(&mut core, 300, died(Daemon::Daemon)), [Effect::Terminate(Daemon::Executor)]);
+    let effects = step(&mut core, 400, died(Daemon::Executor));
+    let [Effect::StopDone(Err(reason))] = &effects[..] else { panic!("{effects:?}") };
+    assert!(reason.contains("resources may still run") && reason.contains("signal 9"), "{reason}");
+    let effects = step(&mut core, 500, Event::Stop { all: false, force: false });
+    assert_eq!(effects, [Effect::StopDone(Ok(()))]);
+}
+
+#[test]
 fn an_unreachable_node_daemon_gets_sigterm_and_then_sigkill() {
     let mut core = started();
     step(&mut core, 0, Event::Stop { all: false, force: false });
