@@ -1,5 +1,7 @@
 //! Builds the membership status shown by the tools.
 
+use std::collections::BTreeMap;
+
 use model::group::{ContactState, GroupStatus, LinkStatus, NodeStatus};
 use model::{Monotonic, NodeId};
 
@@ -33,6 +35,14 @@ impl Group {
             warnings: Vec::new(),
             device: None,
         }
+    }
+
+    /// Returns by how many milliseconds a peer's token is longer than this node's, for the peers
+    /// where it is. They are lost that much later.
+    pub fn longer_tokens(&self) -> BTreeMap<NodeId, u64> {
+        let excess = |token_ms: u32| u64::from(token_ms).saturating_sub(self.conf.token_ms);
+        let all = self.contacts().map(|(node, contact)| (node, excess(contact.last.token_ms)));
+        all.filter(|(_, excess_ms)| *excess_ms > 0).collect()
     }
 
     /// Returns the warnings that currently apply.

@@ -127,6 +127,7 @@ enum Command {
     Leave,
     WaitForAllSatisfied,
     Restarted,
+    WillRestart,
     Log(Box<LogClaim>),
     Device(DeviceAnswer, Option<Duration>),
     ExpectedVotes(u32),
@@ -166,6 +167,7 @@ struct Published {
     /// `Shared::began`.
     at_ms: u64,
     status: GroupStatus,
+    longer_tokens: std::collections::BTreeMap<NodeId, u64>,
     warnings: Vec<Warning>,
     addresses: Addresses,
 }
@@ -306,6 +308,11 @@ impl Handle {
         self.send(Command::Restarted);
     }
 
+    /// Asks the peers to wait longer than a token, because this daemon is about to restart.
+    pub fn will_restart(&self) {
+        self.send(Command::WillRestart);
+    }
+
     /// Reports what this node knows about the replicated log.
     pub fn log_changed(&self, claim: Box<LogClaim>) {
         self.send(Command::Log(claim));
@@ -358,7 +365,7 @@ impl Handle {
     pub fn silence(&self) -> Option<Silence> {
         let published = self.shared.published.lock().unwrap_or_else(PoisonError::into_inner);
         let age_ms = self.shared.now_ms().saturating_sub(published.at_ms);
-        Silence::of(&published.status, age_ms)
+        Silence::of(&published.status, &published.longer_tokens, age_ms)
     }
 
     /// Returns the token timeout in milliseconds. A peer that is silent for this long counts as

@@ -1,6 +1,9 @@
 //! Measures how long the other members have been silent, which shows whether the current membership
 //! is still valid.
 
+use std::collections::BTreeMap;
+
+use model::NodeId;
 use model::group::{ContactState, GroupStatus};
 
 /// The time since this node last received heartbeats from the members of a view, in milliseconds.
@@ -11,18 +14,23 @@ pub struct Silence {
     pub view: u64,
     /// The current token timeout.
     pub token_ms: u64,
-    /// The longest silence of any member.
+    /// The longest silence of any member, less the time by which that member's token is longer.
     pub all_ms: u64,
     /// The time since this node last heard from members that, together with itself, hold a majority
-    /// of votes. Equal to `all_ms` if the membership has no majority.
+    /// of votes. All members count if the membership has no majority.
     pub majority_ms: u64,
 }
 
 impl Silence {
     /// Computes how long the members have been silent, from a status that is `age_ms` old. Returns
-    /// `None` if there is no membership view yet.
-    pub fn of(status: &GroupStatus, age_ms: u64) -> Option<Self> {
-        let mut heard: Vec<(u64, u32)> = status
+    /// `None` if there is no membership view yet. `longer_tokens` is the result of
+    /// [`Group::longer_tokens`](crate::core::Group::longer_tokens).
+    pub fn of(
+        status: &GroupStatus,
+        longer_tokens: &BTreeMap<NodeId, u64>,
+        age_ms: u64,
+    ) -> Option<Self> {
+        let mut heard: Vec<(u64, u32, NodeId)> = status
             .members()
             .map(|member| {
                 let silent_ms = match member.contact {
@@ -32,32 +40,37 @@ impl Silence {
                     }
                     ContactState::OneWay | ContactState::Silent => u64::MAX,
                 };
-                (silent_ms, member.votes)
+                (silent_ms, member.votes, member.id)
             })
             .collect();
         heard.sort_unstable();
         let all_votes: u32 = status.nodes.iter().map(|node| node.votes).sum();
         let half = all_votes.max(status.quorum.expected) / 2;
         let mut votes = 0;
-        let majority = heard.iter().find(|(_, own)| {
+        let majority = heard.iter().find(|(_, own, _)| {
             votes += own;
             votes > half
         });
-        let all_ms = heard.last().map_or(0, |(silent_ms, _)| *silent_ms);
-        let majority_ms = majority.map_or(all_ms, |(silent_ms, _)| *silent_ms);
+        let majority_ms = majority.or(heard.last()).map_or(0, |(silent_ms, ..)| *silent_ms);
+        let each = heard.iter().map(|(silent_ms, _, node)| {
+            silent_ms.saturating_sub(longer_tokens.get(node).copied().unwrap_or(0))
+        });
+        let all_ms = each.max().unwrap_or(0);
         Some(Self { view: status.view?, token_ms: status.token_ms, all_ms, majority_ms })
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeMap;
+
     use model::NodeId;
     use model::group::{ContactState, GroupStatus, NodeStatus, Quorum};
 
     use super::Silence;
 
     /// Returns `(all_ms, majority_ms)` for node 1 in a cluster of `nodes`, given the contact state
-    /// and silence of the other members.
+    /// and silence of the other members. The token of node 6 is 4 s longer.
     fn silence(nodes: u32, others: &[(ContactState, u64)]) -> (u64, u64) {
         let node = |id: u32| {
             let other = (id > 1).then(|| others.get(id as usize - 2)).flatten();
@@ -90,9 +103,19 @@ mod tests {
             quorum,
             ..GroupStatus::default()
         };
-        let silence = Silence::of(&status, 5).expect("there is a view");
+        let silence = Silence::of(&status, &BTreeMap::from([(NodeId(6), 4_000)]), 5)
+            .expect("there is a view");
         assert_eq!((silence.view, silence.token_ms), (7, 10_000));
         (silence.all_ms, silence.majority_ms)
+    }
+
+    #[test]
+    fn a_member_with_a_longer_token_may_be_silent_for_longer() {
+        let mut others = [(ContactState::Mutual, 100); 5];
+        others[4].1 = 6_000;
+        assert_eq!(silence(6, &others).0, 2_005);
+        others[0].1 = 3_000;
+        assert_eq!(silence(6, &others).0, 3_005, "the others would lose this node sooner");
     }
 
     #[test]

@@ -317,6 +317,7 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
         if let Ok(mut published) = self.shared.published.try_lock() {
             published.at_ms = now.0;
             published.status = self.group.status(now);
+            published.longer_tokens = self.group.longer_tokens();
             published.status.real_time = self.real_time;
             let error_messages = self.links.values().filter_map(|link| link.error_message.clone());
             published.warnings = self.group.warnings(now);
@@ -460,6 +461,7 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
                 Ok(Command::Leave) => self.handle_event(Event::LeaveRequested),
                 Ok(Command::WaitForAllSatisfied) => self.handle_event(Event::WaitForAllSatisfied),
                 Ok(Command::Restarted) => self.handle_event(Event::Restarted),
+                Ok(Command::WillRestart) => self.handle_event(Event::WillRestart),
                 Ok(Command::Log(claim)) => self.handle_event(Event::Log(claim)),
                 Ok(Command::Device(answer, end)) => self.device_answered(answer, end),
                 Ok(Command::ExpectedVotes(votes)) => self.handle_event(Event::ExpectedVotes(votes)),

@@ -90,7 +90,8 @@ impl World {
         if !daemon.voucher.is_due(uptime) {
             return;
         }
-        let heard = Silence::of(&daemon.group.status(Monotonic(now - daemon.began)), 0);
+        let status = daemon.group.status(Monotonic(now - daemon.began));
+        let heard = Silence::of(&status, &daemon.group.longer_tokens(), 0);
         let state = daemon.voucher.report(uptime, &daemon.core, two_node, heard);
         let must_promise =
             daemon.core.view().members.contains_key(&node) && !daemon.core.fencer().is_guarded();

@@ -21,7 +21,7 @@ use super::Group;
 const WITHDRAWAL_TOKENS: u64 = 3;
 
 impl Group {
-    pub(super) fn contacts(&self) -> impl Iterator<Item = (NodeId, &Contact)> {
+    pub(in crate::core) fn contacts(&self) -> impl Iterator<Item = (NodeId, &Contact)> {
         self.peers.iter().filter_map(|(node, peer)| Some((*node, peer.contact.as_ref()?)))
     }
 
