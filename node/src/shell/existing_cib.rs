@@ -21,7 +21,7 @@ use super::publisher::Published;
 use super::tools::ToolInput;
 
 /// The reserved tool ID for the daemon's own requests.
-const INTERNAL_TOOL_ID: ToolId = ToolId(u64::MAX);
+pub(super) const INTERNAL_TOOL_ID: ToolId = ToolId(u64::MAX);
 
 /// The interval between attempts to submit a configuration change while there is no DC.
 const RETRY_INTERVAL: Duration = Duration::from_millis(250);

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use cib::Element;
+use crmd::core::attributes::SetAttribute;
 use exec::files::{self, FileOptions};
 use exec::pacemaker::StartState;
 use model::ticket::TicketEdit;
@@ -13,11 +14,11 @@ use model::{ExitCode, NodeId, NodeName, Paths};
 use tokio::sync::{mpsc, oneshot};
 
 use crate::core::host_facts::Incident;
-use crate::core::message::{Caller, Change};
+use crate::core::message::{Caller, Change, ToolRequest};
 use crate::core::take_over::{TIMEOUT_MS, is_unconfigured};
 use crate::core::tickets::ticket_change;
 
-use super::existing_cib::{self, ExistingCib};
+use super::existing_cib::{self, ExistingCib, INTERNAL_TOOL_ID};
 use super::publisher::Published;
 use super::tools::ToolInput;
 
@@ -63,9 +64,10 @@ impl StartupTasks {
     pub(super) async fn run(mut self, may_link: oneshot::Sender<()>) {
         let mut may_link = Some(may_link);
         let is_due = self.state != StartState::AsBefore && !self.mark.exists();
-        // Delay the executor connection only if the start state is standby, which must take effect
-        // before resources can start here.
-        let waits_for_state = is_due && self.state != StartState::Online;
+        if is_due && self.state == StartState::Standby {
+            // The permanent attribute needs quorum, which a node may lack while it runs resources.
+            self.set_transient_standby(Some("on")).await;
+        }
         for remark in std::mem::take(&mut self.found.remarks) {
             // Sending fails only when the process is exiting.
             let _sent =
@@ -78,7 +80,7 @@ impl StartupTasks {
             let mut offered = std::pin::pin!(existing_cib::offer(offer, &self.tools, &self.shown));
             if tokio::time::timeout(Duration::from_millis(TIMEOUT_MS), &mut offered).await.is_err()
             {
-                may_link.take_if(|_| !waits_for_state);
+                may_link = None;
                 offered.await;
             }
         }
@@ -88,20 +90,37 @@ impl StartupTasks {
         let postponed = match tokio::time::timeout(timeout, &mut restored).await {
             Ok(postponed) => postponed,
             Err(_elapsed) => {
-                may_link.take_if(|_| !waits_for_state);
+                may_link = None;
                 restored.await
             }
         };
-        may_link.take_if(|_| !waits_for_state);
+        drop(may_link);
         if is_due {
             self.apply_start_state().await;
         }
-        drop(may_link);
         let is_moving = || {
             let document = self.shown.document.borrow();
             is_unconfigured(&document) || cib::move_over::is_in_maintenance(&document)
         };
         retry_tickets(postponed, &self.tools, is_moving).await;
+    }
+
+    /// Sets or deletes this node's transient attribute `standby`.
+    async fn set_transient_standby(&self, value: Option<&str>) {
+        let change = SetAttribute {
+            node: self.me,
+            set: None,
+            name: "standby".to_owned(),
+            value: value.map(str::to_owned),
+            dampening_ms: None,
+            private: false,
+        };
+        let request = ToolRequest::Attributes { caller: Caller::default(), changes: vec![change] };
+        let (reply, response) = oneshot::channel();
+        // Both fail only when the process is exiting.
+        let _sent =
+            self.tools.send(ToolInput::Submit { id: INTERNAL_TOOL_ID, request, reply }).await;
+        let _done = response.await;
     }
 
     async fn apply_start_state(&self) {
@@ -124,6 +143,9 @@ impl StartupTasks {
             return;
         };
         if outcome.code == ExitCode::Ok {
+            if self.state == StartState::Standby {
+                self.set_transient_standby(None).await;
+            }
             tracing::info!("PCMK_node_start_state: standby is {standby} on this node");
             if let Err(error) = files::replace(&self.mark, b"", FileOptions::RUNTIME) {
                 tracing::warn!(
@@ -132,7 +154,7 @@ impl StartupTasks {
             }
             return;
         }
-        let text = format!("PCMK_node_start_state has no effect: {}", outcome.message);
+        let text = format!("PCMK_node_start_state is not saved: {}", outcome.message);
         let _sent = self.tools.send(ToolInput::Incident(Incident::SettingIgnored(text))).await;
     }
 }
