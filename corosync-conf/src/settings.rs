@@ -439,7 +439,7 @@ fn read_nodes(
         let addresses: BTreeMap<u8, String> = (0..LINKS_MAX)
             .filter_map(|link| Some((link, word(Some(section), &format!("ring{link}_addr"))?)))
             .collect();
-        let Some(first) = addresses.get(&0) else {
+        let Some(first) = addresses.values().next() else {
             problems.push(Problem::error(
                 section.line,
                 format!("node {id} has no address; add 'ring0_addr: ADDRESS'"),
@@ -466,6 +466,12 @@ fn read_nodes(
             }
         }
         let name = section.get("name").filter(|name| !name.is_empty());
+        if !addresses.contains_key(&0) && (name.is_none() || transport != Transport::Knet) {
+            problems.push(Problem::error(
+                section.line,
+                format!("node {id} has no ring0_addr, so it needs a name and 'transport: knet'"),
+            ));
+        }
         let node = NodeEntry {
             id: NodeId(id),
             name: NodeName::new(name.unwrap_or(first)),

@@ -202,7 +202,11 @@ fn added_link(world: &mut World) -> TestResult {
     world.until_output(1, "ss -Hltn", &[":5500"])?;
     world.host(1).cut(0)?;
     world.run_ok(1, "pcs resource create one ocf:test:journal --wait=60")?;
-    world.expect_output(1, "pcs status", &["Online: [ ser1 ser2 ]"]).map(drop)
+    world.expect_output(1, "pcs status", &["Online: [ ser1 ser2 ]"])?;
+    world.run_ok(0, "pcs cluster link remove 0")?;
+    world.run_ok(0, "pcs cluster stop ser2")?;
+    world.run_ok(0, "pcs cluster start ser2 --wait=60")?;
+    world.run_ok(1, "pcs resource create two ocf:test:journal --wait=60").map(drop)
 }
 
 fn restored_locally(world: &mut World) -> TestResult {

@@ -137,6 +137,12 @@ pub enum HostsError {
     )]
     LastLink,
     #[error(
+        "The cluster runs on {}, and this node cannot see which of their links work. Run the command \
+         there, use --force to override",
+        quoted(nodes)
+    )]
+    LinksUnseen { nodes: Vec<String> },
+    #[error(
         "Unable to {change} while it runs on {}, stop it with 'pcs cluster stop --all' first",
         quoted(nodes)
     )]

@@ -21,17 +21,20 @@ impl Session {
         if kept == before.links() {
             return Ok(());
         }
-        let Ok(info) = self.host().endpoint.connect().and_then(|mut cluster| cluster.info()) else {
-            return Ok(());
-        };
-        let members: Vec<&NodeStatus> = info.membership.members().collect();
+        let info = self.host().endpoint.connect().and_then(|mut cluster| cluster.info()).ok();
+        let members: Vec<&NodeStatus> =
+            info.iter().flat_map(|info| info.membership.members()).collect();
+        if members.len() < 2 {
+            let (nodes, _unreached) = self.running_nodes(&self.host().cluster_peers()?)?;
+            return if nodes.len() < 2 { Ok(()) } else { Err(HostsError::LinksUnseen { nodes }) };
+        }
         let is_up = |link: &u8| {
             let hears = |node: &&NodeStatus| {
                 node.links.iter().any(|one| one.link == LinkId(*link) && one.up)
             };
             members.iter().all(hears)
         };
-        if members.len() < 2 || kept.iter().any(is_up) { Ok(()) } else { Err(HostsError::LastLink) }
+        if kept.iter().any(is_up) { Ok(()) } else { Err(HostsError::LastLink) }
     }
 }
 

@@ -168,6 +168,10 @@ fn duplicate_or_incomplete_nodes_are_refused() {
         "corosync.conf:6: this node has no nodeid; give each node its own, as in 'nodeid: 1'",
     );
     refused(
+        &file("", "node {\nnodeid: 3\nring1_addr: a\n}\n", ""),
+        "corosync.conf:6: node 3 has no ring0_addr, so it needs a name and 'transport: knet'",
+    );
+    refused(
         &file("", "node {\nnodeid: 3\n}\n", ""),
         "corosync.conf:6: node 3 has no address; add 'ring0_addr: ADDRESS'",
     );
