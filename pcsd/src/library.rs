@@ -63,6 +63,14 @@ impl Library {
         .await
     }
 
+    /// Returns the names of the absent nodes that may still run resources, by node ID.
+    pub(crate) async fn nodes_not_off(
+        &self,
+        user: &str,
+    ) -> Result<std::collections::BTreeMap<String, String>, RequestError> {
+        self.call(user, |session| Ok(session.nodes_not_off().unwrap_or_default())).await
+    }
+
     /// Removes the cluster property `stonith-watchdog-timeout`.
     pub(crate) async fn remove_watchdog_timeout(&self, user: &str) -> Result<(), RequestError> {
         let pairs = vec![("stonith-watchdog-timeout".to_owned(), String::new())];

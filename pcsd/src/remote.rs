@@ -239,7 +239,7 @@ impl Remote {
                 }
                 json(&blocking(move || admin::director::local_servers(&ids)).await?)
             }
-            Request::Status => self.status(form).await,
+            Request::Status => self.status(user, form).await,
             Request::ClusterStart => self.start().await,
             Request::ClusterStop => self.stop(form).await,
             Request::ClusterEnable => self.enable(true).await,
@@ -380,7 +380,7 @@ impl Remote {
         }
     }
 
-    async fn status(&self, form: &Form) -> Handled {
+    async fn status(&self, user: &str, form: &Form) -> Handled {
         let mut status = HostStatus::from(self.host_state().await?);
         if form.flag("log") {
             let paths = self.paths.clone();
@@ -397,6 +397,11 @@ impl Remote {
             });
             let paths = self.paths.clone();
             status.left_running = blocking(move || crate::stored_log::left_running(&paths)).await?;
+            let paths = self.paths.clone();
+            status.cluster = blocking(move || crate::stored_log::cluster(&paths)).await?;
+        }
+        if form.flag("not_off") {
+            status.not_off = self.library.nodes_not_off(user).await?;
         }
         json(&status)
     }

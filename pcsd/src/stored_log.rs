@@ -4,7 +4,7 @@ use std::os::unix::net::UnixStream;
 
 use membership::raft::log_store::LogStore;
 use model::Paths;
-use pcs::cluster::protocol::StoredLog;
+use pcs::cluster::protocol::{ClusterIdentity, StoredLog};
 
 /// The longest wait for the disk of a running node. The caller must learn in time that it runs.
 pub(crate) const READ_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(1);
@@ -29,6 +29,12 @@ pub(crate) fn state(paths: &Paths) -> StoredLog {
             StoredLog::Unknown
         }
     }
+}
+
+/// Returns the cluster that this host belongs to, or `None` without a valid corosync.conf.
+pub(crate) fn cluster(paths: &Paths) -> Option<ClusterIdentity> {
+    let bytes = std::fs::read(paths.corosync_conf()).ok()?;
+    corosync_conf::load(&bytes, "corosync.conf").ok().as_ref().map(ClusterIdentity::of)
 }
 
 /// Returns the resources that the cluster's daemons have left running in this boot.

@@ -1,10 +1,11 @@
 //! Adds nodes to a cluster and removes nodes from it.
 
+use std::collections::BTreeMap;
 use std::slice;
 use std::time::{Duration, Instant};
 
 use client::peers::send_request;
-use pcs::cluster::protocol::{FileKind, JoinState, Request};
+use pcs::cluster::protocol::{FileKind, HostStatus, JoinState, Request};
 use pcs::cluster::setup::NewNode;
 use pcs::cluster::{arbitrator, config, members};
 
@@ -88,9 +89,9 @@ impl Session {
         let mut conf = before.document.clone();
         self.validate(|reports| request.add_to(&mut conf, &node, reports))?;
         self.refuse_remote_name(&node)?;
-        self.refuse_used_id(&conf, &node.name)?;
         let members = self.reachable(peers(&known, &node_names(&before))?, request.offline)?;
         self.require_newest_conf(&members, &conf)?;
+        self.refuse_used_id(&conf, &node.name, &members)?;
         self.check_new_hosts(&newcomer, request.force)?;
         let sbd = if request.arbitrator {
             self.check_arbitrator(request, &members, &newcomer)?;
@@ -177,8 +178,9 @@ impl Session {
         }
         // Remove the nodes one at a time, so that the remaining nodes recalculate quorum after each.
         for peer in &leaving {
+            let drained = self.drain(peer);
             if !request.force {
-                self.drain(peer)?;
+                drained?;
             }
             self.destroy_remains(slice::from_ref(peer), &Fields::new())?;
             remaining.retain(|other| other.name != peer.name);
@@ -196,15 +198,41 @@ impl Session {
 
     /// Fails if the new node `name` has the ID of a removed node that may still run resources. The
     /// cluster would take its boot for the end of that node.
-    fn refuse_used_id(&self, conf: &corosync_conf::Document, name: &str) -> Result<(), HostsError> {
+    fn refuse_used_id(
+        &self,
+        conf: &corosync_conf::Document,
+        name: &str,
+        members: &[RemoteHost],
+    ) -> Result<(), HostsError> {
         let Some(new) = config::view(conf).nodes.into_iter().find(|one| one.name == name) else {
             return Ok(());
         };
-        let mut nodes = self.status_if_responsive().into_iter().flat_map(|status| status.nodes);
-        let former = nodes.find(|one| {
-            one.id == new.nodeid && !one.online && (one.unclean || !one.running.is_empty())
-        });
-        former.map_or(Ok(()), |one| Err(HostsError::RemovedNodeNotOff { node: one.name }))
+        let mut not_off = match self.nodes_not_off() {
+            Some(nodes) => nodes,
+            None => {
+                let (host, fields) = (self.host(), super::requests::flag("not_off"));
+                let responses =
+                    host.request_all(members, Request::Status, &fields, host.timeout())?;
+                let read = |body: String| serde_json::from_str::<HostStatus>(&body).ok();
+                responses
+                    .into_values()
+                    .flatten()
+                    .filter_map(read)
+                    .flat_map(|one| one.not_off)
+                    .collect()
+            }
+        };
+        not_off
+            .remove(&new.nodeid)
+            .map_or(Ok(()), |node| Err(HostsError::RemovedNodeNotOff { node }))
+    }
+
+    /// Returns the names of the absent nodes that may still run resources, by node ID. Returns `None`
+    /// if the local node daemon does not respond.
+    pub fn nodes_not_off(&self) -> Option<BTreeMap<String, String>> {
+        let nodes = self.status_if_responsive()?.nodes.into_iter();
+        let not_off = nodes.filter(|one| !one.online && (one.unclean || !one.running.is_empty()));
+        Some(not_off.map(|one| (one.id, one.name)).collect())
     }
 
     /// Fails if the `leaving` hosts may have changes that the `staying` ones lack, because none of

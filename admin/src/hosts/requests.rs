@@ -144,7 +144,7 @@ impl Session {
     }
 
     /// Periodically reports the hosts that have not responded yet.
-    async fn report_pending(
+    pub(super) async fn report_pending(
         &self,
         peers: &[RemoteHost],
         pending: &RefCell<BTreeSet<String>>,

@@ -1,6 +1,9 @@
 //! Starting, stopping, enabling and destroying the cluster on its hosts.
 
+use std::cell::RefCell;
+use std::collections::BTreeSet;
 use std::convert::Infallible;
+use std::slice;
 use std::time::Duration;
 
 use client::peers::send_request;
@@ -137,6 +140,9 @@ impl Session {
                 }
                 other => other?,
             }
+        } else {
+            // The destruction kills daemons that have failed to stop, so ignore an error.
+            peers.iter().for_each(|peer| drop(self.drain(peer)));
         }
         Ok(self.run_action(&peers, HostAction::Destroy, |_| Fields::new(), self.stop_timeout())?)
     }
@@ -229,7 +235,13 @@ impl Session {
     /// the daemons while a slow resource is still stopping.
     pub(super) fn drain(&self, peer: &RemoteHost) -> Result<(), HostsError> {
         let fields = Fields::new();
-        let response = run(send_request(peer, Request::ClusterStop, &fields, self.stop_timeout()))?;
+        let pending = RefCell::new(BTreeSet::from([peer.name.clone()]));
+        let response = run(async {
+            tokio::select! {
+                response = send_request(peer, Request::ClusterStop, &fields, self.stop_timeout()) => response,
+                never = self.report_pending(slice::from_ref(peer), &pending) => match never {},
+            }
+        })?;
         let failure =
             |error| HostsError::Requests(vec![HostFailure::of_request(&peer.name, error)]);
         response.map(drop).map_err(failure)

@@ -5,9 +5,10 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use client::peers::{RemoteHost, send_request};
+use corosync_conf::Conf;
 use model::known_hosts::{DEFAULT_PORT, Destination, KnownHosts};
 use model::{NodeId, Paths, ResourceId};
-use pcs::cluster::protocol::{HostStatus, Request, StoredLog};
+use pcs::cluster::protocol::{ClusterIdentity, HostStatus, Request, StoredLog};
 use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 
@@ -40,7 +41,11 @@ pub(super) struct PcsdReport {
 }
 
 impl PcsdReport {
-    fn of(status: &HostStatus, has_asked_log: bool) -> Self {
+    fn of(status: &HostStatus, has_asked_log: bool, own: &ClusterIdentity) -> Self {
+        if status.cluster.as_ref().is_some_and(|cluster| !cluster.matches(own)) {
+            // The host has been reused, so its log says nothing about this cluster.
+            return Self { is_reachable: true, ..Self::default() };
+        }
         let is_running = status.node.corosync || status.node.pacemaker;
         // An older version reports no promotions, so it is enough that it does not run.
         let log =
@@ -78,12 +83,18 @@ struct Probe {
 #[derive(Debug)]
 pub(super) struct PcsdProbes {
     known_hosts: PathBuf,
+    cluster: ClusterIdentity,
     probes: BTreeMap<NodeId, Probe>,
 }
 
 impl PcsdProbes {
-    pub(super) fn new(paths: &Paths) -> Self {
-        Self { known_hosts: paths.pcsd_known_hosts(), probes: BTreeMap::new() }
+    pub(super) fn new(paths: &Paths, conf: &Conf) -> Self {
+        let cluster = ClusterIdentity::of(conf);
+        Self { known_hosts: paths.pcsd_known_hosts(), cluster, probes: BTreeMap::new() }
+    }
+
+    pub(super) fn configure(&mut self, conf: &Conf) {
+        self.cluster = ClusterIdentity::of(conf);
     }
 
     /// Returns the result of the last check, or `None` if the node has not been checked yet.
@@ -109,14 +120,14 @@ impl PcsdProbes {
             }
             if probe.running.is_empty() && (node.is_doubted || now >= probe.due) {
                 probe.due = now + CHECK_INTERVAL;
-                probe.running.spawn(check(self.known_hosts.clone(), node));
+                probe.running.spawn(check(self.known_hosts.clone(), self.cluster.clone(), node));
             }
         }
         inputs
     }
 }
 
-async fn check(known_hosts: PathBuf, node: AbsentNode) -> PcsdReport {
+async fn check(known_hosts: PathBuf, cluster: ClusterIdentity, node: AbsentNode) -> PcsdReport {
     let read = tokio::task::spawn_blocking(move || std::fs::read_to_string(known_hosts).ok());
     let text = read.await.ok().flatten().unwrap_or_default();
     let host = KnownHosts::parse(&text).unwrap_or_default().known_hosts.remove(&node.name);
@@ -135,7 +146,7 @@ async fn check(known_hosts: PathBuf, node: AbsentNode) -> PcsdReport {
     let fields = Vec::from_iter(node.is_doubted.then(|| ("log", "1".to_owned())));
     let response = send_request(&peer, Request::Status, &fields, REQUEST_TIMEOUT).await;
     let status = response.ok().and_then(|response| serde_json::from_str(&response.body).ok());
-    status.map_or(unanswered, |status| PcsdReport::of(&status, node.is_doubted))
+    status.map_or(unanswered, |status| PcsdReport::of(&status, node.is_doubted, &cluster))
 }
 
 /// Returns `true` if a TCP connection to any of the destinations succeeds.
@@ -156,7 +167,25 @@ mod tests {
     fn conclusion(is_running: bool, log: Option<StoredLog>, has_asked: bool) -> Option<Input> {
         let status = serde_json::json!({"services": {}, "cluster_configuration_exists": true,
             "node": {"corosync": is_running, "pacemaker": false}, "log": log});
-        PcsdReport::of(&serde_json::from_value(status).unwrap(), has_asked).conclusion(NodeId(2), 7)
+        let (status, own) = (serde_json::from_value(status).unwrap(), ClusterIdentity::default());
+        PcsdReport::of(&status, has_asked, &own).conclusion(NodeId(2), 7)
+    }
+
+    #[test]
+    fn a_promotion_in_another_cluster_does_not_count() {
+        let own = ClusterIdentity { name: Some("web".to_owned()), uuid: Some("1".to_owned()) };
+        for (name, uuid, counts) in [
+            ("web", Some("2"), false),
+            ("db", None, false),
+            ("web", None, true),
+            ("renamed", Some("1"), true),
+        ] {
+            let status = serde_json::json!({"services": {}, "cluster_configuration_exists": true,
+                "node": {"corosync": true, "pacemaker": true}, "cluster": {"name": name, "uuid": uuid},
+                "log": StoredLog::InUse { last_promotion: 8 }});
+            let report = PcsdReport::of(&serde_json::from_value(status).unwrap(), true, &own);
+            assert_eq!(report.conclusion(NodeId(2), 7).is_some(), counts, "{name} {uuid:?}");
+        }
     }
 
     #[test]

@@ -50,7 +50,7 @@ impl Network {
     ) -> Self {
         let mut device = QuorumDevice::new(me, paths);
         device.configure(conf, &heartbeats);
-        let (pcsd_probes, conf) = (PcsdProbes::new(paths), ConfSummary::of(conf));
+        let (pcsd_probes, conf) = (PcsdProbes::new(paths, conf), ConfSummary::of(conf));
         Self { me, heartbeats, is_suspended: false, peers, peer_inputs, pcsd_probes, device, conf }
     }
 
@@ -153,6 +153,7 @@ impl Network {
         let addresses = self.heartbeats.reload(file.clone(), resolved);
         self.peers.configure(&conf::peer_addresses(file, self.me, &addresses));
         self.device.configure(file, &self.heartbeats);
+        self.pcsd_probes.configure(file);
         self.conf = ConfSummary::of(file);
     }
 

@@ -194,6 +194,36 @@ pub struct HostStatus {
     /// The resources that the stopped cluster has left running, if the request has the flag `log`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub left_running: Vec<String>,
+    /// The cluster that the log belongs to, if the request has the flag `log`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cluster: Option<ClusterIdentity>,
+    /// The names of the absent nodes that may still run resources, by node ID, if the request has the
+    /// flag `not_off`.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub not_off: BTreeMap<String, String>,
+}
+
+/// The settings of corosync.conf that tell one cluster from another.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ClusterIdentity {
+    pub name: Option<String>,
+    pub uuid: Option<String>,
+}
+
+impl ClusterIdentity {
+    /// Reads the identity from `conf`.
+    pub fn of(conf: &corosync_conf::Conf) -> Self {
+        Self { name: conf.totem.cluster_name.clone(), uuid: conf.totem.cluster_uuid.clone() }
+    }
+
+    /// Returns `true` if both name the same cluster. The UUID decides if both have one, because it
+    /// survives a rename.
+    pub fn matches(&self, other: &Self) -> bool {
+        match (&self.uuid, &other.uuid) {
+            (Some(own), Some(other)) => own == other,
+            _ => self.name == other.name,
+        }
+    }
 }
 
 /// The state of a host's copy of the replicated log.
@@ -226,7 +256,14 @@ impl From<HostState> for HostStatus {
     fn from(host: HostState) -> Self {
         let runs = |name: &str| host.services.get(name).is_some_and(|service| service.running);
         let node = RunningDaemons { corosync: runs("corosync"), pacemaker: runs("pacemaker") };
-        Self { host, node, log: None, left_running: Vec::new() }
+        Self {
+            host,
+            node,
+            log: None,
+            left_running: Vec::new(),
+            cluster: None,
+            not_off: BTreeMap::new(),
+        }
     }
 }
 
