@@ -94,6 +94,11 @@ if [ "$1" = 0 ]; then
 fi
 
 %postun
+# Resources may keep running under Pacemaker or an earlier version, which lack this target. after-install reverts this.
+for file in /run/systemd/system/*.d/50-pacemaker.conf; do
+    [ ! -f "$file" ] ||
+        sed -i 's/^Before=systole-resources.target *$/Before=pacemaker.service pacemaker_remote.service/' "$file" || :
+done
 [ "$1" != 0 ] || rm -rf /var/cache/systole
 [ ! -d /run/systemd/system ] || systemctl daemon-reload || :
 
@@ -107,6 +112,7 @@ fi
 /usr/lib/pacemaker
 /usr/lib/systole
 %{units}/*.service
+%{units}/*.target
 /usr/lib/udev/rules.d/*.rules
 /usr/share/systole
 /usr/share/man/man?/*

@@ -11,11 +11,14 @@ use crate::call::{fail, with_context};
 
 /// Returns the drop-in for a unit that the cluster starts. It disables automatic restarts, and
 /// orders the unit so that the cluster, not systemd, stops it at host shutdown.
+///
+/// The order names a target that stays active. If it named a daemon, a restart of that daemon would
+/// wait for the unit's start job.
 fn drop_in(unit: &str) -> String {
     let restart = if unit.ends_with(".service") { "\n[Service]\nRestart=no\n" } else { "" };
     format!(
         "[Unit]\nDescription=Cluster Controlled {unit}\n\
-         Before=pacemaker.service pacemaker_remote.service\n{restart}"
+         Before=systole-resources.target\n{restart}"
     )
 }
 

@@ -53,7 +53,7 @@ fn a_unit_is_started_watched_and_stopped() {
             codes.push(run(&mut daemon, agent, action).rc);
         }
         let drop_in = systemd.drop_in(unit).unwrap();
-        assert!(drop_in.contains("\nBefore=pacemaker.service "), "{drop_in}");
+        assert!(drop_in.contains("\nBefore=systole-resources.target\n"), "{drop_in}");
         assert_eq!(drop_in.contains("Restart=no"), unit.ends_with(".service"), "{drop_in}");
         for action in ["stop", "stop", "monitor"] {
             codes.push(run(&mut daemon, agent, action).rc);
