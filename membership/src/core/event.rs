@@ -127,8 +127,6 @@ pub enum Event {
     WaitForAllSatisfied,
     /// The previous daemon had quorum a moment ago, and did not leave.
     Restarted,
-    /// This daemon is about to restart itself. Its heartbeats ask the peers to wait longer for it.
-    WillRestart,
     /// The local state of the replicated log has changed.
     Log(Box<LogClaim>),
     /// The quorum device has answered [`Effect::AskDevice`], or has changed its vote.

@@ -35,10 +35,6 @@ use super::log_claim::LogClaim;
 use super::peer::{Contact, HeartbeatOutcome, Peer};
 use super::quorum::{VoteHistory, configured_votes};
 
-/// The time in milliseconds that the peers add to the token of a daemon that announces its restart.
-/// The next daemon must first write to a disk that has just been full.
-const RESTART_MS: u64 = 8_000;
-
 /// The threshold below which a late timer counts as scheduling jitter rather than a pause.
 const LATENESS_IGNORED_MS: u64 = 20;
 
@@ -94,7 +90,6 @@ pub struct Group {
     leaving_since: Option<Monotonic>,
     left: bool,
     stuck: bool,
-    will_restart: bool,
     /// `true` if the configuration lets a partition without quorum keep running its resources.
     serves_without_quorum: bool,
     /// The quorate peers whose newer corosync.conf no longer lists this node.
@@ -151,7 +146,6 @@ impl Group {
             leaving_since: None,
             left: false,
             stuck: false,
-            will_restart: false,
             serves_without_quorum: false,
             removed_by: BTreeSet::new(),
             unreadable_peers: BTreeSet::new(),
@@ -196,7 +190,6 @@ impl Group {
                 self.has_changes = true;
             }
             Event::Restarted => (self.history.is_resuming, self.has_changes) = (true, true),
-            Event::WillRestart => (self.will_restart, self.has_changes) = (true, true),
             Event::Log(claim) => {
                 self.log = Some(*claim);
                 self.has_changes = true;
@@ -658,13 +651,12 @@ impl Group {
             .iter()
             .flat_map(|(node, peer)| peer.reports(now, *node, self.is_eligible(now, *node, peer)));
         let own = self.conf.nodes.get(&self.me.node);
-        let token_ms = self.conf.token_ms + if self.will_restart { RESTART_MS } else { 0 };
         Heartbeat {
             from: self.me.node,
             boot: self.me.boot,
             incarnation: self.me.incarnation,
             sequence: 0,
-            token_ms: u32::try_from(token_ms).unwrap_or(u32::MAX),
+            token_ms: u32::try_from(self.conf.token_ms).unwrap_or(u32::MAX),
             interval_ms: heartbeat_interval_ms(self.conf.token_ms),
             leaving: self.leaving_since.is_some(),
             conf_version: self.conf.version,

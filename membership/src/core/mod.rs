@@ -49,7 +49,6 @@ mod status;
 /// It is long enough that a busy machine or a slow disk does not cost the cluster its DC.
 pub(crate) const STUCK_MS: u64 = 5_000;
 
-pub use beat::heartbeat_interval_ms;
 pub use event::{
     Effect, Event, FaultySide, GroupConf, Identity, NodeConf, PeerChange, Unreadable, Warning,
 };

@@ -127,7 +127,6 @@ enum Command {
     Leave,
     WaitForAllSatisfied,
     Restarted,
-    WillRestart,
     Log(Box<LogClaim>),
     Device(DeviceAnswer, Option<Duration>),
     ExpectedVotes(u32),
@@ -306,11 +305,6 @@ impl Handle {
     /// Reports that the previous daemon had quorum a moment ago.
     pub fn restarted(&self) {
         self.send(Command::Restarted);
-    }
-
-    /// Asks the peers to wait longer than a token, because this daemon is about to restart.
-    pub fn will_restart(&self) {
-        self.send(Command::WillRestart);
     }
 
     /// Reports what this node knows about the replicated log.

@@ -374,6 +374,18 @@ impl LogStore {
         written.is_ok()
     }
 
+    /// Writes and syncs a small test file. Returns `true` on success.
+    pub fn sync_test_file(&self) -> bool {
+        let path = self.dir.join("room.tmp");
+        let synced = File::create(&path).and_then(|mut file| {
+            io::Write::write_all(&mut file, b"0")?;
+            file.sync_all()
+        });
+        // If the removal fails, the file is removed at the next start.
+        drop(std::fs::remove_file(&path));
+        synced.is_ok()
+    }
+
     /// Hard-links the current log file into the archive directory.
     fn archive(&mut self, name: &str) -> Result<(), AppendError> {
         let Some(segment) = &self.segment else { return Ok(()) };

@@ -111,11 +111,42 @@ fn next_batch(
     }
 }
 
-/// Blocks until the disk has `bytes` free or the receiver of `done` is dropped.
+/// Blocks until the disk has `bytes` free and is quick again, or the receiver of `done` is dropped.
+///
+/// The daemon then restarts, and its successor must sync a file before its first heartbeat. A disk
+/// that is still busy with the deletion would get the node fenced.
 #[allow(clippy::disallowed_methods, reason = "the log's thread, which no executor shares")]
 fn wait_for_room(store: &LogStore, bytes: u64, done: &mpsc::UnboundedSender<LogDone>) {
-    while !store.has_room_for(bytes) && !done.is_closed() {
+    let mut recovery = DiskRecovery::default();
+    while !done.is_closed() {
+        let sync_time = store.has_room_for(bytes).then(Instant::now);
+        let sync_time = sync_time.filter(|_| store.sync_test_file()).map(|start| start.elapsed());
+        if recovery.is_complete_after(sync_time) {
+            return;
+        }
         std::thread::sleep(SPACE_CHECK_INTERVAL);
+    }
+}
+
+/// Counts the consecutive checks in which a full disk had room, and those in which it was also quick.
+#[derive(Debug, Default)]
+struct DiskRecovery {
+    with_room: u32,
+    quick: u32,
+}
+
+impl DiskRecovery {
+    const QUICK_SYNC: Duration = Duration::from_millis(100);
+    const QUICK_CHECKS: u32 = 2;
+    /// The number of checks after which the disk is taken to be slow by nature.
+    const CHECKS_MAX: u32 = 60;
+
+    /// Records a check. `sync_time` is `None` if the disk is still full.
+    fn is_complete_after(&mut self, sync_time: Option<Duration>) -> bool {
+        self.with_room = if sync_time.is_some() { self.with_room + 1 } else { 0 };
+        let is_quick = sync_time.is_some_and(|time| time <= Self::QUICK_SYNC);
+        self.quick = if is_quick { self.quick + 1 } else { 0 };
+        self.quick >= Self::QUICK_CHECKS || self.with_room >= Self::CHECKS_MAX
     }
 }
 
@@ -510,6 +541,17 @@ fn replace_hard_link(file: &Path, name: &Path) -> std::io::Result<()> {
 mod tests {
     use super::super::pending_change::PendingChange;
     use super::*;
+
+    #[test]
+    fn a_disk_with_room_has_recovered_when_it_is_quick_or_stays_slow() {
+        let (slow, quick) = (Some(Duration::from_secs(2)), Some(Duration::from_millis(5)));
+        let end = |checks: &[Option<Duration>]| {
+            let mut recovery = DiskRecovery::default();
+            checks.iter().position(|check| recovery.is_complete_after(*check))
+        };
+        assert_eq!(end(&[None, quick, slow, quick, None, quick, quick]), Some(6));
+        assert_eq!((end(&[slow; 100]), end(&[None; 100])), (Some(59), None));
+    }
 
     #[tokio::test]
     async fn the_writer_reports_whether_a_change_is_on_disk() {

@@ -170,14 +170,6 @@ impl Heartbeats {
         self.handle.addresses(node)
     }
 
-    /// Asks the peers to wait longer than a token for this daemon's restart. Returns when the
-    /// request has been sent several times.
-    pub(super) async fn announce_restart(&self) {
-        self.handle.will_restart();
-        let interval_ms = membership::core::heartbeat_interval_ms(self.token_ms());
-        tokio::time::sleep(std::time::Duration::from_millis(2 * interval_ms)).await;
-    }
-
     /// Reports that the previous daemon had quorum a moment ago.
     pub(super) fn restarted(&self) {
         self.handle.restarted();

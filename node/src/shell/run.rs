@@ -145,10 +145,7 @@ impl Daemon {
                     }
                     LogDone::Restored => self.step(Input::Incident(Incident::LogRestored)),
                     LogDone::RoomAgain if self.core.is_leaving() => {}
-                    LogDone::RoomAgain => {
-                        self.io.network.heartbeats().announce_restart().await;
-                        return Ok(End::StartAgain);
-                    }
+                    LogDone::RoomAgain => return Ok(End::StartAgain),
                 },
                 Some(done) = self.jobs.join_next() => match done {
                     Ok(done) => self.step(Input::JobFinished(Box::new(done))),

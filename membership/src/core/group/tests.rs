@@ -106,21 +106,6 @@ fn a_link_is_down_after_three_beats_long_before_its_node_is_lost() {
 }
 
 #[test]
-fn a_node_daemon_that_announces_its_restart_is_awaited_for_longer() {
-    let mut net = three();
-    net.handle_event(2, Event::WillRestart);
-    net.run(200);
-    net.crash(2);
-    net.run(RESTART_MS);
-    net.start(2, true);
-    net.run(3_000);
-    assert!(net.views_seen(1).iter().all(|(_, view)| view.members.len() == 3));
-    net.crash(2);
-    net.run(1_100);
-    assert_eq!(net.view(1), [1, 3], "the next daemon has the usual token");
-}
-
-#[test]
 fn a_node_daemon_that_is_back_within_the_token_is_the_same_member() {
     let mut net = three();
     net.crash(2);
