@@ -199,14 +199,14 @@ impl Controller {
     }
 
     /// Returns `true` if a resource is active or migrating on `node` as the connection or the
-    /// container of a connected remote node.
+    /// container of a connected remote node, or as the container of a surplus replica.
     pub(super) fn carries_remote_node(&self, node: NodeId, resource: &ResourceId) -> bool {
         let is_carried = self.remotes.listed().any(|(id, remote)| {
             self.view.members.contains_key(&id)
                 && (remote.name.as_str() == resource.as_str()
                     || remote.container.as_ref() == Some(resource))
         });
-        is_carried
+        (is_carried || self.contains_surplus_replica(resource))
             && (is_active(self.status(), node, resource.as_str())
                 || self.is_migrating(node, resource))
     }

@@ -57,6 +57,7 @@ impl Controller {
             }
         }
         found.sort_by(|one, other| one.resource.cmp(&other.resource));
+        found.dedup_by(|one, other| one.resource == other.resource);
         found
     }
 
@@ -101,6 +102,7 @@ impl Controller {
         };
         let is_unprobed = |LeftRunning { resource, .. }: &&LeftRunning| {
             self.shows_left_running(node)
+                || self.contains_surplus_replica(resource)
                 || (self.resource_history(node, resource).is_none()
                     && is_configured(resource.as_str()))
         };
@@ -148,6 +150,23 @@ impl Controller {
             !self.view.members.contains_key(&record.node)
                 && record.left_running.iter().any(|one| one.resource == *resource)
         })
+    }
+
+    /// Adds to a reported history the containers that were left running and cannot be probed.
+    pub(super) fn with_left_containers(
+        &self,
+        node: NodeId,
+        boot: BootId,
+        reported: &[OpRecord],
+    ) -> Vec<OpRecord> {
+        let is_missing = |left: &&LeftRunning| {
+            let is_result =
+                |one: &OpRecord| one.resource == left.resource && one.status != ExecStatus::Pending;
+            self.contains_surplus_replica(&left.resource) && !reported.iter().any(is_result)
+        };
+        let left = self.unprobed(node, boot);
+        let probes = left.iter().filter(is_missing).map(|left| self.as_probe(left));
+        probes.chain(reported.iter().cloned()).collect()
     }
 
     fn as_probe(&self, left: &LeftRunning) -> OpRecord {

@@ -492,7 +492,8 @@ impl Controller {
         if first {
             self.emit(StatusChange::Node { node, name: name.clone(), presence }, out);
         }
-        self.emit(StatusChange::History { node, boot, executor, records: records.clone() }, out);
+        let shown = self.with_left_containers(node, boot, &records);
+        self.emit(StatusChange::History { node, boot, executor, records: shown }, out);
         let adopted = self.reconcile_operations(now, node, &records, asked_at, out);
         if first {
             self.doubt_unrecorded_cut(node);

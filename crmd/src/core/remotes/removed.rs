@@ -11,7 +11,7 @@ use crate::core::entry::{NodeRecord, RecordState};
 use crate::core::graph::{ActionId, GraphAction, TransitionGraph};
 use crate::core::in_flight::OperationKey;
 use crate::core::interface::{Effect, Now};
-use crate::core::scheduler_input::{history_mut, is_active};
+use crate::core::scheduler_input::{history_mut, is_active, shows_activity};
 use crate::core::state::Remote;
 use crate::core::status::{self, RemoteMark, StatusChange};
 use crate::core::task::Task;
@@ -21,6 +21,16 @@ impl Controller {
     fn former_container<'a>(&self, remote: &'a Remote) -> Option<&'a ResourceId> {
         let is_removed = !self.config.options().remotes.contains_key(&remote.name);
         remote.container.as_ref().filter(|_| is_removed)
+    }
+
+    /// Returns `true` if `resource` is the container of a surplus replica that may still run its
+    /// resource. No probe finds it, but it can be stopped without its parameters.
+    pub(in crate::core) fn contains_surplus_replica(&self, resource: &ResourceId) -> bool {
+        self.remotes.listed().any(|(node, one)| {
+            self.former_container(one) == Some(resource)
+                && is_replica(one.name.as_str(), resource.as_str())
+                && !self.is_empty(node)
+        })
     }
 
     /// Returns `true` if `connection` belongs to a removed node that is lost with its resources.
@@ -112,12 +122,23 @@ impl Controller {
         };
         let hosts = self.nodelist.keys().copied().chain(self.remotes.listed().map(|one| one.0));
         let may_contain = |host: NodeId| {
-            is_active(self.status(), host, container.as_str())
+            self.resource_history(host, container).is_some_and(shows_activity)
                 || (self.view.members.contains_key(&host) && !self.members.is_responsive(host))
         };
-        if !self.is_empty(node) && !hosts.into_iter().any(may_contain) {
+        if !self.is_empty(node)
+            && !self.is_left_running(container)
+            && !hosts.into_iter().any(may_contain)
+        {
             let clean = NodeRecord::new(node, self.boot_to_fence(node), RecordState::Clean);
             self.propose(now, clean, out);
         }
     }
+}
+
+/// Returns `true` for the names of a bundle's replica, such as `db-2` in `db-podman-2`.
+fn is_replica(node: &str, container: &str) -> bool {
+    let names = node.rsplit_once('-').zip(container.rsplit_once('-'));
+    names.is_some_and(|((bundle, number), (rest, own_number))| {
+        number == own_number && rest.rsplit_once('-').is_some_and(|(own, _)| own == bundle)
+    })
 }

@@ -2,6 +2,7 @@
 
 use super::remote_cluster::{Cluster, FAR, GUEST, WEB};
 use crate::core::attributes::Changed;
+use crate::core::entry::LeftRunning;
 use crate::core::interface::{Cleanup, Effect, Event};
 
 fn bundle(replicas: u8) -> String {
@@ -195,4 +196,36 @@ fn a_removed_node_that_is_fenced_before_its_router_blocks_no_later_plan() {
     }
     assert_eq!(cluster.sent_like("start web").len(), 1, "{:?}", cluster.sent);
     assert_eq!(names(&cluster), [""; 0]);
+}
+
+#[test]
+fn a_surplus_replica_that_outlives_a_restart_is_stopped_before_a_promotion() {
+    let bundle = |replicas| bundle(replicas).replace("image='i'", "image='i' promoted-max='1'");
+    let mut cluster = Cluster::new(&[&bundle(3)], &[]);
+    let host = cluster.world.controller.router(cluster.id("db-2")).unwrap();
+    cluster.properties.push(("maintenance-mode", "true"));
+    cluster.configure(&[&bundle(2)], &[]);
+    cluster.run(1_000);
+    // The node's new executor knows nothing of the container.
+    cluster.close_link("db-2");
+    let history = cluster.world.histories.get_mut(&host).unwrap();
+    let last = history.iter().find(|one| one.resource.as_str() == "db-podman-2").unwrap().clone();
+    history.retain(|one| !["db-2", "db-podman-2"].contains(&one.resource.as_str()));
+    let left = LeftRunning { resource: last.resource, agent: last.agent, promoted: false };
+    cluster.world.records.get_mut(&host).unwrap().left_running = vec![left];
+    cluster.world.handle(Event::NodeRecords(cluster.world.records.clone()));
+    cluster.forget_status();
+    cluster.replace_dc();
+    cluster.run(1_000);
+    let (name, value) = ("master-web".to_owned(), Some("5".to_owned()));
+    let score = Changed { node: cluster.id("db-0"), set: None, name, value };
+    cluster.world.handle(Event::Attribute(score));
+    cluster.slow.push("stop db-podman-2");
+    cluster.properties.clear();
+    cluster.configure(&[&bundle(2)], &[]);
+    cluster.run(1_000);
+    assert_eq!(cluster.sent_like("stop db-podman-2").len(), 1, "{:?}", cluster.sent);
+    assert_eq!(cluster.sent_like("promote"), [""; 0]);
+    cluster.release();
+    assert_eq!(names(&cluster), ["db-0", "db-1"]);
 }
