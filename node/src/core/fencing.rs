@@ -204,7 +204,8 @@ impl NodeCore {
         // Without the log, a member that does not report would be fenced again after each boot.
         let stays_off = self.is_given_up(node)
             || (self.starts_without_log()
-                && self.controller.unknown_members().any(|other| other == node));
+                && (self.pings.has_left_unreachable(node)
+                    || self.controller.unknown_members().any(|other| other == node)));
         let action = if action.ends_boot() && stays_off { Action::Off } else { action };
         if !self.settings.nodelist.contains_key(&node) && self.name_of(node) == node.to_string() {
             // A device could take the ID for the number of another node's outlet.

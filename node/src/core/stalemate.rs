@@ -9,6 +9,9 @@
 //! A node that has had no connection since it booted never withdraws, so a lasting fault causes one
 //! fencing. In a pair, the other node switches it off if it can then continue alone.
 //!
+//! The coordinator of a partition that ignores quorum withdraws whenever its port is closed, and is
+//! switched off instead of rebooted.
+//!
 //! A node with sbd and a closed port also withdraws if the others have a DC, because its watchdog
 //! cannot act on a fencing request that does not arrive.
 
@@ -48,7 +51,9 @@ impl NodeCore {
                 self.withdrawal = Withdrawal::Returning { until: now + FAILURE_TIMEOUT_MS };
                 out.push(Output::SuspendHeartbeats(false));
             }
-        } else if self.policy.fencing && self.must_withdraw(is_open) {
+        } else if self.policy.fencing
+            && (self.must_withdraw(is_open) || self.blocks_partition(is_open))
+        {
             // With an open port nothing shows a repair, so return when a fencing is overdue.
             let fencing_ms = FAILURE_TIMEOUT_MS + 2 * self.fencer.timeout_ms();
             let until = if is_open { now + fencing_ms } else { now };
@@ -96,6 +101,19 @@ impl NodeCore {
             // After a fast reboot it would be a member again before this node has continued.
             self.fence_for_plan(now, (peer, boot), "off", 0);
         }
+    }
+
+    /// Returns `true` if this node coordinates members that ignore quorum and cannot reach it. Only
+    /// the coordinator fences there. It waits a turn, so that they find it unreachable first.
+    fn blocks_partition(&self, is_port_open: bool) -> bool {
+        let others = self.others();
+        !is_port_open
+            && self.starts_without_log()
+            && self.coordinator() == Some(self.settings.me)
+            && self.policy.has_fence_device
+            && !self.policy.is_in_maintenance
+            && others.iter().any(|node| !self.controller.is_arbitrator(*node))
+            && others.iter().all(|node| self.pings.unreachable_ms(*node) >= Some(TURN_MS))
     }
 
     fn must_withdraw(&self, is_port_open: bool) -> bool {

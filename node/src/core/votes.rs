@@ -46,6 +46,11 @@ impl NodeCore {
         if is_licensed_by_fencing && !self.is_fenced_from_storage() {
             return Some(WayBack::Fencing);
         }
+        // A recovery needs a response from every member.
+        if let Some(silent) = self.pings.silent_peers().next().filter(|_| !quorate) {
+            let node = if self.pings.is_port_closed() { self.settings.me } else { silent };
+            return Some(WayBack::SilentMember { node: self.name_of(node) });
+        }
         let (nodes, has_voters) = (self.settings.nodelist.len(), consensus.has_voter_majority());
         let is_unblocked = nodes <= 2 || members >= nodes || (has_voters && 2 * members > nodes);
         let copy = match consensus.newest_copy() {

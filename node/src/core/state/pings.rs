@@ -63,6 +63,8 @@ pub(in crate::core) struct Pings {
     without_message_ms: u64,
     /// The members whose operation history the DC is waiting for, with the start of each wait.
     unjoined_since: BTreeMap<NodeId, u64>,
+    /// The absent nodes that were unreachable when they left the view.
+    left_unreachable: BTreeSet<NodeId>,
 }
 
 impl Pings {
@@ -86,6 +88,11 @@ impl Pings {
 
     /// Updates the peers from a new view. A restarted node daemon counts as a new peer.
     pub(in crate::core) fn set_members(&mut self, view: &View, me: NodeId) {
+        let unreachable = self.peers.keys().copied().filter(|node| self.is_unreachable(*node));
+        let mut left: BTreeSet<NodeId> = unreachable.collect();
+        left.append(&mut self.left_unreachable);
+        left.retain(|node| !view.members.contains_key(node));
+        self.left_unreachable = left;
         self.peers.retain(|node, peer| {
             view.members.get(node).is_some_and(|member| member.incarnation == peer.incarnation)
         });
@@ -94,6 +101,11 @@ impl Pings {
             let new = Peer { incarnation, responded_at, has_responded: false };
             self.peers.entry(member.id).or_insert(new);
         }
+    }
+
+    /// Returns `true` if `node` is absent, and was unreachable when it left the view.
+    pub(in crate::core) fn has_left_unreachable(&self, node: NodeId) -> bool {
+        self.left_unreachable.contains(&node)
     }
 
     pub(in crate::core) fn note_unanswered(&mut self, node: NodeId) {

@@ -676,3 +676,28 @@ fn the_base_of_the_patch_is_the_last_configuration_that_both_nodes_had() {
         assert!(base.find_id("shared").is_some() && base.find_id("alone").is_none());
     }
 }
+
+#[test]
+fn if_quorum_is_ignored_a_coordinator_with_a_closed_port_gives_way_and_stays_off() {
+    let mut cluster =
+        Cluster::with(7, &[FENCED, &[("no-quorum-policy", "ignore")]].concat(), &["a"]);
+    (1..=7).for_each(|node| cluster.power_off(NodeId(node)));
+    cluster.held.extend([(TWO, ONE), (THREE, ONE)]);
+    [ONE, TWO, THREE].into_iter().for_each(|node| cluster.start(node, false));
+    cluster.host(ONE).port_is_closed = true;
+    cluster.view(&[ONE, TWO, THREE], false);
+    cluster.run(130_000);
+    for node in [ONE, TWO] {
+        assert_eq!(
+            cluster.core(node).way_back(),
+            Some(WayBack::SilentMember { node: "n1".into() })
+        );
+    }
+    assert!(cluster.host(ONE).heartbeats_suspended && !cluster.host(TWO).heartbeats_suspended);
+    cluster.view(&[ONE], false);
+    cluster.view(&[TWO, THREE], false);
+    cluster.run(3 * DEADTIME_MS);
+    let is_member = |call: &&String| ["n1", "n2", "n3"].iter().any(|name| call.ends_with(*name));
+    assert_eq!(cluster.fenced.iter().filter(is_member).collect::<Vec<_>>(), ["off n1"]);
+    assert_eq!(cluster.active_nodes("a").len(), 1);
+}
