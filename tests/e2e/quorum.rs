@@ -203,6 +203,7 @@ fn added_link(world: &mut World) -> TestResult {
     world.host(1).cut(0)?;
     world.run_ok(1, "pcs resource create one ocf:test:journal --wait=60")?;
     world.expect_output(1, "pcs status", &["Online: [ ser1 ser2 ]"])?;
+    world.host(1).reconnect(0)?;
     world.run_ok(0, "pcs cluster link remove 0")?;
     world.run_ok(0, "pcs cluster stop ser2")?;
     world.run_ok(0, "pcs cluster start ser2 --wait=60")?;

@@ -178,9 +178,10 @@ impl Session {
         }
         // Remove the nodes one at a time, so that the remaining nodes recalculate quorum after each.
         for peer in &leaving {
-            let drained = self.drain(peer);
-            if !request.force {
-                drained?;
+            if request.force {
+                self.drain_if_responsive(slice::from_ref(peer))?;
+            } else {
+                self.drain(peer)?;
             }
             self.destroy_remains(slice::from_ref(peer), &Fields::new())?;
             remaining.retain(|other| other.name != peer.name);

@@ -141,8 +141,7 @@ impl Session {
                 other => other?,
             }
         } else {
-            // The destruction kills daemons that have failed to stop, so ignore an error.
-            peers.iter().for_each(|peer| drop(self.drain(peer)));
+            self.drain_if_responsive(&peers)?;
         }
         Ok(self.run_action(&peers, HostAction::Destroy, |_| Fields::new(), self.stop_timeout())?)
     }
@@ -245,6 +244,16 @@ impl Session {
         let failure =
             |error| HostsError::Requests(vec![HostFailure::of_request(&peer.name, error)]);
         response.map(drop).map_err(failure)
+    }
+
+    /// Drains the hosts whose node daemon responds. The destruction kills the daemons that have not
+    /// stopped, so a failed stop is no error.
+    pub(super) fn drain_if_responsive(&self, peers: &[RemoteHost]) -> Result<(), HostsError> {
+        let (running, _unreached) = self.running_nodes(peers)?;
+        for peer in peers.iter().filter(|peer| running.contains(&peer.name)) {
+            drop(self.drain(peer));
+        }
+        Ok(())
     }
 
     fn stop_on(&self, peers: &[RemoteHost], all: bool, fields: &Fields) -> Result<(), HostsError> {

@@ -173,15 +173,19 @@ mod tests {
 
     #[test]
     fn a_promotion_in_another_cluster_does_not_count() {
-        let own = ClusterIdentity { name: Some("web".to_owned()), uuid: Some("1".to_owned()) };
-        for (name, uuid, counts) in [
-            ("web", Some("2"), false),
-            ("db", None, false),
-            ("web", None, true),
-            ("renamed", Some("1"), true),
+        let nodes = vec!["a".to_owned(), "b".to_owned()];
+        let own =
+            ClusterIdentity { name: Some("web".to_owned()), uuid: Some("1".to_owned()), nodes };
+        for (name, uuid, peer, counts) in [
+            ("web", Some("2"), "c", false),
+            ("db", None, "c", false),
+            ("web", Some("2"), "a", true),
+            ("web", None, "c", true),
+            ("renamed", Some("1"), "c", true),
         ] {
             let status = serde_json::json!({"services": {}, "cluster_configuration_exists": true,
-                "node": {"corosync": true, "pacemaker": true}, "cluster": {"name": name, "uuid": uuid},
+                "node": {"corosync": true, "pacemaker": true},
+                "cluster": {"name": name, "uuid": uuid, "nodes": ["b", peer]},
                 "log": StoredLog::InUse { last_promotion: 8 }});
             let report = PcsdReport::of(&serde_json::from_value(status).unwrap(), true, &own);
             assert_eq!(report.conclusion(NodeId(2), 7).is_some(), counts, "{name} {uuid:?}");

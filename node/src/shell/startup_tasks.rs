@@ -25,6 +25,9 @@ use super::tools::ToolInput;
 /// The interval between attempts to restore a ticket while the version of a node is unknown.
 const RESTORE_INTERVAL: Duration = Duration::from_millis(500);
 
+/// The longest time for which the executor waits for the start state to be saved.
+const START_STATE_TIMEOUT: Duration = Duration::from_secs(30);
+
 /// The inputs of the one-time startup tasks.
 #[derive(Debug)]
 pub(super) struct StartupTasks {
@@ -64,10 +67,9 @@ impl StartupTasks {
     pub(super) async fn run(mut self, may_link: oneshot::Sender<()>) {
         let mut may_link = Some(may_link);
         let is_due = self.state != StartState::AsBefore && !self.mark.exists();
-        if is_due && self.state == StartState::Standby {
-            // The permanent attribute needs quorum, which a node may lack while it runs resources.
-            self.set_transient_standby(Some("on")).await;
-        }
+        // Delay the executor connection only if the start state is standby, which must take effect
+        // before resources can start here.
+        let waits_for_state = is_due && self.state != StartState::Online;
         for remark in std::mem::take(&mut self.found.remarks) {
             // Sending fails only when the process is exiting.
             let _sent =
@@ -80,7 +82,7 @@ impl StartupTasks {
             let mut offered = std::pin::pin!(existing_cib::offer(offer, &self.tools, &self.shown));
             if tokio::time::timeout(Duration::from_millis(TIMEOUT_MS), &mut offered).await.is_err()
             {
-                may_link = None;
+                may_link.take_if(|_| !waits_for_state);
                 offered.await;
             }
         }
@@ -90,19 +92,45 @@ impl StartupTasks {
         let postponed = match tokio::time::timeout(timeout, &mut restored).await {
             Ok(postponed) => postponed,
             Err(_elapsed) => {
-                may_link = None;
+                may_link.take_if(|_| !waits_for_state);
                 restored.await
             }
         };
-        drop(may_link);
+        may_link.take_if(|_| !waits_for_state);
         if is_due {
-            self.apply_start_state().await;
+            let mut applied = std::pin::pin!(self.apply_start_state());
+            if tokio::time::timeout(START_STATE_TIMEOUT, &mut applied).await.is_err() {
+                // Saving needs quorum. A partition that serves without it would fence this node for
+                // its missing executor.
+                if may_link.is_some() {
+                    self.begin_transient_standby().await;
+                }
+                may_link = None;
+                applied.await;
+            }
         }
+        // An earlier daemon may have begun it, too.
+        if std::fs::remove_file(self.transient_mark()).is_ok() {
+            self.set_transient_standby(None).await;
+        }
+        drop(may_link);
         let is_moving = || {
             let document = self.shown.document.borrow();
             is_unconfigured(&document) || cib::move_over::is_in_maintenance(&document)
         };
         retry_tickets(postponed, &self.tools, is_moving).await;
+    }
+
+    /// Returns the file that exists while the transient attribute `standby` stands for the start state.
+    fn transient_mark(&self) -> PathBuf {
+        self.mark.with_extension("transient")
+    }
+
+    async fn begin_transient_standby(&self) {
+        if let Err(error) = files::replace(&self.transient_mark(), b"", FileOptions::RUNTIME) {
+            tracing::warn!("the transient attribute standby will remain: {error}");
+        }
+        self.set_transient_standby(Some("on")).await;
     }
 
     /// Sets or deletes this node's transient attribute `standby`.
@@ -143,9 +171,6 @@ impl StartupTasks {
             return;
         };
         if outcome.code == ExitCode::Ok {
-            if self.state == StartState::Standby {
-                self.set_transient_standby(None).await;
-            }
             tracing::info!("PCMK_node_start_state: standby is {standby} on this node");
             if let Err(error) = files::replace(&self.mark, b"", FileOptions::RUNTIME) {
                 tracing::warn!(
@@ -154,7 +179,7 @@ impl StartupTasks {
             }
             return;
         }
-        let text = format!("PCMK_node_start_state is not saved: {}", outcome.message);
+        let text = format!("PCMK_node_start_state has no effect: {}", outcome.message);
         let _sent = self.tools.send(ToolInput::Incident(Incident::SettingIgnored(text))).await;
     }
 }

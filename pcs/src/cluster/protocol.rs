@@ -208,17 +208,23 @@ pub struct HostStatus {
 pub struct ClusterIdentity {
     pub name: Option<String>,
     pub uuid: Option<String>,
+    #[serde(default)]
+    pub nodes: Vec<String>,
 }
 
 impl ClusterIdentity {
     /// Reads the identity from `conf`.
     pub fn of(conf: &corosync_conf::Conf) -> Self {
-        Self { name: conf.totem.cluster_name.clone(), uuid: conf.totem.cluster_uuid.clone() }
+        let nodes = conf.nodes.values().map(|node| node.name.to_string()).collect();
+        Self { name: conf.totem.cluster_name.clone(), uuid: conf.totem.cluster_uuid.clone(), nodes }
     }
 
-    /// Returns `true` if both name the same cluster. The UUID decides if both have one, because it
-    /// survives a rename.
+    /// Returns `true` if both may name the same cluster. The name, the UUID and the nodes can each
+    /// change while a node is absent.
     pub fn matches(&self, other: &Self) -> bool {
+        if self.nodes.iter().filter(|node| other.nodes.contains(node)).count() > 1 {
+            return true;
+        }
         match (&self.uuid, &other.uuid) {
             (Some(own), Some(other)) => own == other,
             _ => self.name == other.name,

@@ -217,6 +217,8 @@ pub(crate) struct Core {
     start_again: bool,
     /// The reason why the stop in progress cannot stop the resources.
     stop_error: Option<String>,
+    /// The time by which a starting node daemon must be ready for the stop in progress.
+    leave_ready_by: Option<Monotonic>,
 }
 
 impl Default for Core {
@@ -234,6 +236,7 @@ impl Core {
             starting_until: None,
             start_again: false,
             stop_error: None,
+            leave_ready_by: None,
         }
     }
 
@@ -295,7 +298,7 @@ impl Core {
             Phase::Ending { kill_at } => Some(kill_at),
             Phase::Absent | Phase::Starting | Phase::Up | Phase::GaveUp => None,
         });
-        of_children.chain(self.starting_until).min()
+        of_children.chain(self.starting_until).chain(self.leave_ready_by).min()
     }
 
     /// Returns `true` if the cluster should be running on this host.
@@ -522,6 +525,13 @@ impl Core {
                 | Phase::Ending { .. }
                 | Phase::GaveUp => {}
             }
+        }
+        let awaits_ready = matches!(self.goal, Goal::Leaving { .. })
+            && self.child(Daemon::Daemon).phase == Phase::Starting;
+        self.leave_ready_by =
+            awaits_ready.then(|| self.leave_ready_by.unwrap_or(now + READY_TIMEOUT_MS));
+        if self.leave_ready_by.take_if(|by| *by <= now).is_some() {
+            self.terminate(now, Daemon::Daemon, out);
         }
         if self.starting_until.is_some_and(|until| until <= now) {
             self.starting_until = None;

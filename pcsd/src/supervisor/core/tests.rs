@@ -129,6 +129,15 @@ fn a_node_daemon_that_dies_during_a_leave_is_restarted_and_asked_again() {
 }
 
 #[test]
+fn a_stop_ends_a_node_daemon_that_never_becomes_ready() {
+    let mut core = Core::new();
+    step(&mut core, 0, Event::Start);
+    step(&mut core, 100, Event::Stop { all: false, force: false });
+    let late = core.next_deadline().unwrap();
+    assert_eq!(step(&mut core, late.0, Event::Tick), [Effect::Terminate(Daemon::Daemon)]);
+}
+
+#[test]
 fn a_stop_fails_if_the_node_daemon_keeps_dying() {
     let mut core = started();
     step(&mut core, 100, Event::Stop { all: false, force: false });
