@@ -18,6 +18,9 @@ pub(crate) const TESTS: &[Scenario] = &[
         World::with_cluster(3, 1, killed_executor)
     })
     .smoke(),
+    scenario("a_node_daemon_that_is_killed_during_a_stop_finishes_the_stop", || {
+        World::with_fencing(2, killed_during_stop)
+    }),
     scenario("a_scheduler_that_hangs_or_dies_stops_nothing_and_the_next_good_change_heals", || {
         World::with_cluster(3, 1, broken_scheduler)
     }),
@@ -126,6 +129,22 @@ fn killed_executor(world: &mut World) -> TestResult {
     // The restarted executor must be able to stop the resource that the killed one started.
     world.run_ok(0, "pcs resource disable slow")?;
     world.wait("the stop", || Ok(world.journal.count("slow", "stop end")? == 1))
+}
+
+fn killed_during_stop(world: &mut World) -> TestResult {
+    world.run_ok(0, "pcs resource create slow ocf:test:journal stop_time=5")?;
+    let home = world.wait_started(0, "slow")?;
+    world.until_idle(0)?;
+    world.run_ok(home, "(pcs cluster stop; echo status $?) >/run/stop.txt 2>&1 </dev/null &")?;
+    world
+        .wait("the stop to be under way", || Ok(world.journal.count("slow", "stop begin")? == 1))?;
+    let killed = world.host(home).kill(&World::role("node"))?;
+    ensure(killed == 1, || "there is no node daemon to kill".to_owned())?;
+    world.until_output(home, "cat /run/stop.txt", &["status 0"])?;
+    world.wait_started_on(1 - home, "slow", 1 - home)?;
+    ensure(world.journal.count("slow", "stop end")? == 1, || "the stop was cut short".to_owned())?;
+    ensure(world.host(home).is_up(), || "the node was fenced".to_owned())?;
+    world.check_never_active_twice()
 }
 
 fn broken_scheduler(world: &mut World) -> TestResult {

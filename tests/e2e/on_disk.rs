@@ -11,6 +11,9 @@ pub(crate) const TESTS: &[Scenario] = &[
     scenario("the_newest_configuration_of_pacemaker_is_taken_over", || {
         World::with_hosts(2, 1, taken_over)
     }),
+    scenario("the_start_state_standby_holds_without_quorum", || {
+        World::with_cluster(3, 1, standby_without_quorum)
+    }),
     scenario("deleted_files_are_written_again", || World::with_cluster(2, 1, deleted_files)),
     scenario("the_settings_of_a_host_take_effect_when_its_daemons_start", || {
         World::with_cluster(2, 1, settings)
@@ -105,6 +108,22 @@ fn settings(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs resource create web ocf:systole:check command=true")?;
     world.wait("details of the executor", || Ok(world.log(1).contains("DEBUG lrmd")))?;
     ensure(!world.log(0).contains("DEBUG"), || "the other host logs details, too".to_owned())
+}
+
+fn standby_without_quorum(world: &mut World) -> TestResult {
+    world.run_ok(0, "pcs property set no-quorum-policy=ignore")?;
+    world.run_ok(0, "pcs resource create one ocf:test:journal --wait")?;
+    world.run_ok(0, "pcs cluster stop --all")?;
+    world.host(0).write_file("/etc/default/pacemaker", "PCMK_node_start_state=standby\n")?;
+    world.run_ok(0, "pcs cluster start")?;
+    let transient = "crm_attribute --node ser1 --lifetime reboot --name standby --default none -G";
+    world.until_output(0, transient, &["value=on"])?;
+    world.until_output(0, "pcs status", &["ser1: standby"])?;
+    ensure(world.journal.count("one", "start begin")? == 1, || "it has started".to_owned())?;
+    world.run_ok(0, "pcs cluster start ser2 ser3")?;
+    world.until_output(1, "pcs node attribute ser1", &["standby=on"])?;
+    world.until_output(1, transient, &["value=none"])?;
+    world.wait_moved(1, "one", 0)
 }
 
 fn deleted_files(world: &mut World) -> TestResult {
