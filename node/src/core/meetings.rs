@@ -36,6 +36,15 @@ impl NodeCore {
         }
     }
 
+    /// Returns `true` if a member's current daemon has sent a message to this daemon, or since its
+    /// return to an earlier one.
+    pub(super) fn has_spoken(&self, node: NodeId) -> bool {
+        let member = self.view.members.get(&node);
+        let incarnation = member.map(|one| one.incarnation).or(self.sightings.incarnation(node));
+        self.pings.has_started(node)
+            || incarnation.is_some_and(|incarnation| self.sightings.has_spoken(node, incarnation))
+    }
+
     /// Saves the returns that the log lacks, and the `voters` that were met with their generation.
     /// Without `voters`, the saved ones stay.
     pub(super) fn save_meetings(
@@ -53,6 +62,7 @@ impl NodeCore {
             recorded: record.boot,
             boot: self.controller.boot_to_fence(record.node),
             incarnation: self.sightings.incarnation(record.node),
+            has_spoken: self.has_spoken(record.node),
         };
         let is_peer = |node| node != self.settings.me && self.settings.nodelist.contains_key(&node);
         let records = self.store.records().values();

@@ -153,7 +153,9 @@ impl NodeCore {
     fn could_continue(&self, staying: &BTreeSet<NodeId>, leaving: &BTreeSet<NodeId>) -> bool {
         let has_met_us = |node: &NodeId| {
             !self.controller.is_arbitrator(*node)
-                && (self.is_active_member(*node) || self.pings.late_peers().any(|one| one == *node))
+                && (self.is_active_member(*node)
+                    || (self.has_spoken(*node)
+                        && self.pings.silent_peers().any(|one| one == *node)))
         };
         self.has_quorum_without(leaving) && staying.iter().any(has_met_us)
     }

@@ -25,6 +25,9 @@ pub(in crate::core) struct Return {
     pub(in crate::core) recorded: BootId,
     pub(in crate::core) boot: BootId,
     pub(in crate::core) incarnation: Option<Incarnation>,
+    /// `true` if a message of that daemon has arrived.
+    #[serde(default)]
+    pub(in crate::core) has_spoken: bool,
 }
 
 /// First-hand knowledge about other nodes, and what the other components were last told of it.
@@ -140,6 +143,13 @@ impl Sightings {
         self.incarnations.extend(seen);
         self.lost_access.clone_from(&met.lost_access);
         self.saved = Some(met);
+    }
+
+    /// Returns `true` if the saved returns show a message from this daemon of `node`.
+    pub(in crate::core) fn has_spoken(&self, node: NodeId, incarnation: Incarnation) -> bool {
+        let mut returns = self.saved.iter().flat_map(|met| &met.returns);
+        returns
+            .any(|one| one.node == node && one.incarnation == Some(incarnation) && one.has_spoken)
     }
 
     pub(in crate::core) fn saved(&self) -> Option<&Met> {

@@ -159,6 +159,28 @@ fn a_node_of_a_pair_withdraws_also_after_a_restart_of_its_daemon() {
 }
 
 #[test]
+fn a_restarted_daemon_gives_way_to_a_peer_that_has_just_returned() {
+    let mut cluster = formed(2, FENCED);
+    let (returned, faulty) = (NodeId(1), NodeId(2));
+    cluster.power_off(returned);
+    cluster.view(&[faulty], true);
+    assert_eq!(first_fencing(&mut cluster), ["reboot n1"]);
+    cluster.run(5_000);
+    // The log does not record the new boot before the executor has joined.
+    cluster.host(returned).executor_ignores_commands = true;
+    cluster.start(returned, false);
+    cluster.view(&[returned, faulty], true);
+    cluster.run(2_000);
+    assert!(!cluster.core(faulty).is_active_member(returned));
+    cut(&mut cluster, faulty, true);
+    cluster.host(faulty).port_is_closed = true;
+    cluster.start(faulty, false);
+    cluster.view(&[returned, faulty], true);
+    cluster.run(2 * DEADLINES_MS);
+    assert!(cluster.host(faulty).heartbeats_suspended);
+}
+
+#[test]
 fn a_node_that_reboots_with_a_hung_executor_before_it_is_missed_is_not_fenced() {
     let mut cluster = formed(3, &[FENCED, &[("no-quorum-policy", "ignore")]].concat());
     let node = cluster.follower();
