@@ -24,7 +24,9 @@ fn drop_in(unit: &str) -> String {
 
 fn write(file: &Path, text: &str) -> io::Result<()> {
     fs::create_dir_all(file.parent().unwrap_or(file))?;
-    fs::write(file, text)
+    fs::write(file, text)?;
+    // systemd warns about a file that not all users can read.
+    fs::set_permissions(file, std::os::unix::fs::PermissionsExt::from_mode(0o644))
 }
 
 fn remove(file: &Path) {

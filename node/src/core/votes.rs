@@ -46,12 +46,15 @@ impl NodeCore {
         if is_licensed_by_fencing && !self.is_fenced_from_storage() {
             return Some(WayBack::Fencing);
         }
-        // A recovery needs a response from every member.
-        if let Some(silent) = self.pings.silent_peers().next().filter(|_| !quorate) {
-            let node = if self.pings.is_port_closed() { self.settings.me } else { silent };
+        let (nodes, has_voters) = (self.settings.nodelist.len(), consensus.has_voter_majority());
+        // A recovery without a majority of the voters needs a response from every member.
+        let silent: Vec<_> = self.pings.silent_peers().collect();
+        if let Some(first) = silent.first().filter(|_| !quorate && !has_voters) {
+            let is_own_fault =
+                self.pings.is_port_closed() || (silent.len() > 1 && silent.len() + 1 == members);
+            let node = if is_own_fault { self.settings.me } else { *first };
             return Some(WayBack::SilentMember { node: self.name_of(node) });
         }
-        let (nodes, has_voters) = (self.settings.nodelist.len(), consensus.has_voter_majority());
         let is_unblocked = nodes <= 2 || members >= nodes || (has_voters && 2 * members > nodes);
         let copy = match consensus.newest_copy() {
             // A newer log knows the voters better.

@@ -178,7 +178,7 @@ mod tests {
             ClusterIdentity { name: Some("web".to_owned()), uuid: Some("1".to_owned()), nodes };
         for (name, uuid, peer, counts) in [
             ("web", Some("2"), "c", false),
-            ("db", None, "c", false),
+            ("db", None, "a", false),
             ("web", Some("2"), "a", true),
             ("web", None, "c", true),
             ("renamed", Some("1"), "c", true),

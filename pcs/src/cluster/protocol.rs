@@ -222,7 +222,8 @@ impl ClusterIdentity {
     /// Returns `true` if both may name the same cluster. The name, the UUID and the nodes can each
     /// change while a node is absent.
     pub fn matches(&self, other: &Self) -> bool {
-        if self.nodes.iter().filter(|node| other.nodes.contains(node)).count() > 1 {
+        let shared = self.nodes.iter().filter(|node| other.nodes.contains(node)).count();
+        if shared > 1 && self.name == other.name {
             return true;
         }
         match (&self.uuid, &other.uuid) {

@@ -130,6 +130,8 @@ const BACKOFF_FIRST_MS: u64 = 250;
 const BACKOFF_MAX_MS: u64 = 10_000;
 /// The timeout for the daemons to become ready. Startup normally takes about a second.
 const READY_TIMEOUT_MS: u64 = 20_000;
+/// The time for which a stop waits for a starting node daemon. Its peers wait no longer.
+const LEAVE_READY_TIMEOUT_MS: u64 = 90_000;
 /// The time between SIGTERM and SIGKILL. An idle daemon exits within milliseconds.
 const TERMINATE_TIMEOUT_MS: u64 = 30_000;
 
@@ -529,8 +531,10 @@ impl Core {
         let awaits_ready = matches!(self.goal, Goal::Leaving { .. })
             && self.child(Daemon::Daemon).phase == Phase::Starting;
         self.leave_ready_by =
-            awaits_ready.then(|| self.leave_ready_by.unwrap_or(now + READY_TIMEOUT_MS));
+            awaits_ready.then(|| self.leave_ready_by.unwrap_or(now + LEAVE_READY_TIMEOUT_MS));
         if self.leave_ready_by.take_if(|by| *by <= now).is_some() {
+            // Another attempt would hang as well.
+            self.child(Daemon::Daemon).deaths_in_leave = IMMEDIATE_RESTARTS_MAX;
             self.terminate(now, Daemon::Daemon, out);
         }
         if self.starting_until.is_some_and(|until| until <= now) {

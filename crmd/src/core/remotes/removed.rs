@@ -139,6 +139,7 @@ impl Controller {
 fn is_replica(node: &str, container: &str) -> bool {
     let names = node.rsplit_once('-').zip(container.rsplit_once('-'));
     names.is_some_and(|((bundle, number), (rest, own_number))| {
-        number == own_number && rest.rsplit_once('-').is_some_and(|(own, _)| own == bundle)
+        let runtime = rest.strip_prefix(bundle).and_then(|rest| rest.strip_prefix('-'));
+        number == own_number && matches!(runtime, Some("docker" | "podman" | "rkt"))
     })
 }

@@ -63,7 +63,7 @@ pub(in crate::core) struct Pings {
     without_message_ms: u64,
     /// The members whose operation history the DC is waiting for, with the start of each wait.
     unjoined_since: BTreeMap<NodeId, u64>,
-    /// The absent nodes that were unreachable when they left the view.
+    /// The absent nodes that were unreachable when they left the view, through no fault of this one.
     left_unreachable: BTreeSet<NodeId>,
 }
 
@@ -88,7 +88,9 @@ impl Pings {
 
     /// Updates the peers from a new view. A restarted node daemon counts as a new peer.
     pub(in crate::core) fn set_members(&mut self, view: &View, me: NodeId) {
-        let unreachable = self.peers.keys().copied().filter(|node| self.is_unreachable(*node));
+        let may_blame = self.may_judge() || (self.peers.len() == 1 && !self.is_port_closed);
+        let unreachable =
+            self.peers.keys().copied().filter(|node| may_blame && self.is_unreachable(*node));
         let mut left: BTreeSet<NodeId> = unreachable.collect();
         left.append(&mut self.left_unreachable);
         left.retain(|node| !view.members.contains_key(node));
@@ -237,7 +239,8 @@ impl Pings {
         reached * 2 > self.peers.len() + 1
     }
 
-    fn has_started(&self, node: NodeId) -> bool {
+    /// Returns `true` if a message from a member's current daemon has arrived.
+    pub(in crate::core) fn has_started(&self, node: NodeId) -> bool {
         self.peers.get(&node).is_some_and(|peer| self.started.get(&node) == Some(&peer.incarnation))
     }
 

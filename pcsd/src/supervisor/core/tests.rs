@@ -135,6 +135,10 @@ fn a_stop_ends_a_node_daemon_that_never_becomes_ready() {
     step(&mut core, 100, Event::Stop { all: false, force: false });
     let late = core.next_deadline().unwrap();
     assert_eq!(step(&mut core, late.0, Event::Tick), [Effect::Terminate(Daemon::Daemon)]);
+    assert_eq!(
+        step(&mut core, late.0, died(Daemon::Daemon)),
+        [Effect::Terminate(Daemon::Executor)]
+    );
 }
 
 #[test]
