@@ -22,6 +22,9 @@ pub(crate) const TESTS: &[Scenario] = &[
     scenario("a_majority_that_is_lost_for_ever_is_given_up_by_an_operator", || {
         World::with_fencing(3, lost_for_ever)
     }),
+    scenario("a_removal_that_fails_halfway_is_finished_by_the_advised_command", || {
+        World::with_fencing(3, half_removed)
+    }),
     scenario("what_is_left_of_three_can_be_put_into_maintenance_until_the_others_are_back", || {
         World::with_fencing(3, two_burnt)
     }),
@@ -47,6 +50,9 @@ pub(crate) const TESTS: &[Scenario] = &[
     }),
     scenario("a_link_that_is_added_to_a_running_cluster_accepts_connections", || {
         World::with_cluster(2, 2, added_link)
+    }),
+    scenario("the_only_link_is_not_changed_while_a_node_is_off", || {
+        World::with_fencing(2, missed_link)
     }),
 ];
 
@@ -210,6 +216,19 @@ fn added_link(world: &mut World) -> TestResult {
     world.run_ok(1, "pcs resource create two ocf:test:journal --wait=60").map(drop)
 }
 
+fn missed_link(world: &mut World) -> TestResult {
+    let update = "pcs cluster link update 0 options mcastport=5500 --skip-offline";
+    world.run_ok(1, "pcs cluster stop")?;
+    world.crash(1)?;
+    world.expect_failure(0, update, &["'ser2', which would keep only outdated links"])?;
+    world.cluster.reboot(1)?;
+    world.wait_online(0, 2)?;
+    world.run_ok(0, "pcs cluster stop --all")?;
+    world.run_ok(0, update)?;
+    world.run_ok(0, "pcs cluster start --all --wait=60")?;
+    world.wait_online(0, 2).map(drop)
+}
+
 fn restored_locally(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs resource create saved ocf:test:journal")?;
     world.wait_started(1, "saved")?;
@@ -321,6 +340,23 @@ fn lost_for_ever(world: &mut World) -> TestResult {
     world.wait_online(0, 2)?;
     world.until_output(1, "pcs resource config", &["two"])?;
     world.check_never_active_twice()
+}
+
+fn half_removed(world: &mut World) -> TestResult {
+    const FILE: &str = "/etc/corosync/corosync.conf";
+    world.until_idle(0)?;
+    // A directory in place of the file makes the update fail on ser2, after ser3 is destroyed.
+    world.run_ok(1, &format!("mv {FILE} /run/old && mkdir {FILE}"))?;
+    let advice = ["finish it with 'pcs cluster node remove ser3'", "pcs cluster sync"];
+    world.expect_failure(0, "pcs cluster node remove ser3", &advice)?;
+    world.crash(1)?;
+    world.until_output(0, "pcs status", &["WITHOUT quorum"])?;
+    let remove = "pcs cluster node remove ser2 ser3 --skip-offline";
+    world.expect_output(0, "pcs quorum recover ser2 ser3 --force", &[remove])?;
+    world.expect_failure(0, "pcs cluster node remove ser3 ser9", &["'ser9' does not appear"])?;
+    world.expect_output(0, remove, &["ser1: Corosync configuration reloaded"])?;
+    world.run_ok(0, "cibadmin --query --scope nodes > /run/nodes && ! grep ser3 /run/nodes")?;
+    Ok(())
 }
 
 fn two_burnt(world: &mut World) -> TestResult {

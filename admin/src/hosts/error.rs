@@ -143,6 +143,13 @@ pub enum HostsError {
     )]
     LinksUnseen { nodes: Vec<String> },
     #[error(
+        "Unable to reach {}, which would keep only outdated links, could not rejoin and might fence \
+         the other nodes; start pcsd there and run 'pcs cluster stop --all' first, or remove such a \
+         node, use --force to override",
+        quoted(nodes)
+    )]
+    LinksMissed { nodes: Vec<String> },
+    #[error(
         "Unable to {change} while it runs on {}, stop it with 'pcs cluster stop --all' first",
         quoted(nodes)
     )]

@@ -108,7 +108,8 @@ impl HostAction {
             Self::DestroyRemains => "unable to destroy cluster on all hosts".to_owned(),
             Self::UpdateConf => {
                 "Unable to set corosync config on all nodes; only nodes that say 'Succeeded' have \
-                 the new one, and the same command can be run again"
+                 the new one. When all nodes respond, run 'pcs cluster sync' on a node that has it, \
+                 then 'pcs cluster reload corosync' if the cluster runs"
                     .to_owned()
             }
             Self::CopyConf => "Unable to set corosync config".to_owned(),

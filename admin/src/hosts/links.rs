@@ -3,12 +3,12 @@
 use corosync_conf::{Conf, Document};
 use model::group::{LinkId, NodeStatus};
 
-use super::HostsError;
+use super::{HostsError, Offline};
 use crate::Session;
 
 impl Session {
     /// Fails if an edit leaves no link unchanged on which this node hears all members. A wrong address
-    /// would then get a node fenced.
+    /// would then get a node fenced. An edit of all links must also reach all nodes.
     pub(super) fn require_working_link(
         &self,
         before: &Document,
@@ -20,6 +20,9 @@ impl Session {
             before.links().into_iter().filter(|link| is_kept(&before, &after, *link)).collect();
         if kept == before.links() {
             return Ok(());
+        }
+        if kept.is_empty() {
+            self.require_all_reachable()?;
         }
         let info = self.host().endpoint.connect().and_then(|mut cluster| cluster.info()).ok();
         let members: Vec<&NodeStatus> =
@@ -35,6 +38,16 @@ impl Session {
             members.iter().all(hears)
         };
         if kept.iter().any(is_up) { Ok(()) } else { Err(HostsError::LastLink) }
+    }
+
+    /// Fails if a node would miss the new corosync.conf, and so would return with the old links.
+    fn require_all_reachable(&self) -> Result<(), HostsError> {
+        match self.reachable(self.host().cluster_peers()?, Offline::Refuse) {
+            Err(HostsError::Unreachable(errors)) => {
+                Err(HostsError::LinksMissed { nodes: errors.into_keys().collect() })
+            }
+            result => result.map(drop),
+        }
     }
 }
 

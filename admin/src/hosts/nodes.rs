@@ -138,11 +138,14 @@ impl Session {
     }
 
     /// Removes nodes from the cluster. A dry run predicts how the cluster would react when they
-    /// stop.
+    /// stop. A repeated request finishes a removal that has failed after it changed corosync.conf.
     pub fn remove_nodes(&mut self, request: &RemoveNodesRequest) -> Result<NodeRemoval> {
         let before = self.host().corosync_conf()?;
         let mut conf = before.document.clone();
-        self.validate(|reports| members::remove_nodes(&mut conf.clone(), &request.nodes, reports))?;
+        let half_removed = self.half_removed(&request.nodes, &node_names(&before));
+        let mut listed = request.nodes.clone();
+        listed.retain(|name| !half_removed.contains(name));
+        self.validate(|reports| members::remove_nodes(&mut conf.clone(), &listed, reports))?;
         if self.is_dry_run() {
             self.simulate_node_event(NodeEvent::Stop, &Nodes::Named(request.nodes.clone()))?;
             return Ok(NodeRemoval::default());
@@ -168,13 +171,16 @@ impl Session {
             self.require_lockspaces_released(&Nodes::Named(request.nodes.clone()), true)?;
         }
         let not_destroyed: Vec<String> =
-            request.nodes.iter().filter(|name| !reached.contains(name)).cloned().collect();
-        if !not_destroyed.is_empty() {
+            listed.into_iter().filter(|name| !reached.contains(name)).collect();
+        let unfinished = |_: &HostsError| {
+            self.notify(HostProgress::RemovalUnfinished { nodes: request.nodes.clone() });
+        };
+        if !not_destroyed.is_empty() || !half_removed.is_empty() {
             self.validate(|reports| members::remove_nodes(&mut conf, &not_destroyed, reports))?;
             if leaving.is_empty() {
                 self.keep_sbd_effective(&mut conf, &staying)?;
             }
-            self.update_conf(&remaining, &mut conf)?;
+            self.update_conf(&remaining, &mut conf).inspect_err(unfinished)?;
         }
         // Remove the nodes one at a time, so that the remaining nodes recalculate quorum after each.
         for peer in &leaving {
@@ -190,11 +196,23 @@ impl Session {
             if remaining.len() == staying.len() {
                 self.keep_sbd_effective(&mut conf, &staying)?;
             }
-            self.update_conf(&remaining, &mut conf)?;
+            self.update_conf(&remaining, &mut conf).inspect_err(unfinished)?;
         }
         let is_left_in_cib = !self.remove_from_cib(&staying, &request.nodes)?;
         self.invalidate_cache();
         Ok(NodeRemoval { not_destroyed, is_left_in_cib })
+    }
+
+    /// Returns those of `nodes` that are no longer `listed` in corosync.conf, but that the running
+    /// cluster still knows as offline cluster nodes.
+    fn half_removed(&self, nodes: &[String], listed: &[String]) -> Vec<String> {
+        let unlisted: Vec<&String> = nodes.iter().filter(|name| !listed.contains(name)).collect();
+        if unlisted.is_empty() {
+            return Vec::new();
+        }
+        let known = self.status_if_responsive().into_iter().flat_map(|status| status.nodes);
+        let offline = known.filter(|one| one.kind.is_cluster_node() && !one.online);
+        offline.map(|one| one.name).filter(|name| unlisted.contains(&name)).collect()
     }
 
     /// Fails if the new node `name` has the ID of a removed node that may still run resources. The

@@ -104,6 +104,10 @@ pub enum HostProgress {
     NodesLeftInCib {
         nodes: Vec<String>,
     },
+    /// The removal of these nodes has failed while it distributed corosync.conf.
+    RemovalUnfinished {
+        nodes: Vec<String>,
+    },
     DefaultWatchdog {
         host: String,
     },
@@ -221,6 +225,12 @@ impl fmt::Display for HostProgress {
                 f,
                 "Warning: the removed nodes are still in the cluster's configuration; when the \
                  cluster runs, take them out with 'crm_node --remove {}'",
+                nodes.join("' and 'crm_node --remove ")
+            ),
+            Self::RemovalUnfinished { nodes } => write!(
+                f,
+                "Warning: the removal is not finished; while the cluster runs, finish it with \
+                 'pcs cluster node remove {}', and add --skip-offline if a node is down",
                 nodes.join(" ")
             ),
             Self::DefaultWatchdog { host } => write!(
