@@ -175,7 +175,11 @@ impl NodeCore {
         }
         let document = Arc::clone(self.store.committed());
         out.push(Output::Archive { document, why: why.to_owned() });
-        if reason != raft::ResetReason::CreationIncomplete {
+        // A daemon that could not store the winner's log leaves the stale one to the next daemon.
+        // If the executor has given way already, it runs only what the winner's DC has started.
+        let has_given_way = self.executor.take_followed() == Some(self.consensus.generation())
+            && reason == raft::ResetReason::Stale;
+        if reason != raft::ResetReason::CreationIncomplete && !has_given_way {
             let is_unfenced_pair = !self.policy.fencing && self.settings.nodelist.len() == 2;
             let has_served =
                 matches!(reason, raft::ResetReason::Diverged | raft::ResetReason::GivenUp { .. });

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use crmd::core::Now;
 use crmd::core::entry::NodeRecord;
-use model::NodeId;
+use model::{Generation, NodeId};
 
 use super::interface::Output;
 use super::node_core::NodeCore;
@@ -22,6 +22,7 @@ impl NodeCore {
         if met.generation == self.consensus.generation().0 {
             self.consensus.restore_met(met.nodes.iter().copied());
         }
+        self.executor.restore_followed(Generation(met.generation));
         self.sightings.restore(met);
     }
 

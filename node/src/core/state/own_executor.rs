@@ -39,6 +39,9 @@ pub(in crate::core) struct OwnExecutor {
     highest_term: (Generation, Term),
     /// The term of a DC that the executor has refused, and the first time at which it did.
     refused: Option<((Generation, Term), Monotonic)>,
+    /// The generation that the executor followed under the previous daemon of this boot. It is
+    /// later than that of the stored log if that daemon could not write.
+    followed: Option<Generation>,
 }
 
 impl OwnExecutor {
@@ -98,6 +101,16 @@ impl OwnExecutor {
         self.highest_term
     }
 
+    /// Records the generation that the executor followed under the previous daemon of this boot.
+    pub(in crate::core) fn restore_followed(&mut self, generation: Generation) {
+        self.followed = Some(generation);
+    }
+
+    /// Returns and clears the generation that the executor followed under the previous daemon.
+    pub(in crate::core) fn take_followed(&mut self) -> Option<Generation> {
+        self.followed.take()
+    }
+
     /// Records that the replicated log of node `winner` replaces this node's log, and returns the
     /// `GiveWay` command for the executor.
     ///
@@ -124,7 +137,7 @@ impl OwnExecutor {
 
     /// Returns a command that makes the executor forget the highest DC term and keep its resources.
     pub(in crate::core) fn forget_authority(&mut self) -> ExecutorCommand {
-        (self.dc, self.highest_term) = Default::default();
+        (self.dc, self.highest_term, self.followed) = Default::default();
         ExecutorCommand::GiveWay { keeps_authority: false, only: Some(Vec::new()) }
     }
 

@@ -75,6 +75,34 @@ fn a_node_that_reboots_while_its_device_is_slow_gets_no_resources_and_is_fenced_
     }
 }
 
+#[test]
+fn a_node_that_could_not_store_the_new_log_keeps_the_resources_that_it_got_since() {
+    let mut cluster = Cluster::with(2, FENCED, &["a"]);
+    let home = prefer_follower(&mut cluster);
+    let (all, peer) = (nodes(2), cluster.dc());
+    cluster.power_off(home);
+    cluster.view(&[peer], true);
+    cluster.run(5_000);
+    cluster.host(home).disk_is_full = true;
+    cluster.start(home, false);
+    cluster.view(&all, true);
+    cluster.run(1_000);
+    // The new connection makes the DC join the executor at once.
+    cluster.break_link(peer, home);
+    cluster.run(10_000);
+    assert_eq!(cluster.active_nodes("a"), [home]);
+
+    cluster.host(home).executor.done.clear();
+    cluster.host(home).disk_is_full = false;
+    cluster.start(home, false);
+    cluster.view(&all, true);
+    cluster.run(10_000);
+    assert_eq!(cluster.host(home).archives.len(), 2, "each daemon has found the stale log");
+    let done = &cluster.host(home).executor.done;
+    assert!(!done.iter().any(|one| one == "stop a"), "{done:?}");
+    assert_eq!(cluster.active_nodes("a"), [home]);
+}
+
 /// Returns a cluster with storage fencing, and the node that runs resource `a`.
 fn with_shared_disks(count: u32) -> (Cluster, NodeId) {
     let mut cluster = Cluster::with(count, FENCED, &["a"]);
