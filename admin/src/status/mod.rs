@@ -174,6 +174,7 @@ fn may_await_nodes(state: &ClusterState) -> bool {
         info.nodes.iter().any(|node| !node.member)
             || info.remote_nodes.iter().any(|node| !node.is_connected)
     };
-    state.live.as_ref().is_some_and(|info| info.quorate && has_absent(info))
+    // Without a DC, the status section shows even the members as absent.
+    state.live.as_ref().is_some_and(|info| info.quorate && info.dc.is_some() && has_absent(info))
         && state.snapshot.status.resources.iter().any(is_stopped)
 }

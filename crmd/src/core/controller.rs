@@ -426,9 +426,21 @@ impl Controller {
         out.push(Effect::Journal(JournalEntry { time: now.wall, what }));
     }
 
-    /// Returns the IDs and names of the cluster nodes in the status section. This includes removed
-    /// nodes that may still run resources.
+    /// Returns the IDs and names of the cluster nodes in the status section, and of the removed
+    /// nodes that only the configuration names. Removed nodes may still run resources.
     pub fn seen_nodes(&self) -> impl Iterator<Item = (NodeId, &str)> {
+        let configured = self.config.options().nodes.iter();
+        let removed = configured.map(|(id, name)| (*id, name.as_str())).filter(|(id, name)| {
+            // A fencing under a name that another node has now would hit that node.
+            !self.nodelist.contains_key(id)
+                && !self.nodelist.values().any(|other| other.as_str().eq_ignore_ascii_case(name))
+                && self.remote_id(name).is_none()
+                && !self.status_nodes().any(|seen| seen.0 == *id)
+        });
+        self.status_nodes().chain(removed)
+    }
+
+    fn status_nodes(&self) -> impl Iterator<Item = (NodeId, &str)> {
         let states = self.status().children().filter(|state| state.get("remote_node").is_none());
         states.filter_map(|state| Some((NodeId(state.id()?.parse().ok()?), state.get("uname")?)))
     }

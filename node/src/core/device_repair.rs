@@ -4,6 +4,7 @@
 //! Earlier versions read that decision as the removal of an attribute from a node that does not
 //! exist. They neither apply nor show the patch, which can contain passwords.
 
+use cib::Element;
 use crmd::core::Now;
 use model::ExitCode;
 use stonithd::core::repair;
@@ -46,17 +47,18 @@ impl NodeCore {
         let current = self.configuration();
         let wanted = apply_change(&current, change)?;
         size::admit(self.store.bytes(), &current, &wanted, change.xml.len())?;
+        let restored = self.restored_configuration();
+        let base: &Element = restored.as_ref().unwrap_or(self.store.committed());
         let text = "only fence devices can be changed without a DC; nothing was done";
         Some(wanted)
             .filter(|wanted| repair::is_repair(&current, wanted))
-            .and_then(|wanted| Repair::between(self.store.committed(), wanted))
+            .and_then(|wanted| Repair::between(base, wanted))
             .ok_or_else(|| Outcome::refused(ExitCode::Usage, text))
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use cib::Element;
     use model::NodeId;
 
     use super::*;

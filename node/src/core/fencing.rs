@@ -296,6 +296,7 @@ impl NodeCore {
             return Outcome::refused(ExitCode::NoSuch, text);
         };
         if self.view.members.contains_key(&node)
+            || self.unlisted_senders.contains(&node)
             || self.controller.remote_boots().any(|one| one.0 == node)
         {
             let text = format!(

@@ -26,6 +26,17 @@ pub struct HostFacts {
     pub conf: ConfSummary,
 }
 
+impl HostFacts {
+    /// Returns the nodes that send heartbeats although corosync.conf does not list them.
+    pub(super) fn unlisted_senders(&self) -> BTreeSet<NodeId> {
+        let sender = |warning: &Warning| {
+            let Warning::NotInNodelist { node } = warning else { return None };
+            Some(*node)
+        };
+        self.membership_warnings.iter().filter_map(sender).collect()
+    }
+}
+
 /// A file or log sink that cannot be written.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum WriteFailure {

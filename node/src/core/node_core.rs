@@ -64,6 +64,8 @@ pub struct NodeCore {
     pub(super) view: View,
     /// The peers to which this node has a working connection.
     pub(super) links: BTreeSet<NodeId>,
+    /// The nodes that send heartbeats although corosync.conf does not list them.
+    pub(super) unlisted_senders: BTreeSet<NodeId>,
     pub(super) leadership: Leadership,
     pub(super) mandate: Mandate,
     pub(super) policy: Policy,
@@ -170,6 +172,7 @@ impl NodeCore {
             even_split: EvenSplit::Neither,
             view: View::default(),
             links: BTreeSet::new(),
+            unlisted_senders: BTreeSet::new(),
             leadership: Leadership::default(),
             mandate: Mandate::default(),
             policy: Policy::default(),
@@ -216,6 +219,9 @@ impl NodeCore {
         core.is_opening = false;
         if !Arc::ptr_eq(&config, core.store.committed()) {
             core.publish_config(now, out);
+            core.drain_queue(now, out);
+        } else if core.has_unwritten_seed() {
+            core.update_controller_config(now);
             core.drain_queue(now, out);
         }
         core
@@ -271,7 +277,10 @@ impl NodeCore {
                 }
             }
             Input::Incident(incident) => self.handle_incident(now, incident, out),
-            Input::HostFacts(facts) => self.update_problems(now, &facts),
+            Input::HostFacts(facts) => {
+                self.unlisted_senders = facts.unlisted_senders();
+                self.update_problems(now, &facts);
+            }
             Input::AlertEnded { id, path, result } => {
                 self.handle_alert_result(now, &id, path, result, out)
             }

@@ -42,6 +42,8 @@ pub(crate) const FENCED: &[(&str, &str)] = &[("stonith-enabled", "true")];
 pub(super) struct Host {
     pub(super) core: Option<NodeCore>,
     pub(super) boot: BootId,
+    /// The configuration from `pcs config restore`.
+    pub(super) seed: Option<Arc<cib::Element>>,
     incarnation: u64,
     pub(super) disk: Option<Base>,
     /// The version of the `cib.xml` that the host had before the replicated log was created.
@@ -171,6 +173,7 @@ impl Cluster {
         let host = |id: &NodeId| Host {
             core: None,
             boot: BootId(100 + u128::from(id.0)),
+            seed: None,
             incarnation: 0,
             disk: None,
             found: None,
@@ -278,7 +281,7 @@ impl Cluster {
             salt: u64::from(id.0) * 1_000_003 + host.incarnation * 7_919,
             token_ms: TOKEN_MS,
             has_setup_marker: marked,
-            seed: None,
+            seed: host.seed.clone(),
             existing_cib_version: host.found,
             decisions: host.decisions.clone(),
             attributes: host.attributes.clone(),

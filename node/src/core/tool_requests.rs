@@ -140,10 +140,12 @@ impl NodeCore {
             return Outcome::refused(ExitCode::NoDc, text);
         }
         if self.is_survivor() {
+            let lost: Vec<String> =
+                self.lost_voters().into_iter().flatten().map(|node| self.name_of(node)).collect();
             let text = format!(
                 "{} must be confirmed off before the configuration can change; nothing was done, \
                  'pcs status' says how that stands",
-                missing.join(", ")
+                lost.join(", ")
             );
             return Outcome::refused(ExitCode::NoDc, text);
         }

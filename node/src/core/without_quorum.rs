@@ -163,7 +163,8 @@ impl NodeCore {
 
     /// Sends the configuration to the fencer and the controller, with the decisions applied.
     pub(super) fn update_controller_config(&mut self, now: Now) {
-        self.unwritten.overlay(self.store.committed());
+        let restored = self.restored_configuration();
+        self.unwritten.overlay(self.store.committed(), restored);
         let mut config = self.configuration();
         if self.leaving.is_alone() {
             // The other nodes only seem lost, so this one must fence neither them nor itself.
@@ -171,11 +172,30 @@ impl NodeCore {
             decisions::write(Arc::make_mut(&mut config), &policy, Some("stop"));
         }
         self.notify_fencer(now, stonithd::core::Event::Config(Arc::clone(&config)));
+        if self.has_unwritten_seed() {
+            // The controller must start nothing from the seed yet. It also has to miss its own
+            // entries, because its request for them writes the seed to the log.
+            config = Arc::clone(self.store.committed());
+            self.unwritten.decisions.overlay(Arc::make_mut(&mut config));
+        }
         self.notify_controller(now, crmd::core::Event::Config(config));
     }
 
-    /// Returns the effective configuration, including the standby and maintenance changes made
-    /// without quorum.
+    /// Returns `true` if no DC has written the configuration from `pcs config restore` yet.
+    pub(super) fn has_unwritten_seed(&self) -> bool {
+        self.settings.seed.is_some() && controller_updates::is_untouched(self.store.committed())
+    }
+
+    /// Returns the CIB with the configuration from `pcs config restore`, until a DC has written it.
+    pub(super) fn restored_configuration(&self) -> Option<Element> {
+        let seed = self.settings.seed.as_ref().filter(|_| self.has_unwritten_seed())?;
+        let mut document = Element::clone(self.store.committed());
+        controller_updates::restore(&mut document, seed);
+        Some(document)
+    }
+
+    /// Returns the effective configuration, including a restored one that is not written yet and the
+    /// standby and maintenance changes made without quorum.
     pub fn configuration(&self) -> Arc<Element> {
         Arc::clone(self.unwritten.document().unwrap_or_else(|| self.store.committed()))
     }
@@ -184,9 +204,10 @@ impl NodeCore {
 #[cfg(test)]
 mod tests {
     use model::{ExitCode, NodeId};
+    use status::problem::ProblemKind;
 
     use crate::core::decisions::Subject;
-    use crate::core::message::Action;
+    use crate::core::message::{Action, FenceParams};
     use crate::core::testing::{Cluster, FENCED};
 
     const NODES: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
@@ -213,6 +234,34 @@ mod tests {
         let document = cluster.core(NODES[0]).store().committed();
         assert!(document.find_id("a").is_some());
         assert!(document.find_id("cib-bootstrap-options-maintenance-mode").is_some());
+    }
+
+    #[test]
+    fn a_node_that_starts_alone_fences_with_the_restored_device() {
+        let mut seed = crate::core::store::empty_document();
+        let device = r#"<primitive id="device" class="stonith" type="fence_story"/>"#;
+        let resources = seed.child_or_insert("configuration").child_or_insert("resources");
+        resources.push(cib::parse(device).unwrap());
+        let (mut cluster, alone) = (Cluster::switched_off(2), NODES[0]);
+        cluster.host(alone).seed = Some(seed.into());
+        cluster.start(alone, true);
+        cluster.view(&[alone], false);
+        cluster.run(3_000);
+        let core = cluster.core(alone);
+        assert!(core.has_unwritten_seed() && core.document().find_id("device").is_some());
+        let waits = core.waits(cluster.clocks());
+        assert!(waits.iter().all(|wait| wait.problem.kind != ProblemKind::NoFenceDevice));
+        let params = FenceParams {
+            target: "n2".to_owned(),
+            action: stonithd::core::Action::Off,
+            timeout_ms: 0,
+            delay_ms: None,
+            tolerance_ms: 0,
+        };
+        let id = cluster.act(alone, Action::Fence(params));
+        cluster.run(5_000);
+        assert_eq!(cluster.code(id), Some(ExitCode::Ok));
+        assert_eq!(cluster.fenced, ["off n2"]);
     }
 
     fn standby(node: &str, value: Option<&str>) -> Action {

@@ -21,7 +21,11 @@ impl NodeCore {
                 wait.problem.time.or_else(|| self.problems.wait_starts.get(&wait.problem));
             wait
         };
-        self.controller.waiting(now).into_iter().map(with_start).collect()
+        // The controller does not know the devices of a restored configuration before it is written.
+        let is_known = |waiting: &Waiting| {
+            !(matches!(waiting, Waiting::NoFenceDevice) && self.has_unwritten_seed())
+        };
+        self.controller.waiting(now).into_iter().filter(is_known).map(with_start).collect()
     }
 
     pub(super) fn update_wait_starts(&mut self, now: Now) {

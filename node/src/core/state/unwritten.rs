@@ -16,7 +16,7 @@ const WRITE_AGAIN_MS: u64 = 1_000;
 #[derive(Debug, Default)]
 pub(in crate::core) struct PendingDecisions {
     pub(in crate::core) decisions: Decisions,
-    /// The committed configuration with the decisions applied, or `None` if there are no decisions.
+    /// The effective configuration, or `None` if that is the committed one.
     document: Option<Arc<Element>>,
     /// The earliest time of the next write attempt.
     write_at: Monotonic,
@@ -24,17 +24,16 @@ pub(in crate::core) struct PendingDecisions {
 
 impl PendingDecisions {
     /// Rebuilds the effective configuration by applying the changes made without quorum to
-    /// `committed`.
-    pub(in crate::core) fn overlay(&mut self, committed: &Element) {
-        self.document = (!self.decisions.is_empty()).then(|| {
-            let mut document = committed.clone();
+    /// `restored`, or else to `committed`.
+    pub(in crate::core) fn overlay(&mut self, committed: &Element, restored: Option<Element>) {
+        let base = restored.or_else(|| (!self.decisions.is_empty()).then(|| committed.clone()));
+        self.document = base.map(|mut document| {
             self.decisions.overlay(&mut document);
             Arc::new(document)
         });
     }
 
-    /// Returns the configuration with the changes made without quorum applied, or `None` if there
-    /// are no such changes.
+    /// Returns the effective configuration, or `None` if that is the committed one.
     pub(in crate::core) fn document(&self) -> Option<&Arc<Element>> {
         self.document.as_ref()
     }

@@ -1,9 +1,11 @@
 //! Scenario tests for fencing with several node daemons.
 
 use crmd::core::attributes::SetAttribute;
+use membership::core::Warning;
 use model::{ExitCode, Incarnation, NodeId};
 use stonithd::core::{Message, WatchdogGuarantee};
 
+use crate::core::host_facts::HostFacts;
 use crate::core::interface::Input;
 use crate::core::message::{Action, Caller, FenceParams, PeerMessage, Target, ToolRequest};
 use crate::core::testing::{Cluster, FENCED};
@@ -588,6 +590,31 @@ fn a_removed_node_whose_name_is_lost_is_not_fenced_under_its_id() {
         assert_eq!(cluster.fenced, expected);
         let waits = cluster.waiting(cluster.dc()).join("\n");
         assert_eq!(waits.contains("pcs stonith confirm 3"), name == "3", "{waits}");
+    }
+}
+
+#[test]
+fn a_node_that_only_the_configuration_names_is_fenced_by_name_and_confirmed_when_silent() {
+    let (mut cluster, dc) = (Cluster::with(1, FENCED, &[]), NodeId(1));
+    cluster.devices_work = false;
+    cluster.change(
+        dc,
+        r#"<configuration><nodes><node id="2" uname="n2"/></nodes><resources>
+        <primitive id="a" class="ocf" provider="sim" type="Thing"/></resources></configuration>"#,
+    );
+    cluster.run(30_000);
+    cluster.fenced.dedup();
+    assert_eq!(cluster.fenced, ["reboot n2"]);
+    let heard = vec![Warning::NotInNodelist { node: NodeId(2) }];
+    for (membership_warnings, code, active) in
+        [(heard, ExitCode::Unsafe, vec![]), (vec![], ExitCode::Ok, vec![dc])]
+    {
+        let facts = HostFacts { membership_warnings, ..HostFacts::default() };
+        cluster.input(dc, Input::HostFacts(Box::new(facts)));
+        let id = cluster.act(dc, Action::ConfirmOff { target: "n2".to_owned() });
+        cluster.run(2_000);
+        assert_eq!(cluster.code(id), Some(code));
+        assert_eq!(cluster.active_nodes("a"), active);
     }
 }
 
