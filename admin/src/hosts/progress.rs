@@ -230,7 +230,7 @@ impl fmt::Display for HostProgress {
             Self::RemovalUnfinished { nodes } => write!(
                 f,
                 "Warning: the removal is not finished; while the cluster runs, finish it with \
-                 'pcs cluster node remove {}', and add --skip-offline if a node is down",
+                 'pcs cluster node remove {}' on a node that says 'Succeeded', and add --skip-offline if a node is down",
                 nodes.join(" ")
             ),
             Self::DefaultWatchdog { host } => write!(

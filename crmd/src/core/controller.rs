@@ -440,7 +440,8 @@ impl Controller {
         self.status_nodes().chain(removed)
     }
 
-    fn status_nodes(&self) -> impl Iterator<Item = (NodeId, &str)> {
+    /// Returns the IDs and names of the cluster nodes in the status section.
+    pub fn status_nodes(&self) -> impl Iterator<Item = (NodeId, &str)> {
         let states = self.status().children().filter(|state| state.get("remote_node").is_none());
         states.filter_map(|state| Some((NodeId(state.id()?.parse().ok()?), state.get("uname")?)))
     }

@@ -260,6 +260,8 @@ impl NodeCore {
         }
         let config = Arc::clone(self.store.committed());
         out.push(Output::SaveDocument(Arc::clone(&config)));
+        // A later reset of the log must not bring a restored configuration back.
+        self.settings.seed.take_if(|_| !super::controller_updates::is_untouched(&config));
         let version = cib::versions::Version::of(&config);
         self.notify_consensus(
             now,

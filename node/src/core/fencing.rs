@@ -207,11 +207,19 @@ impl NodeCore {
                 && (self.pings.has_left_unreachable(node)
                     || self.controller.unknown_members().any(|other| other == node)));
         let action = if action.ends_boot() && stays_off { Action::Off } else { action };
-        if !self.settings.nodelist.contains_key(&node) && self.name_of(node) == node.to_string() {
-            // A device could take the ID for the number of another node's outlet.
+        let is_known = self.settings.nodelist.contains_key(&node)
+            || self.controller.remote_name(node).is_some()
+            || self
+                .controller
+                .status_nodes()
+                .any(|(id, name)| id == node && name != id.to_string());
+        if !is_known {
+            // The host may serve elsewhere now, and a device could take an ID for another outlet.
+            let named = self.controller.seen_nodes().find(|seen| seen.0 == node);
+            let name = named.map_or_else(|| node.to_string(), |(_, name)| name.to_owned());
             let reason = format!(
-                "node {node} was removed and its name is no longer known; make sure that it is off, \
-                 then run 'pcs stonith confirm {node}'"
+                "node {name} was removed from corosync.conf; make sure that it runs no resources, \
+                 then run 'pcs stonith confirm {name}'"
             );
             let ends_boot = action.ends_boot();
             let event = controller::Event::FencingFailed { node, boot, ends_boot, reason };

@@ -594,7 +594,7 @@ fn a_removed_node_whose_name_is_lost_is_not_fenced_under_its_id() {
 }
 
 #[test]
-fn a_node_that_only_the_configuration_names_is_fenced_by_name_and_confirmed_when_silent() {
+fn a_node_that_only_the_configuration_names_is_not_fenced_but_confirmed_when_silent() {
     let (mut cluster, dc) = (Cluster::with(1, FENCED, &[]), NodeId(1));
     cluster.devices_work = false;
     cluster.change(
@@ -603,8 +603,9 @@ fn a_node_that_only_the_configuration_names_is_fenced_by_name_and_confirmed_when
         <primitive id="a" class="ocf" provider="sim" type="Thing"/></resources></configuration>"#,
     );
     cluster.run(30_000);
-    cluster.fenced.dedup();
-    assert_eq!(cluster.fenced, ["reboot n2"]);
+    assert_eq!(cluster.fenced, [""; 0]);
+    let waiting = cluster.waiting(dc);
+    assert!(waiting.iter().any(|text| text.contains("pcs stonith confirm n2")), "{waiting:?}");
     let heard = vec![Warning::NotInNodelist { node: NodeId(2) }];
     for (membership_warnings, code, active) in
         [(heard, ExitCode::Unsafe, vec![]), (vec![], ExitCode::Ok, vec![dc])]
