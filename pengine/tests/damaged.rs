@@ -7,6 +7,7 @@ use cib::{Content, Element};
 use model::WallTime;
 use pengine::{Dot, Options};
 use proptest::prelude::*;
+use proptest::test_runner::RngSeed;
 
 /// Unusual and invalid attribute values that a faulty script might write.
 const VALUES: &[&str] = &[
@@ -137,12 +138,20 @@ fn documents() -> Vec<Element> {
     paths.iter().map(read).collect()
 }
 
-proptest! {
-    #![proptest_config(ProptestConfig {
-        cases: std::env::var("SYSTOLE_DAMAGED").ok().and_then(|n| n.parse().ok()).unwrap_or(300),
+/// Selects the same 300 cases in each run, because a rare one takes far longer than all others: a
+/// colocated bundle with 1000 replicas. `SYSTOLE_DAMAGED=N` selects N new ones.
+fn config() -> ProptestConfig {
+    let cases = std::env::var("SYSTOLE_DAMAGED").ok().and_then(|n| n.parse().ok());
+    ProptestConfig {
+        cases: cases.unwrap_or(300),
+        rng_seed: if cases.is_some() { RngSeed::Random } else { RngSeed::Fixed(1) },
         failure_persistence: None,
         ..ProptestConfig::default()
-    })]
+    }
+}
+
+proptest! {
+    #![proptest_config(config())]
 
     #[test]
     fn a_damaged_document_is_planned_all_the_same(
