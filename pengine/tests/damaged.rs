@@ -138,8 +138,9 @@ fn documents() -> Vec<Element> {
     paths.iter().map(read).collect()
 }
 
-/// Selects the same 300 cases in each run, because a rare one takes far longer than all others: a
-/// colocated bundle with 1000 replicas. `SYSTOLE_DAMAGED=N` selects N new ones.
+/// Selects the same 300 cases in each run, so that the result and the duration are repeatable. A
+/// rare case has a bundle with 1000 replicas, which is slow because each replica adds resources and
+/// a node. `SYSTOLE_DAMAGED=N` selects N new cases.
 fn config() -> ProptestConfig {
     let cases = std::env::var("SYSTOLE_DAMAGED").ok().and_then(|n| n.parse().ok());
     ProptestConfig {

@@ -1,6 +1,8 @@
 //! Assigns bundles. Containers are assigned like clone instances, and the other parts follow their
 //! container.
 
+use std::collections::BTreeMap;
+
 use model::Score;
 
 use crate::basics::built_in::BuiltIn;
@@ -137,12 +139,15 @@ impl Placing {
             Some(container) if self.cluster.is_bundle_node(node) => self.home(container).node,
             _ => Some(node),
         };
-        let containers = self.cluster.bundle(bundle)?.containers();
-        let on = |host: NodeIx| {
-            containers.iter().copied().find(|container| {
-                !self.cluster.is_blocked(*container) && self.home(*container).node == Some(host)
-            })
-        };
+        let mut first_on_host: BTreeMap<NodeIx, ResourceIx> = BTreeMap::new();
+        for container in self.cluster.bundle(bundle)?.containers() {
+            if let Some(node) = self.home(container).node
+                && !self.cluster.is_blocked(container)
+            {
+                first_on_host.entry(node).or_insert(container);
+            }
+        }
+        let on = |host: NodeIx| first_on_host.get(&host).copied();
         match self.assigned_node(instance).and_then(host) {
             Some(host) => on(host),
             None => self

@@ -1,5 +1,7 @@
 //! Applies colocations whose primary is a clone.
 
+use std::collections::BTreeMap;
+
 use model::Score;
 
 use crate::basics::index::{NodeIx, ResourceIx};
@@ -73,9 +75,13 @@ impl Placing {
         colocation: &Colocation,
     ) {
         let cause = Cause::Colocation(colocation.index, other);
+        let mut best: BTreeMap<NodeIx, Score> = BTreeMap::new();
+        for &(node, score) in places {
+            let known = best.entry(node).or_insert(score);
+            *known = score.max(*known);
+        }
         for node in self.scores.candidates(rsc) {
-            let here = places.iter().filter(|(place, _)| *place == node);
-            let score = here.map(|(_, score)| *score).max().unwrap_or(Score::MINUS_INFINITY);
+            let score = best.get(&node).copied().unwrap_or(Score::MINUS_INFINITY);
             if score != Score::ZERO {
                 self.scores.add(rsc, node, score, cause);
             }

@@ -1,5 +1,7 @@
 //! Adds the node preferences of directly and indirectly colocated resources to a resource's scores.
 
+use std::collections::BTreeMap;
+
 use model::Score;
 
 use crate::basics::built_in::BuiltIn;
@@ -13,6 +15,10 @@ use crate::state::ledger::{Cause, Table};
 /// A sentinel that temporarily replaces a node's score when the preferences of colocated resources
 /// would make it negative but are not allowed to.
 const WOULD_BE_NEGATIVE: i32 = -999_999;
+
+/// A resource's best score for each value of a node attribute. The keys are in ASCII lower case, so
+/// that they compare as in `values_match`. The key `None` stands for nodes without the attribute.
+type BestScores = BTreeMap<Option<String>, Score>;
 
 /// Flags that control how the preferences of colocated resources are added.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -208,6 +214,8 @@ impl Placing {
         // If the colocation matches nodes by name, look up the score of each node directly instead
         // of searching for nodes with the same attribute value.
         let by_name = colocation.by_name() && self.cluster.bundle_of(source).is_none();
+        // The loop changes no score of `source` or `group`, so each table is computed at most once.
+        let (mut source_best, mut group_best) = (None, None);
         for (position, place) in nodes.iter_mut().enumerate() {
             let cell = *place;
             let node = NodeIx::at(position);
@@ -216,16 +224,17 @@ impl Placing {
             }
             let itself =
                 self.cluster.guest_container(node).is_none() && self.cluster.is_named(node);
-            let score_of = |rsc: ResourceIx| {
+            let score_of = |rsc: ResourceIx, best: &mut Option<BestScores>| {
                 if by_name && itself {
                     self.score_if_available(rsc, node)
                 } else {
                     let attribute = colocation.attribute();
                     let value = self.colocation_value(node, attribute, target);
-                    self.best_with_value(rsc, attribute, value)
+                    self.best_with_value(rsc, attribute, value, best)
                 }
             };
-            let score = score_of(source) + group.map_or(Score::ZERO, score_of);
+            let score = score_of(source, &mut source_best)
+                + group.map_or(Score::ZERO, |group| score_of(group, &mut group_best));
             if score == Score::ZERO || factor < 0.0 && score < Score::ZERO && !gives_way(score) {
                 continue;
             }
@@ -262,7 +271,14 @@ impl Placing {
     }
 
     /// Returns a resource's best score among the nodes on which `attribute` equals `value`.
-    fn best_with_value(&self, rsc: ResourceIx, attribute: &str, value: Option<&str>) -> Score {
+    /// `cache` holds the result of `best_scores` between calls for the same resource and attribute.
+    fn best_with_value(
+        &self,
+        rsc: ResourceIx,
+        attribute: &str,
+        value: Option<&str>,
+        cache: &mut Option<BestScores>,
+    ) -> Score {
         let best_of = |node: NodeIx| self.score_if_available(rsc, node);
         if attribute == "#uname"
             && self.cluster.bundle_of(rsc).is_none()
@@ -270,17 +286,19 @@ impl Placing {
         {
             return self.cluster.find_node(None, Some(name)).map_or(Score::MINUS_INFINITY, best_of);
         }
-        self.scores
-            .candidates(rsc)
-            .into_iter()
-            .filter(|node| {
-                crate::place::colocate::values_match(
-                    self.colocation_value(*node, attribute, rsc),
-                    value,
-                )
-            })
-            .map(best_of)
-            .max()
-            .unwrap_or(Score::MINUS_INFINITY)
+        let best = cache.get_or_insert_with(|| self.best_scores(rsc, attribute));
+        best.get(&value.map(str::to_ascii_lowercase)).copied().unwrap_or(Score::MINUS_INFINITY)
+    }
+
+    /// Returns a resource's best score for each value that `attribute` has on its allowed nodes.
+    fn best_scores(&self, rsc: ResourceIx, attribute: &str) -> BestScores {
+        let mut best = BestScores::new();
+        for node in self.scores.candidates(rsc) {
+            let value = self.colocation_value(node, attribute, rsc).map(str::to_ascii_lowercase);
+            let score = self.score_if_available(rsc, node);
+            let known = best.entry(value).or_insert(score);
+            *known = score.max(*known);
+        }
+        best
     }
 }
