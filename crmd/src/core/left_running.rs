@@ -98,7 +98,11 @@ impl Controller {
         let record = self.records.get(node).filter(|record| record.boot == boot);
         // Ignore resources that were deleted from the configuration, because they are never probed.
         let is_configured = |id: &str| {
-            self.config.document().is_none_or(|config| config.find_id(base_id(id)).is_some())
+            let Some(config) = self.config.document() else { return true };
+            // A bundle's containers and addresses have no element. Its connections have ended.
+            config.find_id(base_id(id)).is_some()
+                || (!self.config.options().remotes.contains_key(id)
+                    && pengine::all_history_ids(config).iter().any(|one| one == id))
         };
         let is_unprobed = |LeftRunning { resource, .. }: &&LeftRunning| {
             self.shows_left_running(node)

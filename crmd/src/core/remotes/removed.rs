@@ -45,10 +45,11 @@ impl Controller {
         })
     }
 
-    /// Returns the promotions in bundles that must wait for the end of a surplus replica.
+    /// Returns the promotions in bundles that must wait for another replica, which may be promoted.
     ///
-    /// The scheduler takes the resource in that replica for an unrelated orphan, so it orders no
-    /// promotion after its stop.
+    /// The scheduler takes the resource in a surplus replica for an unrelated orphan, so it orders
+    /// no promotion after its stop. It takes the resource in a replica without a history for
+    /// stopped, even if a stopped host has left that replica running.
     pub(in crate::core) fn held_for_replicas(&self, graph: &TransitionGraph) -> BTreeSet<ActionId> {
         let is_gone = |container: &ResourceId| {
             self.config.document().is_some_and(|all| all.find_id(container.as_str()).is_none())
@@ -61,6 +62,13 @@ impl Controller {
             })
             .map(|(node, _)| node)
             .collect();
+        let unknown_bundles: BTreeSet<&str> = self
+            .remotes
+            .listed()
+            .filter(|(node, _)| self.hides_resources(*node) && self.history_of(*node).is_none())
+            .filter(|(_, one)| one.container.as_ref().is_some_and(|id| self.is_left_running(id)))
+            .filter_map(|(_, one)| bundle_of(one))
+            .collect();
         let is_held = |action: &&GraphAction| {
             let Some(key) = OperationKey::of_action(action) else { return false };
             let may_run_it = |node: &NodeId| {
@@ -68,7 +76,9 @@ impl Controller {
                     || is_active(self.status(), *node, key.resource.as_str())
                     || self.in_flight.of(*node, &key.resource).next().is_some()
             };
-            self.is_guest(key.node) && surplus.iter().any(may_run_it)
+            let bundle = self.remotes.get(key.node).and_then(bundle_of);
+            bundle.is_some_and(|id| unknown_bundles.contains(id))
+                || (self.is_guest(key.node) && surplus.iter().any(may_run_it))
         };
         let promotions =
             graph.actions.values().filter(|one| one.task == Task::Agent(AgentAction::Promote));
@@ -133,6 +143,13 @@ impl Controller {
             self.propose(now, clean, out);
         }
     }
+}
+
+/// Returns the ID of the bundle of which `remote` is a replica.
+fn bundle_of(remote: &Remote) -> Option<&str> {
+    let (name, container) = (remote.name.as_str(), remote.container.as_ref()?);
+    let (bundle, _) = name.rsplit_once('-')?;
+    is_replica(name, container.as_str()).then_some(bundle)
 }
 
 /// Returns `true` for the names of a bundle's replica, such as `db-2` in `db-podman-2`.

@@ -114,6 +114,20 @@ fn only_a_probe_or_a_reboot_clears_a_left_running_entry() {
 }
 
 #[test]
+fn the_container_and_the_address_of_a_bundle_stay_listed_until_their_probes() {
+    let bundle = "<bundle id='db'><podman image='i'/><network ip-range-start='10.0.0.1'/></bundle>";
+    for id in ["db-podman-0", "db-ip-10.0.0.1"] {
+        let mut world = after_maintenance(bundle, true, record(id, "start", 0, 0, 1));
+        world.histories.insert(NodeId(3), Vec::new());
+        world.set_view(&[1, 2, 3], true);
+        world.advance(WATCHDOG_WAIT_MS);
+        leave(&mut world);
+        assert_eq!(world.records[&NodeId(3)].left_running.len(), 1, "{id}");
+        assert!(!plans(&mut world, &format!("start {id}")), "{id}");
+    }
+}
+
+#[test]
 fn a_node_leaves_only_after_its_probes() {
     let mut world = World::formed();
     let actions = cluster_event(1, "do_shutdown", 3) + &operation(2, "monitor", 3, 0, &[]);

@@ -397,7 +397,7 @@ fn a_refresh_waits_for_a_second_half_that_batch_limit_delays() {
 #[test]
 fn a_new_dc_looks_for_a_machine_that_a_stopped_source_has_left_running() {
     let mut cluster = migrating(0);
-    cluster.leave_vm_running();
+    cluster.leave_running("vm");
     cluster.sent.clear();
     cluster.run(1_000);
     assert_eq!(cluster.sent_like("monitor vm on ser3").len(), 1, "{:?}", cluster.sent);

@@ -189,11 +189,11 @@ impl Cluster {
         self.world.set_view(&[1, 5 - lost], true);
     }
 
-    /// Records that ser2 has stopped and left `vm` running, and lets a restarted DC take over.
-    pub(super) fn leave_vm_running(&mut self) {
+    /// Records that ser2 has stopped and left `id` running, and lets a restarted DC take over.
+    pub(super) fn leave_running(&mut self, id: &str) {
         let mut history = self.world.histories[&NodeId(2)].iter();
-        let agent = history.find(|one| one.resource.as_str() == "vm").unwrap().agent.clone();
-        let left = LeftRunning { resource: "vm".into(), agent, promoted: false };
+        let agent = history.find(|one| one.resource.as_str() == id).unwrap().agent.clone();
+        let left = LeftRunning { resource: id.into(), agent, promoted: false };
         let record = self.world.records.get_mut(&NodeId(2)).unwrap();
         (record.state, record.left_running) = (RecordState::Clean, vec![left]);
         self.lose("ser2");

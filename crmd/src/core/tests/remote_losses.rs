@@ -493,7 +493,7 @@ fn the_first_attempt_to_connect_outlasts_a_short_deadtime() {
 #[test]
 fn a_guest_without_a_history_on_a_stopped_host_holds_starts() {
     let mut cluster = with_guest();
-    cluster.leave_vm_running();
+    cluster.leave_running("vm");
     cluster.run(2 * DEADTIME_MS);
     assert!(cluster.sent_like("start web").is_empty(), "{:?}", cluster.sent);
     assert!(waiting(&cluster).contains(&Waiting::UnknownRemoteNode { node: "inner".into() }));

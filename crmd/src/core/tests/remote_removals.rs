@@ -199,6 +199,27 @@ fn a_removed_node_that_is_fenced_before_its_router_blocks_no_later_plan() {
 }
 
 #[test]
+fn no_replica_is_promoted_while_a_stopped_host_has_one_of_unknown_role() {
+    let bundle = bundle(3).replace("image='i'", "image='i' promoted-max='1'");
+    let mut cluster = Cluster::new(&[&bundle], &[]);
+    let replica_on = |host: &str| {
+        let runs = |n: &u8| cluster.active.contains(&(host.to_owned(), format!("db-podman-{n}")));
+        (0..3).find(runs).unwrap()
+    };
+    let (left, other) = (replica_on("ser2"), format!("db-{}", replica_on("ser1")));
+    cluster.leave_running(&format!("db-podman-{left}"));
+    cluster.run(1_000);
+    let (name, value) = ("master-web".to_owned(), Some("5".to_owned()));
+    let score = Changed { node: cluster.id(&other), set: None, name, value };
+    cluster.world.handle(Event::Attribute(score));
+    cluster.run(1_000);
+    assert_eq!(cluster.sent_like("promote"), [""; 0]);
+    cluster.confirm_off("ser2");
+    cluster.run(2_000);
+    assert_eq!(cluster.sent_like("promote"), [format!("promote web on {other}")]);
+}
+
+#[test]
 fn a_surplus_replica_that_outlives_a_restart_is_stopped_before_a_promotion() {
     let bundle = |replicas| bundle(replicas).replace("image='i'", "image='i' promoted-max='1'");
     let mut cluster = Cluster::new(&[&bundle(3)], &[]);

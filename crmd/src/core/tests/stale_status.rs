@@ -83,7 +83,7 @@ fn a_doubted_remote_node_keeps_its_attributes() {
 #[test]
 fn what_a_lost_node_had_left_running_earlier_starts_after_its_fencing() {
     let mut cluster = Cluster::new(&[&WEB.replace("web", "vm")], &[("vm", "ser2")]);
-    cluster.leave_vm_running();
+    cluster.leave_running("vm");
     cluster.world.handle(Event::StepDown);
     let record = cluster.world.records.get_mut(&NodeId(2)).unwrap();
     (record.state, record.left_running) = (RecordState::Active, Vec::new());
