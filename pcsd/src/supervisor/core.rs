@@ -217,7 +217,8 @@ pub(crate) struct Core {
     starting_until: Option<Monotonic>,
     /// `true` if a start was requested while the daemons of the previous run are still exiting.
     start_again: bool,
-    /// The reason why the stop in progress cannot stop the resources.
+    /// The reason why a stop could not stop the resources. Later stops fail with it, too, until
+    /// both daemons are ready again or a forced stop follows.
     stop_error: Option<String>,
     /// The time by which a starting node daemon must be ready for the stop in progress.
     leave_ready_by: Option<Monotonic>,
@@ -262,6 +263,9 @@ impl Core {
                     if let (Goal::Leaving { all }, Daemon::Daemon) = (self.goal, daemon) {
                         out.push(Effect::RequestLeave { all });
                     }
+                }
+                if self.children.iter().all(|child| child.phase == Phase::Up) {
+                    self.stop_error = None;
                 }
                 self.finish_start_if_ready(out);
             }
@@ -367,6 +371,10 @@ impl Core {
             out.push(Effect::StartDone(Err("the cluster was stopped meanwhile".to_owned())));
         }
         if force {
+            // A forced stop makes no claim about the resources.
+            if self.goal != Goal::Ending {
+                self.stop_error = None;
+            }
             for daemon in [Daemon::Daemon, Daemon::Executor] {
                 let child = self.child(daemon);
                 if child.alive() {
@@ -399,7 +407,9 @@ impl Core {
     fn abandon_resources(&mut self, now: Monotonic, out: &mut Vec<Effect>) {
         let reason = self.child(Daemon::Daemon).reason.take().unwrap_or_default();
         self.stop_error = Some(format!(
-            "the node daemon failed before it had left, so resources may still run here: {reason}"
+            "the node daemon failed before it had left, so resources may still run here: {reason}. \
+             Correct that, run 'pcs cluster start' on this node and stop it again. Or stop the \
+             resources by hand and run 'pcs cluster kill' on this node"
         ));
         self.finish_leaving(now, out);
     }
@@ -420,7 +430,7 @@ impl Core {
         }
         self.children = [Child::new(), Child::new()];
         self.goal = Goal::Down;
-        out.push(Effect::StopDone(self.stop_error.take().map_or(Ok(()), Err)));
+        out.push(Effect::StopDone(self.stop_error.clone().map_or(Ok(()), Err)));
     }
 
     fn terminate(&mut self, now: Monotonic, daemon: Daemon, out: &mut Vec<Effect>) {

@@ -152,8 +152,37 @@ fn a_stop_fails_if_the_node_daemon_keeps_dying() {
     let effects = step(&mut core, 400, died(Daemon::Executor));
     let [Effect::StopDone(Err(reason))] = &effects[..] else { panic!("{effects:?}") };
     assert!(reason.contains("resources may still run") && reason.contains("signal 9"), "{reason}");
-    let effects = step(&mut core, 500, Event::Stop { all: false, force: false });
-    assert_eq!(effects, [Effect::StopDone(Ok(()))]);
+}
+
+#[test]
+fn a_failed_stop_fails_again_until_a_start_or_a_kill() {
+    let stop = |force| Event::Stop { all: false, force };
+    let mut core = started();
+    step(&mut core, 10, Event::Ended(Daemon::Daemon, ProcessExit::Code(EXIT_FATAL), None));
+    step(&mut core, 20, stop(false));
+    let failed = step(&mut core, 30, died(Daemon::Executor));
+    let [Effect::StopDone(Err(reason))] = &failed[..] else { panic!("{failed:?}") };
+    assert!(reason.contains("pcs cluster start"), "{reason}");
+    assert_eq!(step(&mut core, 40, stop(false)), failed);
+
+    let mut killed = core.clone();
+    assert_eq!(step(&mut killed, 50, stop(true)), [Effect::StopDone(Ok(()))]);
+    assert_eq!(step(&mut killed, 60, stop(false)), [Effect::StopDone(Ok(()))]);
+
+    // A node daemon cannot stop the resources without an executor.
+    step(&mut core, 41, Event::Start);
+    step(&mut core, 42, Event::Ready(Daemon::Daemon));
+    step(&mut core, 43, died(Daemon::Executor));
+    step(&mut core, 44, died(Daemon::Daemon));
+    assert_eq!(step(&mut core, 45, stop(false)), failed);
+
+    step(&mut core, 50, Event::Start);
+    for daemon in Daemon::ALL {
+        step(&mut core, 60, Event::Ready(daemon));
+    }
+    step(&mut core, 70, stop(false));
+    step(&mut core, 80, Event::Ended(Daemon::Daemon, ProcessExit::Code(0), None));
+    assert_eq!(step(&mut core, 90, died(Daemon::Executor)), [Effect::StopDone(Ok(()))]);
 }
 
 #[test]
