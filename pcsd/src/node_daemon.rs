@@ -127,7 +127,7 @@ pub(crate) async fn join_state(paths: &Paths, user: &str) -> JoinState {
         Ok((info, status)) => compute_join_state(&info, &status),
         Err(error) => {
             let (waiting_for, features) = (Some(error.to_string()), status::live::feature::all());
-            JoinState { online: false, pending: false, waiting_for, features }
+            JoinState { online: false, pending: false, leaving: false, waiting_for, features }
         }
     }
 }
@@ -148,8 +148,8 @@ fn compute_join_state(info: &LiveInfo, status: &Element) -> JoinState {
             (!info.executor_connected).then(|| "its executor is not connected".to_owned());
         info.log.obstacle.clone().or_else(|| info.waiting.first().cloned()).or(executor)
     };
-    let features = info.features.clone();
-    JoinState { online, pending: !online && !info.leaving, waiting_for, features }
+    let (leaving, features) = (info.leaving, info.features.clone());
+    JoinState { online, pending: !online && !leaving, leaving, waiting_for, features }
 }
 
 /// Returns the quorum state, based on the current membership and the votes in corosync.conf.
@@ -309,6 +309,6 @@ mod tests {
         assert_eq!(state.waiting_for.as_deref(), Some("b is missing"));
         info.leaving = true;
         let state = compute_join_state(&info, &status("member"));
-        assert!(!state.online && !state.pending);
+        assert!(state.leaving && !state.online && !state.pending);
     }
 }

@@ -231,6 +231,10 @@ pub struct LiveNode {
     /// far as the cluster knows.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_fenced: bool,
+    /// `true` if the node is absent, and the daemon still knows it although corosync.conf on this
+    /// host no longer lists it. The reader of the status sets this field.
+    #[serde(skip)]
+    pub is_half_removed: bool,
 }
 
 /// The connection to a remote node, guest node or bundle node.

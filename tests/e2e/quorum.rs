@@ -351,10 +351,12 @@ fn half_removed(world: &mut World) -> TestResult {
     world.expect_failure(0, "pcs cluster node remove ser3", &advice)?;
     world.crash(1)?;
     world.until_output(0, "pcs status", &["WITHOUT quorum"])?;
+    world.until_output(0, "pcs status", &["pcs cluster node remove ser3 --skip-offline"])?;
     let remove = "pcs cluster node remove ser2 ser3 --skip-offline";
     world.expect_output(0, "pcs quorum recover ser2 ser3 --force", &[remove])?;
     world.expect_failure(0, "pcs cluster node remove ser3 ser9", &["'ser9' does not appear"])?;
-    world.expect_output(0, remove, &["ser1: Corosync configuration reloaded"])?;
+    let said = ["ser1: Corosync configuration reloaded", "not destroyed the cluster on 'ser3'"];
+    world.expect_output(0, &format!("{remove} 2>&1"), &said)?;
     world.run_ok(0, "cibadmin --query --scope nodes > /run/nodes && ! grep ser3 /run/nodes")?;
     Ok(())
 }

@@ -142,3 +142,11 @@ pub(super) fn of_unreachable_removal(node: &str) -> [String; 2] {
         ),
     ]
 }
+
+/// Describes the removal of a node that corosync.conf no longer lists.
+pub(super) fn of_repeated_removal(node: &str) -> String {
+    format!(
+        "The other nodes forget {node}. Nothing is deleted on {node}. If it still has this \
+         cluster's corosync.conf, run 'pcs cluster destroy' there."
+    )
+}

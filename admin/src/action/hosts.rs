@@ -164,7 +164,9 @@ impl Session {
         match action {
             Action::NodeRemove { node } => {
                 let (mut document, nodes) = (conf.document.clone(), std::slice::from_ref(node));
-                self.validate(|reports| members::remove_nodes(&mut document, nodes, reports))?;
+                if self.half_removed(nodes, &node_names(&conf)).is_empty() {
+                    self.validate(|reports| members::remove_nodes(&mut document, nodes, reports))?;
+                }
             }
             Action::SbdEnable { watchdog, devices } => {
                 let (request, nodes) = (sbd_request(watchdog.as_ref(), devices), node_names(&conf));

@@ -119,6 +119,10 @@ impl Planner {
                     self.effects.extend(effects::of_unreachable_removal(node));
                     return Ok(());
                 }
+                if !crate::hosts::node_names(&session.host().corosync_conf()?).contains(node) {
+                    self.effects.push(effects::of_repeated_removal(node));
+                    return Ok(());
+                }
             }
             (_, Class::Edit) => {
                 session.edit(action, self.force)?;

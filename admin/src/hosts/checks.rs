@@ -36,7 +36,8 @@ impl Session {
         if nodes.is_empty() { Ok(()) } else { Err(HostsError::Running { change, nodes }) }
     }
 
-    /// Returns the nodes on which the cluster runs, and the hosts that do not respond.
+    /// Returns the nodes on which the cluster runs or is still stopping, and the hosts that do not
+    /// respond.
     pub(super) fn running_nodes(
         &self,
         peers: &[RemoteHost],
@@ -45,7 +46,9 @@ impl Session {
         let (mut running, mut failures) = (Vec::new(), Vec::new());
         for (name, response) in host.request_all(peers, request, &Fields::new(), host.timeout())? {
             match response.map(|body| serde_json::from_str::<JoinState>(&body)) {
-                Ok(Ok(state)) if state.online || state.pending => running.push(name),
+                Ok(Ok(state)) if state.online || state.pending || state.leaving => {
+                    running.push(name)
+                }
                 Ok(_) => {}
                 Err(error) => failures.push(HostFailure::of_request(&name, error)),
             }

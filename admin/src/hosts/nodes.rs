@@ -70,7 +70,7 @@ pub struct RemoveNodesRequest {
 /// The work that remains after nodes were removed from corosync.conf.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NodeRemoval {
-    /// The removed nodes that were offline, and so still have the cluster's files.
+    /// The removed nodes that were not contacted, and so may still have the cluster's files.
     pub not_destroyed: Vec<String>,
     /// `true` if the removed nodes are still in the CIB, because none of the remaining nodes could
     /// delete their entries.
@@ -170,7 +170,7 @@ impl Session {
             self.require_other_copy(&staying, &leaving)?;
             self.require_lockspaces_released(&Nodes::Named(request.nodes.clone()), true)?;
         }
-        let not_destroyed: Vec<String> =
+        let mut not_destroyed: Vec<String> =
             listed.into_iter().filter(|name| !reached.contains(name)).collect();
         let unfinished = |_: &HostsError| {
             self.notify(HostProgress::RemovalUnfinished { nodes: request.nodes.clone() });
@@ -198,6 +198,11 @@ impl Session {
             }
             self.update_conf(&remaining, &mut conf).inspect_err(unfinished)?;
         }
+        if !half_removed.is_empty() {
+            // Such a host may serve elsewhere by now, so it is left alone.
+            self.notify(HostProgress::NotDestroyed { hosts: half_removed.clone() });
+            not_destroyed.extend(half_removed);
+        }
         let is_left_in_cib = !self.remove_from_cib(&staying, &request.nodes)?;
         self.invalidate_cache();
         Ok(NodeRemoval { not_destroyed, is_left_in_cib })
@@ -205,7 +210,7 @@ impl Session {
 
     /// Returns those of `nodes` that are no longer `listed` in corosync.conf, but that the running
     /// cluster still knows as offline cluster nodes.
-    fn half_removed(&self, nodes: &[String], listed: &[String]) -> Vec<String> {
+    pub(crate) fn half_removed(&self, nodes: &[String], listed: &[String]) -> Vec<String> {
         let unlisted: Vec<&String> = nodes.iter().filter(|name| !listed.contains(name)).collect();
         if unlisted.is_empty() {
             return Vec::new();

@@ -104,6 +104,10 @@ pub enum HostProgress {
     NodesLeftInCib {
         nodes: Vec<String>,
     },
+    /// A repeated removal has not contacted these hosts.
+    NotDestroyed {
+        hosts: Vec<String>,
+    },
     /// The removal of these nodes has failed while it distributed corosync.conf.
     RemovalUnfinished {
         nodes: Vec<String>,
@@ -226,6 +230,12 @@ impl fmt::Display for HostProgress {
                 "Warning: the removed nodes are still in the cluster's configuration; when the \
                  cluster runs, take them out with 'crm_node --remove {}'",
                 nodes.join("' and 'crm_node --remove ")
+            ),
+            Self::NotDestroyed { hosts } => write!(
+                f,
+                "Warning: this command has not destroyed the cluster on {}; if such a host still has \
+                 this cluster's corosync.conf, run 'pcs cluster destroy' there",
+                quoted(hosts)
             ),
             Self::RemovalUnfinished { nodes } => write!(
                 f,

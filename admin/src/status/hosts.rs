@@ -47,6 +47,22 @@ fn unknown_at_boot(all: &[(&str, bool)]) -> Vec<Service> {
     all.iter().map(service).collect()
 }
 
+/// Marks the absent nodes that corosync.conf on this host no longer lists.
+pub(super) fn mark_half_removed(host: &Host, info: &mut LiveInfo) {
+    if host.conf_file.is_detached() || info.nodes.iter().all(|node| node.member) {
+        return;
+    }
+    let is_own = |name: &String| *name == info.cluster_name;
+    let conf = host.corosync_conf().ok();
+    let Some(conf) = conf.filter(|conf| conf.totem.cluster_name.as_ref().is_some_and(is_own))
+    else {
+        return;
+    };
+    for node in info.nodes.iter_mut().filter(|node| !node.member) {
+        node.is_half_removed = conf.nodes.keys().all(|id| id.0 != node.id);
+    }
+}
+
 /// The absent nodes whose pcsd is asked.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Inquiry<'a> {

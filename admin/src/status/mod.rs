@@ -104,6 +104,9 @@ impl Session {
     }
 
     fn diagnose(&mut self, state: &mut ClusterState) -> Result<Diagnosis> {
+        if let Some(info) = &mut state.live {
+            hosts::mark_half_removed(self.host(), info);
+        }
         let ask = |info| ask_absent(self.host(), info, Inquiry::Reachable);
         let hosts = state.live.as_mut().map_or_else(BTreeMap::new, ask);
         let ClusterState { cib, snapshot, time, .. } = &*state;

@@ -45,6 +45,7 @@ pub(super) fn live(core: &NodeCore, network: &Network, now: Now) -> LiveInfo {
                 member: core.view().members.contains_key(id),
                 away: core.away(name).filter(|_| !core.view().members.contains_key(id)),
                 is_fenced: core.fencing_proof(*id).is_some(),
+                is_half_removed: false,
                 pcsd: network.pcsd_report(*id).map(|report| report.is_reachable),
                 runs_cluster: network.pcsd_report(*id).and_then(|report| report.runs_cluster),
                 addresses: network

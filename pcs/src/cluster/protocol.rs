@@ -194,7 +194,11 @@ pub struct HostStatus {
     /// The resources that the stopped cluster has left running, if the request has the flag `log`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub left_running: Vec<String>,
-    /// The cluster that the log belongs to, if the request has the flag `log`.
+    /// `true` if the node's partition has quorum and a DC, and the request has the flag `in_service`.
+    /// Older versions omit it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub in_service: bool,
+    /// The cluster that the host belongs to, if the request has the flag `log` or `in_service`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cluster: Option<ClusterIdentity>,
     /// The names of the absent nodes that may still run resources, by node ID, if the request has the
@@ -268,6 +272,7 @@ impl From<HostState> for HostStatus {
             node,
             log: None,
             left_running: Vec::new(),
+            in_service: false,
             cluster: None,
             not_off: BTreeMap::new(),
         }
@@ -402,6 +407,10 @@ pub struct JoinState {
     pub online: bool,
     /// `true` if the node is still joining.
     pub pending: bool,
+    /// `true` if the node daemon responds and is stopping. Systole extension that older versions
+    /// omit.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub leaving: bool,
     /// A description of what the node is waiting for before it can join. Systole extension.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub waiting_for: Option<String>,

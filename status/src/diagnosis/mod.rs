@@ -76,7 +76,7 @@ impl Diagnosis {
             let waits: Vec<Problem> = waits
                 .filter(|wait| quorum.is_empty() || wait.kind != ProblemKind::NoQuorum)
                 .collect();
-            let absent = nodes::problems(status, info, hosts, &reported);
+            let absent = nodes::problems(status, info, hosts, &reported, now);
             diagnosis.add(quorum, Listing::Plain);
             diagnosis.add(quorum::log_obstacle(info, &reported, now), Listing::Plain);
             diagnosis.add(lockspaces::problems(&info.lockspaces, status.fencing), Listing::Plain);

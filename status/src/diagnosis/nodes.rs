@@ -14,6 +14,9 @@ use crate::start_failure::StartFailure;
 use crate::summary_text::time;
 use crate::time::Time;
 
+/// The time for which the node daemon can still report an open port of pcsd after the host went off.
+const PROBE_LAG_SECS: i64 = 10;
+
 /// The state of the cluster's daemons on an absent node, as its pcsd reports it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct HostReport {
@@ -63,6 +66,7 @@ pub(super) fn problems(
     info: &LiveInfo,
     hosts: &BTreeMap<String, HostReport>,
     reported: &[Problem],
+    now: Time,
 ) -> Vec<Problem> {
     if info.membership.quorum.removed {
         // Report nothing on a node that was removed from the cluster, because it sees all other
@@ -82,8 +86,15 @@ pub(super) fn problems(
         // Ignore the fencing history of a node that still has to be fenced, because its entries
         // concern an earlier absence.
         let fencings = if lost.is_some() { &[] } else { info.fencings.as_slice() };
-        let presence = presence(node, info, hosts.get(name), reported);
-        let problem = describe(name, exit(node, fencings), presence, &waiting)?;
+        let exit = exit(node, fencings);
+        let mut presence = presence(node, info, hosts.get(name), reported);
+        if matches!(presence, Presence::HostUp) && may_postdate_probe(exit, now) {
+            presence = Presence::Unknown;
+        }
+        let mut problem = describe(name, exit, presence, &waiting)?;
+        if node.is_half_removed {
+            problem = problem.with_remedy(finish_removal(name, info));
+        }
         let may_be_off = matches!(presence, Presence::HostDown | Presence::Unknown);
         // A confirmation helps only if the partition needs nothing else to continue.
         let is_awaited = match info.log.way_back {
@@ -101,6 +112,24 @@ pub(super) fn problems(
         Some(problem.with_remedy(Remedy::confirm_off(name)))
     };
     info.nodes.iter().filter(|node| !node.member).filter_map(problem).collect()
+}
+
+/// Returns `true` if a fencing has switched the node off so recently that the last probe of its pcsd
+/// may have begun before that.
+fn may_postdate_probe(exit: Exit<'_>, now: Time) -> bool {
+    let Exit::Fenced(fencing) = exit else { return false };
+    let is_recent = |ended: i64| now.unix_secs().saturating_sub(ended) <= PROBE_LAG_SECS;
+    !fencing.cuts_off && fencing.ended.is_some_and(is_recent)
+}
+
+/// Returns the remedy for a node whose removal has failed after it changed corosync.conf.
+fn finish_removal(name: &str, info: &LiveInfo) -> Remedy {
+    let is_down =
+        |node: &LiveNode| !node.member && !node.is_half_removed && node.pcsd != Some(true);
+    let option = info.nodes.iter().any(is_down).then_some("--skip-offline");
+    let command = ["pcs", "cluster", "node", "remove", name].into_iter().chain(option);
+    Remedy::run("corosync.conf no longer lists it. Finish its removal", command)
+        .on_node(info.local_node.as_str())
 }
 
 fn exit<'a>(node: &LiveNode, fencings: &'a [Fencing]) -> Exit<'a> {
@@ -341,7 +370,25 @@ mod tests {
 
     fn problem(info: &LiveInfo, host: Option<HostReport>) -> Problem {
         let hosts = host.into_iter().map(|host| ("n2".to_owned(), host)).collect();
-        problems(&Status::default(), info, &hosts, &[]).remove(0)
+        problems(&Status::default(), info, &hosts, &[], Time::from_unix_secs(2_000)).remove(0)
+    }
+
+    #[test]
+    fn an_open_port_is_not_reported_right_after_a_fencing() {
+        let text =
+            |ended| problem(&absent(true, true, vec![fencing("off", &["power"], ended)]), None);
+        assert!(text(1_998).to_string().ends_with("stonith_admin --unfence n2"));
+        assert!(text(1_980).message.contains("port is open"));
+    }
+
+    #[test]
+    fn an_unfinished_removal_is_repeated() {
+        let mut info = absent(true, true, Vec::new());
+        info.nodes[0].is_half_removed = true;
+        let command = |info: &LiveInfo| problem(info, None).remedy.unwrap().command.join(" ");
+        assert_eq!(command(&info), "pcs cluster node remove n2");
+        info.nodes.push(LiveNode { id: 3, name: "n3".to_owned(), ..LiveNode::default() });
+        assert_eq!(command(&info), "pcs cluster node remove n2 --skip-offline");
     }
 
     #[test]
@@ -384,6 +431,7 @@ mod tests {
         let subject = Subject::Node("n2".to_owned());
         let reported = [Problem::new(ProblemKind::KeyMismatch, Severity::Warning, subject, "")];
         let info = absent(true, true, Vec::new());
-        assert_eq!(problems(&Status::default(), &info, &BTreeMap::new(), &reported), []);
+        let now = Time::from_unix_secs(2_000);
+        assert_eq!(problems(&Status::default(), &info, &BTreeMap::new(), &reported, now), []);
     }
 }

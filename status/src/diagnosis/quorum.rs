@@ -90,10 +90,12 @@ fn no_quorum(info: &LiveInfo, now: Time) -> Option<Problem> {
         true => format!("no quorum: {votes}"),
         false => format!("no quorum: {} ({votes})", parts.join(", and ")),
     };
-    let all = names(&|_| true);
+    let all = names(&|node| !node.is_half_removed);
     let message = with_advice(message, info, now);
     let startable = names(&|node| {
-        is_running(node) != Some(true) && node.pcsd.unwrap_or_else(|| is_stopped(node))
+        !node.is_half_removed
+            && is_running(node) != Some(true)
+            && node.pcsd.unwrap_or_else(|| is_stopped(node))
     });
     let remedy = match startable.as_slice() {
         [] if all.is_empty() => Remedy::run("Check the votes", ["pcs", "quorum", "status"]),
