@@ -42,6 +42,9 @@ const BODY_MAX: usize = 64 << 20;
 /// The time that `destroy` waits for a clean stop before it kills the daemons.
 const DESTROY_TIMEOUT: Duration = Duration::from_secs(120);
 
+/// The time that `status` waits for the node daemon. The caller must get the other fields in time.
+const IN_SERVICE_TIMEOUT: Duration = Duration::from_secs(1);
+
 /// The sender of a request and the credentials in its headers.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Origin {
@@ -397,6 +400,13 @@ impl Remote {
             });
             let paths = self.paths.clone();
             status.left_running = blocking(move || crate::stored_log::left_running(&paths)).await?;
+        }
+        if form.flag("in_service") {
+            let socket = self.paths.node_socket();
+            let info = tokio::time::timeout(IN_SERVICE_TIMEOUT, node_daemon::info(&socket)).await;
+            status.in_service = matches!(info, Ok(Ok(info)) if info.can_act());
+        }
+        if form.flag("log") || form.flag("in_service") {
             let paths = self.paths.clone();
             status.cluster = blocking(move || crate::stored_log::cluster(&paths)).await?;
         }

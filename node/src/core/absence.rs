@@ -21,6 +21,10 @@ use super::store;
 /// The time that the pcsd of an absent node gets before the node is cut off from the storage again.
 const PCSD_WAIT_MS: u64 = 5_000;
 
+/// The lifetime of a report that the cluster is in service on an absent node. It outlasts a failed
+/// request, and an election or a restart of the daemon there.
+const IN_SERVICE_MS: u64 = 15_000;
+
 impl NodeCore {
     /// Returns whether an absent node is off.
     pub(super) fn fate(&self, node: NodeId) -> Fate {
@@ -237,9 +241,45 @@ impl NodeCore {
     /// Handles [`super::Input::PromotedElsewhere`], and cancels the fencings that have not begun.
     pub(super) fn note_promotion(&mut self, now: Now, by: NodeId, promotion: u64) {
         self.notify_consensus(now, raft::Event::PromotedElsewhere { by, promotion });
-        if self.consensus.superseded_by().is_some() {
+        self.cancel_fencings_if_replaced(now);
+    }
+
+    /// Handles [`super::Input::InService`], and cancels the fencings that have not begun.
+    pub(super) fn note_in_service(&mut self, now: Now, node: NodeId) {
+        if self.has_precedence(node) {
+            self.sightings.note_in_service(node, now.monotonic + IN_SERVICE_MS);
+            self.cancel_fencings_if_replaced(now);
+        }
+    }
+
+    fn cancel_fencings_if_replaced(&mut self, now: Now) {
+        if self.replaced_by().is_some() {
             self.notify_fencer(now, stonithd::core::Event::Wanted(BTreeSet::new()));
         }
+    }
+
+    /// Returns `true` if this partition must not act while the cluster is in service on `node`.
+    ///
+    /// That applies to booted nodes that would act although they cannot elect a DC. A partition in
+    /// service has a DC, so two partitions never wait for each other. A node that leaves by itself
+    /// fences nobody, and must coordinate its own stops.
+    pub fn has_precedence(&self, node: NodeId) -> bool {
+        (self.view.quorate || self.policy.ignores_quorum)
+            && !self.view.members.contains_key(&node)
+            && !self.leaving.is_alone()
+            && !self.consensus.has_voter_majority()
+            && !self.trusts_records()
+            && self.store.records().get(&node).is_some_and(|record| self.is_doubted(record))
+    }
+
+    /// Returns an absent node that has precedence, and on which the cluster is in service.
+    pub(super) fn serving_node(&self) -> Option<NodeId> {
+        self.sightings.in_service().find(|node| self.has_precedence(*node))
+    }
+
+    /// Returns a node that is known to have continued without this partition.
+    pub(super) fn replaced_by(&self) -> Option<NodeId> {
+        self.consensus.superseded_by().or_else(|| self.serving_node())
     }
 
     /// Returns the absent nodes whose pcsd must be asked whether they have continued alone.

@@ -17,6 +17,9 @@ use super::peer_reports::Candidacy;
 
 impl NodeCore {
     /// Returns the member that coordinates this partition if it has no quorum.
+    ///
+    /// While the cluster is in service elsewhere, this node does not take that role, and does not
+    /// wait for a coordinator when it leaves.
     pub(super) fn coordinator(&self) -> Option<NodeId> {
         let rank = |node: &NodeId| {
             let candidacy = match *node == self.settings.me {
@@ -27,7 +30,10 @@ impl NodeCore {
         };
         let best =
             self.view.members.keys().try_fold(None, |best, node| Some(best.max(Some(rank(node)?))));
-        best.flatten().map(|(_, Reverse(node))| node).or(self.view.lowest())
+        let chosen = best.flatten().map(|(_, Reverse(node))| node).or(self.view.lowest())?;
+        let is_held =
+            (chosen == self.settings.me || self.is_leaving()) && self.serving_node().is_some();
+        (!is_held).then_some(chosen)
     }
 
     /// Tells the controller the boot of a coordinator that starts resources. The controller's view

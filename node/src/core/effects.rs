@@ -177,7 +177,7 @@ impl NodeCore {
         out.push(Output::Archive { document, why: why.to_owned() });
         // A daemon that could not store the winner's log leaves the stale one to the next daemon.
         // If the executor has given way already, it runs only what the winner's DC has started.
-        let has_given_way = self.executor.take_followed() == Some(self.consensus.generation())
+        let has_given_way = self.executor.take_followed() == Some(self.consensus.lineage_digest())
             && reason == raft::ResetReason::Stale;
         if reason != raft::ResetReason::CreationIncomplete && !has_given_way {
             let is_unfenced_pair = !self.policy.fencing && self.settings.nodelist.len() == 2;

@@ -140,6 +140,9 @@ pub enum Input {
     },
     /// The pcsd of an absent node reports a later promotion of its log, which began this generation.
     PromotedElsewhere { by: NodeId, promotion: u64 },
+    /// The pcsd of an absent node reports that its partition has quorum and a DC. The report expires
+    /// unless it is repeated.
+    InService(NodeId),
     /// This node was paused, or its peers dropped it from the membership. For `ms` milliseconds, it
     /// must neither fence them nor continue without them.
     Listen { ms: u64 },

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use crmd::core::Now;
 use crmd::core::entry::NodeRecord;
-use model::{Generation, NodeId};
+use model::NodeId;
 
 use super::interface::Output;
 use super::node_core::NodeCore;
@@ -22,7 +22,7 @@ impl NodeCore {
         if met.generation == self.consensus.generation().0 {
             self.consensus.restore_met(met.nodes.iter().copied());
         }
-        self.executor.restore_followed(Generation(met.generation));
+        self.executor.restore_followed(met.followed);
         self.sightings.restore(met);
     }
 
@@ -53,6 +53,13 @@ impl NodeCore {
         voters: Option<(u64, BTreeSet<NodeId>)>,
         out: &mut Vec<Output>,
     ) {
+        // The next daemon stops no resources for the saved lineage. So a node that is copying a log
+        // saves its lineage only after the executor has given way to that log.
+        let followed = if voters.is_some() {
+            self.executor.pending_give_way().is_none().then(|| self.consensus.lineage_digest())
+        } else {
+            self.sightings.saved().and_then(|met| met.followed)
+        };
         let saved = || self.sightings.saved().map(|met| (met.generation, met.nodes.clone()));
         let (generation, mut nodes) = voters.or_else(saved).unwrap_or_default();
         if !self.policy.fencing || self.is_leaving() {
@@ -73,7 +80,8 @@ impl NodeCore {
             None => outdated.map(to_return).collect(),
         };
         let lost_access = self.sightings.lost_access().clone();
-        let met = Met { boot: self.settings.boot, generation, nodes, returns, lost_access };
+        let met =
+            Met { boot: self.settings.boot, generation, nodes, followed, returns, lost_access };
         out.extend(self.sightings.save(met).map(Output::KeepMet));
     }
 }

@@ -250,6 +250,7 @@ impl NodeCore {
                 self.note_never_continued(node, &left_running)
             }
             Input::PromotedElsewhere { by, promotion } => self.note_promotion(now, by, promotion),
+            Input::InService(node) => self.note_in_service(now, node),
             Input::Listen { ms } => self.listening.begin(now.monotonic, ms),
             Input::PeerLeft(node) => self.handle_peer_left(now, node),
             Input::HoldFencing { ms } => self.await_absent_nodes(now, ms),
@@ -339,6 +340,7 @@ impl NodeCore {
                 self.notify_attributes(now, attributes::Event::Tick);
                 self.notify_fencer(now, stonithd::core::Event::Tick);
                 self.going_alone.tick(now.monotonic, self.policy.dc_deadtime_ms);
+                self.sightings.expire_in_service(now.monotonic);
                 self.record_doubts(now);
                 self.check_storage_access(now);
                 self.check_leader(now, out);

@@ -47,7 +47,7 @@ impl NodeCore {
             || !self.view.quorate
             || self.log_stopped().is_some()
             || self.is_lone_arbitrator()
-            || self.consensus.superseded_by().is_some()
+            || self.replaced_by().is_some()
         {
             return None;
         }
@@ -237,13 +237,7 @@ impl NodeCore {
         if let Some(claim) = claim.as_mut().filter(|_| self.is_arbitrator()) {
             claim.met.clear();
         }
-        // The next daemon stops no resources for the saved generation. So a node that is copying a
-        // log saves its generation only after the executor has given way to that log.
-        let voters = claim.as_ref().map(|one| {
-            let is_pending = one.met.is_empty() && self.executor.pending_give_way().is_some();
-            (if is_pending { 0 } else { self.consensus.generation().0 }, one.met.clone())
-        });
-        self.save_meetings(voters, out);
+        self.save_meetings(claim.as_ref().map(|one| (one.position.0, one.met.clone())), out);
         let Some(mut claim) = claim else { return };
         let is_needed = self.small_quorum.size().is_some();
         // A doubt does not withhold the quorum that is needed to resolve it.

@@ -132,7 +132,7 @@ impl NodeCore {
             .filter(|(id, _)| !self.view.members.contains_key(id))
             .map(|(_, name)| name.as_str())
             .collect();
-        if let Some(node) = self.consensus.superseded_by() {
+        if let Some(node) = self.replaced_by() {
             let text = format!(
                 "{} has continued without this node; nothing was done, see 'pcs status'",
                 self.name_of(node)

@@ -264,6 +264,19 @@ mod tests {
         assert_eq!(cluster.fenced, ["off n2"]);
     }
 
+    #[test]
+    fn a_restored_configuration_without_a_fence_device_is_reported() {
+        let (mut cluster, alone) = (Cluster::switched_off(2), NODES[0]);
+        cluster.host(alone).seed = Some(crate::core::store::empty_document().into());
+        cluster.start(alone, true);
+        cluster.view(&[alone], false);
+        cluster.run(3_000);
+        let core = cluster.core(alone);
+        assert!(core.has_unwritten_seed());
+        let waits = core.waits(cluster.clocks());
+        assert!(waits.iter().any(|wait| wait.problem.kind == ProblemKind::NoFenceDevice));
+    }
+
     fn standby(node: &str, value: Option<&str>) -> Action {
         let subject = Subject { node: Some(node.to_owned()), name: "standby".to_owned() };
         Action::Decide(vec![(subject, value.map(str::to_owned))])

@@ -27,6 +27,8 @@ pub(super) struct AbsentNode {
     pub(super) addresses: Vec<String>,
     /// `true` if the node may have continued alone, and is fenced unless its pcsd rules that out.
     pub(super) is_doubted: bool,
+    /// `true` if this node fences nobody while the cluster is in service there.
+    pub(super) has_precedence: bool,
 }
 
 /// The result of one check.
@@ -38,6 +40,7 @@ pub(super) struct PcsdReport {
     /// The state of the log, if that was asked.
     log: Option<StoredLog>,
     left_running: Vec<ResourceId>,
+    in_service: bool,
 }
 
 impl PcsdReport {
@@ -51,7 +54,8 @@ impl PcsdReport {
         let log =
             has_asked_log.then(|| status.log.unwrap_or(StoredLog::Idle { last_promotion: 0 }));
         let left_running = status.left_running.iter().map(|id| id.as_str().into()).collect();
-        Self { is_reachable: true, runs_cluster: Some(is_running), log, left_running }
+        let in_service = status.in_service;
+        Self { is_reachable: true, runs_cluster: Some(is_running), log, left_running, in_service }
     }
 
     /// Returns the input for the state machine if this report says whether `node` has continued alone.
@@ -103,7 +107,7 @@ impl PcsdProbes {
     }
 
     /// Collects finished checks and starts those that are due. Returns what the doubted nodes have
-    /// just reported about their logs.
+    /// just reported.
     pub(super) fn poll(
         &mut self,
         now: Duration,
@@ -115,10 +119,12 @@ impl PcsdProbes {
         for (id, node) in absent {
             let probe = self.probes.entry(id).or_default();
             if let Some(Ok(report)) = probe.running.try_join_next() {
-                inputs.extend(report.conclusion(id, own_promotion).filter(|_| node.is_doubted));
+                let conclusion = report.conclusion(id, own_promotion).filter(|_| node.is_doubted);
+                inputs.extend(conclusion.or(report.in_service.then_some(Input::InService(id))));
                 probe.report = Some(report);
             }
-            if probe.running.is_empty() && (node.is_doubted || now >= probe.due) {
+            let is_due = node.is_doubted || node.has_precedence || now >= probe.due;
+            if probe.running.is_empty() && is_due {
                 probe.due = now + CHECK_INTERVAL;
                 probe.running.spawn(check(self.known_hosts.clone(), self.cluster.clone(), node));
             }
@@ -143,7 +149,8 @@ async fn check(known_hosts: PathBuf, cluster: ClusterIdentity, node: AbsentNode)
     let unanswered = PcsdReport { is_reachable, ..PcsdReport::default() };
     let Some(host) = host.filter(|_| is_reachable) else { return unanswered };
     let peer = RemoteHost { name: node.name, host };
-    let fields = Vec::from_iter(node.is_doubted.then(|| ("log", "1".to_owned())));
+    let mut fields = Vec::from_iter(node.is_doubted.then(|| ("log", "1".to_owned())));
+    fields.extend(node.has_precedence.then(|| ("in_service", "1".to_owned())));
     let response = send_request(&peer, Request::Status, &fields, REQUEST_TIMEOUT).await;
     let status = response.ok().and_then(|response| serde_json::from_str(&response.body).ok());
     status.map_or(unanswered, |status| PcsdReport::of(&status, node.is_doubted, &cluster))

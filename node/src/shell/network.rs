@@ -124,7 +124,7 @@ impl Network {
 
     /// Refreshes the addresses of this node and of unconnected members, and checks whether pcsd is
     /// reachable on offline nodes. `now` is the time since the daemon's start. Returns what the doubted
-    /// nodes have reported about their logs.
+    /// nodes have reported.
     pub(super) fn probe(&mut self, now: Duration, core: &NodeCore) -> Vec<Input> {
         let own = self.own_addresses();
         self.peers.listen_on(&own);
@@ -137,7 +137,8 @@ impl Network {
             let addresses = self.heartbeats.addresses(*node);
             let addresses = addresses.iter().map(|address| address.ip().to_string()).collect();
             let is_doubted = doubted.contains(node);
-            (*node, AbsentNode { name: name.to_string(), addresses, is_doubted })
+            let has_precedence = core.has_precedence(*node);
+            (*node, AbsentNode { name: name.to_string(), addresses, is_doubted, has_precedence })
         });
         let absent = absent.collect();
         self.pcsd_probes.poll(now, absent, core.consensus().last_promotion())

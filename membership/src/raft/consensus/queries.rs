@@ -34,6 +34,12 @@ impl Consensus {
         Generation(lineage::generation(&self.own.lineage))
     }
 
+    /// Returns a digest of the log's history. Two branches can share a generation number, but not
+    /// this digest.
+    pub fn lineage_digest(&self) -> u64 {
+        lineage::digest(&self.own.lineage)
+    }
+
     /// Returns the log's history: its creation and each forced change of its voters, oldest first.
     pub fn lineage(&self) -> &[Ancestor] {
         &self.own.lineage

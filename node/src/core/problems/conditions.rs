@@ -42,6 +42,16 @@ impl NodeCore {
         let cannot_continue =
             |why| critical(node_warning(ProblemKind::CannotContinueAlone, &me, why));
         all.extend(self.why_not_alone().map(cannot_continue));
+        all.extend(self.serving_node().map(|node| {
+            let message = format!(
+                "this node fences nobody and starts nothing: it cannot join {}, whose pcsd reports \
+                 that the cluster is in service there",
+                self.name_of(node)
+            );
+            let advice = "Repair the cluster's links, or stop the cluster on this node";
+            critical(node_warning(ProblemKind::CannotContinueAlone, &me, message))
+                .with_remedy(Remedy::manual(advice))
+        }));
         all.extend(self.unwritten_decisions());
         all.extend(self.refuted_fencings());
         all.extend(self.expired_tickets());

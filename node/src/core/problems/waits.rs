@@ -2,6 +2,7 @@
 
 use crmd::core::Now;
 use crmd::core::interface::{Fault, FencingProgress};
+use crmd::core::options::Options;
 use crmd::core::waiting::Waiting;
 use model::NodeName;
 use status::live::Wait;
@@ -22,10 +23,16 @@ impl NodeCore {
             wait
         };
         // The controller does not know the devices of a restored configuration before it is written.
-        let is_known = |waiting: &Waiting| {
-            !(matches!(waiting, Waiting::NoFenceDevice) && self.has_unwritten_seed())
+        let lacks_device = || {
+            let options = Options::read(&self.configuration(), now.wall);
+            options.fencing && !options.can_fence
         };
-        self.controller.waiting(now).into_iter().filter(is_known).map(with_start).collect()
+        let holds = |waiting: &Waiting| {
+            !matches!(waiting, Waiting::NoFenceDevice)
+                || !self.has_unwritten_seed()
+                || lacks_device()
+        };
+        self.controller.waiting(now).into_iter().filter(holds).map(with_start).collect()
     }
 
     pub(super) fn update_wait_starts(&mut self, now: Now) {

@@ -39,9 +39,10 @@ pub(in crate::core) struct OwnExecutor {
     highest_term: (Generation, Term),
     /// The term of a DC that the executor has refused, and the first time at which it did.
     refused: Option<((Generation, Term), Monotonic)>,
-    /// The generation that the executor followed under the previous daemon of this boot. It is
-    /// later than that of the stored log if that daemon could not write.
-    followed: Option<Generation>,
+    /// The digest of the lineage that the executor followed under the previous daemon of this boot.
+    /// It differs from that of the stored log if that daemon could not write. A generation number
+    /// would not suffice, because two partitions that continue apart can reach the same number.
+    followed: Option<u64>,
 }
 
 impl OwnExecutor {
@@ -101,13 +102,13 @@ impl OwnExecutor {
         self.highest_term
     }
 
-    /// Records the generation that the executor followed under the previous daemon of this boot.
-    pub(in crate::core) fn restore_followed(&mut self, generation: Generation) {
-        self.followed = Some(generation);
+    /// Records the lineage that the executor followed under the previous daemon of this boot.
+    pub(in crate::core) fn restore_followed(&mut self, digest: Option<u64>) {
+        self.followed = digest;
     }
 
-    /// Returns and clears the generation that the executor followed under the previous daemon.
-    pub(in crate::core) fn take_followed(&mut self) -> Option<Generation> {
+    /// Returns and clears the lineage that the executor followed under the previous daemon.
+    pub(in crate::core) fn take_followed(&mut self) -> Option<u64> {
         self.followed.take()
     }
 

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::{BootId, Incarnation, NodeId, View};
+use model::{BootId, Incarnation, Monotonic, NodeId, View};
 use serde::{Deserialize, Serialize};
 use stonithd::core::FencingId;
 
@@ -12,6 +12,9 @@ pub(in crate::core) struct Met {
     pub(in crate::core) boot: BootId,
     pub(in crate::core) generation: u64,
     pub(in crate::core) nodes: BTreeSet<NodeId>,
+    /// The digest of the lineage that the executor follows.
+    #[serde(default)]
+    pub(in crate::core) followed: Option<u64>,
     #[serde(default)]
     pub(in crate::core) returns: Vec<Return>,
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
@@ -35,6 +38,8 @@ pub(in crate::core) struct Return {
 pub(in crate::core) struct Sightings {
     incarnations: BTreeMap<NodeId, Incarnation>,
     never_continued: BTreeSet<NodeId>,
+    /// The absent nodes on which the cluster is in service, with the time when each report expires.
+    in_service: BTreeMap<NodeId, Monotonic>,
     /// The absent nodes that are doubted only because a member has booted. They have not served, since
     /// this node has been active throughout.
     suspected: BTreeSet<NodeId>,
@@ -58,6 +63,7 @@ impl Sightings {
         self.companions.retain(|node| view.members.contains_key(node));
         self.incarnations.extend(view.members.values().map(|one| (one.id, one.incarnation)));
         self.suspected.retain(|node| view.quorate && !view.members.contains_key(node));
+        self.in_service.retain(|node, _| !view.members.contains_key(node));
     }
 
     /// Returns the last daemon of `node` that was a member.
@@ -77,6 +83,19 @@ impl Sightings {
 
     pub(in crate::core) fn never_continued(&self, node: NodeId) -> bool {
         self.never_continued.contains(&node)
+    }
+
+    /// Records that the cluster is in service on an absent node.
+    pub(in crate::core) fn note_in_service(&mut self, node: NodeId, until: Monotonic) {
+        self.in_service.insert(node, until);
+    }
+
+    pub(in crate::core) fn expire_in_service(&mut self, now: Monotonic) {
+        self.in_service.retain(|_, until| now < *until);
+    }
+
+    pub(in crate::core) fn in_service(&self) -> impl Iterator<Item = NodeId> {
+        self.in_service.keys().copied()
     }
 
     /// Forgets what the pcsd of the `absent` nodes has reported. Those that were `trusted` so far

@@ -3,6 +3,7 @@
 use membership::raft::last_promotion;
 use model::{Authority, Generation, NodeId};
 use status::live::WayBack;
+use status::problem::ProblemKind;
 
 use super::way_back::{DEADTIME_MS, ONE, TWO, given_up, pair, remove, start_alone};
 use crate::core::Input;
@@ -345,4 +346,31 @@ fn a_dc_does_not_end_the_doubt_about_itself_before_its_executor_has_reported() {
     cluster.view(&[ONE, TWO], true);
     cluster.run(5_000);
     assert_eq!(cluster.active_nodes("a"), [ONE]);
+}
+
+#[test]
+fn a_booted_node_fences_nobody_while_the_cluster_is_in_service_on_its_peer() {
+    for (policy, leaves) in [("stop", false), ("stop", true), ("ignore", false), ("ignore", true)] {
+        let properties = [FENCED, &[("no-quorum-policy", policy)]].concat();
+        let mut cluster = Cluster::with(2, &properties, &["a"]);
+        remove(&mut cluster, TWO, false);
+        cluster.held.extend([(ONE, TWO), (TWO, ONE)]);
+        let starts_alone = policy == "stop";
+        start_alone(&mut cluster, TWO, starts_alone);
+        cluster.input(TWO, Input::StartsAlone(starts_alone));
+        for _ in 0..10 {
+            cluster.input(TWO, Input::InService(ONE));
+            cluster.run(5_000);
+        }
+        assert_eq!((cluster.fenced.len(), cluster.active_nodes("a")), (0, vec![ONE]), "{policy}");
+        assert!(cluster.problem_kinds(TWO).contains(&ProblemKind::CannotContinueAlone));
+        if leaves {
+            cluster.act(TWO, Action::Leave { all: false });
+            cluster.run(8_000);
+            assert!(cluster.host(TWO).left_in_order && cluster.fenced.is_empty(), "{policy}");
+        } else {
+            cluster.run(2 * DEADTIME_MS);
+            assert_eq!(cluster.active_nodes("a"), [TWO], "{policy}: the report must expire");
+        }
+    }
 }

@@ -75,8 +75,8 @@ fn a_node_that_reboots_while_its_device_is_slow_gets_no_resources_and_is_fenced_
     }
 }
 
-#[test]
-fn a_node_that_could_not_store_the_new_log_keeps_the_resources_that_it_got_since() {
+/// Returns a pair, the node that runs resource `a` under a log that it could not store, and its peer.
+fn with_unstored_log() -> (Cluster, NodeId, NodeId) {
     let mut cluster = Cluster::with(2, FENCED, &["a"]);
     let home = prefer_follower(&mut cluster);
     let (all, peer) = (nodes(2), cluster.dc());
@@ -94,8 +94,41 @@ fn a_node_that_could_not_store_the_new_log_keeps_the_resources_that_it_got_since
 
     cluster.host(home).executor.done.clear();
     cluster.host(home).disk_is_full = false;
+    (cluster, home, peer)
+}
+
+#[test]
+fn a_node_that_could_not_store_the_new_log_stops_its_resources_for_another_branch() {
+    let (mut cluster, home, peer) = with_unstored_log();
+    // The same pair continues with the same generation number, but after one more change.
+    let mut other = Cluster::with(2, FENCED, &["a"]);
+    prefer_follower(&mut other);
+    let resource = "<primitive id='b' class='ocf' provider='sim' type='Thing'/>";
+    other
+        .change(peer, &format!("<configuration><resources>{resource}</resources></configuration>"));
+    other.run(2_000);
+    other.power_off(home);
+    other.view(&[peer], true);
+    other.run(5_000);
+    let (followed, winner) = (&cluster.core(peer).consensus, &other.core(peer).consensus);
+    assert_eq!(followed.generation(), winner.generation());
+    assert_ne!(followed.lineage(), winner.lineage());
+
+    cluster.power_off(peer);
+    cluster.host(peer).disk = other.host(peer).disk.take();
+    cluster.start(peer, false);
     cluster.start(home, false);
-    cluster.view(&all, true);
+    cluster.view(&nodes(2), true);
+    cluster.run(1_000);
+    let done = &cluster.host(home).executor.done;
+    assert!(done.iter().any(|one| one == "stop a"), "{done:?}");
+}
+
+#[test]
+fn a_node_that_could_not_store_the_new_log_keeps_the_resources_that_it_got_since() {
+    let (mut cluster, home, _) = with_unstored_log();
+    cluster.start(home, false);
+    cluster.view(&nodes(2), true);
     cluster.run(10_000);
     assert_eq!(cluster.host(home).archives.len(), 2, "each daemon has found the stale log");
     let done = &cluster.host(home).executor.done;
