@@ -9,19 +9,24 @@
 //! - The fence devices always fail, or a member's copy of the configuration has none yet and does
 //!   not disable fencing.
 //! - The cluster has only watchdogs, and `have-watchdog` is not set or the log has no watchdog for a
-//!   missing node. That is so for a moment after its first start, and with `no-quorum-policy=ignore`
-//!   after each boot.
-//! - A missing voter was removed from the cluster, so that no device knows it. The status must then
-//!   advise a recovery.
+//!   missing node. A host whose sbd has not reported yet looks like a host without sbd.
+//! - With only watchdogs and `no-quorum-policy=ignore`, the log lacks a missing node's last boot. sbd
+//!   guards a boot only from its first quorum, and this policy permits unrecorded starts before that.
+//!   A boot that has lost its power therefore looks like one that is cut off and serves.
+//! - A missing voter was removed from `corosync.conf`, and the status advises a recovery. That voter
+//!   may have committed changes with another missing one. The log follows the file, which may be
+//!   edited by hand, so a removal lowers the majority only once it is committed.
 //! - Maintenance mode prevents fencing.
 //! - A member is cut off from the storage or from sbd's disk, through which it would fence.
 //!
 //! A member with a full disk cannot store the entries of an election. One that knows that it was
 //! given up elects nobody, because the changes of the promoted node would be lost.
 //!
-//! `two_node` gives a node quorum as soon as it hears its peer. If the peer is lost before they have
-//! compared their logs, the node may lack acknowledged changes. Unless `wait_for_all=0` gives those
-//! up, it must then advise `pcs quorum unblock`. A crash of its daemon is no such reason.
+//! `two_node` gives a node quorum as soon as it hears its peer, as in corosync. If the peer is lost
+//! before they have compared their logs, a peer with the same log looks like one that has acknowledged
+//! changes alone. To continue would break invariant 3, so the node must advise `pcs quorum unblock`,
+//! unless `wait_for_all=0` gives those changes up or the node has no log at all. With power fencing, a
+//! crash of its daemon is no such reason, because the peer continues only after it has ended this boot.
 
 use std::collections::BTreeMap;
 

@@ -11,10 +11,12 @@
 //!   have the same fault.
 //! - If a firewall passes only a node's heartbeats, the operator repairs it for a node that cannot
 //!   be replaced: a DC that is the only Raft voter, or a node without which no majority has
-//!   the log, because another disk was wiped or a removed node is still a voter.
-//! - The operator also repairs such a firewall between two voters in maintenance mode, which
-//!   prevents fencing, or if the other voter has just restarted or joined, and cannot know
-//!   whether its Raft log is current.
+//!   the log, because another disk was wiped or a removed node is still a voter. That node may have
+//!   the only copy of an acknowledged change, so its replacement would break invariant 3.
+//! - The operator also repairs such a firewall between two voters if the other voter has not compared
+//!   their logs since it booted or joined. To that voter, a peer with the same log looks like one that
+//!   has continued alone and serves. Even `wait_for_all=0` gives up no node that is heard.
+//! - The same applies to two voters in maintenance mode, in which the operator has forbidden fencing.
 
 use std::collections::BTreeMap;
 

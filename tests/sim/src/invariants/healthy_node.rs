@@ -5,29 +5,35 @@
 //! nodes online. A fencing counts when it takes effect: when a device or sbd powers off a host,
 //! resets it or revokes its storage access.
 //!
-//! Exemptions:
-//! - A node that cannot leave in order is affected, such as one that stops its cluster services
-//!   while it has a lockspace, or one of a pair whose disk is too full to record the leave.
-//! - A split into two equal sides affects both, because neither can be identified as the faulty
-//!   one.
-//! - Network cuts affect every node that they separate from the majority, because such a node
-//!   appears lost.
-//! - With watchdog-only fencing or `no-quorum-policy=suicide`, a node without quorum must end. Faults
-//!   that affect half of the nodes, or one node and the quorum device, therefore affect all.
-//!   Invariant 14 is stricter for a single split of a cluster with a device.
-//! - A node that may act without the others fences those that a cut keeps out of its view.
-//!   That applies to `no-quorum-policy=ignore`, `wait_for_all=0` and nodes that were given up.
-//! - Each further failure of a node, the network or a device permits one more fencing of an affected
-//!   node, because the confirmation of the first fencing may have been lost. A command, a clock step
-//!   or a failed resource permits none.
-//! - So does the fencing of a node that has a device fence another one, whose result is then lost.
-//! - With `no-quorum-policy=ignore` and more than two nodes, so does each boot. An absent node may
-//!   still take the booted one for fenced.
-//! - So does a host that joins by its last heartbeats, after it has lost its power. Nobody can tell
-//!   that from a device that has switched the wrong outlet.
-//! - A reset that no running node is waiting for counts as a further fault. This applies to a
-//!   watchdog reset in a cluster with shared disks, and to a device that acts after its agent's
-//!   host has failed.
+//! These nodes count as affected, too:
+//! - A node that stops its cluster services while it has a lockspace. Its kernel keeps the locks and
+//!   can still write, so only a fencing lets the others recover them.
+//! - A node of a pair whose disk is full. It blocks every change and cannot record its leave. We accept
+//!   a fencing, so that only the log or a proof ever ends a vote, and never a node's unstored promise.
+//! - Both sides of an equal split, and both ends of a broken link. Each observes the same whether its
+//!   own port or the other one has failed, and one of them must go.
+//! - A node that cuts separate from the majority. To the majority, it looks like a node that hangs
+//!   with its resources.
+//! - With watchdog-only fencing or `no-quorum-policy=suicide`, all nodes once faults affect half of
+//!   them, or one and the quorum device. A node cannot tell that from a majority that continues behind
+//!   a cut, so it must end. Invariant 14 is stricter for a single split of a cluster with a device.
+//! - Each target of a node at a cut that may act without the others, by `no-quorum-policy=ignore`,
+//!   `wait_for_all=0` or an operator's recovery. That node cannot tell the cut from their failure. Its
+//!   fencings have no limit, because each boot behind the cut is in the same position.
+//! - A node with a slight fault, such as a restart of a daemon, once any other fault has occurred.
+//!   Together they may outlast the token, and a late daemon looks like a hung one.
+//!
+//! Each of these events permits one more fencing of an affected node:
+//! - A further failure of a node, the network or a device. It can lose a confirmation, and a device
+//!   that has acted then looks like one that has not. A command, a clock step or a failed resource
+//!   permits none.
+//! - The fencing of a node that has a device fence another one. That result is lost in the same way.
+//! - A reset that no running node is waiting for: by a watchdog in a cluster with shared disks, or by
+//!   a device whose agent's host has failed. Nobody learns of it, so the host looks merely cut off.
+//! - The join of a host by its last heartbeats, after it has lost its power. That looks like a device
+//!   that has switched the wrong outlet, followed by a cut.
+//! - With `no-quorum-policy=ignore` and more than two nodes, a boot. An absent node that is still off
+//!   looks like one that has caused that boot and serves, because starts without quorum leave no record.
 
 use std::collections::{BTreeMap, BTreeSet};
 

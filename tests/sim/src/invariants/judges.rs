@@ -3,19 +3,19 @@
 //! Such a node must not run a fence agent against a node unaffected by faults, or form a quorate
 //! view (a membership list) that excludes one.
 //!
-//! Exemptions:
-//! - Views in a two-node cluster are not checked. Each node has quorum alone, so a resumed node may
-//!   have its own view until the two merge.
-//! - A view that follows a two-member view is not checked, because neither member can tell which
-//!   one is faulty.
-//! - Neither is a view whose members were all absent, because none of them is a
-//!   witness. They can only form a view and then merge with the others.
+//! The exemptions concern only views. The rule for fence agents has none.
+//! - A view that follows one of at most two members is not checked, so neither is any view of a pair.
+//!   Without a third member, a node's own broken cable looks like its peer's. So does a pause, because
+//!   a hypervisor can stop the clock, too.
+//! - Neither is a view whose members were all paused or isolated. Each has missed the excluded node,
+//!   exactly as if that node had failed, and no member has seen otherwise.
 //! - A view may exclude a node that has no quorum anyway, or has given up a majority that was really
-//!   absent. That node must still not be fenced.
-//! - A view may exclude an arbitrator, which is never fenced. The ranking prefers that to the loss of
-//!   any other node.
-//! - A view that is replaced before the main loop receives it is not checked. A resumed node passes
-//!   through such views while it processes old heartbeats.
+//!   absent. That node has left the common view and must merge again. A wait for the merge would delay
+//!   every recovery, and would not restore what the node has lost with its quorum.
+//! - A view may exclude an arbitrator. If a broken link must cost one of two nodes, the ranking
+//!   chooses the one that runs nothing and is never fenced.
+//! - A view that is replaced before the main loop receives it is not checked. A resumed node cannot
+//!   tell queued heartbeats from new ones before it has read them all, and its next view follows at once.
 
 use model::{NodeId, View};
 
