@@ -51,10 +51,9 @@ impl Causes {
         view: &View,
         lost: NodeId,
     ) -> Result<(), String> {
-        let has_left = self.has(lost, Harm::Slight);
         let is_witness = |node: &NodeId| !self.has(*node, Harm::Absence);
         let has_witness = view.members.keys().any(is_witness);
-        if !view.quorate || view.members.len() < 2 || has_left || !has_witness {
+        if !view.quorate || !has_witness {
             return Ok(());
         }
         self.check_judge(judge, lost, "forms a view with quorum without")
