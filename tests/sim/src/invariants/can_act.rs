@@ -8,11 +8,12 @@
 //! Exemptions, because the partition cannot confirm that the missing nodes are off:
 //! - The fence devices always fail, or a member's copy of the configuration has none yet and does
 //!   not disable fencing.
-//! - The cluster has only watchdogs, and `have-watchdog` is not set or the log has no watchdog for a
-//!   missing node. A host whose sbd has not reported yet looks like a host without sbd.
-//! - With only watchdogs and `no-quorum-policy=ignore`, the log lacks a missing node's last boot. sbd
-//!   guards a boot only from its first quorum, and this policy permits unrecorded starts before that.
-//!   A boot that has lost its power therefore looks like one that is cut off and serves.
+//! - The cluster has only watchdogs, the members are no majority of the voters, and `have-watchdog` is
+//!   not set or the log has no watchdog for a missing node. A host whose sbd has not reported yet looks
+//!   like a host without sbd.
+//! - The same, if the log lacks a missing node's last boot under `no-quorum-policy=ignore`. sbd guards
+//!   a boot only from its first quorum, and this policy permits unrecorded starts before that. A boot
+//!   that has lost its power therefore looks like one that is cut off and serves.
 //! - A missing voter was removed from `corosync.conf`, and the status advises a recovery. That voter
 //!   may have committed changes with another missing one. The log follows the file, which may be
 //!   edited by hand, so a removal lowers the majority only once it is committed.
@@ -95,7 +96,9 @@ fn must_elect(world: &World, view: &View) -> bool {
             && daemon.core.consensus().superseded_by().is_none()
             && daemon.frozen_until.max(daemon.stalled_until) <= world.now
             && match fencing {
-                Fencing::Watchdog => knows_watchdogs(&daemon.core),
+                Fencing::Watchdog => {
+                    daemon.core.consensus().has_voter_majority() || knows_watchdogs(&daemon.core)
+                }
                 Fencing::Disabled => is_set_to(&daemon.core, "stonith-enabled", "false"),
                 _ => !daemon.core.fencer().devices().is_empty(),
             }
