@@ -173,11 +173,14 @@ impl Controller {
             for node in members.iter().copied() {
                 // Such a failure keeps the resource from the node, and must not be forgotten.
                 let bans = |failure: &Element| {
-                    let is_probe = failure.get("operation") == Some("monitor")
-                        && failure.get("interval") == Some("0");
-                    failure.get("operation") == Some("start")
-                        || (!is_probe && (doubt == Doubt::Routine || self.may_stay_down(&resource)))
-                        || !matches!(failure.get("rc-code"), Some("0" | "1" | "7"))
+                    let action = failure.get("operation").unwrap_or_default();
+                    let is_probe = action == "monitor" && failure.get("interval") == Some("0");
+                    let is_hard =
+                        matches!(failure.get("rc-code"), Some("2" | "3" | "4" | "5" | "6"));
+                    is_hard
+                        || (action == "start" && self.config.options().start_failure_is_fatal)
+                        || (!is_probe
+                            && (doubt == Doubt::Routine || self.may_stay_down(&resource, action)))
                 };
                 if self.resource_history(node, &resource).is_some_and(|all| !is_locked(all))
                     && !self.last_failure(node, &resource).is_some_and(bans)
@@ -188,17 +191,13 @@ impl Controller {
         }
     }
 
-    /// Returns `true` if an `on-fail` that applies to a resource may act until its cleanup.
-    fn may_stay_down(&self, resource: &ResourceId) -> bool {
+    /// Returns `true` if the `on-fail` of a resource's `action` may act until its cleanup.
+    fn may_stay_down(&self, resource: &ResourceId, action: &str) -> bool {
         let Some(document) = self.config.document() else { return false };
         let own = document.find_id(resource.as_str());
         let template = own.and_then(|own| document.find_id(own.get("template")?));
         let parts = [own, template, document.at(&["configuration", "op_defaults"])];
-        parts.into_iter().flatten().flat_map(Element::descendants).any(|one| {
-            let pair = one.get("value").filter(|_| one.get("name") == Some("on-fail"));
-            let policy = one.get("on-fail").or(pair).unwrap_or_default();
-            ["stop", "block", "standby"].iter().any(|name| policy.eq_ignore_ascii_case(name))
-        })
+        parts.into_iter().flatten().any(|part| has_lasting_on_fail(part, action))
     }
 
     /// Returns `true` if the history on a node shows a resource as active or failed.
@@ -424,6 +423,20 @@ impl Controller {
                 || self.transitions.will_act_on(id)
                 || self.occupants(now).any(|one| one.resource == id))
     }
+}
+
+/// Returns `true` if `element` or a descendant has an `on-fail` that acts until a cleanup. The
+/// operations of other actions do not count.
+fn has_lasting_on_fail(element: &Element, action: &str) -> bool {
+    let name = element.get("name");
+    // The operation `migrate` configures both `migrate_to` and `migrate_from`.
+    if element.name() == "op" && name.is_some_and(|name| !action.starts_with(name)) {
+        return false;
+    }
+    let pair = element.get("value").filter(|_| name == Some("on-fail"));
+    let policy = element.get("on-fail").or(pair).unwrap_or_default();
+    ["stop", "block", "standby"].iter().any(|one| policy.eq_ignore_ascii_case(one))
+        || element.children().any(|child| has_lasting_on_fail(child, action))
 }
 
 /// Returns `true` for the entry of a stop that has abandoned a migration.

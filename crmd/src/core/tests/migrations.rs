@@ -488,3 +488,23 @@ fn a_new_dc_keeps_the_failure_of_a_stopped_machine() {
     cluster.run(1_000);
     assert!(cluster.world.controller.last_failure(NodeId(2), &"vm".into()).is_some());
 }
+
+#[test]
+fn a_new_dc_finds_a_machine_on_a_node_whose_failure_did_not_keep_it_away() {
+    let stop = "<operations><op id='vm-stop' name='stop' interval='0' on-fail='block'/>";
+    let resource = machine("vm").replace("<operations>", stop);
+    let mut cluster = Cluster::new(&[&resource], &[("vm", "ser3")]);
+    cluster.crash("vm", "ser3");
+    cluster.next_calls();
+    cluster.configure(&[&resource], &[("vm", "ser2")]);
+    cluster.next_calls();
+    assert_eq!(copies(&cluster), ["ser2"]);
+    cluster.lose("ser2");
+    cluster.replace_dc();
+    cluster.run(100);
+    assert!(cluster.world.controller.last_failure(NodeId(3), &"vm".into()).is_some());
+    cluster.active.insert(("ser3".to_owned(), "vm".to_owned()));
+    cluster.confirm_off("ser2");
+    let calls = cluster.next_calls();
+    assert!(!calls.contains("start"), "{calls}");
+}
