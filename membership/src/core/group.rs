@@ -86,6 +86,7 @@ pub struct Group {
     /// The time at which the membership must be recomputed even if no event arrives.
     wake_at: Option<Monotonic>,
     next_beat: Monotonic,
+    /// The start of the search for peers. A pause before the first view postpones it.
     started: Monotonic,
     leaving_since: Option<Monotonic>,
     left: bool,
@@ -405,6 +406,9 @@ impl Group {
             peer.extend_deadlines(late_ms);
         }
         self.disputed_since = self.disputed_since.map(|since| now.min(since + late_ms));
+        if self.installed.is_none() {
+            self.started = now.min(self.started + late_ms);
+        }
         let token_ms = self.conf.token_ms;
         if late_ms >= token_ms / 2 {
             // Bypass deduplication so that every pause is logged.

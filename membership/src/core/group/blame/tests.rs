@@ -314,3 +314,17 @@ fn a_paused_node_forms_no_view_with_a_restarted_one_against_the_third() {
         assert_eq!(net.view(1), [1, 2, 3]);
     }
 }
+
+#[test]
+fn a_node_that_is_paused_while_it_starts_forms_no_view_alone() {
+    let mut net = Net::new(3, 1, VoteRules::default(), 1);
+    net.start(1, false);
+    net.start(3, false);
+    net.run(2_000);
+    net.start(2, false);
+    net.pause(2, 1_500);
+    net.run(3_000);
+    let views = net.views_seen(2);
+    assert!(views.iter().all(|(_, view)| view.members.len() > 1), "{views:?}");
+    assert_eq!(net.view(2), [1, 2, 3]);
+}
