@@ -28,6 +28,7 @@ mod state;
 
 pub use actions::fence_and_shutdown::LOCKSPACES_ATTRIBUTE;
 pub use basics::action_cause::{ActionCause, OtherAction};
+pub use basics::entry::AFTER_FAILURE_ATTRIBUTE;
 pub use basics::markup::{Markup, Tree};
 pub use basics::plan::{
     Dot, Level, Message, Options, Plan, PlannedAction, Report, UtilizationLine,
@@ -36,6 +37,7 @@ pub use read::arbitrators::{
     MARK as ARBITRATOR_MARK, is_marked as is_arbitrator, names as arbitrators,
 };
 pub use read::configuration::unfencing_provided;
+pub use read::history::UNVERIFIED_ATTRIBUTE;
 pub use read::node_status::{
     ABSENT_ATTRIBUTE, QUARANTINE_ATTRIBUTE, UNREACHABLE_ATTRIBUTE, lists_left_running,
 };

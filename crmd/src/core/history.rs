@@ -13,6 +13,16 @@ pub fn is_probe(record: &OpRecord) -> bool {
     record.action == AgentAction::Monitor && record.interval_ms == 0
 }
 
+/// Returns `true` for the history entry of a probe.
+pub(super) fn is_probe_entry(entry: &Element) -> bool {
+    entry.get("operation") == Some("monitor") && entry.get("interval") == Some("0")
+}
+
+/// Returns `true` for the entry that keeps a resource's last failure.
+pub(super) fn is_last_failure(entry: &Element) -> bool {
+    entry.id().is_some_and(|id| id.ends_with("_last_failure_0"))
+}
+
 /// Returns `true` if the result increments the resource's fail count.
 ///
 /// A failed live migration does not, because the resource may well run on either node. That of a
@@ -139,11 +149,30 @@ pub fn merge_record(
         if !replayed && older.is_some_and(|old| (0..call_id(old)).contains(&record.call_id)) {
             continue;
         }
+        // A probe does not replace the failure of another operation.
+        if is_probe(record) && older.is_some_and(|old| is_last_failure(old) && !is_probe_entry(old))
+        {
+            continue;
+        }
         let new = entry(&id, record, node, migration);
         match position(resource, |old| old.id() == Some(&id)) {
             Some(at) => resource.content_mut()[at] = Content::from(new),
             None => resource.push(new),
         }
+    }
+    if is_probe(record) {
+        mark_probe_after_failure(resource);
+    }
+}
+
+/// Marks a probe that is newer than the last failure. The scheduler would otherwise end the effect
+/// of an `on-fail` that lasts until a cleanup, or recover the resource a second time.
+pub(super) fn mark_probe_after_failure(resource: &mut Element) {
+    let Some(failed) = resource.children().find(|one| is_last_failure(one)).map(call_id) else {
+        return;
+    };
+    if let Some(probe) = find_mut(resource, |one| is_probe_entry(one) && call_id(one) > failed) {
+        probe.set(pengine::AFTER_FAILURE_ATTRIBUTE, "true");
     }
 }
 

@@ -4,8 +4,12 @@
 //! resource may be active on the target. That entry must not disappear before the target has been
 //! stopped, probed or fenced. If the source must stop earlier, the entry of that stop names the
 //! target instead.
+//!
+//! If the source is lost before this DC has its history, any member may be the target. The resource
+//! is then probed on all of them before it starts. Their histories stay, with the failures in them.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use cib::Element;
 use model::{AgentAction, NodeId, ResourceId};
@@ -13,14 +17,13 @@ use model::{AgentAction, NodeId, ResourceId};
 use super::controller::Controller;
 use super::entry::{NodeRecord, RecordState};
 use super::graph::{ActionId, TransitionGraph};
-use super::history::{call_id, is_pending};
+use super::history::{call_id, is_last_failure, is_pending, is_probe_entry};
 use super::in_flight::{OperationKey, executing_node};
 use super::interface::{Effect, Now};
 use super::journal::base_id;
-use super::scheduler_input::{is_active, may_be_active};
-use super::shutdown_locks::is_locked;
-use super::state::{Doubt, Urgency};
-use super::status::is_last_failure;
+use super::scheduler_input::{is_active, may_be_active, newest};
+use super::state::Urgency;
+use super::status;
 use super::transitions::Occupant;
 
 /// The time for which a partition without quorum looks for machines that arrive unannounced.
@@ -97,14 +100,12 @@ impl Controller {
             }
         }
         self.probe_returned_targets(now, out);
-        if let Some(doubt) = self.migrations.take_doubt() {
-            self.probe_possible_targets(now, doubt, out);
+        if self.migrations.take_doubt() {
+            self.probe_possible_targets();
         }
         let interval_ms = self.arrival_interval_ms(now);
         if self.may_miss_arrival(now) && self.migrations.take_search(now.monotonic, interval_ms) {
-            let members = self.view.members.keys().copied();
-            let members: Vec<_> = members.filter(|one| self.members.is_responsive(*one)).collect();
-            self.probe_migratable(now, &members, &[], Doubt::Routine, out);
+            self.probe_migratable(&[]);
         }
     }
 
@@ -138,66 +139,69 @@ impl Controller {
 
     /// Lets the next plan probe each migratable resource that no history shows as active. The copy of
     /// the status section that a new DC begins with may be outdated or empty.
-    fn probe_possible_targets(&mut self, now: Now, doubt: Doubt, out: &mut Vec<Effect>) {
+    fn probe_possible_targets(&mut self) {
         let members = self.view.members.keys().copied();
-        let (members, silent): (Vec<_>, Vec<_>) =
-            members.partition(|node| self.members.is_responsive(*node));
+        let silent: Vec<_> = members.filter(|node| !self.members.is_responsive(*node)).collect();
         // A lost node may return before it is fenced.
         let is_lost =
             |one: &&NodeRecord| one.may_run() && !self.view.members.contains_key(&one.node);
         let lost: Vec<_> = self.records.all().filter(is_lost).map(|one| one.node).collect();
-        self.migrations.doubt_again_for(silent.into_iter().chain(lost), doubt);
+        self.migrations.doubt_again_for(silent.into_iter().chain(lost));
         // A resource that a stopped node has left running may have migrated to a member.
         let nodes = self.nodelist.keys().copied();
         let others: Vec<_> = nodes.filter(|node| !self.shows_left_running(*node)).collect();
-        self.probe_migratable(now, &members, &others, doubt, out);
+        self.probe_migratable(&others);
     }
 
-    /// Lets the next plan probe each migratable resource on `members`, unless the history of a member
-    /// or of one of the `others` shows it as active.
-    fn probe_migratable(
-        &mut self,
-        now: Now,
-        members: &[NodeId],
-        others: &[NodeId],
-        doubt: Doubt,
-        out: &mut Vec<Effect>,
-    ) {
+    /// Requires a probe of each migratable resource on all members, unless the history of a
+    /// responsive member or of one of the `others` shows it as active.
+    fn probe_migratable(&mut self, others: &[NodeId]) {
+        let members: Vec<_> = self.view.members.keys().copied().collect();
+        let sequence = self.mandate.next_sequence();
         for resource in self.migratable().into_iter().map(ResourceId::from) {
-            let mut nodes = members.iter().chain(others);
+            // The scheduler takes a probe that reports an invalid parameter for "not running".
+            let is_masked = |node: NodeId| {
+                let last = self.resource_history(node, &resource).and_then(last_one_time_result);
+                last.is_some_and(|last| is_probe_entry(last) && last.get("rc-code") == Some("2"))
+            };
+            let responsive = members.iter().filter(|node| self.members.is_responsive(**node));
+            let mut nodes = responsive.chain(others);
             if self.remotes.any_id(resource.as_str()).is_some()
-                || nodes.any(|node| self.needs_stop(*node, &resource))
+                || nodes.any(|node| self.needs_stop(*node, &resource) && !is_masked(*node))
             {
                 continue;
             }
             for node in members.iter().copied() {
-                // Such a failure keeps the resource from the node, and must not be forgotten.
-                let bans = |failure: &Element| {
-                    let action = failure.get("operation").unwrap_or_default();
-                    let is_probe = action == "monitor" && failure.get("interval") == Some("0");
-                    let is_hard =
-                        matches!(failure.get("rc-code"), Some("2" | "3" | "4" | "5" | "6"));
-                    is_hard
-                        || (action == "start" && self.config.options().start_failure_is_fatal)
-                        || (!is_probe
-                            && (doubt == Doubt::Routine || self.may_stay_down(&resource, action)))
-                };
-                if self.resource_history(node, &resource).is_some_and(|all| !is_locked(all))
-                    && !self.last_failure(node, &resource).is_some_and(bans)
-                {
-                    self.forget_history(now, node, &resource, "plan", out);
+                if !self.config.options().fencing {
+                    // The probe replaces the entry that names an absent target.
+                    self.abandon_migration(node, &resource);
                 }
+                self.migrations.require_probe(node, resource.clone(), sequence);
             }
         }
     }
 
-    /// Returns `true` if the `on-fail` of a resource's `action` may act until its cleanup.
-    fn may_stay_down(&self, resource: &ResourceId, action: &str) -> bool {
-        let Some(document) = self.config.document() else { return false };
-        let own = document.find_id(resource.as_str());
-        let template = own.and_then(|own| document.find_id(own.get("template")?));
-        let parts = [own, template, document.at(&["configuration", "op_defaults"])];
-        parts.into_iter().flatten().any(|part| has_lasting_on_fail(part, action))
+    /// Marks the histories that await a probe in the scheduler's input. The scheduler then orders
+    /// the start of the resource after these probes.
+    ///
+    /// A history that does not end with a stop or a probe needs no mark, because the resource is
+    /// stopped there before it starts. An entry that names an absent target stays until its fencing.
+    pub(super) fn show_unverified(&self, section: &mut Arc<Element>) {
+        let is_inactive = |last: &Element| match last.get("rc-code") {
+            Some("0") => last.get("operation") == Some("stop"),
+            Some(_) | None => is_probe_entry(last),
+        };
+        for (node, resource) in self.migrations.unverified() {
+            let last = self.resource_history(node, resource).and_then(last_one_time_result);
+            let awaits_fencing =
+                self.config.options().fencing && self.absent_target(node, resource).is_some();
+            if last.is_some_and(is_inactive)
+                && !awaits_fencing
+                && let Some(history) = status::find_resource(Arc::make_mut(section), node, resource)
+            {
+                history.set(pengine::UNVERIFIED_ATTRIBUTE, "true");
+            }
+        }
     }
 
     /// Returns `true` if the history on a node shows a resource as active or failed.
@@ -286,6 +290,11 @@ impl Controller {
                 Urgency::Now,
                 format!("the operations of {} are unknown", self.name(source)),
             );
+        }
+        // A probe that has waited for the fencing of a target must precede the start.
+        let names_target = |(node, id): (NodeId, &ResourceId)| self.departure(node, id).is_some();
+        if self.migrations.unverified().any(names_target) {
+            self.want_plan(now, Urgency::Now, format!("{} is gone", self.name(source)));
         }
         self.fail_known_targets(now, source, out);
     }
@@ -425,18 +434,10 @@ impl Controller {
     }
 }
 
-/// Returns `true` if `element` or a descendant has an `on-fail` that acts until a cleanup. The
-/// operations of other actions do not count.
-fn has_lasting_on_fail(element: &Element, action: &str) -> bool {
-    let name = element.get("name");
-    // The operation `migrate` configures both `migrate_to` and `migrate_from`.
-    if element.name() == "op" && name.is_some_and(|name| !action.starts_with(name)) {
-        return false;
-    }
-    let pair = element.get("value").filter(|_| name == Some("on-fail"));
-    let policy = element.get("on-fail").or(pair).unwrap_or_default();
-    ["stop", "block", "standby"].iter().any(|one| policy.eq_ignore_ascii_case(one))
-        || element.children().any(|child| has_lasting_on_fail(child, action))
+/// Returns the newest result of a one-time operation in a history. The entry of the last failure
+/// does not count, because it repeats a result or was recorded without an operation.
+fn last_one_time_result(history: &Element) -> Option<&Element> {
+    newest(history, |one| one.get("interval") == Some("0") && !is_last_failure(one))
 }
 
 /// Returns `true` for the entry of a stop that has abandoned a migration.

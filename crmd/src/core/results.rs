@@ -122,6 +122,11 @@ impl Controller {
         {
             self.note_stop_on_target(node, &record.resource);
         }
+        if (key.is_probe() || key.is(&AgentAction::Stop))
+            && let Some(sequence) = under_way.as_ref().and_then(|one| one.sequence)
+        {
+            self.migrations.verify(node, &record.resource, sequence);
+        }
         let is_recurring = |entry: &cib::Element| entry.get("interval").is_some_and(|ms| ms != "0");
         let ends_monitor = key.is(&AgentAction::Start)
             && self.remotes.id(record.resource.as_str()).is_some()

@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use cib::Element;
 use model::{BootId, ExecutorId, NodeId, NodeName, OpRecord, OperationName, ResourceId, WallTime};
 
+use super::history::{is_last_failure, is_probe_entry};
 use super::{history, shutdown_locks};
 
 /// A change to the status section, with its sequence number.
@@ -363,11 +364,17 @@ fn carry_over_details(resource: &mut Element, old: &Element) {
         }
     }
     let failure = old.shared_children().find(|entry| is_last_failure(entry));
-    // The DC records some failures that the executor does not know.
-    let reported = resource.children().find(|entry| is_last_failure(entry)).map(history::call_id);
-    if let Some(failure) = failure.filter(|known| reported < Some(history::call_id(known))) {
+    // The DC records some failures that the executor does not know. An executor of an earlier
+    // version replaces a failure with the unexpected result of a probe.
+    let reported = resource.children().find(|entry| is_last_failure(entry));
+    let is_kept = |known: &Element| {
+        reported.map(history::call_id) < Some(history::call_id(known))
+            || (reported.is_some_and(is_probe_entry) && !is_probe_entry(known))
+    };
+    if let Some(failure) = failure.filter(|known| is_kept(known)) {
         resource.retain_children(|entry| !is_last_failure(entry));
         resource.push(failure.clone());
+        history::mark_probe_after_failure(resource);
     }
 }
 
@@ -388,10 +395,6 @@ pub(super) fn same_history(one: Option<&Element>, other: Option<&Element>) -> bo
         && one.iter().zip(other.iter()).all(|((id, a), (other_id, b))| {
             id == other_id && a.attributes().eq(b.attributes()) && entries(a) == entries(b)
         })
-}
-
-pub(super) fn is_last_failure(entry: &Element) -> bool {
-    entry.id().is_some_and(|id| id.ends_with("_last_failure_0"))
 }
 
 /// Returns `true` if the record reports a cancelled operation. Such a record must not create a
@@ -474,7 +477,7 @@ fn find_resources(status: &mut Element, node: NodeId) -> Option<&mut Element> {
     find_node(status, node)?.child_mut("lrm")?.child_mut("lrm_resources")
 }
 
-fn find_resource<'a>(
+pub(super) fn find_resource<'a>(
     status: &'a mut Element,
     node: NodeId,
     resource: &ResourceId,

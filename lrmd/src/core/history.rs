@@ -36,7 +36,11 @@ impl History {
         }
         self.arrivals += 1;
         let entry = (self.arrivals, record.clone());
-        if record.is_unexpected() {
+        // A probe does not replace the failure of another operation.
+        let is_probe = |one: &OpRecord| one.action == AgentAction::Monitor && one.interval_ms == 0;
+        let keeps_failure =
+            is_probe(record) && self.last_failure.as_ref().is_some_and(|(_, old)| !is_probe(old));
+        if record.is_unexpected() && !keeps_failure {
             self.last_failure = Some(entry.clone());
         }
         if record.interval_ms > 0 {

@@ -9,6 +9,10 @@ use crate::basics::list_sort::list_sort;
 use crate::basics::task::{self, Task};
 use crate::basics::values;
 
+/// The attribute with which the controller marks a probe that has replaced the entry of a failure's
+/// recovery. Such a probe ends the handling of the failure only as far as a stop does.
+pub const AFTER_FAILURE_ATTRIBUTE: &str = "after-failure";
+
 /// The fields that the scheduler uses from a transition key, `ACTION:TRANSITION:TARGET_RC:UUID`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct TransitionKey {
@@ -130,6 +134,11 @@ impl Entry {
     /// Returns `true` if this is a probe (a non-recurring monitor).
     pub(crate) fn is_probe(&self) -> bool {
         self.task == Some(task::MONITOR) && self.interval_ms == 0
+    }
+
+    /// Returns `true` for a probe with the [`AFTER_FAILURE_ATTRIBUTE`].
+    pub(crate) fn is_probe_after_failure(&self) -> bool {
+        self.is_probe() && self.xml.get(AFTER_FAILURE_ATTRIBUTE).is_some()
     }
 
     /// Returns the expected exit code, or -1 if it is unknown.

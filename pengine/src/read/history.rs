@@ -20,6 +20,10 @@ use crate::state::cluster::{Cluster, Resource};
 use crate::state::ledger::Cause;
 use crate::state::operation::OnFail;
 
+/// The attribute of an `lrm_resource` with which the controller requests a probe. If that history
+/// shows the resource as stopped, its state on the node counts as unknown. Its failures still count.
+pub const UNVERIFIED_ATTRIBUTE: &str = "unverified";
+
 /// Unpacks the histories of all resources on one node.
 pub(crate) fn unpack_node(unpacked: &mut Unpacked, node: NodeIx, state: &Element) {
     let Some(resources) = state.at(&["lrm", "lrm_resources"]) else { return };
@@ -79,6 +83,13 @@ fn unpack_resource(unpacked: &mut Unpacked, node: NodeIx, element: &Element) -> 
         }
     }
     recurring(unpacked, rsc, node, &entries);
+    let role = unpacked.cluster[rsc].role;
+    // If all history entries have expired, the role is `Unknown`.
+    let is_unknown = role == Role::Unknown
+        || (role == Role::Stopped && element.get(UNVERIFIED_ATTRIBUTE).is_some());
+    if !is_unknown {
+        mark_known(&mut unpacked.cluster, rsc, node);
+    }
     finish_replay(unpacked, rsc, node, playback.on_fail);
     if let Some(role) = crate::read::unpacked::target_role(&unpacked.cluster, rsc) {
         let rsc = &mut unpacked.cluster[rsc];
@@ -128,6 +139,7 @@ pub(crate) fn active_span(entries: &[Entry]) -> (i64, i64) {
     for (at, entry) in (0_i64..).zip(entries) {
         match entry.task {
             Some(task::STOP) if entry.status == 0 => stop = at,
+            Some(task::MONITOR) if entry.rc == 7 && entry.is_probe_after_failure() => stop = at,
             Some(task::START | task::MIGRATE_FROM) => start = at,
             Some(task::MONITOR) if implied_monitor <= stop && matches!(entry.rc, 0 | 8) => {
                 implied_monitor = at;
@@ -162,12 +174,9 @@ fn recurring(unpacked: &mut Unpacked, rsc: ResourceIx, node: NodeIx, entries: &[
     }
 }
 
-/// Updates a resource's state after all its history entries on a node have been replayed.
-fn finish_replay(unpacked: &mut Unpacked, rsc: ResourceIx, node: NodeIx, on_fail: OnFail) {
-    let Unpacked { cluster, book, .. } = unpacked;
-    // Record that the state of the resource, and of its anonymous clone, is known on this node. If
-    // all history entries have expired, the role is `Unknown` and nothing is recorded.
-    let mut at = (cluster[rsc].role != Role::Unknown).then_some(rsc);
+/// Records that the state of a resource, and of its anonymous clone, is known on a node.
+fn mark_known(cluster: &mut Cluster, rsc: ResourceIx, node: NodeIx) {
+    let mut at = Some(rsc);
     while let Some(one) = at {
         if !cluster[one].known_on.contains(&node) {
             cluster[one].known_on.push(node);
@@ -177,6 +186,11 @@ fn finish_replay(unpacked: &mut Unpacked, rsc: ResourceIx, node: NodeIx, on_fail
         }
         at = cluster[one].parent;
     }
+}
+
+/// Updates a resource's state after all its history entries on a node have been replayed.
+fn finish_replay(unpacked: &mut Unpacked, rsc: ResourceIx, node: NodeIx, on_fail: OnFail) {
+    let Unpacked { cluster, book, .. } = unpacked;
     if cluster[node].left_running {
         // The node stopped its cluster services but deliberately left this resource running. The
         // node will not be fenced, so treat the resource as unmanaged.

@@ -56,13 +56,16 @@ impl Migration {
         entries(cluster, node, &self.id).iter().all(|entry| entry.rc == UNKNOWN)
     }
 
-    /// Returns `true` if a node has a start, stop or migration that is newer than `entry`.
+    /// Returns `true` if a node has a start, stop or migration that is newer than `entry`. A probe
+    /// after a failure counts as the stop that it has replaced.
     fn acted_after(&self, cluster: &Cluster, node: &str, entry: &Entry, same_node: bool) -> bool {
         entries(cluster, node, &self.id).iter().any(|other| {
-            matches!(
+            let acts = matches!(
                 other.task,
                 Some(task::START | task::STOP | task::MIGRATE_TO | task::MIGRATE_FROM)
-            ) && compare_requests(other, entry, same_node) == Ordering::Greater
+            );
+            (acts || other.is_probe_after_failure())
+                && compare_requests(other, entry, same_node) == Ordering::Greater
         })
     }
 

@@ -201,8 +201,10 @@ impl Playback {
                 if probe || expected == entry.rc || !cluster[rsc].managed {
                     entry.status = exec::DONE;
                     cluster[rsc].role = Role::Stopped;
-                    self.on_fail = OnFail::Ignore;
-                    cluster[rsc].next_role = Role::Unknown;
+                    if !entry.is_probe_after_failure() {
+                        self.on_fail = OnFail::Ignore;
+                        cluster[rsc].next_role = Role::Unknown;
+                    }
                 }
             }
             rc::PROMOTED => {
@@ -297,6 +299,7 @@ impl Playback {
             match entry.task {
                 Some(task::MONITOR) => {
                     if self.last_failure.as_ref().is_some_and(|failure| failure.key == entry.key())
+                        || entry.is_probe_after_failure()
                     {
                         clear_failure = true;
                     }

@@ -22,7 +22,7 @@ pub(super) use lock_holders::LockHolders;
 pub(super) use mandate::Mandate;
 pub(super) use member_list::{MemberState, Members};
 pub use member_list::{SHUTDOWN, TERMINATE};
-pub(super) use migrations::{Doubt, Migrations};
+pub(super) use migrations::Migrations;
 pub(super) use node_attributes::NodeAttributes;
 pub(super) use pending_operations::PendingOperation;
 pub(super) use plan_requests::{Planning, Urgency};

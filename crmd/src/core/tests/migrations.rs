@@ -508,3 +508,64 @@ fn a_new_dc_finds_a_machine_on_a_node_whose_failure_did_not_keep_it_away() {
     let calls = cluster.next_calls();
     assert!(!calls.contains("start"), "{calls}");
 }
+
+/// Replaces the DC after the loss of ser2, and lets `vm` arrive on ser3 if `arrives` is set.
+fn lose_unheard_source(cluster: &mut Cluster, arrives: bool) {
+    cluster.lose("ser2");
+    cluster.replace_dc();
+    cluster.next_calls();
+    cluster.active.remove(&("ser2".to_owned(), "vm".to_owned()));
+    if arrives {
+        cluster.active.insert(("ser3".to_owned(), "vm".to_owned()));
+    }
+    cluster.confirm_off("ser2");
+}
+
+fn failed_action(cluster: &Cluster) -> Option<&str> {
+    cluster.world.controller.last_failure(NodeId(3), &"vm".into())?.get("operation_key")
+}
+
+#[test]
+fn a_start_waits_for_the_probe_on_a_node_with_a_failed_start_even_under_a_further_dc() {
+    let vm = primitive("vm", &[("allow-migrate", "true"), ("migration-threshold", "0")]);
+    let mut cluster = Cluster::empty();
+    cluster.slow.push("start vm on ser3");
+    cluster.configure(&[&vm], &[("vm", "ser3")]);
+    cluster.next_calls();
+    cluster.fail("start vm");
+    cluster.configure(&[&vm], &[("vm", "ser2")]);
+    cluster.release();
+    assert_eq!(copies(&cluster), ["ser2"]);
+    cluster.slow.push("monitor vm on ser3");
+    lose_unheard_source(&mut cluster, true);
+    assert_eq!(cluster.next_calls(), "");
+    cluster.replace_dc();
+    assert_eq!(cluster.next_calls(), "");
+    let calls = cluster.release();
+    assert!(!calls.contains("start"), "{calls}");
+    assert_eq!(copies(&cluster).len(), 1, "{calls}");
+    assert_eq!(failed_action(&cluster), Some("vm_start_0"));
+}
+
+#[test]
+fn a_probe_for_an_unseen_migration_keeps_the_effect_of_on_fail() {
+    for (policy, arrives) in
+        [("stop", false), ("stop", true), ("standby", false), ("standby", true)]
+    {
+        let vm = machine("vm").replace("interval=", &format!("on-fail='{policy}' interval="));
+        let mut cluster = Cluster::empty();
+        cluster.constraints =
+            "<rsc_location id='l' rsc='vm' node='ser1' score='-INFINITY'/>".to_owned();
+        cluster.configure(&[&vm], &[("vm", "ser3")]);
+        cluster.next_calls();
+        cluster.crash("vm", "ser3");
+        cluster.next_calls();
+        lose_unheard_source(&mut cluster, arrives);
+        cluster.run(1_000);
+        assert!(!cluster.sent_like("monitor vm on ser3").is_empty(), "{policy} {arrives}");
+        assert_eq!(cluster.next_calls(), if arrives { "stop vm on ser3" } else { "" }, "{policy}");
+        cluster.replace_dc();
+        assert_eq!(cluster.next_calls(), "", "{policy} {arrives}");
+        assert_eq!(failed_action(&cluster), Some("vm_monitor_10000"), "{policy} {arrives}");
+    }
+}
