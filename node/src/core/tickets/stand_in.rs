@@ -31,7 +31,13 @@ impl NodeCore {
     /// Returns the reports of all members if the partition has quorum and nobody controls it.
     fn leaderless_members(&self) -> Option<Vec<(NodeId, PeerReport)>> {
         let own = self.own_report();
-        if !own.is_leaderless || !self.view.quorate || self.is_survivor() {
+        // A node that has booted alone has no resources to stop. As a coordinator it would fence its
+        // peer, which may be in service.
+        let has_booted_alone = || {
+            self.view.members.len() == 1
+                && self.absent_nodes().into_iter().any(|node| self.has_precedence(node))
+        };
+        if !own.is_leaderless || !self.view.quorate || self.is_survivor() || has_booted_alone() {
             return None;
         }
         let report = |node: &NodeId| {

@@ -481,6 +481,28 @@ fn a_node_with_an_outdated_log_does_not_end_a_grant_that_the_others_renew() {
 }
 
 #[test]
+fn a_node_that_boots_alone_does_not_fence_its_peer_for_a_forgotten_ticket() {
+    let [serving, booted, _] = NODES;
+    let mut cluster = Cluster::with(2, FENCED, &["a"]);
+    cluster.grant(cluster.dc());
+    cluster.run(1_000);
+    cluster.power_off(booted);
+    cluster.view(&[serving], true);
+    cluster.run(3_000);
+    cluster.fenced.clear();
+    cluster.held.extend([(serving, booted), (booted, serving)]);
+    cluster.start(booted, false);
+    cluster.input(booted, Input::StartsAlone(true));
+    cluster.view(&[booted], true);
+    for _ in 0..6 {
+        cluster.run(5_000);
+        cluster.input(booted, Input::InService(serving));
+    }
+    assert_eq!(cluster.fenced, [""; 0]);
+    assert!(cluster.is_granted(serving) && !cluster.is_granted(booted));
+}
+
+#[test]
 fn a_grant_survives_rolling_reboots() {
     let mut cluster = site(UNFENCED, "stop");
     cluster.grant(cluster.dc());
