@@ -18,7 +18,8 @@ use super::node_core::NodeCore;
 use super::state::Pending;
 use super::store;
 
-/// The time that the pcsd of an absent node gets before the node is cut off from the storage again.
+/// The time that the pcsd of an absent node gets before the node is cut off from the storage again,
+/// or is fenced by nodes that have booted without it.
 const PCSD_WAIT_MS: u64 = 5_000;
 
 /// The lifetime of a report that the cluster is in service on an absent node. It outlasts a failed
@@ -249,6 +250,24 @@ impl NodeCore {
         if self.has_precedence(node) {
             self.sightings.note_in_service(node, now.monotonic + IN_SERVICE_MS);
             self.cancel_fencings_if_replaced(now);
+        }
+    }
+
+    /// Returns the time for which a view must last before this node fences the missing voters by
+    /// itself. A node that starts alone lets the pcsd of its peer report first.
+    pub(super) fn deadtime_ms(&self) -> u64 {
+        let least_ms = if self.going_alone.may_start_alone() { PCSD_WAIT_MS } else { 0 };
+        self.policy.dc_deadtime_ms.max(least_ms)
+    }
+
+    /// Holds back the fencings of booted nodes that ignore quorum, if `dc-deadtime` is too short for
+    /// the pcsd of the absent nodes to report.
+    pub(super) fn await_service_reports(&mut self, now: Now) {
+        if self.starts_without_log()
+            && self.policy.dc_deadtime_ms < PCSD_WAIT_MS
+            && self.absent_nodes().into_iter().any(|node| self.has_precedence(node))
+        {
+            self.await_absent_nodes(now, PCSD_WAIT_MS);
         }
     }
 

@@ -46,6 +46,7 @@ impl NodeCore {
         self.notify_consensus(now, raft::Event::View(view.clone()));
         self.notify_attributes(now, attributes::Event::View(view.clone()));
         self.install_view(now, view, out);
+        self.await_service_reports(now);
         if was_alone {
             self.update_controller_config(now);
         }

@@ -339,7 +339,7 @@ impl NodeCore {
                 self.notify_controller(now, crmd::core::Event::Tick);
                 self.notify_attributes(now, attributes::Event::Tick);
                 self.notify_fencer(now, stonithd::core::Event::Tick);
-                self.going_alone.tick(now.monotonic, self.policy.dc_deadtime_ms);
+                self.going_alone.tick(now.monotonic, self.deadtime_ms());
                 self.sightings.expire_in_service(now.monotonic);
                 self.record_doubts(now);
                 self.check_storage_access(now);

@@ -348,16 +348,35 @@ fn a_dc_does_not_end_the_doubt_about_itself_before_its_executor_has_reported() {
     assert_eq!(cluster.active_nodes("a"), [ONE]);
 }
 
+/// Returns a pair whose second node has just booted, and cannot reach the first one.
+fn booted_apart(policy: &str, deadtime: &str) -> Cluster {
+    let properties = [FENCED, &[("no-quorum-policy", policy), ("dc-deadtime", deadtime)]].concat();
+    let mut cluster = Cluster::with(2, &properties, &["a"]);
+    remove(&mut cluster, TWO, false);
+    cluster.held.extend([(ONE, TWO), (TWO, ONE)]);
+    let starts_alone = policy == "stop";
+    start_alone(&mut cluster, TWO, starts_alone);
+    cluster.input(TWO, Input::StartsAlone(starts_alone));
+    cluster
+}
+
+#[test]
+fn a_short_deadtime_does_not_end_before_the_first_report_of_service() {
+    for policy in ["stop", "ignore"] {
+        let mut cluster = booted_apart(policy, "1s");
+        cluster.run(3_000);
+        cluster.input(TWO, Input::InService(ONE));
+        cluster.run(10_000);
+        assert_eq!(cluster.fenced, [""; 0], "{policy}");
+        cluster.run(DEADTIME_MS);
+        assert_eq!(cluster.active_nodes("a"), [TWO], "{policy}");
+    }
+}
+
 #[test]
 fn a_booted_node_fences_nobody_while_the_cluster_is_in_service_on_its_peer() {
     for (policy, leaves) in [("stop", false), ("stop", true), ("ignore", false), ("ignore", true)] {
-        let properties = [FENCED, &[("no-quorum-policy", policy)]].concat();
-        let mut cluster = Cluster::with(2, &properties, &["a"]);
-        remove(&mut cluster, TWO, false);
-        cluster.held.extend([(ONE, TWO), (TWO, ONE)]);
-        let starts_alone = policy == "stop";
-        start_alone(&mut cluster, TWO, starts_alone);
-        cluster.input(TWO, Input::StartsAlone(starts_alone));
+        let mut cluster = booted_apart(policy, "20s");
         for _ in 0..10 {
             cluster.input(TWO, Input::InService(ONE));
             cluster.run(5_000);
