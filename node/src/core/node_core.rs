@@ -233,7 +233,8 @@ impl NodeCore {
         if self.listening.follows_stall() && !self.awaits_grace_period() {
             self.listening.forget_stall();
         }
-        self.listening.note_input(now.monotonic, self.settings.token_ms);
+        let stall_ms = self.listening.note_input(now.monotonic, self.settings.token_ms);
+        self.sightings.extend_in_service(stall_ms);
         if self.consensus.is_late(now.monotonic) && !matches!(input, Input::Tick) {
             // Give raft a tick before handling the input. This process has stalled, so another node
             // may have become the leader.

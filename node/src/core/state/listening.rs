@@ -29,12 +29,12 @@ impl Listening {
     }
 
     /// Records an input, and starts or extends the grace period if the event loop stalled for a
-    /// token timeout.
-    pub(in crate::core) fn note_input(&mut self, now: Monotonic, token_ms: u64) {
+    /// token timeout. Returns the length of that stall, or 0.
+    pub(in crate::core) fn note_input(&mut self, now: Monotonic, token_ms: u64) -> u64 {
         let last = self.last_input.replace(now).unwrap_or(now);
         let gap_ms = now.since(last);
         if gap_ms < token_ms {
-            return;
+            return 0;
         }
         if last < self.held_until {
             self.held_until = self.held_until + gap_ms;
@@ -46,6 +46,7 @@ impl Listening {
         } else {
             self.begin(now, token_ms);
         }
+        gap_ms
     }
 
     /// Lets the next stall get a whole grace period. The current one still lasts until its end.

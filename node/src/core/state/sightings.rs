@@ -90,6 +90,13 @@ impl Sightings {
         self.in_service.insert(node, until);
     }
 
+    /// Extends the reports by the length of a stall, in which this node could not ask for new ones.
+    pub(in crate::core) fn extend_in_service(&mut self, stall_ms: u64) {
+        for until in self.in_service.values_mut() {
+            *until = *until + stall_ms;
+        }
+    }
+
     pub(in crate::core) fn expire_in_service(&mut self, now: Monotonic) {
         self.in_service.retain(|_, until| now < *until);
     }

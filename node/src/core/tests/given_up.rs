@@ -393,3 +393,14 @@ fn a_booted_node_fences_nobody_while_the_cluster_is_in_service_on_its_peer() {
         }
     }
 }
+
+#[test]
+fn a_report_of_service_does_not_expire_while_the_booted_node_is_paused() {
+    let mut cluster = booted_apart("stop", "20s");
+    cluster.input(TWO, Input::InService(ONE));
+    cluster.now += DEADTIME_MS;
+    cluster.run(10_000);
+    assert_eq!(cluster.fenced, [""; 0]);
+    cluster.run(DEADTIME_MS);
+    assert_eq!(cluster.active_nodes("a"), [TWO]);
+}
