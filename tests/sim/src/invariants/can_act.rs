@@ -16,7 +16,7 @@
 //!   that has lost its power therefore looks like one that is cut off and serves.
 //! - A missing voter was removed from `corosync.conf`, and the status advises a recovery. That voter
 //!   may have committed changes with another missing one. The log follows the file, which may be
-//!   edited by hand, so a removal lowers the majority only once it is committed.
+//!   edited by hand, so a removal lowers the majority only once it is committed. See below.
 //! - Maintenance mode prevents fencing.
 //! - A member is cut off from the storage or from sbd's disk, through which it would fence.
 //!
@@ -28,6 +28,18 @@
 //! changes alone. To continue would break invariant 3, so the node must advise `pcs quorum unblock`,
 //! unless `wait_for_all=0` gives those changes up or the node has no log at all. With power fencing, a
 //! crash of its daemon is no such reason, because the peer continues only after it has ended this boot.
+//!
+//! `pcs cluster node remove` stops the node, destroys its files, and writes and reloads
+//! `corosync.conf`. The DC proposes the voter's removal as soon as it has reloaded. If n3 of three
+//! nodes is removed, and n2 is lost between the stop and that commit, n1 waits for n2 or a command:
+//! - With the old file, n1 has one of three votes, as in corosync, and advises `pcs quorum recover`.
+//! - With the new file, `two_node` would give n1 quorum in corosync. But n1 is one of three voters, so
+//!   it has no quorum and advises `pcs quorum unblock`.
+//!
+//! Both commands fence n2 first. They give up only changes that n2 and n3 had committed without n1.
+//! A commit before the new file is written would only move the wait from the second case to the
+//! first, because n1 needs both the commit and the new file to continue alone. A removal
+//! without a DC cannot commit first at all.
 
 use std::collections::BTreeMap;
 
