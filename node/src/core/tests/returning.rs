@@ -2,6 +2,7 @@
 
 use crmd::core::entry::RecordState;
 use model::{ExecutorCommand, ExitCode, NodeId};
+use status::problem::ProblemKind;
 use stonithd::core::device::AgentTraits;
 
 use crate::core::interface::Input;
@@ -601,7 +602,7 @@ fn a_serving_node_whose_device_refuses_it_warns_and_is_not_unfenced() {
     cluster.run(20_000);
     cluster.act(home, Action::ConfirmOff { target: format!("n{peer}") });
     cluster.run(5_000);
-    assert!(cluster.problem_kinds(home).contains(&status::problem::ProblemKind::FencingIncident));
+    assert!(cluster.problem_kinds(home).contains(&ProblemKind::FencingIncident));
     assert_eq!(unfence_at(&mut cluster, home, home), Some(ExitCode::Error));
     assert_eq!((cluster.active_nodes("a"), actions_on(&cluster, home)), (vec![home], vec![]));
 }
@@ -653,4 +654,35 @@ fn the_members_of_a_cluster_with_shared_disks_become_active_together_after_a_boo
     cluster.run(1_500);
     let dc = cluster.core(cluster.dc());
     assert!(nodes(5).into_iter().all(|node| dc.is_active_member(node)));
+}
+
+#[test]
+fn a_pair_with_shared_disks_reports_a_peer_that_booted_without_a_connection_and_recovers() {
+    for is_repaired in [true, false] {
+        let (mut cluster, home) = with_shared_disks(2);
+        let peer = cluster.dc();
+        let directions = [(peer, home), (home, peer)];
+        cluster.power_off(home);
+        cluster.held.extend(directions);
+        cluster.start(home, false);
+        for (from, to) in directions {
+            cluster.input(from, Input::PeerDown(to));
+        }
+        cluster.view(&nodes(2), true);
+        cluster.input(peer, Input::HostFacts(Box::default()));
+        cluster.run(130_000);
+        assert_eq!(actions_on(&cluster, home), [""; 0]);
+        assert!(cluster.problem_kinds(peer).contains(&ProblemKind::TrafficBlocked));
+        if is_repaired {
+            cluster.held.clear();
+            for (from, to) in directions {
+                cluster.input(from, Input::PeerUp(to));
+            }
+        } else {
+            cluster.power_off(home);
+            cluster.view(&[peer], true);
+        }
+        cluster.run(30_000);
+        assert_eq!(cluster.active_nodes("a"), [if is_repaired { home } else { peer }]);
+    }
 }
