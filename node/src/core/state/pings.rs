@@ -182,9 +182,9 @@ impl Pings {
         is_due
     }
 
-    /// Returns the members that have stopped responding.
+    /// Returns the members that have stopped responding, or have not responded in their time to start.
     pub(in crate::core) fn late_peers(&self) -> impl Iterator<Item = NodeId> {
-        self.silent_peers().filter(|node| self.has_started(*node))
+        self.silent_peers().filter(|node| self.has_started(*node) || self.is_unreachable(*node))
     }
 
     /// Returns `true` if a member has not responded for the failure timeout. Either side may be at fault.

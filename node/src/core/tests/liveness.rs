@@ -363,3 +363,19 @@ fn without_fencing_a_peer_without_a_connection_does_not_hold_starts_for_ever() {
     cluster.run(100_000);
     assert_eq!(cluster.core(node).controller().unknown_members().count(), 0);
 }
+
+#[test]
+fn a_booted_peer_whose_messages_never_arrive_is_reported_after_its_time_to_start() {
+    let mut cluster = formed(2, FENCED);
+    let (stays, booted) = (NodeId(1), NodeId(2));
+    let blocked = status::problem::ProblemKind::TrafficBlocked;
+    cluster.devices_work = false;
+    cluster.power_off(booted);
+    cut(&mut cluster, booted, false);
+    cluster.start(booted, false);
+    cluster.view(&[stays, booted], true);
+    cluster.run(80_000);
+    assert!(!cluster.problem_kinds(stays).contains(&blocked), "it may still be reading its log");
+    cluster.run(15_000);
+    assert!(cluster.problem_kinds(stays).contains(&blocked));
+}
