@@ -142,6 +142,14 @@ pub(super) fn is_confirmed(info: &LiveInfo, node: &String) -> bool {
         && info.last_fencing_until(node, super::now()).is_some_and(Fencing::is_confirmation)
 }
 
+/// Returns the missing voters that corosync.conf no longer lists, unless most voters are here. They
+/// may have continued without this partition, so its records do not show what they run.
+pub(super) fn removed_voters(info: &LiveInfo) -> Vec<String> {
+    let mut voters = info.missing_voters();
+    voters.retain(|name| !info.has_most_voters() && info.nodes.iter().all(|one| one.name != *name));
+    voters
+}
+
 /// Checks that each of the `unfenced` nodes is down, is confirmed, or reports that it runs nothing.
 pub(super) fn word(
     info: &LiveInfo,
@@ -184,6 +192,8 @@ pub(super) fn way(request: &RecoveryRequest, info: &LiveInfo) -> Result<(), Refu
             let (absent, missing) = (info.missing_voters(), info.missing_nodes());
             return Err(Refusal::NeedsRecover { voters: info.log.voters.len(), absent, missing });
         }
+        // This command cannot ask for the operator's word on a removed voter.
+        (RecoveryRequest::ExpectedVotes(_), _) if !removed_voters(info).is_empty() => false,
         (_, way) => matches!(way, Some(WayBack::Fencing | WayBack::Unblock | WayBack::Recover)),
     };
     if is_accepted {
@@ -251,6 +261,17 @@ mod tests {
         }
         info.log.voters.push("n3".into());
         info.log.way_back = Some(WayBack::Recover);
-        assert_eq!(requests.map(|request| way(&request, &info).is_ok()), [false, true, true]);
+        assert_eq!(requests.map(|request| way(&request, &info).is_ok()), [false, true, false]);
+    }
+
+    #[test]
+    fn a_removed_voter_needs_the_word_of_the_operator_unless_most_voters_are_here() {
+        let node =
+            |id| LiveNode { id, name: format!("n{id}"), member: id == 1, ..Default::default() };
+        let mut info = LiveInfo { nodes: vec![node(1), node(2)], ..LiveInfo::default() };
+        info.log.voters = vec!["n1".into(), "n2".into(), "n3".into()];
+        assert_eq!(removed_voters(&info), ["n3"]);
+        info.nodes[1].member = true;
+        assert!(removed_voters(&info).is_empty());
     }
 }

@@ -43,6 +43,8 @@ pub struct CheckedRecovery {
     view: u64,
     checked_at: Instant,
     missing: Vec<String>,
+    /// The missing voters that corosync.conf no longer lists.
+    removed: Vec<String>,
     has_device: bool,
     /// `true` if the missing nodes cannot have quorum, so that their watchdogs reset them.
     trusts_watchdogs: bool,
@@ -121,7 +123,16 @@ impl Session {
         let has_device =
             self.is_filtered() || pcs::resource::primitives(&cib).any(pcs::resource::is_stonith);
         let (view, checked_at) = (info.view, Instant::now());
-        Ok(CheckedRecovery { request, view, checked_at, missing, has_device, trusts_watchdogs })
+        let removed = checks::removed_voters(&info);
+        Ok(CheckedRecovery {
+            request,
+            view,
+            checked_at,
+            missing,
+            removed,
+            has_device,
+            trusts_watchdogs,
+        })
     }
 
     /// Switches the missing nodes off, except arbitrators. An earlier fencing does not count, because
@@ -166,6 +177,14 @@ impl Session {
                 self.report_unfenced(&node, reason);
                 unfenced.push(node);
             }
+        }
+        // A removed host may serve elsewhere by now, so it is not switched off.
+        for node in checked.removed.iter().filter(|node| !arbitrators.contains(node)) {
+            self.report_unfenced(
+                node,
+                "it was removed from corosync.conf, but may still run resources",
+            );
+            unfenced.push(node.clone());
         }
         Ok(FencedRecovery { checked, switched_off, unfenced })
     }
