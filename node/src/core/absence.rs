@@ -15,6 +15,7 @@ use membership::raft;
 use model::{BootId, Member, NodeId, ResourceId, View};
 
 use super::node_core::NodeCore;
+use super::peer_reports::PeerReport;
 use super::state::Pending;
 use super::store;
 
@@ -292,8 +293,27 @@ impl NodeCore {
     }
 
     /// Returns an absent node that has precedence, and on which the cluster is in service.
+    ///
+    /// A partition that may run resources waits for no such node, because only its coordinator can
+    /// recover or stop them.
     pub(super) fn serving_node(&self) -> Option<NodeId> {
-        self.sightings.in_service().find(|node| self.has_precedence(*node))
+        let node = self.sightings.in_service().find(|node| self.has_precedence(*node))?;
+        let may_serve = |member: &NodeId| {
+            self.may_serve_without_log(*member)
+                || self.current_report(*member).is_some_and(|report| report.may_serve)
+        };
+        (!self.view.members.keys().any(may_serve)).then_some(node)
+    }
+
+    /// Returns `true` if this partition ignores its missing quorum, and a member may run resources.
+    pub(super) fn may_serve_without_log(&self, node: NodeId) -> bool {
+        self.starts_without_log()
+            && (self.is_active_member(node) || self.controller.may_use_storage(node))
+    }
+
+    /// Returns the last report of another member, unless an earlier daemon has sent it.
+    pub(super) fn current_report(&self, node: NodeId) -> Option<PeerReport> {
+        self.peer_reports.get(node).filter(|_| self.pings.has_responded(node))
     }
 
     /// Returns a node that is known to have continued without this partition.
@@ -338,10 +358,7 @@ impl NodeCore {
     fn is_giving_way(&self, node: NodeId) -> bool {
         match node == self.settings.me {
             true => self.executor.is_giving_way(),
-            false => {
-                self.pings.has_responded(node)
-                    && self.peer_reports.get(node).is_some_and(|report| report.is_giving_way)
-            }
+            false => self.current_report(node).is_some_and(|report| report.is_giving_way),
         }
     }
 

@@ -31,8 +31,9 @@ impl NodeCore {
         let best =
             self.view.members.keys().try_fold(None, |best, node| Some(best.max(Some(rank(node)?))));
         let chosen = best.flatten().map(|(_, Reverse(node))| node).or(self.view.lowest())?;
-        let is_held =
-            (chosen == self.settings.me || self.is_leaving()) && self.serving_node().is_some();
+        let is_held = (chosen == self.settings.me || self.is_leaving())
+            && (self.serving_node().is_some()
+                || self.current_report(chosen).is_some_and(|report| report.is_held));
         (!is_held).then_some(chosen)
     }
 

@@ -27,6 +27,10 @@ pub(super) struct PeerReport {
     pub(super) candidacy: Option<Candidacy>,
     /// `true` if the node may still run resources that a given-up partition has started.
     pub(super) is_giving_way: bool,
+    /// `true` if the node ignores its missing quorum, and may run resources.
+    pub(super) may_serve: bool,
+    /// `true` if the node does not coordinate, because the cluster is in service elsewhere.
+    pub(super) is_held: bool,
 }
 
 /// The age of a node's configuration, in one view without quorum.

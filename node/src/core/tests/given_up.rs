@@ -404,3 +404,33 @@ fn a_report_of_service_does_not_expire_while_the_booted_node_is_paused() {
     cluster.run(DEADTIME_MS);
     assert_eq!(cluster.active_nodes("a"), [TWO]);
 }
+
+#[test]
+fn a_held_coordinator_does_not_block_the_stop_of_a_member() {
+    for has_booted in [true, false] {
+        let properties = [FENCED, &[("no-quorum-policy", "ignore")]].concat();
+        let mut cluster = Cluster::with(5, &properties, &["a", "b", "c", "d", "e"]);
+        let serving = NodeId(3);
+        cluster.devices_work = false;
+        for node in [ONE, TWO].into_iter().filter(|node| *node == ONE || has_booted) {
+            cluster.power_off(node);
+            cluster.start(node, false);
+        }
+        for (near, far) in
+            [ONE, TWO].into_iter().flat_map(|one| [3, 4, 5].map(|id| (one, NodeId(id))))
+        {
+            cluster.held.extend([(near, far), (far, near)]);
+        }
+        cluster.view(&[ONE, TWO], false);
+        cluster.run(500);
+        cluster.input(ONE, Input::InService(serving));
+        cluster.run(4_000);
+        // A member that has been active needs a coordinator for its resources.
+        assert_eq!(cluster.core(ONE).serving_node(), has_booted.then_some(serving));
+        if has_booted {
+            cluster.act(TWO, Action::Leave { all: false });
+            cluster.run(8_000);
+            assert!(cluster.host(TWO).left_in_order);
+        }
+    }
+}

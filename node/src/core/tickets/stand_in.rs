@@ -25,6 +25,8 @@ impl NodeCore {
             guarded_view: self.guarded_view(),
             candidacy: self.mandate.candidacy(),
             is_giving_way: self.executor.is_giving_way(),
+            may_serve: self.may_serve_without_log(self.settings.me),
+            is_held: self.serving_node().is_some(),
         }
     }
 
