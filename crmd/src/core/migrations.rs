@@ -159,15 +159,17 @@ impl Controller {
         let members: Vec<_> = self.view.members.keys().copied().collect();
         let sequence = self.mandate.next_sequence();
         for resource in self.migratable().into_iter().map(ResourceId::from) {
-            // The scheduler takes a probe that reports an invalid parameter for "not running".
-            let is_masked = |node: NodeId| {
+            // A failed probe does not show where the resource is.
+            let has_failed_probe = |node: NodeId| {
                 let last = self.resource_history(node, &resource).and_then(last_one_time_result);
-                last.is_some_and(|last| is_probe_entry(last) && last.get("rc-code") == Some("2"))
+                last.is_some_and(|last| {
+                    is_probe_entry(last) && !matches!(last.get("rc-code"), Some("0" | "7" | "8"))
+                })
             };
             let responsive = members.iter().filter(|node| self.members.is_responsive(**node));
             let mut nodes = responsive.chain(others);
             if self.remotes.any_id(resource.as_str()).is_some()
-                || nodes.any(|node| self.needs_stop(*node, &resource) && !is_masked(*node))
+                || nodes.any(|node| self.needs_stop(*node, &resource) && !has_failed_probe(*node))
             {
                 continue;
             }

@@ -569,3 +569,22 @@ fn a_probe_for_an_unseen_migration_keeps_the_effect_of_on_fail() {
         assert_eq!(failed_action(&cluster), Some("vm_monitor_10000"), "{policy} {arrives}");
     }
 }
+
+#[test]
+fn a_failed_probe_on_one_member_does_not_end_the_search_on_the_others() {
+    let mut cluster = migrating(0);
+    cluster.slow = vec!["monitor vm on ser1", "stop vm on ser1"];
+    cluster.lose("ser2");
+    cluster.forget_status();
+    cluster.replace_dc();
+    assert_eq!(cluster.next_calls(), "");
+    cluster.fail("monitor vm");
+    cluster.run(1_000);
+    cluster.active.remove(&("ser2".to_owned(), "vm".to_owned()));
+    cluster.active.insert(("ser3".to_owned(), "vm".to_owned()));
+    cluster.confirm_off("ser2");
+    cluster.run(1_000);
+    let calls = cluster.release();
+    assert!(!calls.contains("start"), "{calls}");
+    assert_eq!(copies(&cluster), ["ser3"], "{calls}");
+}
