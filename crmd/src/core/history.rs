@@ -167,7 +167,7 @@ pub fn merge_record(
 
 /// Marks a probe that is newer than the last failure. The scheduler would otherwise end the effect
 /// of an `on-fail` that lasts until a cleanup, or recover the resource a second time.
-pub(super) fn mark_probe_after_failure(resource: &mut Element) {
+fn mark_probe_after_failure(resource: &mut Element) {
     let Some(failed) = resource.children().find(|one| is_last_failure(one)).map(call_id) else {
         return;
     };

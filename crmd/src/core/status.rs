@@ -365,16 +365,20 @@ fn carry_over_details(resource: &mut Element, old: &Element) {
     }
     let failure = old.shared_children().find(|entry| is_last_failure(entry));
     // The DC records some failures that the executor does not know. An executor of an earlier
-    // version replaces a failure with the unexpected result of a probe.
+    // version replaces a failure with the unexpected result of a probe. If `old` ends before that
+    // probe, it may have missed a cleanup.
+    let follows_no_cleanup = |probe: &Element| {
+        is_probe_entry(probe)
+            && old.children().any(|known| history::call_id(known) >= history::call_id(probe))
+    };
     let reported = resource.children().find(|entry| is_last_failure(entry));
     let is_kept = |known: &Element| {
         reported.map(history::call_id) < Some(history::call_id(known))
-            || (reported.is_some_and(is_probe_entry) && !is_probe_entry(known))
+            || (reported.is_some_and(follows_no_cleanup) && !is_probe_entry(known))
     };
     if let Some(failure) = failure.filter(|known| is_kept(known)) {
         resource.retain_children(|entry| !is_last_failure(entry));
         resource.push(failure.clone());
-        history::mark_probe_after_failure(resource);
     }
 }
 

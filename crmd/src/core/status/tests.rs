@@ -100,6 +100,30 @@ fn the_executor_history_replaces_the_stored_one_but_keeps_the_last_failure() {
 }
 
 #[test]
+fn a_copy_that_has_missed_a_cleanup_does_not_revive_the_failure() {
+    for (rc, has_seen_probe) in [(0, false), (0, true), (7, false), (7, true)] {
+        let (node, boot, executor) = (NodeId(1), BootId(7), ExecutorId(8));
+        let history = |records| StatusChange::History { node, boot, executor, records };
+        let mut probe = record("web", "monitor", 0, rc, 4);
+        probe.transition_key = "1:2:7:uuid".into();
+        let failed = vec![record("web", "monitor", 10_000, 7, 2), record("web", "stop", 0, 0, 3)];
+        let mut changes = vec![member(1, "ser1"), history(failed)];
+        if has_seen_probe {
+            changes.push(StatusChange::Operation { node, record: probe.clone(), migration: None });
+        }
+        changes.push(history(vec![probe]));
+        let status = after(&changes);
+        let get = |id, name| status.find_id(id).unwrap().get(name);
+        let is_marked = get("web_last_0", pengine::AFTER_FAILURE_ATTRIBUTE).is_some();
+        assert_eq!(is_marked, has_seen_probe, "{rc}");
+        if rc == 0 {
+            let key = if has_seen_probe { "web_monitor_10000" } else { "web_monitor_0" };
+            assert_eq!(get("web_last_failure_0", "operation_key"), Some(key));
+        }
+    }
+}
+
+#[test]
 fn an_attribute_taken_away_is_gone() {
     let status =
         after(&[attribute("a", Some("1")), attribute("b", Some("2")), attribute("a", None)]);
