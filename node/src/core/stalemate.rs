@@ -121,9 +121,13 @@ impl NodeCore {
         let silent: BTreeSet<NodeId> = self.pings.silent_peers().collect();
         let present = voters.iter().copied().filter(|node| self.view.members.contains_key(node));
         let (theirs, ours): (BTreeSet<NodeId>, _) = present.partition(|node| silent.contains(node));
-        let disconnected_ms = self.pings.disconnected_ms(self.is_active_member(me));
         if 2 * theirs.len() > voters.len() {
-            return !is_port_open && self.fencer.is_guarded() && disconnected_ms.is_some();
+            // The majority also tries to fence this node for resources that an earlier run of the
+            // cluster has left running here.
+            let has_resources = self.is_active_member(me) || self.has_left_resources_running();
+            return !is_port_open
+                && self.fencer.is_guarded()
+                && self.pings.disconnected_ms(has_resources).is_some();
         }
         let has_dc = self.leadership.leader.is_some_and(|node| !silent.contains(&node));
         let is_stalemate = 2 * theirs.len() == voters.len() && ours.contains(&me) && !has_dc;
@@ -134,13 +138,19 @@ impl NodeCore {
         let turn = 2 * u64::from(is_port_open) + u64::from(goes_second);
         let due_ms = Some(turn * (TURN_MS + 2 * self.settings.token_ms));
         if !is_port_open {
-            return disconnected_ms >= due_ms;
+            return self.pings.disconnected_ms(self.is_active_member(me)) >= due_ms;
         }
         // This node may be healthy, so it gives way only if the others would then recover.
         self.policy.can_fence
             && !self.policy.is_in_maintenance
             && self.is_active_member(me)
             && theirs.iter().all(|node| self.pings.unreachable_ms(*node) >= due_ms)
+    }
+
+    /// Returns `true` if the log lists resources that this node has left running in its current boot.
+    fn has_left_resources_running(&self) -> bool {
+        let record = self.store.records().get(&self.settings.me);
+        record.is_some_and(|own| own.boot == self.settings.boot && !own.left_running.is_empty())
     }
 
     /// Returns `true` if the log lets a member run resources in its current boot.

@@ -5,7 +5,7 @@ use membership::core::quorum::EvenSplit;
 use model::NodeId;
 
 use crate::core::Input;
-use crate::core::message::PeerMessage;
+use crate::core::message::{Action, PeerMessage};
 use crate::core::testing::{Cluster, FENCED, UNFENCED};
 
 /// A duration longer than every timeout for an unresponsive executor or member, provided that it
@@ -156,6 +156,33 @@ fn a_node_of_a_pair_withdraws_also_after_a_restart_of_its_daemon() {
     cluster.view(&[NodeId(1), faulty], true);
     cluster.run(2 * DEADLINES_MS);
     assert!(cluster.host(faulty).heartbeats_suspended);
+}
+
+#[test]
+fn a_guarded_node_with_a_closed_port_withdraws_if_it_has_left_resources_running() {
+    for maintenance in ["true", "false"] {
+        let mut cluster = formed(3, FENCED);
+        let (dc, faulty) = (cluster.dc(), cluster.follower());
+        let property = format!(
+            r#"<crm_config><cluster_property_set id="p">
+               <nvpair id="m" name="maintenance-mode" value="{maintenance}"/>
+               </cluster_property_set></crm_config>"#
+        );
+        cluster.change(dc, &property);
+        cluster.run(1_000);
+        cluster.act(faulty, Action::Leave { all: false });
+        cluster.run(5_000);
+        assert!(cluster.host(faulty).left);
+        let record = &cluster.core(dc).store().records()[&faulty];
+        assert_eq!(record.left_running.is_empty(), maintenance == "false");
+        cut(&mut cluster, faulty, true);
+        cluster.host(faulty).port_is_closed = true;
+        cluster.start(faulty, false);
+        cluster.view(&[NodeId(1), NodeId(2), NodeId(3)], true);
+        cluster.input(faulty, Input::Guarded { watchdog_ms: 2_000, ends_after_ms: 5_000 });
+        cluster.run(3 * DEADLINES_MS);
+        assert_eq!(cluster.host(faulty).heartbeats_suspended, maintenance == "true");
+    }
 }
 
 #[test]
