@@ -12,8 +12,8 @@
 //!   a fencing, so that only the log or a proof ever ends a vote, and never a node's unstored promise.
 //! - Both sides of an equal split, and both ends of a broken link. Each observes the same whether its
 //!   own port or the other one has failed, and one of them must go.
-//! - A node that cuts separate from the majority. To the majority, it looks like a node that hangs
-//!   with its resources.
+//! - A node that cuts separate from the majority of the votes, including those of an `lms` device. To
+//!   the majority, it looks like a node that hangs with its resources.
 //! - With watchdog-only fencing or `no-quorum-policy=suicide`, all nodes once faults affect half of
 //!   them, or one and the quorum device. A node cannot tell that from a majority that continues behind
 //!   a cut, so it must end. Invariant 14 is stricter for a single split of a cluster with a device.
