@@ -404,7 +404,8 @@ impl Remote {
         if form.flag("in_service") {
             let socket = self.paths.node_socket();
             let info = tokio::time::timeout(IN_SERVICE_TIMEOUT, node_daemon::info(&socket)).await;
-            status.in_service = matches!(info, Ok(Ok(info)) if info.can_act());
+            status.in_service =
+                matches!(info, Ok(Ok(info)) if info.can_act() || info.serves_without_quorum);
         }
         if form.flag("log") || form.flag("in_service") {
             let paths = self.paths.clone();

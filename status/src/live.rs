@@ -52,6 +52,9 @@ pub struct LiveInfo {
     pub dc: Option<String>,
     /// `true` if the node in `dc` leads the replicated log.
     pub dc_has_log: bool,
+    /// `true` if this partition ignores its missing quorum, and a member may run resources.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub serves_without_quorum: bool,
     /// All nodes in `corosync.conf`, sorted by ID.
     pub nodes: Vec<LiveNode>,
     /// The state of the replicated log on this node.

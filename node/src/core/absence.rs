@@ -281,8 +281,9 @@ impl NodeCore {
     /// Returns `true` if this partition must not act while the cluster is in service on `node`.
     ///
     /// That applies to booted nodes that would act although they cannot elect a DC. A partition in
-    /// service has a DC, so two partitions never wait for each other. A node that leaves by itself
-    /// fences nobody, and must coordinate its own stops.
+    /// service has a DC or [serves without quorum](Self::serves_without_quorum). Neither kind waits,
+    /// so two partitions never wait for each other. A node that leaves by itself fences nobody, and
+    /// must coordinate its own stops.
     pub fn has_precedence(&self, node: NodeId) -> bool {
         (self.view.quorate || self.policy.ignores_quorum)
             && !self.view.members.contains_key(&node)
@@ -298,11 +299,16 @@ impl NodeCore {
     /// recover or stop them.
     pub(super) fn serving_node(&self) -> Option<NodeId> {
         let node = self.sightings.in_service().find(|node| self.has_precedence(*node))?;
+        (!self.serves_without_quorum()).then_some(node)
+    }
+
+    /// Returns `true` if this partition ignores its missing quorum, and any member may run resources.
+    pub fn serves_without_quorum(&self) -> bool {
         let may_serve = |member: &NodeId| {
             self.may_serve_without_log(*member)
                 || self.current_report(*member).is_some_and(|report| report.may_serve)
         };
-        (!self.view.members.keys().any(may_serve)).then_some(node)
+        self.view.members.keys().any(may_serve)
     }
 
     /// Returns `true` if this partition ignores its missing quorum, and a member may run resources.

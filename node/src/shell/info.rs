@@ -36,6 +36,7 @@ pub(super) fn live(core: &NodeCore, network: &Network, now: Now) -> LiveInfo {
         dc_has_log: core.view().quorate
             && leadership.leader.is_some()
             && leadership.leader == core.dc(),
+        serves_without_quorum: core.serves_without_quorum(),
         nodes: settings
             .nodelist
             .iter()

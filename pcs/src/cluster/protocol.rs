@@ -194,8 +194,8 @@ pub struct HostStatus {
     /// The resources that the stopped cluster has left running, if the request has the flag `log`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub left_running: Vec<String>,
-    /// `true` if the node's partition has quorum and a DC, and the request has the flag `in_service`.
-    /// Older versions omit it.
+    /// `true` if the node's partition has quorum and a DC or serves without quorum, and the request has
+    /// the flag `in_service`. Older versions omit it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub in_service: bool,
     /// The cluster that the host belongs to, if the request has the flag `log` or `in_service`.

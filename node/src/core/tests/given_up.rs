@@ -434,3 +434,17 @@ fn a_held_coordinator_does_not_block_the_stop_of_a_member() {
         }
     }
 }
+
+#[test]
+fn a_node_serves_without_quorum_only_after_its_wait_and_then_waits_for_nobody() {
+    let mut cluster = booted_apart("ignore", "20s");
+    cluster.input(TWO, Input::InService(ONE));
+    cluster.run(5_000);
+    assert_eq!(cluster.core(TWO).serving_node(), Some(ONE));
+    assert!(!cluster.core(TWO).serves_without_quorum());
+    cluster.run(3 * DEADTIME_MS);
+    assert_eq!(cluster.active_nodes("a"), [TWO]);
+    cluster.input(TWO, Input::InService(ONE));
+    assert!(cluster.core(TWO).serves_without_quorum());
+    assert_eq!(cluster.core(TWO).serving_node(), None);
+}
