@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::Score;
 use pengine::explain::{
-    BuiltIn, Cause, Explanation, InactionReason, NodeScoreBreakdown, Promotion,
+    BuiltIn, Cause, Explanation, InactionReason, NodeScoreBreakdown, Promotion, Unavailable,
 };
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -140,7 +140,10 @@ impl MissingInstance {
         if let Some(why) = why_unavailable(&account.unavailable) {
             let remedy =
                 account.unavailable.first().and_then(|why| remedies::for_node(*why, &node, cib));
-            return Self { node, reason: format!("it {why}"), remedies: Vec::from_iter(remedy) };
+            let is_unclean = account.unavailable.contains(&Unavailable::Unclean);
+            let hold = cib.hold.as_ref().filter(|_| is_unclean);
+            let reason = hold.map_or_else(|| format!("it {why}"), |hold| hold.reason.clone());
+            return Self { node, reason, remedies: Vec::from_iter(remedy) };
         }
         if let Some(held) = explanations.iter().find(|one| one.target.as_ref() == Some(&node)) {
             let why = held.actions.first().and_then(|action| action_reason(action, held));

@@ -7,6 +7,7 @@ use cib::Element;
 use model::{NodeName, ResourceId, Score};
 use pengine::explain::Explanation;
 
+use crate::live::Hold;
 use crate::remedies::{base_id, value};
 use crate::tickets::Ticket;
 
@@ -28,6 +29,8 @@ pub struct IndexedCib<'a> {
     /// The absent nodes that were fenced. The CIB does not distinguish them from nodes that were
     /// stopped.
     pub(crate) fenced: Vec<String>,
+    /// The wait of this partition. The CIB shows its nodes as if they had to be fenced.
+    pub(crate) hold: Option<Hold>,
 }
 
 impl<'a> IndexedCib<'a> {
@@ -43,12 +46,18 @@ impl<'a> IndexedCib<'a> {
             can_fence: OnceCell::new(),
             remote_nodes: OnceCell::new(),
             fenced: Vec::new(),
+            hold: None,
         }
     }
 
     /// Adds the names of the absent nodes that the fencer has confirmed off.
     pub fn with_fenced(self, fenced: Vec<String>) -> Self {
         Self { fenced, ..self }
+    }
+
+    /// Adds the wait for an absent node that has continued without this partition.
+    pub fn with_hold(self, hold: Option<Hold>) -> Self {
+        Self { hold, ..self }
     }
 
     /// Replaces the tickets of the CIB by ones that have the details from booth's configuration.

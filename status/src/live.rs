@@ -55,6 +55,9 @@ pub struct LiveInfo {
     /// `true` if this partition ignores its missing quorum, and a member may run resources.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub serves_without_quorum: bool,
+    /// The wait for an absent node that has continued without this partition, if there is one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub hold: Option<Hold>,
     /// All nodes in `corosync.conf`, sorted by ID.
     pub nodes: Vec<LiveNode>,
     /// The state of the replicated log on this node.
@@ -209,6 +212,18 @@ impl Wait {
         };
         Some(cib::parse(xml).ok()?.children().filter_map(read).collect())
     }
+}
+
+/// The wait of a partition for an absent node that has continued without it. The partition fences
+/// nobody meanwhile.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Hold {
+    /// The name of the absent node.
+    pub node: String,
+    /// The reason for the wait, as a clause.
+    pub reason: String,
+    /// The steps that end the wait, as a sentence.
+    pub advice: String,
 }
 
 /// One node of corosync.conf.

@@ -79,6 +79,9 @@ pub(crate) fn adapt_to_devices(mut verdict: Verdict, cib: &IndexedCib<'_>) -> Ve
 /// Returns the command that makes a node available for resources again.
 pub(crate) fn for_node(why: Unavailable, node: &str, cib: &IndexedCib<'_>) -> Option<Remedy> {
     let run = |advice: &str, area, command| Remedy::run(advice, ["pcs", area, command, node]);
+    if let Some(hold) = cib.hold.as_ref().filter(|_| why == Unavailable::Unclean) {
+        return Some(Remedy::manual(hold.advice.as_str()));
+    }
     Some(match why {
         Unavailable::Standby if cib.is_in_standby_until_reboot(node) => {
             let node = format!("--node={node}");

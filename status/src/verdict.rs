@@ -129,7 +129,7 @@ fn of(
         let text = format!("{id} {}{}", pending.predicate(), why.unwrap_or_default());
         return Verdict::new(RootCause::OperationRunning, text);
     }
-    if let Some(verdict) = without_quorum(subject, cib, source) {
+    if let Some(verdict) = held(subject, cib).or_else(|| without_quorum(subject, cib, source)) {
         return verdict;
     }
     let mut chain = dependencies.blocking_chain(subject);
@@ -168,6 +168,17 @@ fn of(
         depends_on: names.into_iter().map(str::to_owned).collect(),
         ..verdict
     }
+}
+
+/// Explains a resource that does not run in a partition that waits for an absent node.
+fn held(subject: &Explanation, cib: &IndexedCib<'_>) -> Option<Verdict> {
+    let hold = cib.hold.as_ref()?;
+    if subject.nodes.iter().any(|one| !is_away(one) && subject.active_on.contains(&one.node)) {
+        return None;
+    }
+    let text = format!("{} does not start here, because {}", subject.resource, hold.reason);
+    let cause = RootCause::NodesUnavailable { nodes: vec![hold.node.clone()] };
+    Some(Verdict::new(cause, text).with_remedies([Remedy::manual(hold.advice.as_str())]))
 }
 
 /// Returns the clause that gives the reason for an action, or an empty string.

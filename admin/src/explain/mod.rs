@@ -108,15 +108,25 @@ impl Session {
             }
         };
         report.is_filtered = is_live && self.is_filtered();
-        let mut fenced = Vec::new();
+        let (mut fenced, mut hold) = (Vec::new(), None);
+        let lacks_node = explained
+            .resources
+            .iter()
+            .flat_map(|one| &one.nodes)
+            .any(|one| !one.unavailable.is_empty());
         if is_now && !document.get("have-quorum").is_some_and(model::is_true) {
             let info = self.cluster()?.info()?;
             if crate::fenced::mark_down(&mut document, &info)? {
                 explained = request.explain(&document);
             }
             fenced = info.fenced_nodes();
+            hold = info.hold;
+        } else if is_now && lacks_node {
+            // Access lists may hide the state from a user who can read the configuration.
+            hold = self.cluster()?.info().ok().and_then(|info| info.hold);
         }
-        let mut cib = IndexedCib::new(&document).with_fenced(fenced);
+        let is_held = hold.is_some();
+        let mut cib = IndexedCib::new(&document).with_fenced(fenced).with_hold(hold);
         if is_live {
             let mut tickets = status::tickets::of_document(&document);
             crate::booth::add_details(&self.host().paths, &mut tickets);
@@ -146,7 +156,7 @@ impl Session {
         // destination node.
         let fencing =
             actions.filter(|action| action.source.is_none() && action.destination.is_none());
-        report.fencing = fencing.cloned().collect();
+        report.fencing = fencing.filter(|_| !is_held).cloned().collect();
         report.note_obstacles();
         if report.is_filtered {
             report.withhold_forecasts();

@@ -44,6 +44,11 @@ impl ClusterState {
         living.any(|(name, _)| name == node)
     }
 
+    /// Returns the wait for an absent node that has continued without this partition.
+    pub fn hold(&self) -> Option<&status::live::Hold> {
+        self.live.as_ref()?.hold.as_ref()
+    }
+
     /// Returns the lost nodes that must be fenced before their resources can start elsewhere.
     pub fn nodes_to_fence(&self) -> Vec<&str> {
         let lost = status::facts::lost_nodes(&self.snapshot.status).into_iter();

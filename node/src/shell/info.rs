@@ -37,6 +37,7 @@ pub(super) fn live(core: &NodeCore, network: &Network, now: Now) -> LiveInfo {
             && leadership.leader.is_some()
             && leadership.leader == core.dc(),
         serves_without_quorum: core.serves_without_quorum(),
+        hold: core.hold(),
         nodes: settings
             .nodelist
             .iter()

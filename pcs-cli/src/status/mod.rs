@@ -75,6 +75,9 @@ fn wait(context: &mut Context, words: &[String]) -> Cli {
     if names.is_empty() {
         return Ok(());
     }
+    if let Some(hold) = state.hold() {
+        return fail(format!("{}. {}", hold.reason, hold.advice));
+    }
     fail(format!(
         "the cluster can do nothing more: {} must be fenced before anything of it runs elsewhere",
         names.join(", ")

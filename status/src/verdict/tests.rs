@@ -263,3 +263,20 @@ fn the_reason_for_the_next_action_is_not_given_for_the_running_one() {
         "{text}"
     );
 }
+
+#[test]
+fn a_held_partition_advises_no_fencing() {
+    let lost = (r#"in_ccm="true" crmd="online""#, r#"in_ccm="false" crmd="offline""#);
+    let fencing = (r#"value="false""#, r#"value="true""#);
+    let document = document(&[lost, fencing]);
+    let all = explain(&document, WallTime(0), &pengine::Options::default()).resources;
+    let (reason, advice) = ("n2 serves".to_owned(), "Repair the links".to_owned());
+    let hold = crate::live::Hold { node: "n2".to_owned(), reason, advice };
+    let cib = IndexedCib::new(&document).with_hold(Some(hold));
+    let subject = all.iter().find(|one| one.resource == "a").unwrap();
+    let verdict = super::of(subject, &Dependencies::of(&all), &cib, StateSource::Now);
+    assert_eq!(verdict.text, "a does not start here, because n2 serves");
+    assert_eq!(verdict.remedies, [crate::problem::Remedy::manual("Repair the links")]);
+    let of_node = crate::remedies::for_node(pengine::explain::Unavailable::Unclean, "n2", &cib);
+    assert_eq!(of_node.as_ref(), verdict.remedies.first());
+}

@@ -143,6 +143,9 @@ fn node_button(context: &Context, status: &NodeStatus, remote: Option<&RemoteNod
         return link;
     }
     match status {
+        NodeStatus { unclean: true, .. } if ui::absent::is_held(context) => {
+            ui::absent::page_link(context, &node).unwrap_or_else(|| html! {})
+        }
         NodeStatus { unclean: true, .. } => html! {
             (ui::button(context, "Fence", &Action::NodeFence { node: node.clone(), off: false }))
             (ui::absent::confirm_button(context, &node))

@@ -18,6 +18,12 @@ pub(crate) fn page_link(context: &Context, name: &str) -> Option<Markup> {
     Some(html! { a.button href=(link) { "Open the page on " (name) } })
 }
 
+/// Returns `true` if this partition waits for an absent node that has continued without it. The
+/// pages then suggest no fencing.
+pub(crate) fn is_held(context: &Context) -> bool {
+    context.known_status().is_some_and(|status| status.state.hold().is_some())
+}
+
 /// Renders the button that confirms a node off. A node that runs the cluster gets a link instead.
 pub(crate) fn confirm_button(context: &Context, name: &str) -> Markup {
     let action = Action::NodeConfirmOff { node: name.to_owned() };

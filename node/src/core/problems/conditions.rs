@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use crmd::core::Now;
 use model::WallTime;
+use status::live::Hold;
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 use status::time::Time;
 use stonithd::core::State;
@@ -43,13 +44,8 @@ impl NodeCore {
             |why| critical(node_warning(ProblemKind::CannotContinueAlone, &me, why));
         all.extend(self.why_not_alone().map(cannot_continue));
         all.extend(self.serving_node().map(|node| {
-            let message = format!(
-                "this node fences nobody and starts nothing: it cannot join {}, whose pcsd reports \
-                 that the cluster is in service there",
-                self.name_of(node)
-            );
-            let advice = "Repair the cluster's links, or stop the cluster on this node";
-            critical(node_warning(ProblemKind::CannotContinueAlone, &me, message))
+            let Hold { reason, advice, .. } = self.hold_for_service(node);
+            critical(node_warning(ProblemKind::CannotContinueAlone, &me, reason))
                 .with_remedy(Remedy::manual(advice))
         }));
         all.extend(self.unwritten_decisions());

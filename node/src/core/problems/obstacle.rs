@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use membership::raft::CommitBlocker;
 use model::NodeId;
-use status::live::ObstacleKind;
+use status::live::{Hold, ObstacleKind};
 
 use crate::core::node_core::NodeCore;
 
@@ -34,11 +34,8 @@ impl NodeCore {
                 self.missing_voters(voters, &missing)
             }
             CommitBlocker::GivenUp { by } => {
-                let name = self.name_of(by);
-                let text = format!(
-                    "{name} has continued without this node, and has the configuration that counts; \
-                     start the cluster on {name}, or repair the network"
-                );
+                let Hold { node, reason, .. } = self.hold_for_promotion(by);
+                let text = format!("{reason}; start the cluster on {node}, or repair the network");
                 (ObstacleKind::ConfigurationMissing, text)
             }
             CommitBlocker::NoLeader => match self.fencer.targets().next() {
@@ -52,6 +49,33 @@ impl NodeCore {
             },
             CommitBlocker::Stopped { reason } => (ObstacleKind::Stopped, reason),
         })
+    }
+
+    /// Returns the wait for an absent node that has continued without this partition.
+    pub fn hold(&self) -> Option<Hold> {
+        let promoted =
+            self.consensus.superseded_by().filter(|node| !self.view.members.contains_key(node));
+        let service = self.serving_node().map(|node| self.hold_for_service(node));
+        service.or_else(|| promoted.map(|node| self.hold_for_promotion(node)))
+    }
+
+    pub(super) fn hold_for_service(&self, node: NodeId) -> Hold {
+        let node = self.name_of(node);
+        let reason = format!(
+            "this node fences nobody and starts nothing: it cannot join {node}, whose pcsd reports \
+             that the cluster is in service there"
+        );
+        let advice = "Repair the cluster's links, or stop the cluster on this node".to_owned();
+        Hold { node, reason, advice }
+    }
+
+    fn hold_for_promotion(&self, node: NodeId) -> Hold {
+        let node = self.name_of(node);
+        let reason = format!(
+            "{node} has continued without this node, and has the configuration that counts"
+        );
+        let advice = format!("Start the cluster on {node}, or repair the network");
+        Hold { node, reason, advice }
     }
 
     fn missing_voters(&self, voters: usize, missing: &BTreeSet<NodeId>) -> (ObstacleKind, String) {

@@ -37,7 +37,7 @@ pub(super) fn render(
     nodes: &[NodeCoverage],
     is_check: bool,
 ) -> Markup {
-    let lost = cluster.nodes_to_fence();
+    let lost = super::awaited_nodes(cluster);
     // Without a check, the note below the table explains every device that is not verified.
     let has_remark = |one: &NodeCoverage| {
         one.problem.as_ref().is_some_and(|problem| is_check || problem.severity > Severity::Notice)

@@ -32,7 +32,7 @@ fn show(context: &mut Context) -> Result<Reply> {
     let lists_nodes = pcs::resource::config::can_fence(&cib) || !state.nodes_to_fence().is_empty();
     let content = html! {
         div #problems {
-            @if let Some(nodes) = &nodes { (headline(is_on, &state.nodes_to_fence(), nodes)) }
+            @if let Some(nodes) = &nodes { (headline(is_on, &awaited_nodes(state), nodes)) }
             (notices::partial_view(context))
             (problems::list(context, status.problems.iter().filter(|one| concerns_fencing(one))))
         }
@@ -53,6 +53,11 @@ fn show(context: &mut Context) -> Result<Reply> {
     };
     let mode = if is_check { Mode::Static } else { Mode::Live };
     Ok(Page::new(Section::Fencing, "Fencing", content).actions(actions).mode(mode).into())
+}
+
+/// Returns the nodes whose fencing is awaited. A partition that is held fences nobody.
+fn awaited_nodes(state: &admin::status::ClusterState) -> Vec<&str> {
+    if state.hold().is_some() { Vec::new() } else { state.nodes_to_fence() }
 }
 
 /// Renders the sentence that tells whether the cluster can recover from the loss of any node.
@@ -102,6 +107,7 @@ fn concerns_fencing(problem: &Problem) -> bool {
         || matches!(
             problem.kind,
             ProblemKind::PeerNotFenced
+                | ProblemKind::CannotContinueAlone
                 | ProblemKind::StartedWithoutFencing
                 | ProblemKind::FencingRefuted
                 | ProblemKind::RepeatedFencing

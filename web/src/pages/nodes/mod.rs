@@ -142,6 +142,7 @@ fn buttons(context: &Context, status: &NodeStatus, remote: Option<&RemoteNode>) 
     }
     let (first, further) = match (status.unclean, is_running) {
         _ if is_arbitrator => (start, html! {}),
+        (true, _) if ui::absent::is_held(context) => (start, html! { (fence) (confirm) }),
         (true, _) => (html! { (fence) (confirm) }, html! { (start) (standby) (maintenance) }),
         (false, true) => (html! { (standby) (maintenance) }, fence),
         (false, false) => (html! { (start) (standby) }, html! { (maintenance) (fence) (confirm) }),
