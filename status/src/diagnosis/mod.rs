@@ -82,6 +82,7 @@ impl Diagnosis {
             diagnosis.add(lockspaces::problems(&info.lockspaces, status.fencing), Listing::Plain);
             diagnosis.add(waits, Listing::Wait);
             diagnosis.add(absent, Listing::Plain);
+            diagnosis.add(nodes::left_in_cib(status, info, &reported), Listing::Abridged);
             diagnosis.add(reported, Listing::WithTime);
         }
         // For a CIB file, do not list the following problems as warnings, to match the output of

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use model::group::ContactState;
-use pengine::status::{NodeKind, Status};
+use pengine::status::{NodeKind, NodeStatus, Status};
 
 use crate::fencings::{Fencing, NOTICE_DELAY_SECS, Outcome};
 use crate::live::{LiveInfo, LiveNode, WayBack};
@@ -112,6 +112,32 @@ pub(super) fn problems(
         Some(problem.with_remedy(Remedy::confirm_off(name)))
     };
     info.nodes.iter().filter(|node| !node.member).filter_map(problem).collect()
+}
+
+/// Returns a notice for each offline cluster node that only the CIB lists. An interrupted removal
+/// leaves such a node, and an old CIB may contain some.
+pub(super) fn left_in_cib(status: &Status, info: &LiveInfo, reported: &[Problem]) -> Vec<Problem> {
+    // Advise no removal if the CIB or the list of nodes may be outdated on this node.
+    if !info.quorate || reported.iter().any(|one| one.kind == ProblemKind::CorosyncConfMismatch) {
+        return Vec::new();
+    }
+    let is_left = |node: &&NodeStatus| {
+        node.kind.is_cluster_node()
+            && !node.online
+            && !node.unclean
+            && node.running.is_empty()
+            && info
+                .nodes
+                .iter()
+                .all(|one| one.name != node.name && node.id.parse::<u32>() != Ok(one.id))
+    };
+    let notice = |node: &NodeStatus| {
+        let (name, subject) = (node.name.as_str(), Subject::Node(node.name.clone()));
+        let message = format!("{name}: still a cluster node in the CIB");
+        Problem::new(ProblemKind::NodelistMismatch, Severity::Notice, subject, message)
+            .with_remedy(finish_removal(name, info))
+    };
+    status.nodes.iter().filter(is_left).map(notice).collect()
 }
 
 /// Returns `true` if a fencing has switched the node off so recently that the last probe of its pcsd
@@ -389,6 +415,34 @@ mod tests {
         assert_eq!(command(&info), "pcs cluster node remove n2");
         info.nodes.push(LiveNode { id: 3, name: "n3".to_owned(), ..LiveNode::default() });
         assert_eq!(command(&info), "pcs cluster node remove n2 --skip-offline");
+    }
+
+    #[test]
+    fn a_node_that_only_the_cib_lists_gets_a_notice() {
+        let node = |id: u32| NodeStatus {
+            id: id.to_string(),
+            name: format!("n{id}"),
+            ..NodeStatus::default()
+        };
+        let nodes = vec![
+            node(2),
+            node(3),
+            NodeStatus { unclean: true, ..node(4) },
+            NodeStatus { online: true, ..node(5) },
+            NodeStatus { kind: NodeKind::Remote, ..node(6) },
+            NodeStatus { name: "renamed".to_owned(), ..node(2) },
+        ];
+        let status = Status { nodes, ..Status::default() };
+        let mut info = absent(true, true, Vec::new());
+        assert_eq!(left_in_cib(&status, &info, &[]), []);
+        info.quorate = true;
+        let found = left_in_cib(&status, &info, &[]);
+        assert_eq!(found.len(), 1, "{found:?}");
+        assert_eq!(found[0].severity, Severity::Notice);
+        assert!(found[0].to_string().ends_with("pcs cluster node remove n3"), "{found:?}");
+        let kind = ProblemKind::CorosyncConfMismatch;
+        let reported = [Problem::new(kind, Severity::Warning, Subject::Cluster, "")];
+        assert_eq!(left_in_cib(&status, &info, &reported), []);
     }
 
     #[test]
