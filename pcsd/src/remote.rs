@@ -433,7 +433,9 @@ impl Remote {
         let conf = conf.ok_or_else(|| {
             RequestError::Refused(format!(
                 "'{}' does not exist, this host is no member of a cluster; set one up with \
-                 'pcs cluster setup'",
+                 'pcs cluster setup'. If a cluster still lists this host, run 'pcs cluster node \
+                 remove NAME' on another node; 'pcs cluster node add NAME --start' then puts the \
+                 host back",
                 path.display()
             ))
         })?;
