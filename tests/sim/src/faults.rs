@@ -607,11 +607,8 @@ impl World {
         if self.setting.device.is_some() && fault != Fault::Cut && self.random.permille(500) {
             let cut_off = if side.contains(&node) { side } else { rest };
             self.cut_from_qnetd(&cut_off, end);
-            if self.setting.kind == Kind::Lms {
-                // With this algorithm, the device and any one node have most of the votes.
-                cut_off.into_iter().for_each(|node| self.causes.mark_affected(node));
-            }
         }
+        self.mark_outvoted();
     }
 
     /// Returns `true` if a permanent hang may be injected. This requires working fencing, a

@@ -9,6 +9,7 @@ use model::{Monotonic, NodeId};
 use qdevice::core::{ClientMessage, Effect, Event, ServerMessage, Settings};
 
 use crate::qnetd::{Outbox, Server};
+use crate::setting::Kind;
 use crate::setting::{Fencing, TOKEN_MS};
 use crate::state::device::{ClientEvent, Connection, DeviceClient, DeviceEvent};
 use crate::step::Step;
@@ -243,6 +244,23 @@ impl World {
             self.cut(*from, *to);
         }
         self.at(until, SimEvent::CutEnds(cuts));
+        self.mark_outvoted();
+    }
+
+    /// Marks the nodes that cuts separate from an `lms` device and from a node that reaches it. Those
+    /// two have most of the votes.
+    pub(crate) fn mark_outvoted(&mut self) {
+        if self.setting.kind != Kind::Lms {
+            return;
+        }
+        let (cut_off, connected): (Vec<NodeId>, Vec<NodeId>) =
+            self.ids().into_iter().partition(|node| self.is_cut(*node, QNETD));
+        for node in cut_off {
+            if connected.iter().any(|other| self.is_cut(node, *other) || self.is_cut(*other, node))
+            {
+                self.causes.mark_affected(node);
+            }
+        }
     }
 
     /// Returns `true` unless the cluster has a device and a node lacks its vote.
