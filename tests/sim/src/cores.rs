@@ -112,6 +112,8 @@ impl World {
             job_ends_at: 0,
             stood_in_until: 0,
             facts_due: now + FACTS_INTERVAL_MS,
+            service_reports: Vec::new(),
+            service_seen_at: Default::default(),
             left_in_order: None,
             is_withdrawn: false,
             group_due: 0,
@@ -222,7 +224,9 @@ impl World {
         }
         self.input(node, life, Input::HostFacts(Box::new(facts)));
         self.host(node).has_feature_level = has_feature_level;
-        self.ask_doubted_nodes(node, life);
+        self.collect_service_reports(node, life);
+        let concluded = self.ask_doubted_nodes(node, life);
+        self.ask_for_service(node, life, &concluded);
     }
 
     /// Passes an input to a node daemon and applies the outputs.

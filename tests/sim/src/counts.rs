@@ -61,11 +61,13 @@ pub struct Counts {
     pub disk_faults: u64,
     /// The number of times that a node lost one of its two links.
     pub link_losses: u64,
+    /// The number of times that a report of service on an absent node made a booted node hold back.
+    pub service_holds: u64,
 }
 
 impl Counts {
     /// Returns the name and the value of each count.
-    pub fn columns(&self) -> [(&'static str, u64); 29] {
+    pub fn columns(&self) -> [(&'static str, u64); 30] {
         [
             ("elections", self.elections),
             ("fencings", self.fencings),
@@ -96,6 +98,7 @@ impl Counts {
             ("discarded logs", self.reunions),
             ("full or replaced disks", self.disk_faults),
             ("losses of one link", self.link_losses),
+            ("holds for a serving node", self.service_holds),
         ]
     }
 
@@ -136,6 +139,7 @@ impl AddAssign for Counts {
         self.reunions += other.reunions;
         self.disk_faults += other.disk_faults;
         self.link_losses += other.link_losses;
+        self.service_holds += other.service_holds;
     }
 }
 

@@ -114,6 +114,7 @@ impl Procedure {
             fencing: self.fencing,
             no_quorum_policy: "stop",
             starts_alone: false,
+            has_pcsd_network: false,
             advice_after_ms: None,
             loses_hosts: false,
             splits_unfenced: false,

@@ -601,6 +601,8 @@ impl World {
         let end = match fault {
             Fault::CableOutForToken => self.draw_end(TOKEN_MS - 200, TOKEN_MS + 150),
             Fault::HalfSplit => self.draw_end(1_500, 20_000),
+            // A fenced node needs time to boot behind the cut and to ask pcsd.
+            _ if self.setting.has_pcsd_network => self.draw_end(200, 20_000),
             _ => self.draw_end(200, 9_000),
         };
         self.at(end, SimEvent::CutEnds(cuts));

@@ -194,6 +194,10 @@ pub(crate) struct DaemonInstance {
     /// The time at which the main loop next receives its periodic report on heartbeat links and
     /// membership warnings.
     pub(crate) facts_due: u64,
+    /// The nodes whose pcsd has reported service in a response that the main loop has not collected.
+    pub(crate) service_reports: Vec<NodeId>,
+    /// The time of the last request that found the cluster in service, by absent node.
+    pub(crate) service_seen_at: BTreeMap<NodeId, u64>,
     /// `Some` once the main loop has ended because the node is leaving. The value is `true` for a
     /// clean shutdown.
     pub(crate) left_in_order: Option<bool>,

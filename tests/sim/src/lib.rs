@@ -56,6 +56,7 @@ pub mod run;
 mod schedule;
 mod scheduler;
 mod selection;
+mod service_reports;
 mod services;
 mod setting;
 mod state;

@@ -139,15 +139,22 @@ impl World {
         Some(self.hosts.get(&node)?.core.as_ref()?.core.view().number)
     }
 
-    fn reaches_pcsd(&self, node: NodeId, other: NodeId) -> bool {
+    /// Returns `true` if `node` reaches the pcsd of `other`. A firewall blocks every network.
+    pub(crate) fn reaches_pcsd(&self, node: NodeId, other: NodeId) -> bool {
+        let is_blocked = |from, to| match self.setting.has_pcsd_network {
+            true => self.muted.contains(&(from, to)),
+            false => self.is_blocked(from, to),
+        };
         self.hosts.get(&other).is_some_and(|host| host.powered)
-            && !self.is_blocked(node, other)
-            && !self.is_blocked(other, node)
+            && !is_blocked(node, other)
+            && !is_blocked(other, node)
     }
 
     /// Asks the pcsd of each doubted node whether it has continued alone, as the I/O layer does.
-    pub(crate) fn ask_doubted_nodes(&mut self, node: NodeId, life: u64) {
-        let Some(daemon) = self.daemon_of(node, life) else { return };
+    /// Returns the nodes whose response has settled that.
+    pub(crate) fn ask_doubted_nodes(&mut self, node: NodeId, life: u64) -> Vec<NodeId> {
+        let mut concluded = Vec::new();
+        let Some(daemon) = self.daemon_of(node, life) else { return concluded };
         for other in daemon.core.doubted_nodes() {
             let promotion = |id| self.hosts.get(&id)?.disk.read().as_ref().map(last_promotion);
             if !self.reaches_pcsd(node, other) {
@@ -158,12 +165,15 @@ impl World {
             {
                 self.note(|| format!("n{node} learns that n{other} has given it up"));
                 self.input(node, life, Input::PromotedElsewhere { by: other, promotion });
+                concluded.push(other);
             } else if self.host(other).core.is_none() && self.host(other).executor.is_none() {
                 self.note(|| format!("n{node} learns that n{other} has never continued"));
                 let left_running = self.host(other).active.iter().cloned().collect();
                 self.input(node, life, Input::NeverContinued { node: other, left_running });
+                concluded.push(other);
             }
         }
+        concluded
     }
 
     fn begin_command(&mut self, kind: CommandKind, node: NodeId, missing: Vec<NodeId>) {

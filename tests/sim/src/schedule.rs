@@ -6,7 +6,7 @@ use model::NodeId;
 use crate::host::{Hang, Host};
 use crate::invariants::{
     can_act, convergence, deadlines, lockspaces, maintenance, no_quorum, one_place, one_side,
-    remote_nodes,
+    remote_nodes, service_holds,
 };
 use crate::setting::{Fencing, Kind, Pace};
 use crate::state::remotes::REMOTE;
@@ -175,6 +175,8 @@ impl World {
         self.follow_advice();
         remote_nodes::excuse_long_absence(self);
         let outcome = can_act::check(self).and_then(|()| one_side::check(self));
+        self.record_check(outcome);
+        let outcome = service_holds::check(self);
         self.record_check(outcome);
         let outcome = lockspaces::check(self);
         self.record_check(outcome);

@@ -203,6 +203,9 @@ pub struct Setting {
     pub no_quorum_policy: &'static str,
     /// `true` for a `two_node` pair with `wait_for_all: 0`.
     pub starts_alone: bool,
+    /// `true` if pcsd has a network of its own, which no cut affects. Only clusters whose booted
+    /// nodes may fence without the others have one.
+    pub has_pcsd_network: bool,
     /// The time after which the operator types what the status advises, even though the missing nodes
     /// may return. With `None`, the operator waits for them.
     pub advice_after_ms: Option<u64>,
@@ -284,7 +287,7 @@ impl Setting {
         ]);
         let is_fixed = kind != Kind::Growing && fencing != Fencing::WrongOutlet;
         let is_two_node = nodes == 2 && auto_tie_breaker.is_none() && !has_device;
-        Self {
+        let setting = Self {
             kind,
             nodes,
             auto_tie_breaker,
@@ -295,6 +298,7 @@ impl Setting {
             pace,
             no_quorum_policy: chance.weighted(&POLICIES),
             starts_alone: is_two_node && chance.permille(250),
+            has_pcsd_network: false,
             advice_after_ms: (kind != Kind::Growing && chance.permille(300))
                 .then(|| chance.between(1_000, 6_000)),
             loses_hosts: kind != Kind::Growing && chance.permille(250),
@@ -322,7 +326,11 @@ impl Setting {
             has_guest: guest && is_fixed && fencing != Fencing::Storage,
             services: Services::draw(&mut Random::new(chance.clone().number() ^ 1))
                 .filter(|_| is_fixed && !remote && !guest),
-        }
+        };
+        let has_pcsd_network = (setting.starts_alone || setting.ignores_quorum())
+            && fencing != Fencing::Disabled
+            && Random::new(chance.clone().number() ^ 2).permille(600);
+        Self { has_pcsd_network, ..setting }
     }
 
     /// Returns the resources that must run exactly once.

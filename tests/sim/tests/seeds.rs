@@ -17,6 +17,12 @@ fn seeds_with(names: &str, count: usize) -> impl Iterator<Item = u64> {
     (31..).filter(move |seed| selectors.iter().all(|one| one.selects(*seed))).take(count)
 }
 
+/// Returns the first seed with the properties `names` in which a node holds for a serving one.
+fn seed_with_hold(names: &str, steps: u64) -> u64 {
+    let holds = |seed: &u64| run(order(*seed, steps)).counts.service_holds > 0;
+    seeds_with(names, 100).find(holds).expect("a hold")
+}
+
 #[test]
 fn random_clusters_stay_safe_under_faults_and_recover() {
     let mut counts = Counts::default();
@@ -27,7 +33,8 @@ fn random_clusters_stay_safe_under_faults_and_recover() {
         ("remote,guest,power", 2),
         ("lost-hosts,failing,2-nodes", 4),
     ];
-    for seed in (1..=30).chain(chosen.into_iter().flat_map(|(names, n)| seeds_with(names, n))) {
+    let chosen = chosen.into_iter().flat_map(|(names, n)| seeds_with(names, n));
+    for seed in (1..=30).chain(chosen).chain([seed_with_hold("pcsd-network,power", 400)]) {
         let report = run(order(seed, 400));
         assert_eq!(
             report.failure, None,
@@ -36,6 +43,14 @@ fn random_clusters_stay_safe_under_faults_and_recover() {
         counts += report.counts;
     }
     assert_eq!(counts.zeros(), [""; 0], "{counts}");
+}
+
+#[test]
+fn a_node_that_boots_behind_a_cut_holds_for_the_serving_side_and_the_cluster_recovers() {
+    for names in ["pcsd-network,power,starts-alone", "pcsd-network,power,ignore"] {
+        let seed = seed_with_hold(names, 1_000);
+        assert_eq!(run(order(seed, 1_000)).failure, None, "seed {seed}");
+    }
 }
 
 #[test]

@@ -21,7 +21,8 @@
 //! - A member is cut off from the storage or from sbd's disk, through which it would fence.
 //!
 //! A member with a full disk cannot store the entries of an election. One that knows that it was
-//! given up elects nobody, because the changes of the promoted node would be lost.
+//! given up elects nobody, because the changes of the promoted node would be lost. Booted nodes
+//! elect nobody while the cluster is in service on an absent node. [`service_holds`] limits that wait.
 //!
 //! `two_node` gives a node quorum as soon as it hears its peer, as in corosync. If the peer is lost
 //! before they have compared their logs, a peer with the same log looks like one that has acknowledged
@@ -49,6 +50,7 @@ use model::{NodeId, View};
 use node::core::NodeCore;
 use status::live::WayBack;
 
+use super::service_holds;
 use crate::setting::Fencing;
 use crate::state::partitions::Leaderless;
 use crate::world::World;
@@ -106,6 +108,7 @@ fn must_elect(world: &World, view: &View) -> bool {
             && !daemon.core.is_leaving()
             && !is_set(&daemon.core, "maintenance-mode")
             && daemon.core.consensus().superseded_by().is_none()
+            && service_holds::held_for(&daemon.core).is_none()
             && daemon.frozen_until.max(daemon.stalled_until) <= world.now
             && match fencing {
                 Fencing::Watchdog => {

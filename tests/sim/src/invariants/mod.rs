@@ -23,6 +23,7 @@ pub(crate) mod promotions;
 pub(crate) mod remote_nodes;
 pub(crate) mod restarts;
 pub(crate) mod safe_start;
+pub(crate) mod service_holds;
 pub(crate) mod tickets;
 pub(crate) mod unfencing;
 pub(crate) mod way_back;
