@@ -282,8 +282,8 @@ impl NodeCore {
     ///
     /// That applies to booted nodes that would act although they cannot elect a DC. A partition in
     /// service has a DC or [serves without quorum](Self::serves_without_quorum). Neither kind waits,
-    /// so two partitions never wait for each other. A node that leaves by itself fences nobody, and
-    /// must coordinate its own stops.
+    /// so two partitions wait for each other only until earlier reports have expired. A node that
+    /// leaves by itself fences nobody, and must coordinate its own stops.
     pub fn has_precedence(&self, node: NodeId) -> bool {
         (self.view.quorate || self.policy.ignores_quorum)
             && !self.view.members.contains_key(&node)

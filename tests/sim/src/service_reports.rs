@@ -43,7 +43,7 @@ impl World {
 
     /// Returns `true` if the main loop of `node` tells its pcsd that its partition is in service. A
     /// paused main loop does not respond.
-    fn reports_service(&self, node: NodeId) -> bool {
+    pub(crate) fn reports_service(&self, node: NodeId) -> bool {
         self.hosts.get(&node).and_then(|host| host.core.as_ref()).is_some_and(|daemon| {
             let core = &daemon.core;
             // This is `LiveInfo::can_act`.

@@ -3,9 +3,10 @@
 //!
 //! - A hold ends 15 s after the last report of that service. A paused node daemon can ask for no
 //!   report, so the time counts from the end of its last pause.
-//! - Two partitions never hold for each other.
+//! - A node that holds reports no service. So two partitions hold for each other only until their
+//!   earlier reports have expired.
 
-use model::{NodeId, View};
+use model::NodeId;
 use node::core::NodeCore;
 use node::core::host_facts::FACTS_INTERVAL_MS;
 
@@ -27,10 +28,8 @@ pub(crate) fn held_for(core: &NodeCore) -> Option<NodeId> {
     (core.consensus().superseded_by() != Some(node)).then_some(node)
 }
 
-/// Checks that no hold has outlasted its report, and that no two partitions hold for each other.
+/// Checks that no hold has outlasted its report, and that no node that holds reports service.
 pub(crate) fn check(world: &World) -> Result<(), String> {
-    // Each entry has a held node, its view, and the view of the node that it holds for.
-    let mut holds: Vec<(NodeId, &View, &View)> = Vec::new();
     for (node, host) in &world.hosts {
         let running = host.core.as_ref().filter(|daemon| daemon.left_in_order.is_none());
         let Some(daemon) = running else { continue };
@@ -43,19 +42,11 @@ pub(crate) fn check(world: &World) -> Result<(), String> {
                 REPORT_MS / 1_000
             ));
         }
-        let theirs = world.hosts.get(&other).and_then(|host| host.core.as_ref());
-        let theirs = theirs.map(|daemon| daemon.core.view());
-        // A daemon that has no view yet belongs to no partition.
-        let Some(theirs) = theirs.filter(|view| view.members.contains_key(&other)) else {
-            continue;
-        };
-        let own = daemon.core.view();
-        if let Some((peer, ..)) = holds.iter().find(|(_, from, to)| *from == theirs && *to == own) {
+        if world.reports_service(*node) {
             return Err(format!(
-                "invariant 13: the partitions of n{peer} and n{node} hold for each other"
+                "invariant 13: n{node} reports service while it holds for n{other}"
             ));
         }
-        holds.push((*node, own, theirs));
     }
     Ok(())
 }
