@@ -121,12 +121,21 @@ static SINKS: Mutex<Vec<(String, Queue)>> = Mutex::new(Vec::new());
 /// A guard that flushes the log when dropped.
 #[derive(Debug)]
 #[must_use = "the last lines are written when this is dropped"]
-pub struct Log(());
+pub struct Log {
+    flush_timeout: Duration,
+}
+
+impl Log {
+    /// Flushes the log, and waits at most `timeout` for each sink.
+    pub fn end_within(mut self, timeout: Duration) {
+        self.flush_timeout = timeout;
+    }
+}
 
 impl Drop for Log {
     fn drop(&mut self) {
         for (_, queue) in &*sinks() {
-            queue.flush(FLUSH_TIMEOUT);
+            queue.flush(self.flush_timeout);
         }
     }
 }
@@ -228,7 +237,7 @@ pub fn start(setup: &Setup) -> Log {
     for warning in warnings {
         tracing::warn!("{warning}");
     }
-    Log(())
+    Log { flush_timeout: FLUSH_TIMEOUT }
 }
 
 fn is_of_membership(line: &Metadata<'_>) -> bool {

@@ -29,8 +29,8 @@ pub(crate) enum LogDone {
     Written { seq: u64, took_ms: u64 },
     /// The batch could not be written.
     Failed { seq: u64, error: String },
-    /// The disk has space again after it was full.
-    RoomAgain,
+    /// The disk was checked after it had been full. `sync_time` is `None` if it is still full.
+    Checked { sync_time: Option<Duration> },
     /// The log was deleted, and has been written again.
     Restored,
 }
@@ -80,9 +80,7 @@ pub(crate) fn log_thread(
                 return;
             }
             if is_full {
-                wait_for_room(&store, ROOM_BYTES + 2 * log_store::size_of(&records), &done);
-                // The receiver may already be gone.
-                let _sent = done.send(LogDone::RoomAgain);
+                watch_disk(&store, ROOM_BYTES + 2 * log_store::size_of(&records), &done);
                 return;
             }
         }
@@ -111,42 +109,55 @@ fn next_batch(
     }
 }
 
-/// Blocks until the disk has `bytes` free and is quick again, or the receiver of `done` is dropped.
-///
-/// The daemon then restarts, and its successor must sync a file before its first heartbeat. A disk
-/// that is still busy with the deletion would get the node fenced.
+/// Reports regularly whether the disk has `bytes` free and how long a sync takes, until the receiver
+/// of `done` is dropped.
 #[allow(clippy::disallowed_methods, reason = "the log's thread, which no executor shares")]
-fn wait_for_room(store: &LogStore, bytes: u64, done: &mpsc::UnboundedSender<LogDone>) {
-    let mut recovery = DiskRecovery::default();
+fn watch_disk(store: &LogStore, bytes: u64, done: &mpsc::UnboundedSender<LogDone>) {
     while !done.is_closed() {
         let sync_time = store.has_room_for(bytes).then(Instant::now);
         let sync_time = sync_time.filter(|_| store.sync_test_file()).map(|start| start.elapsed());
-        if recovery.is_complete_after(sync_time) {
-            return;
-        }
+        // The receiver may already be gone.
+        let _sent = done.send(LogDone::Checked { sync_time });
         std::thread::sleep(SPACE_CHECK_INTERVAL);
     }
 }
 
-/// Counts the consecutive checks in which a full disk had room, and those in which it was also quick.
+/// Decides when the daemon may restart after a full disk.
+///
+/// Up to four syncs lie between the last heartbeat of this daemon and the first of its successor:
+/// one of the file writer, two for the incarnation and one for the log. A restart on a slow disk
+/// would get the node fenced, so the daemon waits without a time limit.
 #[derive(Debug, Default)]
-struct DiskRecovery {
+pub(crate) struct DiskRecovery {
+    /// The number of consecutive checks in which the disk had room.
     with_room: u32,
+    /// The number of consecutive checks in which the disk had room and was quick.
     quick: u32,
 }
 
 impl DiskRecovery {
-    const QUICK_SYNC: Duration = Duration::from_millis(100);
+    /// The number of syncs that a quick disk completes within the token.
+    const SYNCS_PER_TOKEN: u32 = 10;
     const QUICK_CHECKS: u32 = 2;
-    /// The number of checks after which the disk is taken to be slow by nature.
-    const CHECKS_MAX: u32 = 60;
+    /// The number of checks after which a slow disk is logged.
+    const WARNING_CHECKS: u32 = 10;
 
-    /// Records a check. `sync_time` is `None` if the disk is still full.
-    fn is_complete_after(&mut self, sync_time: Option<Duration>) -> bool {
+    /// Records a check, and returns `true` if the daemon may restart. `sync_time` is `None` if the
+    /// disk is still full.
+    pub(crate) fn is_complete_after(&mut self, sync_time: Option<Duration>, token_ms: u64) -> bool {
+        let limit = Duration::from_millis(token_ms) / Self::SYNCS_PER_TOKEN;
         self.with_room = if sync_time.is_some() { self.with_room + 1 } else { 0 };
-        let is_quick = sync_time.is_some_and(|time| time <= Self::QUICK_SYNC);
+        let is_quick = sync_time.is_some_and(|time| time <= limit);
         self.quick = if is_quick { self.quick + 1 } else { 0 };
-        self.quick >= Self::QUICK_CHECKS || self.with_room >= Self::CHECKS_MAX
+        let is_complete = self.quick >= Self::QUICK_CHECKS;
+        if !is_complete && self.with_room == Self::WARNING_CHECKS {
+            tracing::warn!(
+                "the disk has space again, but this node stores no changes until a sync takes at most {} ms; \
+                 reduce the load on the disk, raise the token, or stop and start the cluster on this node",
+                limit.as_millis()
+            );
+        }
+        is_complete
     }
 }
 
@@ -543,14 +554,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_disk_with_room_has_recovered_when_it_is_quick_or_stays_slow() {
+    fn a_disk_with_room_has_recovered_only_when_it_is_quick_for_the_token() {
         let (slow, quick) = (Some(Duration::from_secs(2)), Some(Duration::from_millis(5)));
-        let end = |checks: &[Option<Duration>]| {
+        let end = |checks: &[Option<Duration>], token_ms: u64| {
             let mut recovery = DiskRecovery::default();
-            checks.iter().position(|check| recovery.is_complete_after(*check))
+            checks.iter().position(|check| recovery.is_complete_after(*check, token_ms))
         };
-        assert_eq!(end(&[None, quick, slow, quick, None, quick, quick]), Some(6));
-        assert_eq!((end(&[slow; 100]), end(&[None; 100])), (Some(59), None));
+        assert_eq!(end(&[None, quick, slow, quick, None, quick, quick], 1_000), Some(6));
+        assert_eq!((end(&[slow; 100], 1_000), end(&[None; 100], 1_000)), (None, None));
+        assert_eq!(end(&[slow; 100], 20_000), Some(1));
     }
 
     #[tokio::test]

@@ -19,7 +19,7 @@ use crate::wire::{MessageWriter, message_from_wire};
 use super::alerts::Alerts;
 use super::clock::Clock;
 use super::conf;
-use super::disk::{Batch, FileWrite, LogDone};
+use super::disk::{Batch, DiskRecovery, FileWrite, LogDone};
 use super::dlm_link::DlmLink;
 use super::executor_link::{ExecutorInput, ExecutorLink};
 use super::fence_agents::FenceAgents;
@@ -97,6 +97,7 @@ impl Daemon {
         let mut terminate = signal(SignalKind::terminate())?;
         let mut interrupt = signal(SignalKind::interrupt())?;
         let mut tick = std::pin::pin!(tokio::time::sleep(Duration::ZERO));
+        let mut disk_recovery = DiskRecovery::default();
         self.carry_out(first);
         let in_order = loop {
             if let Some(in_order) = self.leaving {
@@ -144,8 +145,14 @@ impl Daemon {
                         self.step(Input::PersistFailed { seq, error });
                     }
                     LogDone::Restored => self.step(Input::Incident(Incident::LogRestored)),
-                    LogDone::RoomAgain if self.core.is_leaving() => {}
-                    LogDone::RoomAgain => return Ok(End::StartAgain),
+                    LogDone::Checked { sync_time } => {
+                        let token_ms = self.core.settings().token_ms;
+                        if !self.core.is_leaving()
+                            && disk_recovery.is_complete_after(sync_time, token_ms)
+                        {
+                            return Ok(End::StartAgain);
+                        }
+                    }
                 },
                 Some(done) = self.jobs.join_next() => match done {
                     Ok(done) => self.step(Input::JobFinished(Box::new(done))),

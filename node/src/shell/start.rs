@@ -69,6 +69,9 @@ const INBOX_MAX: usize = 4096;
 /// The time for which a daemon that restarts itself waits for its files to be written.
 const RESTART_WAIT: Duration = Duration::from_millis(250);
 
+/// The time for which a daemon that restarts itself waits for each log sink.
+const RESTART_FLUSH_TIMEOUT: Duration = Duration::from_millis(25);
+
 /// The exit status after which systemd does not restart the daemon.
 const NO_RESTART: u8 = 100;
 
@@ -88,7 +91,7 @@ pub fn main() -> ExitCode {
     exec::daemon::begin(c"corosync");
     let paths = Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE));
     let host = HostSettings::from_env(&paths);
-    let _log = exec::log::start(&logging(&host, &paths));
+    let log = exec::log::start(&logging(&host, &paths));
     for complaint in &host.warnings {
         tracing::warn!("{complaint}");
     }
@@ -144,6 +147,7 @@ pub fn main() -> ExitCode {
             tracing::warn!(
                 "the disk has space again; the node daemon restarts to catch up with the configuration"
             );
+            log.end_within(RESTART_FLUSH_TIMEOUT);
             ExitCode::FAILURE
         }
         Ok(End::Left { in_order }) => {
