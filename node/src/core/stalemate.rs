@@ -73,6 +73,12 @@ impl NodeCore {
         }
     }
 
+    /// Returns `true` if `node` has booted since its record was written.
+    pub(super) fn has_booted_unrecorded(&self, node: NodeId) -> bool {
+        let boot = self.controller.boot_to_fence(node);
+        self.store.records().get(&node).is_some_and(|record| record.boot != boot)
+    }
+
     /// Fences the other of two voters if it has booted and has been unreachable since.
     pub(super) fn fence_mute_peer(&mut self, now: Now) {
         let (me, voters) = (self.settings.me, self.consensus.voters());
@@ -80,7 +86,6 @@ impl NodeCore {
         let Some(peer) = peer.filter(|_| voters.len() == 2) else { return };
         let (ours, theirs) = (BTreeSet::from([me]), BTreeSet::from([peer]));
         let boot = self.controller.boot_to_fence(peer);
-        let has_booted = self.store.records().get(&peer).is_some_and(|record| record.boot != boot);
         let would_be_licensed = self.as_survivor().may_hold_licence()
             && self.consensus.claim().is_some_and(|claim| claim.judge(&[me]).share == Share::Half)
             && self.has_quorum_without(&theirs);
@@ -89,7 +94,7 @@ impl NodeCore {
             && !self.policy.unfencing
             && !self.policy.is_in_maintenance
             && !self.controller.is_arbitrator(peer);
-        if has_booted
+        if self.has_booted_unrecorded(peer)
             && would_be_licensed
             && can_fence
             && !self.could_continue(&theirs, &ours)
@@ -170,7 +175,7 @@ impl NodeCore {
         self.has_quorum_without(leaving) && staying.iter().any(has_met_us)
     }
 
-    fn has_quorum_without(&self, leaving: &BTreeSet<NodeId>) -> bool {
+    pub(super) fn has_quorum_without(&self, leaving: &BTreeSet<NodeId>) -> bool {
         let members: BTreeSet<NodeId> = self.view.members.keys().copied().collect();
         let (rest, nodes) = (&members - leaving, self.settings.nodelist.len());
         let wins_tie = match &self.even_split {

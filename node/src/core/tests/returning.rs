@@ -673,6 +673,11 @@ fn a_pair_with_shared_disks_reports_a_peer_that_booted_without_a_connection_and_
         cluster.run(130_000);
         assert_eq!(actions_on(&cluster, home), [""; 0]);
         assert!(cluster.problem_kinds(peer).contains(&ProblemKind::TrafficBlocked));
+        cluster.input(home, Input::HostFacts(Box::default()));
+        for (node, is_advised) in [(peer, true), (home, false)] {
+            let problems = format!("{:?}", cluster.core(node).problems(cluster.clocks()));
+            assert_eq!(problems.contains("has booted, switch it off"), is_advised, "{problems}");
+        }
         if is_repaired {
             cluster.held.clear();
             for (from, to) in directions {
