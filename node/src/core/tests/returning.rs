@@ -564,6 +564,30 @@ fn an_operator_cannot_unfence_a_serving_node_while_its_peer_may_serve() {
 }
 
 #[test]
+fn a_node_whose_unfencing_ends_after_the_loss_of_its_peer_does_not_continue_alone() {
+    let (mut cluster, home) = with_shared_disks(2);
+    let peer = cluster.dc();
+    describe_as_scsi(&mut cluster, home);
+    describe_as_scsi(&mut cluster, peer);
+    let has_met = |cluster: &Cluster| cluster.core(home).consensus().has_met(peer);
+    assert!(has_met(&cluster));
+    cluster.slow_agents = Some(Vec::new());
+    assert_eq!(unfence_at(&mut cluster, home, home), None);
+    assert!(!has_met(&cluster), "the unfencing is under way");
+
+    // The peer may now cut this node off and continue. The unfencing would undo that fencing.
+    cluster.host(peer).stalled = true;
+    cluster.view(&[home], true);
+    cluster.run(1_000);
+    assert_eq!(end_agents(&mut cluster, "on", Ok("Success")), 1);
+    cluster.slow_agents = None;
+    cluster.run(20_000);
+    assert!(!has_met(&cluster), "no handshake has followed the unfencing");
+    assert_eq!(cluster.core(home).consensus().voters().len(), 2);
+    assert_eq!(actions_on(&cluster, peer), [""; 0]);
+}
+
+#[test]
 fn a_node_that_returns_is_unfenced_although_nothing_starts_there() {
     let (mut cluster, home) = with_shared_disks(3);
     let idle = NodeId(6 - cluster.dc().0 - home.0);
