@@ -81,8 +81,9 @@ impl World {
             || self.setting.starts_alone
             || self.operator.has_given_up;
         if acts_alone && self.causes.was_cut(by) {
-            self.causes.mark_affected(target);
-            self.causes.note_failure();
+            self.note_partitions();
+            let partition = self.members_with(by);
+            self.causes.excuse_across_cut(&partition, target);
         }
         let lacks_quorum = self.host(by).core.as_ref().is_some_and(|one| !one.core.view().quorate);
         if self.setting.no_quorum_policy == "suicide" && lacks_quorum {
@@ -90,6 +91,19 @@ impl World {
             // The majority does not learn of this fencing.
             self.causes.note_failure();
         }
+    }
+
+    /// Returns `node` and the other members of its view.
+    fn members_with(&self, node: NodeId) -> Vec<NodeId> {
+        let daemon = self.hosts.get(&node).and_then(|host| host.core.as_ref());
+        let members = daemon.into_iter().flat_map(|one| one.core.view().members.keys().copied());
+        members.chain([node]).collect()
+    }
+
+    /// Records the nodes that cuts keep out of the current views.
+    pub(crate) fn note_partitions(&mut self) {
+        let partitions = self.hosts.keys().map(|node| (*node, self.members_with(*node))).collect();
+        self.causes.note_partitions(&partitions);
     }
 
     /// Kills a fence agent. This cancels the device's action if it has not happened yet.

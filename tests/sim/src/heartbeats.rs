@@ -117,6 +117,7 @@ impl World {
     }
 
     fn install_view(&mut self, node: NodeId, life: u64, view: View) {
+        self.note_partitions();
         let expected = self.daemon_of(node, life).map(|daemon| daemon.group.quorum().expected);
         self.note(|| {
             let members: Vec<u32> = view.members.keys().map(|id| id.0).collect();

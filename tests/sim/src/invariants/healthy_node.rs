@@ -17,9 +17,13 @@
 //! - With watchdog-only fencing or `no-quorum-policy=suicide`, all nodes once faults affect half of
 //!   them, or one and the quorum device. A node cannot tell that from a majority that continues behind
 //!   a cut, so it must end. Invariant 14 is stricter for a single split of a cluster with a device.
-//! - Each target of a node at a cut that may act without the others, by `no-quorum-policy=ignore`,
-//!   `wait_for_all=0` or an operator's recovery. That node cannot tell the cut from their failure. Its
-//!   fencings have no limit, because each boot behind the cut is in the same position.
+//! - The target of a node at a cut that may act without the others, by `no-quorum-policy=ignore`,
+//!   `wait_for_all=0` or an operator's recovery, if a cut has separated their partitions. The fencing
+//!   partition cannot tell the cut from a failure. A view needs links between all its members, so one
+//!   broken link separates two whole partitions. The target's fencings have no limit: each boot behind
+//!   the cut is in the same position, and the target's own side does not learn of them.
+//! - A remote node that such a node fences after any cut. It admits one router, which may be on the
+//!   other side.
 //! - A node with a slight fault, such as a restart of a daemon, once any other fault has occurred.
 //!   Together they may outlast the token, and a late daemon looks like a hung one.
 //!
@@ -75,8 +79,12 @@ pub(crate) struct Causes {
     last_fault_at: u64,
     harms: Vec<(NodeId, Harm)>,
     affected: BTreeSet<NodeId>,
-    /// The nodes at either end of a network cut.
-    cut: BTreeSet<NodeId>,
+    /// The two ends of each network cut, in both orders. A cut in one direction also breaks the link.
+    cuts: BTreeSet<(NodeId, NodeId)>,
+    /// The pairs of a node and a peer that a cut has kept out of the node's view.
+    separated: BTreeSet<(NodeId, NodeId)>,
+    /// The targets of a fencing from the other side of a cut.
+    fenced_across_cut: BTreeSet<NodeId>,
     fencings: BTreeMap<NodeId, u64>,
     /// `true` if all resources were running when the cluster was last idle, and agents do not fail
     /// at random. Only an injected fault can then change a resource.
@@ -155,11 +163,35 @@ impl Causes {
     }
 
     pub(crate) fn note_cut(&mut self, from: NodeId, to: NodeId) {
-        self.cut.extend([from, to]);
+        self.cuts.extend([(from, to), (to, from)]);
+        self.separated.extend([(from, to), (to, from)]);
     }
 
     pub(crate) fn was_cut(&self, node: NodeId) -> bool {
-        self.cut.contains(&node)
+        self.cuts.iter().any(|(end, _)| *end == node)
+    }
+
+    /// Records the nodes that are in different partitions with a cut between them. `partitions` has
+    /// the members of each node's view. A fencing can outlast both the cut and the views.
+    pub(crate) fn note_partitions(&mut self, partitions: &BTreeMap<NodeId, Vec<NodeId>>) {
+        for (node, here) in partitions {
+            for (peer, there) in partitions.iter().filter(|(peer, _)| !here.contains(peer)) {
+                if self.cuts.iter().any(|(near, far)| here.contains(near) && there.contains(far)) {
+                    self.separated.insert((*node, *peer));
+                }
+            }
+        }
+    }
+
+    /// Permits a fencing of `target` by `partition`, which may act without the other nodes, if a cut
+    /// explains it. The member that runs the agent need not be the one that has lost the target.
+    pub(crate) fn excuse_across_cut(&mut self, partition: &[NodeId], target: NodeId) {
+        let is_separated = partition.iter().any(|node| self.separated.contains(&(*node, target)));
+        if is_separated || target == REMOTE || self.fenced_across_cut.contains(&target) {
+            self.fenced_across_cut.insert(target);
+            self.mark_affected(target);
+            self.note_failure();
+        }
     }
 
     pub(crate) fn note_unfenced_split(&mut self) {
@@ -246,5 +278,27 @@ impl Causes {
             ));
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use model::NodeId;
+
+    use super::Causes;
+
+    const N1: NodeId = NodeId(1);
+    const N2: NodeId = NodeId(2);
+    const N3: NodeId = NodeId(3);
+
+    #[test]
+    fn a_cut_excuses_only_a_target_in_the_partition_behind_it() {
+        let mut causes = Causes::default();
+        causes.note_cut(N1, N2);
+        causes.note_partitions(&[(N1, vec![N1]), (N2, vec![N2, N3]), (N3, vec![N2, N3])].into());
+        causes.excuse_across_cut(&[N2, N3], N3);
+        assert!(causes.check_fencing(N3).is_err());
+        causes.excuse_across_cut(&[N1], N3);
+        assert_eq!(causes.check_fencing(N3), Ok(()));
     }
 }
