@@ -215,6 +215,7 @@ impl World {
             Mishap::MessageLost => {
                 self.note(|| format!("FAULT n{from} loses a message to n{to}"));
                 self.causes.note_fault();
+                self.causes.note_delay();
                 self.record_fault_duration(0);
             }
         }

@@ -369,6 +369,9 @@ impl World {
     pub(crate) fn inject_fault(&mut self, node: NodeId, fault: Fault) {
         self.note(|| format!("FAULT n{node} {fault:?}"));
         self.causes.note(self.now, node, fault.harm());
+        if matches!(fault, Fault::SlowDisk | Fault::BrokenConnection) {
+            self.causes.note_delay();
+        }
         if fault.bars_connections() {
             self.causes.restrict_routers();
         }

@@ -24,8 +24,12 @@
 //!   the cut is in the same position, and the target's own side does not learn of them.
 //! - A remote node that such a node fences after any cut. It admits one router, which may be on the
 //!   other side.
-//! - A node with a slight fault, such as a restart of a daemon, once any other fault has occurred.
-//!   Together they may outlast the token, and a late daemon looks like a hung one.
+//! - A node with a slight fault, such as a restart of a daemon, together with another failure, a slow
+//!   disk, a broken connection or the cluster's first start. Together they may outlast the token, and a
+//!   late daemon looks like a hung one. A command, a clock step or a failed resource delays no daemon.
+//! - A node that stops or loses a disk in maintenance mode. It cannot stop its resources first.
+//! - A remote node or a guest with a slight fault, once any other fault has occurred. A command or a
+//!   failed resource can move or stop the connection that it needs to return in time.
 //!
 //! Each of these events permits one more fencing of an affected node:
 //! - A further failure of a node, the network or a device. It can lose a confirmation, and a device
@@ -74,6 +78,8 @@ pub(crate) struct Causes {
     faults: u64,
     /// The number of faults that hit a node, the network or a device.
     failures: u64,
+    /// `true` after a fault that is no failure, but can make a daemon late.
+    has_delay: bool,
     /// `true` if the network has split in a cluster without fencing.
     is_split_unfenced: bool,
     last_fault_at: u64,
@@ -157,6 +163,11 @@ impl Causes {
         self.failures += 1;
     }
 
+    /// Records that a fault can make a daemon late.
+    pub(crate) fn note_delay(&mut self) {
+        self.has_delay = true;
+    }
+
     /// Records that a fencing has ended the node that waited for the result of another one.
     pub(crate) fn note_lost_result(&mut self) {
         self.failures += 1;
@@ -229,9 +240,17 @@ impl Causes {
         self.harms.contains(&(node, harm))
     }
 
+    /// Returns `true` if `node` has had a slight fault, and any other fault has occurred.
+    pub(super) fn has_slight_and_other_fault(&self, node: NodeId) -> bool {
+        (self.has(node, Harm::Slight) || self.has(node, Harm::Restart)) && self.faults > 1
+    }
+
     pub(super) fn is_affected(&self, node: NodeId) -> bool {
-        let is_slightly_harmed = self.has(node, Harm::Slight) || self.has(node, Harm::Restart);
-        self.affected.contains(&node) || (is_slightly_harmed && self.faults > 1)
+        // The slight fault is one of the failures.
+        let may_be_late = self.failures > 1 || self.has_delay || !self.has_settled;
+        let keeps_resources = self.has(node, Harm::Slight) && !self.lets_resources_stop();
+        let is_aggravated = may_be_late || keeps_resources || [REMOTE, GUEST].contains(&node);
+        self.affected.contains(&node) || (self.has_slight_and_other_fault(node) && is_aggravated)
     }
 
     /// Returns the fault and its node if exactly one fault has occurred since the cluster was idle
@@ -285,11 +304,23 @@ impl Causes {
 mod tests {
     use model::NodeId;
 
-    use super::Causes;
+    use super::{Causes, Harm};
 
     const N1: NodeId = NodeId(1);
     const N2: NodeId = NodeId(2);
     const N3: NodeId = NodeId(3);
+
+    #[test]
+    fn a_restart_justifies_a_fencing_with_a_delay_but_not_with_a_command() {
+        let mut causes = Causes::default();
+        causes.settle(true);
+        causes.note(0, N1, Harm::Restart);
+        causes.note(0, N2, Harm::None);
+        causes.note(0, N2, Harm::Unmanaged);
+        assert!(!causes.is_affected(N1));
+        causes.note_delay();
+        assert!(causes.is_affected(N1));
+    }
 
     #[test]
     fn a_cut_excuses_only_a_target_in_the_partition_behind_it() {

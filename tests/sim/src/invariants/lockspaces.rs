@@ -207,7 +207,12 @@ pub(crate) fn check_refusal(world: &World, node: NodeId, reason: &Refusal) -> Re
         }
         // A boot that was expelled stays refused, even if it has its storage back.
         Refusal::Fenced if was_expelled(&world.hosts, node) => true,
-        Refusal::Fenced | Refusal::NotMember => is_cut_off || world.causes.is_affected(node),
+        Refusal::Fenced | Refusal::NotMember => {
+            // A command can begin a join while the node restarts its daemon or leaves.
+            is_cut_off
+                || world.causes.is_affected(node)
+                || world.causes.has_slight_and_other_fault(node)
+        }
         Refusal::AddressChanged => false,
     };
     if is_justified {
