@@ -1,6 +1,9 @@
 //! Clean node shutdown. A node may leave once its resources are stopped and this fact is committed
 //! to the replicated log.
 //!
+//! A new DC drains the nodes that have a `shutdown` attribute, but dismisses only those that have
+//! asked it. A leaving daemon repeats its request, whereas the attribute can outlive that daemon.
+//!
 //! Two kinds of node get no such record. They may leave, but then count as lost and are fenced:
 //!
 //! - A node that still has a lockspace may write to shared storage.
@@ -16,16 +19,22 @@ use super::controller::Controller;
 use super::entry::{NodeRecord, RecordState};
 use super::interface::{Duty, Effect, Now};
 use super::journal::JournalEvent;
-use super::state::{MemberState, SHUTDOWN, TERMINATE, Urgency};
+use super::state::{LeaveRequest, MemberState, SHUTDOWN, TERMINATE, Urgency};
 
 impl Controller {
     pub(super) fn leave_asked(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
-        if !self.decides() || !self.members.leave(node) {
+        if !self.decides() {
             return;
         }
         let name = self.name(node);
-        Self::journal(now, JournalEvent::LeaveAsked { node: name.clone() }, out);
-        self.set_attribute(node, SHUTDOWN, Some(now.wall.secs().to_string()), out);
+        match self.members.leave(node) {
+            Some(LeaveRequest::Received) => return,
+            Some(LeaveRequest::Inherited) => {}
+            None => {
+                Self::journal(now, JournalEvent::LeaveAsked { node: name.clone() }, out);
+                self.set_attribute(node, SHUTDOWN, Some(now.wall.secs().to_string()), out);
+            }
+        }
         self.want_plan(now, Urgency::Now, format!("{name} asks to leave"));
     }
 
@@ -72,7 +81,8 @@ impl Controller {
         status: &mut Option<Status>,
         out: &mut Vec<Effect>,
     ) {
-        let Some(member) = self.view.members.get(&node) else { return };
+        let has_asked = self.members.has_asked_to_leave(node);
+        let Some(member) = self.view.members.get(&node).filter(|_| has_asked) else { return };
         let (boot, incarnation) = (member.boot, Some(member.incarnation));
         if self.duty() == Duty::Coordinator {
             // Let the node leave at once. A coordinator (the DC's stand-in without quorum) cannot
@@ -160,10 +170,19 @@ impl Controller {
         // leave.
         let me = self.identity.me;
         let mut free: Vec<NodeId> = self.members.leaving().filter(clean).collect();
+        free.retain(|node| self.has_daemon_asked_to_leave(*node));
         free.sort_by_key(|node| *node == me);
         for node in free {
             self.may_leave(now, node, out);
         }
+    }
+
+    /// Returns `true` if a member's current daemon has asked this DC, or the one that recorded its
+    /// clean shutdown.
+    fn has_daemon_asked_to_leave(&self, node: NodeId) -> bool {
+        let recorded = self.records.get(node).and_then(|record| record.incarnation);
+        self.members.has_asked_to_leave(node)
+            || self.view.members.get(&node).is_some_and(|one| recorded == Some(one.incarnation))
     }
 
     pub(super) fn handle_clean_record(

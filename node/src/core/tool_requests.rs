@@ -174,7 +174,11 @@ impl NodeCore {
         out: &mut Vec<Output>,
     ) {
         if self.is_dc_unconfirmed() {
-            return self.postponed.push_request(requester, what, from);
+            // A leaving daemon repeats its request. A postponed one could outlive that daemon.
+            if !matches!(what, Ask::Act(Action::Leave { .. })) {
+                self.postponed.push_request(requester, what, from);
+            }
+            return;
         }
         if self.duty() == Duty::Member {
             let outcome = self.no_dc_outcome();

@@ -187,11 +187,20 @@ impl MemberState {
     }
 }
 
+/// The way in which this node has learned of a shutdown request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::core) enum LeaveRequest {
+    /// From the `shutdown` attribute, which an earlier daemon of that node may have left behind.
+    Inherited,
+    /// From the node's current daemon.
+    Received,
+}
+
 /// The members that have been sent a join request, and the nodes that are shutting down.
 #[derive(Clone, Debug, Default)]
 pub(in crate::core) struct Members {
     asked: BTreeMap<NodeId, MemberState>,
-    leaving: BTreeSet<NodeId>,
+    leaving: BTreeMap<NodeId, LeaveRequest>,
 }
 
 impl Members {
@@ -227,6 +236,7 @@ impl Members {
 
     /// Clears all members and replaces the set of nodes that are shutting down.
     pub(in crate::core) fn reset(&mut self, leaving: BTreeSet<NodeId>) {
+        let leaving = leaving.into_iter().map(|node| (node, LeaveRequest::Inherited)).collect();
         *self = Self { asked: BTreeMap::new(), leaving };
     }
 
@@ -309,16 +319,21 @@ impl Members {
 
     /// Returns the nodes that are shutting down.
     pub(in crate::core) fn leaving(&self) -> impl Iterator<Item = NodeId> {
-        self.leaving.iter().copied()
+        self.leaving.keys().copied()
     }
 
     pub(in crate::core) fn is_leaving(&self, node: NodeId) -> bool {
-        self.leaving.contains(&node)
+        self.leaving.contains_key(&node)
     }
 
-    /// Records a node's shutdown request. Returns `false` if it was already recorded.
-    pub(in crate::core) fn leave(&mut self, node: NodeId) -> bool {
-        self.leaving.insert(node)
+    /// Returns `true` if the node's current daemon has asked this node for permission to leave.
+    pub(in crate::core) fn has_asked_to_leave(&self, node: NodeId) -> bool {
+        self.leaving.get(&node) == Some(&LeaveRequest::Received)
+    }
+
+    /// Records a node's shutdown request. Returns what was known of it before.
+    pub(in crate::core) fn leave(&mut self, node: NodeId) -> Option<LeaveRequest> {
+        self.leaving.insert(node, LeaveRequest::Received)
     }
 
     /// Cancels a node's shutdown request. Returns `true` if there was one.
@@ -326,6 +341,6 @@ impl Members {
         if let Some(state) = self.asked.get_mut(&node) {
             state.dismissed = false;
         }
-        self.leaving.remove(&node)
+        self.leaving.remove(&node).is_some()
     }
 }

@@ -20,6 +20,7 @@ pub(super) use configuration::Configuration;
 pub(super) use fencings::{Fencings, PendingFencing};
 pub(super) use lock_holders::LockHolders;
 pub(super) use mandate::Mandate;
+pub(super) use member_list::LeaveRequest;
 pub(super) use member_list::{MemberState, Members};
 pub use member_list::{SHUTDOWN, TERMINATE};
 pub(super) use migrations::Migrations;

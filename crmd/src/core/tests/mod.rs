@@ -1,6 +1,7 @@
 //! Tests of the controller's response to sequences of events.
 
 mod fencing;
+mod leave_requests;
 mod left_running;
 mod members;
 mod migrations;
