@@ -508,8 +508,7 @@ impl Controller {
             self.want_plan(now, Urgency::Soon, reason);
         }
         // A member that has seen a dismissed node go may delete the attribute first.
-        let is_dismissed = self.members.get(node).is_some_and(|one| one.is_dismissed());
-        if stays && self.members.is_leaving(node) && !is_dismissed {
+        if stays && self.members.is_leaving(node) && !self.is_dismissed(node) {
             // Cancel the node's pending shutdown, because its `shutdown` attribute was deleted.
             // That means its daemon has restarted, and the new process does not know of the
             // request.

@@ -132,6 +132,11 @@ impl Controller {
         self.members.get(node).is_some_and(MemberState::leaves_as_lost)
     }
 
+    /// Returns `true` if a member's current daemon has been permitted to leave.
+    pub fn is_dismissed(&self, node: NodeId) -> bool {
+        self.members.get(node).is_some_and(MemberState::is_dismissed)
+    }
+
     /// Returns `true` if a node's clean shutdown is proposed to the replicated log. The node must
     /// then join no lockspace.
     pub fn is_becoming_clean(&self, node: NodeId) -> bool {

@@ -432,6 +432,10 @@ impl World {
             self.tell(self.dc, Event::TakeOver { duty: Duty::Dc, generation, term });
             for id in up {
                 self.report_again(id);
+                // A leaving daemon repeats its request to each new DC.
+                if self.attributes.contains_key(&(NodeId(id), "shutdown".to_owned())) {
+                    self.tell(self.dc, Event::LeaveAsked { node: NodeId(id) });
+                }
             }
         }
     }

@@ -434,7 +434,12 @@ impl NodeCore {
             controller::Effect::RanTwice { node, duplicates } => {
                 self.record_split(now, node, &duplicates, out)
             }
-            controller::Effect::MayLeave { node } => self.handle_node_drained(now, node, out),
+            controller::Effect::MayLeave { node } => {
+                // A restart of that daemon ends the permission, also while this effect is queued.
+                if self.controller.is_dismissed(node) {
+                    self.handle_node_drained(now, node, out);
+                }
+            }
             controller::Effect::Fence { node, boot, action, delay_ms } => {
                 self.fence_for_plan(now, (node, boot), &action, delay_ms);
             }

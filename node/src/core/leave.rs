@@ -184,6 +184,10 @@ impl NodeCore {
         all: bool,
         out: &mut Vec<Output>,
     ) {
+        if !self.view.members.contains_key(&node) {
+            // The request would pass to the next daemon there. One that still runs repeats it.
+            return self.respond(requester, Outcome::done(), out);
+        }
         if self.leaving.is_released(node) {
             self.release(now, node, out);
         } else if !self.leaving.add_request(node, all) && self.leaving.take_deferred(node) {

@@ -5,7 +5,7 @@ use model::{ExitCode, NodeId};
 
 use super::cluster::{attribute, named_attribute_change};
 use crate::core::Input;
-use crate::core::message::Action;
+use crate::core::message::{Action, Ask, PeerMessage};
 use crate::core::testing::{Cluster, FENCED, UNFENCED};
 
 fn stopped(cluster: &Cluster, resource: &str) -> bool {
@@ -459,4 +459,19 @@ fn a_node_that_has_left_resources_running_reads_no_mailbox() {
     cluster.run(10_000);
     cluster.view(&[dc], true);
     assert!(is_listed(&cluster));
+}
+
+#[test]
+fn a_late_request_of_a_lost_daemon_does_not_drain_its_successor() {
+    let mut cluster = Cluster::with(3, UNFENCED, &["a", "b", "c"]);
+    let (dc, leaver) = (cluster.dc(), cluster.follower());
+    let all: Vec<_> = cluster.hosts.keys().copied().collect();
+    let rest: Vec<_> = all.iter().copied().filter(|node| *node != leaver).collect();
+    cluster.power_off(leaver);
+    cluster.view(&rest, true);
+    cluster.run(2_000);
+    let message = PeerMessage::Ask { id: 1, what: Ask::Act(Action::Leave { all: false }) };
+    cluster.input(dc, Input::Peer { from: leaver, message });
+    cluster.run(100);
+    assert_eq!(attribute(&cluster, dc, leaver, crmd::core::SHUTDOWN), None);
 }
