@@ -49,8 +49,11 @@ impl Session {
         if !self.is_live() {
             return Err(Error::NeedsCluster);
         }
-        let missing = self.cluster()?.info()?.missing_nodes();
-        let message = if let Some(node) = nodes.iter().find(|node| !missing.contains(node)) {
+        let info = self.cluster()?.info()?;
+        let missing = info.missing_nodes();
+        // The log can still wait for voters that were removed from corosync.conf.
+        let absent = [info.missing_nodes(), info.missing_voters()].concat();
+        let message = if let Some(node) = nodes.iter().find(|node| !absent.contains(node)) {
             format!("{node} is not a missing node of this cluster.")
         } else if let Some(node) = missing.iter().find(|node| !nodes.contains(node)) {
             format!("{node} is missing too. Start it, or name it as well.")

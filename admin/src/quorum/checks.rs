@@ -114,14 +114,16 @@ impl Refusal {
     }
 }
 
-/// Checks that the partition waits for nodes, and that the request names exactly those.
+/// Checks that the partition waits for nodes, and that the request names exactly those. It may
+/// also name missing voters that corosync.conf no longer lists.
 pub(super) fn names(request: &RecoveryRequest, info: &LiveInfo) -> Result<(), Refusal> {
     let missing = info.missing_nodes();
     if missing.contains(&info.local_node) {
         return Err(Refusal::NoMembership);
     }
     if let RecoveryRequest::Recover { lost } = request {
-        if let Some(name) = lost.iter().find(|name| !missing.contains(name)).cloned() {
+        let absent = [info.missing_nodes(), info.missing_voters()].concat();
+        if let Some(name) = lost.iter().find(|name| !absent.contains(name)).cloned() {
             let is_known = info.nodes.iter().any(|node| node.name == name);
             return Err(if is_known { Refusal::Member(name) } else { Refusal::UnknownNode(name) });
         }
@@ -262,6 +264,19 @@ mod tests {
         info.log.voters.push("n3".into());
         info.log.way_back = Some(WayBack::Recover);
         assert_eq!(requests.map(|request| way(&request, &info).is_ok()), [false, true, false]);
+    }
+
+    #[test]
+    fn a_recovery_may_name_a_removed_voter() {
+        let nodes = vec![LiveNode { id: 1, name: "n1".into(), member: true, ..Default::default() }];
+        let mut info = LiveInfo { local_node: "n1".into(), nodes, ..LiveInfo::default() };
+        info.log.voters = vec!["n1".into(), "n2".into()];
+        info.log.way_back = Some(WayBack::Fencing);
+        let recover = |name: &str| RecoveryRequest::Recover { lost: vec![name.to_owned()] };
+        assert_eq!(names(&recover("n2"), &info), Ok(()));
+        assert_eq!(way(&recover("n2"), &info), Ok(()));
+        assert_eq!(names(&recover("n1"), &info), Err(Refusal::Member("n1".into())));
+        assert_eq!(names(&recover("n3"), &info), Err(Refusal::UnknownNode("n3".into())));
     }
 
     #[test]

@@ -106,7 +106,7 @@ pub(crate) fn now() -> Time {
 impl Session {
     /// Checks that a request can work and that no missing node evidently runs the cluster. `force`
     /// overrides none of these checks.
-    pub fn check_recovery(&mut self, request: RecoveryRequest) -> Result<CheckedRecovery> {
+    pub fn check_recovery(&mut self, mut request: RecoveryRequest) -> Result<CheckedRecovery> {
         self.host().refuse_remote_node()?;
         let info = self.cluster()?.info()?;
         let missing = info.missing_nodes();
@@ -124,6 +124,16 @@ impl Session {
             self.is_filtered() || pcs::resource::primitives(&cib).any(pcs::resource::is_stonith);
         let (view, checked_at) = (info.view, Instant::now());
         let removed = checks::removed_voters(&info);
+        for node in &removed {
+            self.warn(Progress::Action(format!(
+                "Warning: '{node}' was removed from corosync.conf, but the cluster still waits for \
+                 it; it is treated as a missing node"
+            )));
+        }
+        // The node daemon accepts only the names in corosync.conf.
+        if let RecoveryRequest::Recover { lost } = &mut request {
+            lost.retain(|node| missing.contains(node));
+        }
         Ok(CheckedRecovery {
             request,
             view,
@@ -140,7 +150,8 @@ impl Session {
     pub fn fence_missing(&mut self, checked: CheckedRecovery) -> Result<FencedRecovery> {
         let (mut switched_off, mut unfenced, mut by_watchdog) =
             (Vec::new(), Vec::new(), Vec::new());
-        let (mut targets, arbitrators) = (checked.missing.clone(), self.arbitrators()?);
+        let arbitrators = self.arbitrators()?;
+        let mut targets = [checked.missing.as_slice(), checked.removed.as_slice()].concat();
         targets.retain(|node| !arbitrators.contains(node));
         for (index, node) in targets.iter().enumerate() {
             // A missing node may have joined or booted during a question or the previous fencing.
@@ -178,14 +189,6 @@ impl Session {
                 unfenced.push(node);
             }
         }
-        // A removed host may serve elsewhere by now, so it is not switched off.
-        for node in checked.removed.iter().filter(|node| !arbitrators.contains(node)) {
-            self.report_unfenced(
-                node,
-                "it was removed from corosync.conf, but may still run resources",
-            );
-            unfenced.push(node.clone());
-        }
         Ok(FencedRecovery { checked, switched_off, unfenced })
     }
 
@@ -197,10 +200,27 @@ impl Session {
         self.warn(Progress::Action(format!("Warning: Unable to fence '{node}': {reason}")));
     }
 
+    /// Returns `true` if the cluster itself fences a node that corosync.conf no longer lists. It
+    /// does not fence a node that only the configuration names.
+    fn is_due_for_fencing(&mut self, node: &str) -> Result<bool> {
+        let cib = self.cib()?;
+        let has_state = cib
+            .child("status")
+            .is_some_and(|status| status.children().any(|state| state.get("uname") == Some(node)));
+        Ok(has_state
+            && self.status_if_responsive().is_some_and(|status| {
+                status.fencing && status.nodes.iter().any(|one| one.name == node && one.unclean)
+            }))
+    }
+
     /// Fences one node.
     fn switch_off(&mut self, node: &str, checked: &CheckedRecovery) -> Result<Switched> {
         if !checked.has_device {
             return Ok(Switched::Not("the cluster has no fence device".to_owned()));
+        }
+        if checked.removed.iter().any(|name| name == node) && !self.is_due_for_fencing(node)? {
+            let reason = "its host may serve in another cluster by now";
+            return Ok(Switched::Not(reason.to_owned()));
         }
         self.report_step(Progress::Action(format!("Fencing {node}...")));
         let fence = Fence { target: node.to_owned(), action: "off".to_owned(), ..Fence::default() };
@@ -236,7 +256,7 @@ impl Session {
     /// Succeeds only if the cluster can act afterwards.
     pub fn complete_recovery(&mut self, fenced: FencedRecovery) -> Result {
         let FencedRecovery { checked, switched_off, unfenced } = fenced;
-        let CheckedRecovery { request, view, missing, .. } = checked;
+        let CheckedRecovery { request, view, missing, removed, .. } = checked;
         // The fencing and the operator's answer can take minutes, so check again. A fenced node may
         // even have returned and left.
         let start = Instant::now();
@@ -253,6 +273,18 @@ impl Session {
                     self.cluster()?.pause(10 * POLL_INTERVAL);
                 }
                 Err(why) => return Err(request.refused(&why, &nobody_given_up(&switched_off))),
+            }
+        }
+        // The node daemon records the operator's word only for the nodes in corosync.conf.
+        for node in removed.iter().filter(|node| unfenced.contains(node)) {
+            match self.confirm_off(node) {
+                // The cluster does not wait for the fencing of a node that it cannot name.
+                Ok(()) | Err(Error::Refused { code: ExitCode::NoSuch, .. }) => {}
+                Err(error) => {
+                    let why =
+                        format!("{error}. Look at 'pcs status' before you repeat this command");
+                    return Err(request.error(&why, error.exit_code()));
+                }
             }
         }
         self.send_recovery(&request)?;
