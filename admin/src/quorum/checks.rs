@@ -71,6 +71,12 @@ pub(super) enum Refusal {
     /// This node cannot do it. The text is the advice or the obstacle that `pcs status` shows.
     #[error("this command cannot help here; {0}")]
     Obstacle(String),
+    #[error(
+        "the cluster still waits for {}, which corosync.conf no longer lists, and this command \
+         cannot ask what is off; type 'pcs quorum {command}' instead",
+        removed.join(", ")
+    )]
+    RemovedVoters { removed: Vec<String>, command: String },
     #[error("a node has joined or left meanwhile; look at 'pcs status' again")]
     MembersChanged,
     #[error(
@@ -195,7 +201,18 @@ pub(super) fn way(request: &RecoveryRequest, info: &LiveInfo) -> Result<(), Refu
             return Err(Refusal::NeedsRecover { voters: info.log.voters.len(), absent, missing });
         }
         // This command cannot ask for the operator's word on a removed voter.
-        (RecoveryRequest::ExpectedVotes(_), _) if !removed_voters(info).is_empty() => false,
+        (
+            RecoveryRequest::ExpectedVotes(_),
+            Some(way @ (WayBack::Fencing | WayBack::Unblock | WayBack::Recover)),
+        ) if !removed_voters(info).is_empty() => {
+            let (removed, missing) = (removed_voters(info), info.missing_nodes());
+            let command = if way == WayBack::Recover && !missing.is_empty() {
+                format!("recover {}", missing.join(" "))
+            } else {
+                "unblock".to_owned()
+            };
+            return Err(Refusal::RemovedVoters { removed, command });
+        }
         (_, way) => matches!(way, Some(WayBack::Fencing | WayBack::Unblock | WayBack::Recover)),
     };
     if is_accepted {
@@ -277,6 +294,8 @@ mod tests {
         assert_eq!(way(&recover("n2"), &info), Ok(()));
         assert_eq!(names(&recover("n1"), &info), Err(Refusal::Member("n1".into())));
         assert_eq!(names(&recover("n3"), &info), Err(Refusal::UnknownNode("n3".into())));
+        let refusal = way(&RecoveryRequest::ExpectedVotes(1), &info).unwrap_err().to_string();
+        assert!(refusal.contains("type 'pcs quorum unblock'"), "{refusal}");
     }
 
     #[test]
