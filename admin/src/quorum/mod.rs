@@ -14,6 +14,7 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use cib::Element;
+use client::live::LiveError;
 use model::ExitCode;
 use pcs::text::{plural, quoted};
 use status::diagnosis::HostReport;
@@ -99,6 +100,15 @@ fn nobody_given_up(switched_off: &[String]) -> String {
     )
 }
 
+/// Adds the outcome and the next step to the error of a node daemon that has stopped responding.
+fn with_unknown_outcome(error: Error) -> Error {
+    let Error::Daemon(LiveError::Failed(why)) = &error else { return error };
+    Error::Daemon(LiveError::Failed(format!(
+        "{why}. The missing nodes may or may not have been fenced or given up, so leave them off. \
+         Look at 'pcs status', and repeat this command if the cluster still waits for them"
+    )))
+}
+
 pub(crate) fn now() -> Time {
     Time::from_unix_secs(status::clock::scheduler().0.secs())
 }
@@ -148,6 +158,10 @@ impl Session {
     /// Switches the missing nodes off, except arbitrators. An earlier fencing does not count, because
     /// the node may have booted since.
     pub fn fence_missing(&mut self, checked: CheckedRecovery) -> Result<FencedRecovery> {
+        self.fence_each(checked).map_err(with_unknown_outcome)
+    }
+
+    fn fence_each(&mut self, checked: CheckedRecovery) -> Result<FencedRecovery> {
         let (mut switched_off, mut unfenced, mut by_watchdog) =
             (Vec::new(), Vec::new(), Vec::new());
         let arbitrators = self.arbitrators()?;
@@ -255,6 +269,10 @@ impl Session {
     /// Continues without the missing nodes, and takes the operator's word for the unfenced ones.
     /// Succeeds only if the cluster can act afterwards.
     pub fn complete_recovery(&mut self, fenced: FencedRecovery) -> Result {
+        self.give_up_missing(fenced).map_err(with_unknown_outcome)
+    }
+
+    fn give_up_missing(&mut self, fenced: FencedRecovery) -> Result {
         let FencedRecovery { checked, switched_off, unfenced } = fenced;
         let CheckedRecovery { request, view, missing, removed, .. } = checked;
         // The fencing and the operator's answer can take minutes, so check again. A fenced node may
