@@ -294,7 +294,9 @@ impl Session {
                 Err(error) => failures.push(HostFailure::of_request(&peer.name, error)),
             }
         }
-        failures.into_iter().for_each(|failure| self.notify(HostProgress::Ignored(failure)));
+        failures
+            .into_iter()
+            .for_each(|failure| self.notify(HostProgress::CibRemovalFailed(failure)));
         self.notify(HostProgress::NodesLeftInCib { nodes: nodes.to_vec() });
         Ok(false)
     }

@@ -46,6 +46,8 @@ pub enum HostProgress {
     },
     /// A request failed, but the operation does not depend on it and continues.
     Ignored(HostFailure),
+    /// A host has failed to remove nodes from the CIB, after corosync.conf was changed.
+    CibRemovalFailed(HostFailure),
     /// A check failed, but `--force` overrides it.
     Overridden(CheckFailure),
     Destroying {
@@ -225,11 +227,17 @@ impl fmt::Display for HostProgress {
                     "Warning: unable to stop all nodes in order, destroying the cluster anyway",
                 )
             }
+            Self::CibRemovalFailed(failure) => {
+                // The node daemon's "nothing was done" is true only of its own step.
+                let text = failure.to_string().replace("; nothing was done", "");
+                write!(f, "Warning: {text}")
+            }
             Self::NodesLeftInCib { nodes } => write!(
                 f,
-                "Warning: the removed nodes are still in the cluster's configuration; when the \
-                 cluster runs, take them out with 'crm_node --remove {}'",
-                nodes.join("' and 'crm_node --remove ")
+                "Warning: corosync.conf was changed, but the removed nodes are still in the \
+                 cluster's configuration; when the cluster runs and accepts changes, finish with \
+                 'pcs cluster node remove {}'",
+                nodes.join(" ")
             ),
             Self::NotDestroyed { hosts } => write!(
                 f,
