@@ -91,6 +91,12 @@ pub(super) enum Refusal {
     )]
     LeftRunning { node: String, resources: Vec<String> },
     #[error(
+        "{node} is up, and a failed stop has left {} running there. Stop that by hand and type 'pcs \
+         cluster kill' on {node}, or switch {node} off. Then repeat this command",
+        resources.join(", ")
+    )]
+    FailedStop { node: String, resources: Vec<String> },
+    #[error(
         "{node} is up, but its pcsd cannot be asked what runs there; that needs root and 'pcs host \
          auth {node}'. Or make sure that nothing runs there, type 'pcs stonith confirm {node}', and \
          repeat this command"
@@ -114,6 +120,7 @@ impl Refusal {
             Self::Member(_)
             | Self::Alive { .. }
             | Self::LeftRunning { .. }
+            | Self::FailedStop { .. }
             | Self::Unasked { .. } => ExitCode::Unsafe,
             _ => ExitCode::Error,
         }
@@ -175,6 +182,26 @@ pub(super) fn word(
         }
     }
     Ok(())
+}
+
+/// Checks a confirmation against the resources that `node` has left running, and returns a warning
+/// if there are any.
+///
+/// pcsd does not notice a stop by hand. So only a failed stop is a reason to refuse, because the
+/// operator can end that state with `pcs cluster kill`.
+pub(super) fn confirmation(node: String, report: HostReport) -> Result<Option<String>, Refusal> {
+    let resources = report.left_running;
+    if resources.is_empty() {
+        return Ok(None);
+    }
+    if report.has_failed_stop {
+        return Err(Refusal::FailedStop { node, resources });
+    }
+    Ok(Some(format!(
+        "{node} is up, and has left {} running. Unless that was stopped by hand, it can run twice \
+         after this confirmation",
+        resources.join(", ")
+    )))
 }
 
 /// Checks that the node daemon will accept the request once the missing nodes are off.
@@ -256,6 +283,20 @@ mod tests {
         assert!(word(&info(Some(false)), &n2, &BTreeMap::new()).is_ok());
         assert!(word(&up, &n2, &empty).is_ok());
         assert!(matches!(word(&up, &n2, &BTreeMap::new()), Err(Refusal::Unasked { .. })));
+    }
+
+    #[test]
+    fn a_confirmation_is_refused_after_a_failed_stop_and_warns_of_other_resources_left_running() {
+        let check = |left_running, has_failed_stop| {
+            let report = HostReport { left_running, has_failed_stop, ..HostReport::default() };
+            confirmation("n2".to_owned(), report)
+        };
+        let refusal = check(vec!["web".to_owned()], true).unwrap_err();
+        assert_eq!(refusal.code(), ExitCode::Unsafe);
+        assert!(refusal.to_string().contains("'pcs cluster kill' on n2"), "{refusal}");
+        let warning = check(vec!["web".to_owned()], false).unwrap().unwrap();
+        assert!(warning.contains("has left web running"), "{warning}");
+        assert_eq!(check(Vec::new(), true), Ok(None));
     }
 
     #[test]

@@ -340,16 +340,21 @@ impl Session {
         self.complete_recovery(fenced)
     }
 
-    /// Refuses the operator's word that a node is off if the node evidently runs the cluster. `node`
-    /// is a name or a node ID.
+    /// Refuses the operator's word that a node is off if the node evidently runs the cluster, or if
+    /// a failed stop has left resources running there. Warns of resources that were left running in
+    /// another way. `node` is a name or a node ID.
     pub fn check_confirmation(&mut self, node: &str) -> Result {
         let info = self.cluster()?.info()?;
         let by_id = || info.nodes.iter().find(|one| node.parse() == Ok(one.id));
         let known = info.nodes.iter().find(|one| one.name == node).or_else(by_id);
         let names = Vec::from_iter(known.map(|one| one.name.clone()));
-        self.check_lifeless(info, &names)
-            .map(drop)
-            .map_err(|why| Error::Refused { message: why.to_string(), code: why.code() })
+        let refused = |why: Refusal| Error::Refused { message: why.to_string(), code: why.code() };
+        for (node, report) in self.check_lifeless(info, &names).map_err(refused)? {
+            if let Some(warning) = checks::confirmation(node, report).map_err(refused)? {
+                self.warn(Progress::LeftRunning { warning });
+            }
+        }
+        Ok(())
     }
 
     /// Refuses the operator's word for `unfenced` nodes that run the cluster. A host that is up must
