@@ -100,7 +100,7 @@ fn living_peer(world: &mut World) -> TestResult {
         "pcs stonith confirm ser1 --force",
         "stonith_admin --confirm 1",
     ] {
-        world.expect_failure(1, line, &["ser1 is not off: its pcsd", fence])?;
+        world.expect_failure(1, line, &["ser1 is not off: its pcsd", "Repair the connection"])?;
     }
     world.expect_failure(0, "pcs stonith confirm ser2 --force", &["ser2 is not off"])?;
     world.run_ok(1, fence)?;

@@ -62,6 +62,11 @@ pub(super) enum Refusal {
     )]
     Alive { node: String, sign: SignOfLife },
     #[error(
+        "{node} is not off: {sign}. Repair the connection to {node}, or stop the cluster on this \
+         node. Do not fence {node}, which has continued without this node"
+    )]
+    Serving { node: String, sign: SignOfLife },
+    #[error(
         "{} of the {voters} nodes that hold the configuration are missing ({}), and may go on \
          without this one. Start them, or repair the network. If they are lost for ever, type 'pcs \
          quorum recover {}'",
@@ -119,6 +124,7 @@ impl Refusal {
         match self {
             Self::Member(_)
             | Self::Alive { .. }
+            | Self::Serving { .. }
             | Self::LeftRunning { .. }
             | Self::FailedStop { .. }
             | Self::Unasked { .. } => ExitCode::Unsafe,

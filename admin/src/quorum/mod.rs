@@ -375,6 +375,9 @@ impl Session {
         let reports = ask_absent(self.host(), &mut info, Inquiry::Nodes(nodes));
         let mut living = info.living_nodes(now).into_iter();
         match living.find(|(name, _)| nodes.iter().any(|node| node == name)) {
+            Some((node, sign)) if info.hold.as_ref().is_some_and(|hold| hold.node == node) => {
+                Err(Refusal::Serving { node: node.to_owned(), sign })
+            }
             Some((node, sign)) => Err(Refusal::Alive { node: node.to_owned(), sign }),
             None => Ok(reports),
         }
