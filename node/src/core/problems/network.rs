@@ -63,9 +63,12 @@ impl NodeCore {
     }
 
     /// Adds to `repair` the way to continue without a member that has booted. Such a member does
-    /// not withdraw by itself.
+    /// not withdraw by itself. A partition that has a DC already continues.
     fn advice_on_blocked(&self, node: NodeId, repair: &str) -> String {
-        if self.has_booted_unrecorded(node) && self.has_quorum_without(&[node].into()) {
+        if self.dc().is_none()
+            && self.has_booted_unrecorded(node)
+            && self.has_quorum_without(&[node].into())
+        {
             let name = self.name_of(node);
             format!("{repair}. To continue without {name}, which has booted, switch it off")
         } else {

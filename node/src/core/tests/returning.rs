@@ -713,5 +713,17 @@ fn a_pair_with_shared_disks_reports_a_peer_that_booted_without_a_connection_and_
         }
         cluster.run(30_000);
         assert_eq!(cluster.active_nodes("a"), [if is_repaired { home } else { peer }]);
+        if !is_repaired {
+            cluster.held.extend(directions);
+            cluster.start(home, false);
+            for (from, to) in directions {
+                cluster.input(from, Input::PeerDown(to));
+            }
+            cluster.view(&nodes(2), true);
+            cluster.run(30_000);
+            cluster.input(peer, Input::HostFacts(Box::default()));
+            let problems = format!("{:?}", cluster.core(peer).problems(cluster.clocks()));
+            assert!(!problems.contains("has booted, switch it off"), "{problems}");
+        }
     }
 }
