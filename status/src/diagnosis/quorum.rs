@@ -151,6 +151,9 @@ fn shortfall(quorum: &Quorum) -> String {
         (_, Some(None)) => "; the quorum device has not answered",
         _ => "",
     };
+    if total >= needed && !cause.is_empty() {
+        return format!("{total} of {expected} votes would suffice{cause}");
+    }
     format!("{total} of {expected} votes, {needed} are needed{cause}")
 }
 
@@ -215,6 +218,8 @@ mod tests {
         );
         let unseen = Quorum { by_log: Some(ByLog::OthersNotSeen), ..denied };
         assert!(shortfall(&unseen).ends_with("were not seen since the start"));
+        let enough = Quorum { total: 1, expected: 1, needed: 1, ..unseen };
+        assert!(shortfall(&enough).starts_with("1 of 1 votes would suffice; but the missing"));
     }
 
     #[test]
