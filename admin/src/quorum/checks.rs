@@ -62,8 +62,9 @@ pub(super) enum Refusal {
     )]
     Alive { node: String, sign: SignOfLife },
     #[error(
-        "{node} is not off: {sign}. Repair the connection to {node}, or stop the cluster on this \
-         node. Do not fence {node}, which has continued without this node"
+        "{node} is not off: {sign}. It has continued without this node. Repair the connection to \
+         {node}, or stop the cluster on this node. To end its service and continue here instead, type \
+         'pcs cluster stop --force' on {node}"
     )]
     Serving { node: String, sign: SignOfLife },
     #[error(
