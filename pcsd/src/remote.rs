@@ -405,8 +405,7 @@ impl Remote {
         if form.flag("in_service") {
             let socket = self.paths.node_socket();
             let info = tokio::time::timeout(IN_SERVICE_TIMEOUT, node_daemon::info(&socket)).await;
-            status.in_service =
-                matches!(info, Ok(Ok(info)) if info.can_act() || info.serves_without_quorum);
+            status.in_service = matches!(info, Ok(Ok(info)) if info.is_in_service());
         }
         if form.flag("log") || form.flag("in_service") {
             let paths = self.paths.clone();

@@ -37,6 +37,14 @@ impl LiveInfo {
         self.quorate && self.dc.is_some() && self.dc_has_log
     }
 
+    /// Returns `true` if booted nodes of another partition must wait for this one.
+    ///
+    /// A node that waits itself is not in service, although it can still name a DC that has just lost
+    /// its majority. Two partitions would otherwise wait for each other.
+    pub fn is_in_service(&self) -> bool {
+        (self.can_act() && self.hold.is_none()) || self.serves_without_quorum
+    }
+
     /// Returns the names of the configured nodes that are not members.
     pub fn missing_nodes(&self) -> Vec<String> {
         self.nodes.iter().filter(|node| !node.member).map(|node| node.name.clone()).collect()
@@ -186,6 +194,16 @@ mod tests {
     use model::quorum_device::DeviceStatus;
 
     use super::*;
+
+    #[test]
+    fn a_node_that_waits_for_another_is_not_in_service_although_it_names_a_dc() {
+        let dc = Some("n2".to_owned());
+        let mut info = LiveInfo { quorate: true, dc, dc_has_log: true, ..LiveInfo::default() };
+        assert!(info.is_in_service());
+        let (node, reason, advice) = ("n4".to_owned(), String::new(), String::new());
+        info.hold = Some(crate::live::Hold { node, reason, advice });
+        assert!(!info.is_in_service());
+    }
 
     /// Returns the state of `n1`, which is the only member of `count` voters.
     fn alone(count: u32) -> LiveInfo {

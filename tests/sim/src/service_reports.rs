@@ -46,12 +46,12 @@ impl World {
     pub(crate) fn reports_service(&self, node: NodeId) -> bool {
         self.hosts.get(&node).and_then(|host| host.core.as_ref()).is_some_and(|daemon| {
             let core = &daemon.core;
-            // This is `LiveInfo::can_act`.
+            // This is `LiveInfo::is_in_service`.
             let can_act =
                 core.view().quorate && core.dc().is_some() && core.leadership().leader == core.dc();
             daemon.left_in_order.is_none()
                 && daemon.frozen_until.max(daemon.stalled_until) <= self.now
-                && (can_act || core.serves_without_quorum())
+                && ((can_act && core.hold().is_none()) || core.serves_without_quorum())
         })
     }
 }
