@@ -14,8 +14,8 @@ use model::group::ContactState;
 /// Returns a port derived from the PID and the test number, so that tests can run in parallel. The
 /// port is below the ephemeral range.
 fn port(test: u16) -> u16 {
-    let process = u16::try_from(std::process::id() % 900).unwrap();
-    20_000 + 14 * process + 2 * test
+    let process = u16::try_from(std::process::id() % 750).unwrap();
+    20_000 + 16 * process + 2 * test
 }
 
 fn conf(nodes: u32, port: u16, token: u64) -> Conf {
@@ -291,4 +291,18 @@ fn a_start_without_any_usable_link_is_refused() {
     let place = format!("UDP port {} on 127.0.0.1", port(5));
     assert!(error.contains(&place), "{error}");
     assert!(error.contains("is in use"), "{error}");
+}
+
+#[test]
+fn a_node_without_peers_forgets_an_unlisted_sender_that_has_ended() {
+    let one = start(&conf(1, port(7), 3000), 1, 1, 1);
+    let two = start(&conf(2, port(7), 3000), 2, 1, 1);
+    let unlisted = Warning::NotInNodelist { node: NodeId(2) };
+    one.wait_for("warning", |notice| matches!(notice, Notice::Warning(one) if *one == unlisted));
+    drop(two);
+    let end = Instant::now() + WAIT_TIMEOUT;
+    while one.handle.warnings().contains(&unlisted) {
+        assert!(Instant::now() < end, "the warning has not expired");
+        let _ignored = one.notices.recv_timeout(PAUSE);
+    }
 }

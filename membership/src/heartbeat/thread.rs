@@ -265,13 +265,15 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
             other => (late_ms, Some(other)),
         };
         self.stuck_grace_ms += late_ms;
-        if late_ms > 0 || event.is_none() {
+        let is_tick = event.is_none();
+        if late_ms > 0 || is_tick {
             self.group.handle(now, Event::Tick { late_ms }, &mut self.effects);
         }
         if let Some(event) = event {
             self.group.handle(now, event, &mut self.effects);
         }
-        let mut changed = false;
+        // A node without peers sends nothing, but its warnings expire all the same.
+        let mut changed = is_tick;
         for effect in std::mem::take(&mut self.effects) {
             changed = true;
             let notice = match effect {
