@@ -96,6 +96,13 @@ pub(super) enum Refusal {
         resources.join(", ")
     )]
     LeftRunning { node: String, resources: Vec<String> },
+    /// The node daemon does not say whether a confirmation of a removed voter still holds.
+    #[error(
+        "{node} is up, and has left {} running. Switch {node} off, or stop that by hand and then \
+         stop pcsd there, and repeat this command",
+        resources.join(", ")
+    )]
+    RemovedLeftRunning { node: String, resources: Vec<String> },
     #[error(
         "{node} is up, and a failed stop has left {} running there. Stop that by hand and type 'pcs \
          cluster kill' on {node}, or switch {node} off. Then repeat this command",
@@ -127,6 +134,7 @@ impl Refusal {
             | Self::Alive { .. }
             | Self::Serving { .. }
             | Self::LeftRunning { .. }
+            | Self::RemovedLeftRunning { .. }
             | Self::FailedStop { .. }
             | Self::Unasked { .. } => ExitCode::Unsafe,
             _ => ExitCode::Error,
@@ -182,7 +190,10 @@ pub(super) fn word(
         let is_up = info.nodes.iter().any(|one| one.name == node && one.pcsd == Some(true));
         match reports.get(&node).map(|report| report.left_running.clone()) {
             Some(resources) if !resources.is_empty() => {
-                return Err(Refusal::LeftRunning { node, resources });
+                return Err(match info.nodes.iter().any(|one| one.name == node) {
+                    true => Refusal::LeftRunning { node, resources },
+                    false => Refusal::RemovedLeftRunning { node, resources },
+                });
             }
             None if is_up => return Err(Refusal::Unasked { node }),
             Some(_) | None => {}
@@ -329,6 +340,16 @@ mod tests {
         info.log.voters.push("n3".into());
         info.log.way_back = Some(WayBack::Recover);
         assert_eq!(requests.map(|request| way(&request, &info).is_ok()), [false, true, false]);
+    }
+
+    #[test]
+    fn the_word_for_a_removed_voter_needs_no_report_but_is_refused_by_one() {
+        let (info, n2) = (LiveInfo::default(), ["n2".to_owned()]);
+        assert_eq!(word(&info, &n2, &BTreeMap::new()), Ok(()));
+        let report = HostReport { left_running: vec!["r".to_owned()], ..HostReport::default() };
+        let refusal = word(&info, &n2, &[("n2".to_owned(), report)].into()).unwrap_err();
+        assert!(matches!(refusal, Refusal::RemovedLeftRunning { .. }), "{refusal}");
+        assert_eq!(refusal.code(), ExitCode::Unsafe);
     }
 
     #[test]

@@ -21,6 +21,7 @@ use status::diagnosis::HostReport;
 use status::fencings::{Fencing, Outcome};
 use status::live::{LiveInfo, WayBack};
 use status::time::Time;
+use status::way_back::SignOfLife;
 use wire::tools::action::{ExpectedVotes, Fence, Kind, Recover, Unblock};
 
 pub use self::checks::RecoveryRequest;
@@ -120,10 +121,11 @@ impl Session {
         self.host().refuse_remote_node()?;
         let info = self.cluster()?.info()?;
         let missing = info.missing_nodes();
+        let removed = checks::removed_voters(&info);
         let trusts_watchdogs = info.way_back() == Some(WayBack::Fencing);
         let checked = checks::names(&request, &info).and_then(|()| {
             // A living node comes first, because any other advice would lead to this refusal.
-            self.check_lifeless(info.clone(), &missing)?;
+            self.check_lifeless(info.clone(), &[missing.as_slice(), removed.as_slice()].concat())?;
             checks::way(&request, &info)
         });
         checked.map_err(|why| request.refused(&why, "Nothing was done"))?;
@@ -133,7 +135,6 @@ impl Session {
         let has_device =
             self.is_filtered() || pcs::resource::primitives(&cib).any(pcs::resource::is_stonith);
         let (view, checked_at) = (info.view, Instant::now());
-        let removed = checks::removed_voters(&info);
         for node in &removed {
             self.warn(Progress::Action(format!(
                 "Warning: '{node}' was removed from corosync.conf, but the cluster still waits for \
@@ -347,7 +348,8 @@ impl Session {
         let info = self.cluster()?.info()?;
         let by_id = || info.nodes.iter().find(|one| node.parse() == Ok(one.id));
         let known = info.nodes.iter().find(|one| one.name == node).or_else(by_id);
-        let names = Vec::from_iter(known.map(|one| one.name.clone()));
+        let voter = || info.log.voters.iter().find(|name| name.as_str() == node);
+        let names = Vec::from_iter(known.map(|one| &one.name).or_else(voter).cloned());
         let refused = |why: Refusal| Error::Refused { message: why.to_string(), code: why.code() };
         for (node, report) in self.check_lifeless(info, &names).map_err(refused)? {
             if let Some(warning) = checks::confirmation(node, report).map_err(refused)? {
@@ -373,8 +375,11 @@ impl Session {
         // The ages of the heartbeats in `info` refer to the time before the inquiry.
         let now = now();
         let reports = ask_absent(self.host(), &mut info, Inquiry::Nodes(nodes));
-        let mut living = info.living_nodes(now).into_iter();
-        match living.find(|(name, _)| nodes.iter().any(|node| node == name)) {
+        // `info` has no entry for a removed voter, so only its report can show that it runs.
+        let running = reports.iter().filter(|(_, report)| report.is_running);
+        let mut living = info.living_nodes(now);
+        living.extend(running.map(|(name, _)| (name.as_str(), SignOfLife::Pcsd)));
+        match living.into_iter().find(|(name, _)| nodes.iter().any(|node| node == name)) {
             Some((node, sign)) if info.hold.as_ref().is_some_and(|hold| hold.node == node) => {
                 Err(Refusal::Serving { node: node.to_owned(), sign })
             }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::os::unix::net::UnixStream;
 use std::time::Duration;
 
-use pcs::cluster::protocol::{HostState, HostStatus, Request, StoredLog};
+use pcs::cluster::protocol::{ClusterIdentity, HostState, HostStatus, Request, StoredLog};
 use status::diagnosis::HostReport;
 use status::live::LiveInfo;
 
@@ -68,7 +68,8 @@ pub(super) fn mark_half_removed(host: &Host, info: &mut LiveInfo) {
 pub(crate) enum Inquiry<'a> {
     /// Those whose pcsd has recently accepted a connection, so that a dead host causes no delay.
     Reachable,
-    /// These nodes, because the caller is about to treat them as off.
+    /// These nodes, because the caller is about to treat them as off. They may include nodes that
+    /// corosync.conf no longer lists.
     Nodes(&'a [String]),
 }
 
@@ -79,15 +80,21 @@ pub(crate) fn ask_absent(
     info: &mut LiveInfo,
     inquiry: Inquiry<'_>,
 ) -> BTreeMap<String, HostReport> {
-    let asked = info.nodes.iter().filter(|node| !node.member).filter(|node| match inquiry {
-        Inquiry::Reachable => node.pcsd == Some(true),
-        Inquiry::Nodes(names) => names.contains(&node.name),
-    });
+    let listed = |name: &str| info.nodes.iter().find(|node| node.name == name);
+    let mut names: Vec<&String> = match inquiry {
+        Inquiry::Reachable => info
+            .nodes
+            .iter()
+            .filter(|node| node.pcsd == Some(true))
+            .map(|node| &node.name)
+            .collect(),
+        Inquiry::Nodes(names) => names.iter().collect(),
+    };
+    names.retain(|name| listed(name.as_str()).is_none_or(|node| !node.member));
     let (timeout, fields) = match inquiry {
         Inquiry::Reachable => (ABSENT_TIMEOUT, Vec::new()),
         Inquiry::Nodes(_) => (EVIDENCE_TIMEOUT, vec![("log", "1".to_owned())]),
     };
-    let names: Vec<&String> = asked.map(|node| &node.name).collect();
     if names.is_empty() {
         return BTreeMap::new();
     }
@@ -99,12 +106,27 @@ pub(crate) fn ask_absent(
         .collect();
     let responses = host.request_all(&peers, Request::Status, &fields, timeout);
     let responses = responses.unwrap_or_default().into_iter();
-    let reports: BTreeMap<String, HostReport> =
-        responses.filter_map(|(name, response)| Some((name, report(&response.ok()?)?))).collect();
+    let own = host.corosync_conf().ok().as_ref().map(ClusterIdentity::of);
+    let reports: BTreeMap<String, HostReport> = responses
+        .filter_map(|(name, response)| {
+            let body = response.ok()?;
+            // The host of a removed node may have been reused.
+            let counts = listed(name.as_str()).is_some() || may_belong_to(own.as_ref(), &body);
+            Some((name, report(&body).filter(|_| counts)?))
+        })
+        .collect();
     for node in info.nodes.iter_mut().filter(|node| peers.iter().any(|one| one.name == node.name)) {
         node.runs_cluster = reports.get(&node.name).map(|report| report.is_running);
     }
     reports
+}
+
+/// Returns `false` if a host reports that it belongs to no cluster, or to another one than `own`.
+/// An older pcsd does not name its cluster.
+fn may_belong_to(own: Option<&ClusterIdentity>, body: &str) -> bool {
+    let Ok(status) = serde_json::from_str::<HostStatus>(body) else { return true };
+    status.host.cluster_configuration_exists
+        && status.cluster.as_ref().zip(own).is_none_or(|(theirs, own)| theirs.matches(own))
 }
 
 fn report(body: &str) -> Option<HostReport> {
@@ -127,6 +149,29 @@ mod tests {
     use pcs::cluster::protocol::ServiceState;
 
     use super::*;
+
+    #[test]
+    fn a_removed_host_counts_unless_it_has_another_cluster_or_none() {
+        let cluster = |uuid: &str| ClusterIdentity {
+            uuid: Some(uuid.to_owned()),
+            ..ClusterIdentity::default()
+        };
+        for (is_configured, uuid, counts) in [
+            (true, Some("1"), true),
+            (true, None, true),
+            (true, Some("2"), false),
+            (false, None, false),
+        ] {
+            let theirs = uuid.map(cluster);
+            let status = serde_json::json!({
+                "services": {},
+                "cluster_configuration_exists": is_configured,
+                "node": {"corosync": true, "pacemaker": true},
+                "cluster": theirs,
+            });
+            assert_eq!(may_belong_to(Some(&cluster("1")), &status.to_string()), counts, "{status}");
+        }
+    }
 
     #[test]
     fn an_executor_without_its_node_daemon_counts_as_running() {
