@@ -135,7 +135,7 @@ pub fn why_unavailable(unavailable: &[Unavailable]) -> Option<String> {
         .iter()
         .map(|why| match why {
             Unavailable::Offline => "is offline",
-            Unavailable::Unclean => "is unclean (its state is unknown)",
+            Unavailable::Unclean => "must be fenced",
             Unavailable::Pending => "has not joined yet",
             Unavailable::Standby => "is in standby",
             Unavailable::Maintenance => "is in maintenance",
