@@ -100,7 +100,9 @@ fn living_peer(world: &mut World) -> TestResult {
         "pcs stonith confirm ser1 --force",
         "stonith_admin --confirm 1",
     ] {
-        world.expect_failure(1, line, &["ser1 is not off: its pcsd", "Repair the connection"])?;
+        let stop = "'pcs cluster stop --force' on ser1";
+        let wanted = ["ser1 is not off: its pcsd", "Repair the connection", stop];
+        world.expect_failure(1, line, &wanted)?;
     }
     world.expect_failure(0, "pcs stonith confirm ser2 --force", &["ser2 is not off"])?;
     world.run_ok(1, fence)?;
