@@ -400,7 +400,6 @@ impl Remote {
             });
             let paths = self.paths.clone();
             status.left_running = blocking(move || crate::stored_log::left_running(&paths)).await?;
-            status.has_failed_stop = self.services.has_failed_stop().await;
         }
         if form.flag("in_service") {
             let socket = self.paths.node_socket();

@@ -235,12 +235,6 @@ impl Services {
         Some(format!("'systole {}' was told to end and has not yet", daemon.program()))
     }
 
-    /// Returns `true` if a stop has abandoned the resources. Only pcsd's own supervisor records that.
-    pub(crate) async fn has_failed_stop(&self) -> bool {
-        let Self::Supervised(supervisor, ..) = self else { return false };
-        supervisor.status().await.is_ok_and(|status| status.has_failed_stop)
-    }
-
     /// Returns the daemon states under the traditional service names `corosync`, `pacemaker` and
     /// `pcsd`.
     ///

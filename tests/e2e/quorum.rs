@@ -154,7 +154,8 @@ fn left_running(world: &mut World) -> TestResult {
     world.power.set_broken(true)?;
     world.run_ok(1, "pcs cluster start")?;
     world.until_output(1, "pcs status", &["WITHOUT quorum"])?;
-    let why = ["ser1 is up, and has left one running", "pcs stonith confirm ser1"];
+    let why = ["ser1 is up, and has left one running", "stop pcsd there"];
+    world.expect_failure(1, "pcs stonith confirm ser1 --force", &why)?;
     world.expect_failure(1, "pcs quorum unblock --force", &why)?;
     world.run_ok(1, "mv /var/lib/pcsd/known-hosts /run/known-hosts")?;
     let why = ["ser1 is up, but its pcsd cannot be asked", "pcs stonith confirm ser1"];

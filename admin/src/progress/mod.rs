@@ -130,7 +130,7 @@ pub enum Progress {
     MissingDecisions {
         reason: String,
     },
-    /// Resources keep running on a node on which the cluster stops or has stopped.
+    /// Unmanaged resources keep running on a node on which the cluster stops or has stopped.
     LeftRunning {
         warning: String,
     },

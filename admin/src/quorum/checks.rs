@@ -91,24 +91,11 @@ pub(super) enum Refusal {
     )]
     Unconfirmed { node: String },
     #[error(
-        "{node} is up, and has left {} running. Stop that by hand or switch {node} off, type 'pcs \
-         stonith confirm {node}', and repeat this command",
+        "{node} is up, and has left {} running. Switch {node} off, or stop that by hand and then \
+         stop pcsd there, which does not notice a stop by hand. Then repeat this command",
         resources.join(", ")
     )]
     LeftRunning { node: String, resources: Vec<String> },
-    /// The node daemon does not say whether a confirmation of a removed voter still holds.
-    #[error(
-        "{node} is up, and has left {} running. Switch {node} off, or stop that by hand and then \
-         stop pcsd there, and repeat this command",
-        resources.join(", ")
-    )]
-    RemovedLeftRunning { node: String, resources: Vec<String> },
-    #[error(
-        "{node} is up, and a failed stop has left {} running there. Stop that by hand and type 'pcs \
-         cluster kill' on {node}, or switch {node} off. Then repeat this command",
-        resources.join(", ")
-    )]
-    FailedStop { node: String, resources: Vec<String> },
     #[error(
         "{node} is up, but its pcsd cannot be asked what runs there; that needs root and 'pcs host \
          auth {node}'. Or make sure that nothing runs there, type 'pcs stonith confirm {node}', and \
@@ -134,8 +121,6 @@ impl Refusal {
             | Self::Alive { .. }
             | Self::Serving { .. }
             | Self::LeftRunning { .. }
-            | Self::RemovedLeftRunning { .. }
-            | Self::FailedStop { .. }
             | Self::Unasked { .. } => ExitCode::Unsafe,
             _ => ExitCode::Error,
         }
@@ -180,46 +165,35 @@ pub(super) fn removed_voters(info: &LiveInfo) -> Vec<String> {
     voters
 }
 
-/// Checks that each of the `unfenced` nodes is down, is confirmed, or reports that it runs nothing.
+/// Checks the operator's word for the `unfenced` nodes against the `reports` of their pcsd. A node
+/// that is up and has sent no report must be confirmed by itself.
 pub(super) fn word(
     info: &LiveInfo,
     unfenced: &[String],
     reports: &BTreeMap<String, HostReport>,
 ) -> Result<(), Refusal> {
-    for node in unfenced.iter().filter(|node| !is_confirmed(info, node)).cloned() {
-        let is_up = info.nodes.iter().any(|one| one.name == node && one.pcsd == Some(true));
-        match reports.get(&node).map(|report| report.left_running.clone()) {
-            Some(resources) if !resources.is_empty() => {
-                return Err(match info.nodes.iter().any(|one| one.name == node) {
-                    true => Refusal::LeftRunning { node, resources },
-                    false => Refusal::RemovedLeftRunning { node, resources },
-                });
-            }
-            None if is_up => return Err(Refusal::Unasked { node }),
-            Some(_) | None => {}
+    nothing_left_running(reports)?;
+    let is_up =
+        |node: &str| info.nodes.iter().any(|one| one.name == node && one.pcsd == Some(true));
+    for node in unfenced {
+        if is_up(node) && !reports.contains_key(node) && !is_confirmed(info, node) {
+            return Err(Refusal::Unasked { node: node.clone() });
         }
     }
     Ok(())
 }
 
-/// Checks a confirmation against the resources that `node` has left running, and returns a warning
-/// if there are any.
+/// Checks that no host reports resources that the cluster has left running there.
 ///
-/// pcsd does not notice a stop by hand. So only a failed stop is a reason to refuse, because the
-/// operator can end that state with `pcs cluster kill`.
-pub(super) fn confirmation(node: String, report: HostReport) -> Result<Option<String>, Refusal> {
-    let resources = report.left_running;
-    if resources.is_empty() {
-        return Ok(None);
+/// The report can be outdated, because pcsd does not notice a stop by hand. The operator can always
+/// end the refusal by stopping that pcsd.
+pub(super) fn nothing_left_running(reports: &BTreeMap<String, HostReport>) -> Result<(), Refusal> {
+    match reports.iter().find(|(_, report)| !report.left_running.is_empty()) {
+        Some((node, report)) => {
+            Err(Refusal::LeftRunning { node: node.clone(), resources: report.left_running.clone() })
+        }
+        None => Ok(()),
     }
-    if report.has_failed_stop {
-        return Err(Refusal::FailedStop { node, resources });
-    }
-    Ok(Some(format!(
-        "{node} is up, and has left {} running. Unless that was stopped by hand, it can run twice \
-         after this confirmation",
-        resources.join(", ")
-    )))
 }
 
 /// Checks that the node daemon will accept the request once the missing nodes are off.
@@ -304,17 +278,18 @@ mod tests {
     }
 
     #[test]
-    fn a_confirmation_is_refused_after_a_failed_stop_and_warns_of_other_resources_left_running() {
-        let check = |left_running, has_failed_stop| {
-            let report = HostReport { left_running, has_failed_stop, ..HostReport::default() };
-            confirmation("n2".to_owned(), report)
+    fn a_confirmation_is_refused_as_long_as_pcsd_reports_resources_left_running() {
+        let check = |left_running| {
+            let report = HostReport { left_running, ..HostReport::default() };
+            nothing_left_running(&[("n2".to_owned(), report)].into())
         };
-        let refusal = check(vec!["web".to_owned()], true).unwrap_err();
+        let refusal = check(vec!["web".to_owned()]).unwrap_err();
         assert_eq!(refusal.code(), ExitCode::Unsafe);
-        assert!(refusal.to_string().contains("'pcs cluster kill' on n2"), "{refusal}");
-        let warning = check(vec!["web".to_owned()], false).unwrap().unwrap();
-        assert!(warning.contains("has left web running"), "{warning}");
-        assert_eq!(check(Vec::new(), true), Ok(None));
+        for part in ["has left web running", "Switch n2 off", "stop pcsd there"] {
+            assert!(refusal.to_string().contains(part), "{refusal}");
+        }
+        assert_eq!(check(Vec::new()), Ok(()));
+        assert_eq!(nothing_left_running(&BTreeMap::new()), Ok(()));
     }
 
     #[test]
@@ -348,7 +323,7 @@ mod tests {
         assert_eq!(word(&info, &n2, &BTreeMap::new()), Ok(()));
         let report = HostReport { left_running: vec!["r".to_owned()], ..HostReport::default() };
         let refusal = word(&info, &n2, &[("n2".to_owned(), report)].into()).unwrap_err();
-        assert!(matches!(refusal, Refusal::RemovedLeftRunning { .. }), "{refusal}");
+        assert!(matches!(refusal, Refusal::LeftRunning { .. }), "{refusal}");
         assert_eq!(refusal.code(), ExitCode::Unsafe);
     }
 

@@ -342,25 +342,20 @@ impl Session {
     }
 
     /// Refuses the operator's word that a node is off if the node evidently runs the cluster, or if
-    /// a failed stop has left resources running there. Warns of resources that were left running in
-    /// another way. `node` is a name or a node ID.
+    /// its pcsd reports resources that were left running. `node` is a name or a node ID.
     pub fn check_confirmation(&mut self, node: &str) -> Result {
         let info = self.cluster()?.info()?;
         let by_id = || info.nodes.iter().find(|one| node.parse() == Ok(one.id));
         let known = info.nodes.iter().find(|one| one.name == node).or_else(by_id);
         let voter = || info.log.voters.iter().find(|name| name.as_str() == node);
         let names = Vec::from_iter(known.map(|one| &one.name).or_else(voter).cloned());
-        let refused = |why: Refusal| Error::Refused { message: why.to_string(), code: why.code() };
-        for (node, report) in self.check_lifeless(info, &names).map_err(refused)? {
-            if let Some(warning) = checks::confirmation(node, report).map_err(refused)? {
-                self.warn(Progress::LeftRunning { warning });
-            }
-        }
-        Ok(())
+        self.check_lifeless(info, &names)
+            .and_then(|reports| checks::nothing_left_running(&reports))
+            .map_err(|why| Error::Refused { message: why.to_string(), code: why.code() })
     }
 
-    /// Refuses the operator's word for `unfenced` nodes that run the cluster. A host that is up must
-    /// be confirmed by itself, unless its pcsd reports that it has left nothing running.
+    /// Refuses the operator's word for `unfenced` nodes that run the cluster or have left resources
+    /// running. A host that is up and cannot be asked must be confirmed by itself.
     fn check_word(&self, info: LiveInfo, unfenced: &[String]) -> Result<(), Refusal> {
         let reports = self.check_lifeless(info.clone(), unfenced)?;
         checks::word(&info, unfenced, &reports)

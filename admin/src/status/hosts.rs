@@ -133,15 +133,9 @@ fn report(body: &str) -> Option<HostReport> {
     let daemon = serde_json::from_str::<HostState>(body).ok()?.services.remove("corosync")?;
     // An executor that has outlived its node daemon still has its resources.
     let status = serde_json::from_str::<HostStatus>(body).ok();
-    let has_failed_stop = status.as_ref().is_some_and(|one| one.has_failed_stop);
     let (log, left_running) = status.map(|one| (one.log, one.left_running)).unwrap_or_default();
     let is_running = daemon.running || matches!(log, Some(StoredLog::InUse { .. }));
-    Some(HostReport {
-        is_running,
-        start_failure: daemon.start_failure,
-        left_running,
-        has_failed_stop,
-    })
+    Some(HostReport { is_running, start_failure: daemon.start_failure, left_running })
 }
 
 #[cfg(test)]

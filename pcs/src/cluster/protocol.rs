@@ -194,10 +194,6 @@ pub struct HostStatus {
     /// The resources that the stopped cluster has left running, if the request has the flag `log`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub left_running: Vec<String>,
-    /// `true` if a stop has abandoned the resources, no start or `pcs cluster kill` has followed, and
-    /// the request has the flag `log`. Older versions omit it.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub has_failed_stop: bool,
     /// `true` if the node's partition has quorum and a DC or serves without quorum, and the request has
     /// the flag `in_service`. Older versions omit it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -276,7 +272,6 @@ impl From<HostState> for HostStatus {
             node,
             log: None,
             left_running: Vec::new(),
-            has_failed_stop: false,
             in_service: false,
             cluster: None,
             not_off: BTreeMap::new(),

@@ -312,11 +312,6 @@ impl Core {
         self.goal == Goal::Up
     }
 
-    /// Returns `true` if a stop has abandoned the resources, and no start or forced stop has followed.
-    pub(crate) fn has_failed_stop(&self) -> bool {
-        self.stop_error.is_some()
-    }
-
     /// Returns the state of a daemon.
     pub(crate) fn state(&self, daemon: Daemon) -> DaemonState {
         let child = &self.children[daemon.index()];

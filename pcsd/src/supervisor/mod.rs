@@ -48,8 +48,6 @@ pub(crate) struct Status {
     pub(crate) daemons: [DaemonState; 2],
     /// The last status text that each daemon reported.
     pub(crate) notes: [Option<String>; 2],
-    /// See [`Core::has_failed_stop`].
-    pub(crate) has_failed_stop: bool,
 }
 
 /// A handle to the supervisor task. Cloning it is cheap.
@@ -226,9 +224,8 @@ impl Shell {
             }
             Input::Status(answer) => {
                 let daemons = Daemon::ALL.map(|daemon| self.core.state(daemon));
-                let (notes, has_failed_stop) = (self.notes.clone(), self.core.has_failed_stop());
                 // The requester may have dropped the receiver.
-                drop(answer.send(Status { daemons, notes, has_failed_stop }));
+                drop(answer.send(Status { daemons, notes: self.notes.clone() }));
             }
             Input::Ended(daemon, end, last_log_line) => {
                 tracing::info!("{} {}", daemon.program(), end.text());

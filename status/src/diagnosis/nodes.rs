@@ -25,8 +25,6 @@ pub struct HostReport {
     pub start_failure: Option<StartFailure>,
     /// The resources that the last stop of the cluster has left running.
     pub left_running: Vec<String>,
-    /// `true` if that stop has failed, and no start or `pcs cluster kill` has followed.
-    pub has_failed_stop: bool,
 }
 
 /// The way in which an absent node left the cluster.
