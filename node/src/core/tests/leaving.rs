@@ -6,7 +6,7 @@ use model::{ExitCode, NodeId};
 use super::cluster::{attribute, named_attribute_change};
 use crate::core::Input;
 use crate::core::message::{Action, Ask, PeerMessage};
-use crate::core::testing::{Cluster, FENCED, UNFENCED};
+use crate::core::testing::{Cluster, FENCED, TOKEN_MS, UNFENCED};
 
 fn stopped(cluster: &Cluster, resource: &str) -> bool {
     cluster.active_nodes(resource).is_empty()
@@ -474,4 +474,71 @@ fn a_late_request_of_a_lost_daemon_does_not_drain_its_successor() {
     cluster.input(dc, Input::Peer { from: leaver, message });
     cluster.run(100);
     assert_eq!(attribute(&cluster, dc, leaver, crmd::core::SHUTDOWN), None);
+}
+
+/// A stall after which a DC must have its leadership confirmed, but has not lost it.
+const STALL_MS: u64 = TOKEN_MS * 4 / 5;
+
+#[test]
+fn a_queued_permission_to_leave_ends_with_a_restart_of_the_daemon() {
+    let mut cluster = Cluster::with(3, UNFENCED, &["a", "b", "c"]);
+    let (dc, leaver) = (cluster.dc(), cluster.follower());
+    let all: Vec<_> = cluster.hosts.keys().copied().collect();
+    cluster.act(leaver, Action::Leave { all: false });
+    let deadline = cluster.now + 1_000;
+    while !cluster.core(dc).controller().is_becoming_clean(leaver) {
+        if !cluster.deliver_one() {
+            assert!(cluster.now < deadline, "the clean stop is not proposed");
+            cluster.now += 10;
+            cluster.input(dc, Input::Tick);
+        }
+    }
+    // The acknowledgements of that record reach the DC only after a stall.
+    cluster.held.extend(all.iter().map(|node| (*node, dc)));
+    cluster.run(100);
+    cluster.now += STALL_MS;
+    cluster.held.clear();
+    while cluster.core(dc).store().records()[&leaver].may_run() {
+        assert!(cluster.deliver_one(), "the clean stop is not committed");
+    }
+    cluster.start(leaver, false);
+    cluster.view(&all, true);
+    // The controller gets the record and the restart at once, before its effects are processed.
+    assert!(cluster.core(dc).is_dc_unconfirmed());
+    cluster.run(5_000);
+    assert_eq!(cluster.dc(), dc);
+    assert!(!cluster.core(dc).leaving.is_released(leaver), "the new daemon has not asked");
+    cluster.act(leaver, Action::Leave { all: false });
+    cluster.run(5_000);
+    assert!(cluster.host(leaver).left_in_order, "{:?}", cluster.hosts[&leaver].warnings);
+}
+
+#[test]
+fn a_request_to_an_unconfirmed_dc_drains_only_the_daemon_that_repeats_it() {
+    for restarts in [true, false] {
+        let mut cluster = Cluster::with(3, UNFENCED, &["a", "b", "c"]);
+        let (dc, leaver) = (cluster.dc(), cluster.follower());
+        let all: Vec<_> = cluster.hosts.keys().copied().collect();
+        cluster.now += STALL_MS;
+        cluster.act(leaver, Action::Leave { all: false });
+        while !cluster.in_flight(leaver, dc).is_empty() {
+            assert!(cluster.deliver_one());
+        }
+        if restarts {
+            cluster.start(leaver, false);
+            cluster.view(&all, true);
+        }
+        assert!(cluster.core(dc).is_dc_unconfirmed());
+        while cluster.core(dc).is_dc_unconfirmed() {
+            assert!(cluster.deliver_one(), "the DC is not confirmed");
+        }
+        if restarts {
+            // Check at once, because the new daemon would delete the attribute.
+            assert_eq!(attribute(&cluster, dc, leaver, crmd::core::SHUTDOWN), None);
+            assert!(!cluster.core(dc).leaving.has_request(leaver));
+        }
+        cluster.run(5_000);
+        let host = cluster.host(leaver);
+        assert_eq!((host.left, host.left_in_order), (!restarts, !restarts));
+    }
 }
