@@ -221,3 +221,17 @@ impl World {
         }
     }
 }
+
+#[cfg(test)]
+impl World {
+    /// Returns a cluster of three nodes that has settled without any fault.
+    pub(crate) fn settled(fencing: Fencing, has_ticket: bool) -> Self {
+        let mut random = Random::new(1);
+        let setting = Procedure::new("", 3, fencing, Cause::MemberLeaves).setting(&mut random);
+        let mut world = Self::with(Setting { has_ticket, ..setting }, random, None, false);
+        world.run_until_settled();
+        assert_eq!(world.failure, None);
+        assert!(world.causes.has_settled());
+        world
+    }
+}

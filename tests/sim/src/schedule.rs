@@ -290,3 +290,57 @@ impl World {
         self.undo_disturbances();
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use model::NodeId;
+
+    use super::OPERATOR_MS;
+    use crate::devices::Device;
+    use crate::invariants::healthy_node::Harm;
+    use crate::setting::Fencing;
+    use crate::world::World;
+
+    const NODE: NodeId = NodeId(3);
+
+    fn is_target(world: &World) -> bool {
+        let mut daemons = world.hosts.values().filter_map(|host| host.core.as_ref());
+        daemons.any(|daemon| daemon.core.fencer().targets().any(|one| one.node == Some(NODE)))
+    }
+
+    #[test]
+    fn the_operator_restores_no_power_supply_during_a_fencing() {
+        for is_being_fenced in [true, false] {
+            let mut world = World::settled(Fencing::Levels, false);
+            world.causes.note(world.now, NODE, Harm::Serious);
+            world.power_off(NODE, "its power went");
+            let deadline = world.now + 30_000;
+            while is_being_fenced && !is_target(&world) {
+                assert!(world.now < deadline, "no fencing begins: {:?}", world.failure);
+                world.run_until(world.now + 10);
+            }
+            // The level has switched off the first of the two supplies.
+            world.host(NODE).supplies_off.insert(Device::SupplyA);
+            world.now += OPERATOR_MS;
+            world.repair(NODE);
+            let host = world.host(NODE);
+            assert_eq!(host.supplies_off.contains(&Device::SupplyA), is_being_fenced);
+            assert_eq!(host.powered, !is_being_fenced);
+        }
+    }
+
+    #[test]
+    fn a_reboot_by_the_operator_justifies_one_more_fencing() {
+        let mut world = World::settled(Fencing::Storage, false);
+        let now = world.now;
+        world.causes.note(now, NODE, Harm::Serious);
+        assert_eq!(world.causes.check_fencing(NODE), Ok(()));
+        let host = world.host(NODE);
+        (host.has_storage, host.cut_off_at, host.cut_off_in_boot) = (false, Some(now), host.boots);
+        world.now += OPERATOR_MS;
+        world.repair(NODE);
+        assert!(!world.host(NODE).powered, "the operator reboots the host");
+        assert_eq!(world.causes.check_fencing(NODE), Ok(()));
+        assert!(world.causes.check_fencing(NODE).is_err());
+    }
+}

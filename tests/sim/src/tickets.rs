@@ -94,3 +94,36 @@ impl World {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use model::NodeId;
+
+    use crate::run::STEP_MS;
+    use crate::setting::Fencing;
+    use crate::world::World;
+
+    fn counts_as_idle(world: &mut World) -> bool {
+        // A complete idle period would clear the time, too.
+        world.ticket.idle_since = None;
+        world.tend_ticket();
+        world.ticket.idle_since.is_some()
+    }
+
+    #[test]
+    fn the_cluster_is_not_idle_while_a_node_receives_no_messages() {
+        let mut world = World::settled(Fencing::Power, true);
+        let deadline = world.now + 30_000;
+        while !counts_as_idle(&mut world) {
+            assert!(world.now < deadline, "the cluster stays busy: {:?}", world.failure);
+            world.run_until(world.now + STEP_MS);
+        }
+        // No time passes, so the daemons still agree on the view and on the DC.
+        let directions = world.mute(NodeId(3));
+        assert!(!counts_as_idle(&mut world));
+        world.unmute(&directions);
+        assert!(counts_as_idle(&mut world));
+        world.cut.insert((NodeId(1), NodeId(3)), 1);
+        assert!(!counts_as_idle(&mut world));
+    }
+}
