@@ -72,7 +72,7 @@ pub fn before_stop(status: &Status, node: &str) -> Option<String> {
 /// left running.
 pub(crate) fn remedy(node: &str) -> String {
     format!(
-        "start the cluster there ('pcs cluster start {node}'), or make sure that nothing runs there and say so \
+        "start the cluster there ('pcs cluster start {node}'), or switch that host off and say so \
          ('pcs stonith confirm {node}')"
     )
 }
