@@ -148,6 +148,13 @@ pub struct Written {
     pub bytes: u64,
 }
 
+/// The number of the log file and the end of its last frame. Both are 0 if there is no log.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Extent {
+    pub number: u64,
+    pub length: u64,
+}
+
 /// The on-disk log, open for appending.
 #[derive(Debug)]
 pub struct LogStore {
@@ -176,31 +183,64 @@ struct Segment {
 impl LogStore {
     /// Opens the log below `dir` (normally `/var/lib/pacemaker/cib`) and truncates any torn write.
     pub fn open(dir: &Path) -> Result<(Self, Recovered), OpenError> {
+        Self::open_settled(dir, None)
+    }
+
+    /// Opens the log like [`Self::open`]. If the log still has the extent that [`Self::settle`]
+    /// returned in this boot, nothing is written or synced.
+    pub fn open_settled(
+        dir: &Path,
+        settled: Option<Extent>,
+    ) -> Result<(Self, Recovered), OpenError> {
         let dir = dir.join("raft");
-        let io = |what, path: &Path| {
-            let path = path.to_owned();
-            move |source| OpenError::Io { what, path, source }
-        };
         files::make_directory(&dir, 0o700, Owner::Writer)
-            .map_err(io("create the directory", &dir))?;
+            .map_err(open_error("create the directory", &dir))?;
         let lock = lock(&dir)?;
-        let (numbers, leftovers) = list(&dir).map_err(io("read the directory", &dir))?;
-        for leftover in leftovers {
-            // A temporary file that was never renamed is not part of the log.
-            std::fs::remove_file(&leftover).map_err(io("remove", &leftover))?;
-        }
         let mut store =
             Self { dir, _lock: lock, segment: None, number: 0, has_failed: false, restores: 0 };
-        let mut recovered = Recovered { state: None, torn: None };
-        if let Some(newest) = numbers.last().copied() {
-            store.number = newest;
-            recovered = store.recover(newest)?;
-            for older in &numbers[..numbers.len() - 1] {
-                let path = store.path(*older);
-                std::fs::remove_file(&path).map_err(io("remove", &path))?;
-            }
-        }
+        let recovered = store.load(settled)?;
         Ok((store, recovered))
+    }
+
+    /// Does the disk work of the next opening in advance: truncates the log after its last complete
+    /// frame and syncs it. All later batches are rejected.
+    pub fn settle(&mut self) -> Result<Extent, OpenError> {
+        self.has_failed = true;
+        if let Some(segment) = &self.segment {
+            // An earlier attempt may have failed in its sync.
+            segment.drop_cached_pages();
+        }
+        if let Some(torn) = self.load(None)?.torn {
+            tracing::debug!("{torn}");
+        }
+        files::sync_directory(&self.dir).map_err(open_error("sync the directory", &self.dir))?;
+        Ok(self.extent())
+    }
+
+    /// Returns the current extent of the log.
+    pub fn extent(&self) -> Extent {
+        let extent = |segment: &Segment| Extent { number: self.number, length: segment.end };
+        self.segment.as_ref().map(extent).unwrap_or_default()
+    }
+
+    /// Reads the newest log file, and removes older and temporary files.
+    fn load(&mut self, settled: Option<Extent>) -> Result<Recovered, OpenError> {
+        let (numbers, leftovers) =
+            list(&self.dir).map_err(open_error("read the directory", &self.dir))?;
+        for leftover in leftovers {
+            // A temporary file that was never renamed is not part of the log.
+            std::fs::remove_file(&leftover).map_err(open_error("remove", &leftover))?;
+        }
+        let Some((newest, older)) = numbers.split_last() else {
+            return Ok(Recovered { state: None, torn: None });
+        };
+        self.number = *newest;
+        let recovered = self.recover(*newest, settled)?;
+        for number in older {
+            let path = self.path(*number);
+            std::fs::remove_file(&path).map_err(open_error("remove", &path))?;
+        }
+        Ok(recovered)
     }
 
     /// Reads the log below `dir` without locking or changing it. Returns `None` if there is none.
@@ -220,12 +260,9 @@ impl LogStore {
         self.dir.join(Self::file_name(number))
     }
 
-    fn recover(&mut self, number: u64) -> Result<Recovered, OpenError> {
+    fn recover(&mut self, number: u64, settled: Option<Extent>) -> Result<Recovered, OpenError> {
         let path = self.path(number);
-        let io = |what| {
-            let path = path.clone();
-            move |source| OpenError::Io { what, path, source }
-        };
+        let io = |what| open_error(what, &path);
         let mut file = OpenOptions::new().read(true).write(true).open(&path).map_err(io("open"))?;
         let mut bytes = Vec::new();
         file.read_to_end(&mut bytes).map_err(io("read"))?;
@@ -234,10 +271,12 @@ impl LogStore {
             OpenError::Damaged { path: path.clone(), dir: self.dir.clone(), offset, what }
         })?;
         let torn = torn_bytes.map(|bytes| TornTail { path: path.clone(), offset: end, bytes });
-        // Truncate the file after the last complete frame. This also releases preallocated space,
-        // which is allocated again when needed.
-        file.set_len(end).map_err(io("shorten"))?;
-        file.sync_all().map_err(io("sync"))?;
+        if settled != Some(Extent { number, length: end }) || bytes.len() as u64 != end {
+            // Truncate the file after the last complete frame. This also releases preallocated
+            // space, which is allocated again when needed.
+            file.set_len(end).map_err(io("shorten"))?;
+            file.sync_all().map_err(io("sync"))?;
+        }
         self.segment = Some(Segment { file, path, end, synced: end, reserved: end });
         Ok(Recovered { state: Some(state), torn })
     }
@@ -316,10 +355,7 @@ impl LogStore {
         segment.end += len;
         if sync {
             if let Err(source) = segment.file.sync_data() {
-                // Drop the file's pages from the cache. After a failed sync, the kernel may mark
-                // unwritten pages as clean, and a restarted daemon must not read them.
-                let forget = PosixFadviseAdvice::POSIX_FADV_DONTNEED;
-                posix_fadvise(&segment.file, 0, 0, forget).ok();
+                segment.drop_cached_pages();
                 return Err(append_error("sync", segment.path.clone(), source));
             }
             segment.synced = segment.end;
@@ -374,18 +410,6 @@ impl LogStore {
         written.is_ok()
     }
 
-    /// Writes and syncs a small test file. Returns `true` on success.
-    pub fn sync_test_file(&self) -> bool {
-        let path = self.dir.join("room.tmp");
-        let synced = File::create(&path).and_then(|mut file| {
-            io::Write::write_all(&mut file, b"0")?;
-            file.sync_all()
-        });
-        // If the removal fails, the file is removed at the next start.
-        drop(std::fs::remove_file(&path));
-        synced.is_ok()
-    }
-
     /// Hard-links the current log file into the archive directory.
     fn archive(&mut self, name: &str) -> Result<(), AppendError> {
         let Some(segment) = &self.segment else { return Ok(()) };
@@ -434,6 +458,12 @@ impl LogStore {
 }
 
 impl Segment {
+    /// Drops the file's pages from the cache. After a failed sync, the kernel may mark unwritten
+    /// pages as clean, and a restarted daemon must not read them.
+    fn drop_cached_pages(&self) {
+        posix_fadvise(&self.file, 0, 0, PosixFadviseAdvice::POSIX_FADV_DONTNEED).ok();
+    }
+
     /// Preallocates space up to the offset `needed`, plus a margin. A failure is ignored because it
     /// only makes syncs slower.
     fn reserve(&mut self, needed: u64) {
@@ -452,6 +482,11 @@ impl Segment {
             self.reserved = target;
         }
     }
+}
+
+fn open_error(what: &'static str, path: &Path) -> impl FnOnce(io::Error) -> OpenError + use<> {
+    let path = path.to_owned();
+    move |source| OpenError::Io { what, path, source }
 }
 
 fn append_error(what: &'static str, path: PathBuf, source: io::Error) -> AppendError {

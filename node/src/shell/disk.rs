@@ -20,6 +20,7 @@ use model::WallTime;
 
 use super::event_writer::EventWriter;
 use super::pending_change::{ChangeResult, ResultSender, UnsavedChange};
+use super::restart::RestartFiles;
 use crate::core::host_facts::WriteFailure;
 
 /// An event from the thread that writes the replicated log.
@@ -29,14 +30,17 @@ pub(crate) enum LogDone {
     Written { seq: u64, took_ms: u64 },
     /// The batch could not be written.
     Failed { seq: u64, error: String },
-    /// The disk was checked after it had been full. `sync_time` is `None` if it is still full.
-    Checked { sync_time: Option<Duration> },
+    /// The disk was full and has room again, and the restart of the daemon is prepared.
+    RestartPrepared,
     /// The log was deleted, and has been written again.
     Restored,
 }
 
 /// The interval between checks of a full disk.
 const SPACE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The number of consecutive checks in which a full disk must have room again.
+const CHECKS_WITH_ROOM: u32 = 2;
 
 /// The free space required before the log resumes, in addition to twice the size of the failed
 /// batch. It prevents an immediate second failure.
@@ -53,6 +57,7 @@ pub(crate) struct Batch {
 /// Starts the thread that writes the replicated log. It exits when the sender is dropped.
 pub(crate) fn log_thread(
     mut store: LogStore,
+    restart: RestartFiles,
     done: mpsc::UnboundedSender<LogDone>,
 ) -> std::io::Result<std_mpsc::Sender<Batch>> {
     let (sender, batches) = std_mpsc::channel::<Batch>();
@@ -80,7 +85,10 @@ pub(crate) fn log_thread(
                 return;
             }
             if is_full {
-                watch_disk(&store, ROOM_BYTES + 2 * log_store::size_of(&records), &done);
+                let bytes = ROOM_BYTES + 2 * log_store::size_of(&records);
+                watch_disk(&mut store, &restart, bytes, &done);
+                // Hold the log's lock until the daemon ends.
+                while batches.recv().is_ok() {}
                 return;
             }
         }
@@ -109,55 +117,33 @@ fn next_batch(
     }
 }
 
-/// Reports regularly whether the disk has `bytes` free and how long a sync takes, until the receiver
-/// of `done` is dropped.
+/// Waits until the disk has `bytes` free, and prepares the restart of the daemon. Returns early if
+/// the receiver of `done` is dropped.
 #[allow(clippy::disallowed_methods, reason = "the log's thread, which no executor shares")]
-fn watch_disk(store: &LogStore, bytes: u64, done: &mpsc::UnboundedSender<LogDone>) {
+fn watch_disk(
+    store: &mut LogStore,
+    restart: &RestartFiles,
+    bytes: u64,
+    done: &mpsc::UnboundedSender<LogDone>,
+) {
+    let mut checks_with_room = 0;
+    let mut last_error = String::new();
     while !done.is_closed() {
-        let sync_time = store.has_room_for(bytes).then(Instant::now);
-        let sync_time = sync_time.filter(|_| store.sync_test_file()).map(|start| start.elapsed());
-        // The receiver may already be gone.
-        let _sent = done.send(LogDone::Checked { sync_time });
-        std::thread::sleep(SPACE_CHECK_INTERVAL);
-    }
-}
-
-/// Decides when the daemon may restart after a full disk.
-///
-/// Up to four syncs lie between the last heartbeat of this daemon and the first of its successor:
-/// one of the file writer, two for the incarnation and one for the log. A restart on a slow disk
-/// would get the node fenced, so the daemon waits without a time limit.
-#[derive(Debug, Default)]
-pub(crate) struct DiskRecovery {
-    /// The number of consecutive checks in which the disk had room.
-    with_room: u32,
-    /// The number of consecutive checks in which the disk had room and was quick.
-    quick: u32,
-}
-
-impl DiskRecovery {
-    /// The number of syncs that a quick disk completes within the token.
-    const SYNCS_PER_TOKEN: u32 = 10;
-    const QUICK_CHECKS: u32 = 2;
-    /// The number of checks after which a slow disk is logged.
-    const WARNING_CHECKS: u32 = 10;
-
-    /// Records a check, and returns `true` if the daemon may restart. `sync_time` is `None` if the
-    /// disk is still full.
-    pub(crate) fn is_complete_after(&mut self, sync_time: Option<Duration>, token_ms: u64) -> bool {
-        let limit = Duration::from_millis(token_ms) / Self::SYNCS_PER_TOKEN;
-        self.with_room = if sync_time.is_some() { self.with_room + 1 } else { 0 };
-        let is_quick = sync_time.is_some_and(|time| time <= limit);
-        self.quick = if is_quick { self.quick + 1 } else { 0 };
-        let is_complete = self.quick >= Self::QUICK_CHECKS;
-        if !is_complete && self.with_room == Self::WARNING_CHECKS {
-            tracing::warn!(
-                "the disk has space again, but this node stores no changes until a sync takes at most {} ms; \
-                 reduce the load on the disk, raise the token, or stop and start the cluster on this node",
-                limit.as_millis()
-            );
+        checks_with_room = if store.has_room_for(bytes) { checks_with_room + 1 } else { 0 };
+        if checks_with_room >= CHECKS_WITH_ROOM {
+            let Err(error) = restart.prepare(store) else {
+                // The receiver may already be gone.
+                let _sent = done.send(LogDone::RestartPrepared);
+                return;
+            };
+            if error != last_error {
+                tracing::warn!(
+                    "the disk has space again, but this node cannot store changes yet and keeps trying: {error}"
+                );
+            }
+            (checks_with_room, last_error) = (0, error);
         }
-        is_complete
+        std::thread::sleep(SPACE_CHECK_INTERVAL);
     }
 }
 
@@ -184,6 +170,9 @@ pub(crate) enum FileWrite {
     Fencings { path: PathBuf, archive: stonithd::core::Archive },
     /// A scheduler input.
     Input { severity: Severity, document: Arc<Element>, now: WallTime },
+    /// A request to finish all earlier requests and to retry the failed ones. The thread then drops
+    /// the sender, and does not touch the disk until the next request.
+    Flush(std_mpsc::Sender<()>),
 }
 
 /// The nice value of the file writer thread, which gives it about a tenth of a contended CPU.
@@ -247,6 +236,7 @@ pub(crate) fn spawn_file_writer(
         unwritten: None,
         unsaved_changes: BTreeMap::new(),
         waiting: VecDeque::new(),
+        flush: None,
         ending: false,
     };
     let thread = std::thread::Builder::new().name("papers".to_owned()).spawn(move || {
@@ -277,6 +267,8 @@ struct Writer {
     /// The newest text of each file with changes without the log, if writing it failed.
     unsaved_changes: BTreeMap<PathBuf, String>,
     waiting: VecDeque<(Severity, Arc<Element>, WallTime)>,
+    /// The sender of the `Flush` request that is in progress.
+    flush: Option<std_mpsc::Sender<()>>,
     /// `true` once the sender is dropped. The remaining files are then written without throttling.
     ending: bool,
 }
@@ -284,7 +276,13 @@ struct Writer {
 impl Writer {
     fn run(&mut self) {
         loop {
-            let next = if self.unwritten.is_some() || !self.unsaved_changes.is_empty() {
+            let next = if let Some(flush) = self.flush.take() {
+                self.retry_changes();
+                self.retry_document();
+                drop(flush);
+                let Ok(request) = self.file_writes.recv() else { return };
+                Ok(request)
+            } else if self.unwritten.is_some() || !self.unsaved_changes.is_empty() {
                 self.file_writes.recv_timeout(RETRY_INTERVAL)
             } else {
                 self.file_writes.recv().map_err(|_| std_mpsc::RecvTimeoutError::Disconnected)
@@ -295,13 +293,7 @@ impl Writer {
                     self.take(first);
                     self.rest(WRITE_DELAY);
                 }
-                Err(std_mpsc::RecvTimeoutError::Timeout) => {
-                    if let Some(document) =
-                        self.unwritten.take_if(|one| has_room(&self.cib_dir, one))
-                    {
-                        self.save(document);
-                    }
-                }
+                Err(std_mpsc::RecvTimeoutError::Timeout) => self.retry_document(),
                 Err(std_mpsc::RecvTimeoutError::Disconnected) => return,
             }
             while let Some((severity, input, now)) = self.waiting.pop_front() {
@@ -327,6 +319,12 @@ impl Writer {
         }
     }
 
+    fn retry_document(&mut self) {
+        if let Some(document) = self.unwritten.take_if(|one| has_room(&self.cib_dir, one)) {
+            self.save(document);
+        }
+    }
+
     fn take(&mut self, request: FileWrite) {
         match request {
             FileWrite::Document(newer) => {
@@ -342,15 +340,8 @@ impl Writer {
                     tracing::warn!("cannot save the number of the membership view: {error}");
                 }
             }
-            FileWrite::Attributes(text) => {
-                if let Err(error) =
-                    files::replace(&self.attributes_file, text.as_bytes(), FileOptions::RUNTIME)
-                {
-                    tracing::warn!(
-                        "cannot save this node's attributes for a restart of the node daemon: {error}"
-                    );
-                }
-            }
+            FileWrite::Attributes(text) => save_attributes(&self.attributes_file, &text),
+            FileWrite::Flush(flush) => self.flush = Some(flush),
             FileWrite::Change { path, text, result } => {
                 let written = self.save_change(path, text);
                 if let Err(error) = &written {
@@ -437,6 +428,15 @@ impl Writer {
                 self.unwritten = Some(document);
             }
         }
+    }
+}
+
+/// Saves this node's transient attributes. The file is in memory, so this does not block.
+pub(super) fn save_attributes(path: &Path, text: &str) {
+    if let Err(error) = files::replace(path, text.as_bytes(), FileOptions::RUNTIME) {
+        tracing::warn!(
+            "cannot save this node's attributes for a restart of the node daemon: {error}"
+        );
     }
 }
 
@@ -553,18 +553,6 @@ mod tests {
     use super::super::pending_change::PendingChange;
     use super::*;
 
-    #[test]
-    fn a_disk_with_room_has_recovered_only_when_it_is_quick_for_the_token() {
-        let (slow, quick) = (Some(Duration::from_secs(2)), Some(Duration::from_millis(5)));
-        let end = |checks: &[Option<Duration>], token_ms: u64| {
-            let mut recovery = DiskRecovery::default();
-            checks.iter().position(|check| recovery.is_complete_after(*check, token_ms))
-        };
-        assert_eq!(end(&[None, quick, slow, quick, None, quick, quick], 1_000), Some(6));
-        assert_eq!((end(&[slow; 100], 1_000), end(&[None; 100], 1_000)), (None, None));
-        assert_eq!(end(&[slow; 100], 20_000), Some(1));
-    }
-
     #[tokio::test]
     async fn the_writer_reports_whether_a_change_is_on_disk() {
         let directory = tempfile::tempdir().unwrap();
@@ -583,9 +571,12 @@ mod tests {
         let below_a_file = write("without-quorum.json/file").await;
         assert!(matches!(below_a_file, Err(UnsavedChange::Failed { .. })));
         std::fs::remove_file(path(DECISIONS)).unwrap();
+        let (flush, flushed) = std_mpsc::channel();
+        writer.sender.send(FileWrite::Flush(flush)).unwrap();
+        flushed.recv().unwrap_err();
+        assert!(path("without-quorum.json/file").exists(), "the write is retried");
         drop(writer.sender);
         writer.thread.join().unwrap();
-        assert!(path("without-quorum.json/file").exists(), "the write is retried");
     }
 
     #[test]

@@ -33,6 +33,7 @@ mod quorum_device;
 mod quorum_memory;
 mod reload;
 mod remote_links;
+mod restart;
 mod restricted;
 mod run;
 mod sbd_report;

@@ -19,7 +19,7 @@ use crate::wire::{MessageWriter, message_from_wire};
 use super::alerts::Alerts;
 use super::clock::Clock;
 use super::conf;
-use super::disk::{Batch, DiskRecovery, FileWrite, LogDone};
+use super::disk::{Batch, FileWrite, LogDone};
 use super::dlm_link::DlmLink;
 use super::executor_link::{ExecutorInput, ExecutorLink};
 use super::fence_agents::FenceAgents;
@@ -97,7 +97,7 @@ impl Daemon {
         let mut terminate = signal(SignalKind::terminate())?;
         let mut interrupt = signal(SignalKind::interrupt())?;
         let mut tick = std::pin::pin!(tokio::time::sleep(Duration::ZERO));
-        let mut disk_recovery = DiskRecovery::default();
+        let mut is_restart_prepared = false;
         self.carry_out(first);
         let in_order = loop {
             if let Some(in_order) = self.leaving {
@@ -145,14 +145,7 @@ impl Daemon {
                         self.step(Input::PersistFailed { seq, error });
                     }
                     LogDone::Restored => self.step(Input::Incident(Incident::LogRestored)),
-                    LogDone::Checked { sync_time } => {
-                        let token_ms = self.core.settings().token_ms;
-                        if !self.core.is_leaving()
-                            && disk_recovery.is_complete_after(sync_time, token_ms)
-                        {
-                            return Ok(End::StartAgain);
-                        }
-                    }
+                    LogDone::RestartPrepared => is_restart_prepared = true,
                 },
                 Some(done) = self.jobs.join_next() => match done {
                     Ok(done) => self.step(Input::JobFinished(Box::new(done))),
@@ -184,6 +177,10 @@ impl Daemon {
             self.io.publisher.note_log(self.core.log_progress());
             if self.io.publisher.take_due(self.clock.elapsed()) {
                 self.io.publisher.publish(self.core.document_parts());
+            }
+            let is_leaving = self.leaving.is_some() || self.core.is_leaving();
+            if self.io.storage.poll_restart(is_restart_prepared && !is_leaving) {
+                return Ok(End::StartAgain);
             }
         };
         self.io.storage.discard_restart_state();

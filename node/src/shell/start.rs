@@ -6,11 +6,10 @@
 use std::fs;
 use std::io;
 use std::net::{SocketAddr, TcpListener};
-use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 use std::process::ExitCode;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use nix::fcntl::{Flock, FlockArg};
 use tokio::runtime::Handle;
@@ -22,9 +21,8 @@ use exec::files::{self, FileOptions, Owner};
 use exec::log::Setup;
 use exec::pacemaker::{Settings as HostSettings, StartState};
 use membership::heartbeat::{self, LinkError};
-use membership::raft::log_store::LogStore;
 use membership::seal::AuthKey;
-use model::{Incarnation, NodeName, Paths};
+use model::{NodeName, Paths};
 
 use crate::core::{Input, NodeCore, Settings};
 
@@ -57,6 +55,7 @@ use super::publisher::Publisher;
 use super::quorum_memory::QuorumMemory;
 use super::reload::Rereads;
 use super::remote_links::RemoteLinks;
+use super::restart::{FileQueue, RestartFiles};
 use super::run::{Components, Daemon, End};
 use super::sbd_report::SbdClient;
 use super::scheduler::Scheduler;
@@ -65,9 +64,6 @@ use super::trust::Trust;
 
 /// The capacity of each input queue. The event loop handles thousands of inputs per second.
 const INBOX_MAX: usize = 4096;
-
-/// The time for which a daemon that restarts itself waits for its files to be written.
-const RESTART_WAIT: Duration = Duration::from_millis(250);
 
 /// The time for which a daemon that restarts itself waits for each log sink.
 const RESTART_FLUSH_TIMEOUT: Duration = Duration::from_millis(25);
@@ -122,15 +118,8 @@ pub fn main() -> ExitCode {
         exec::notify::ready("running");
         tracing::info!("the node daemon has started (version {})", model::version::get());
         let ended = daemon.run(first).await.map_err(|e| fatal(format!("failed to run: {e}")));
-        // Wait for the file writer thread to finish. A daemon that restarts must be back before it
-        // is declared lost, so it waits only for a moment, in which the changes that the full disk
-        // has refused are saved. Files are replaced atomically.
-        if matches!(ended, Ok(End::StartAgain)) {
-            let start = Instant::now();
-            while !file_writer.is_finished() && start.elapsed() < RESTART_WAIT {
-                tokio::time::sleep(RESTART_WAIT / 50).await;
-            }
-        } else if file_writer.join().is_err() {
+        // Wait for the file writer thread to finish. Before a restart, the thread is already idle.
+        if !matches!(ended, Ok(End::StartAgain)) && file_writer.join().is_err() {
             tracing::error!("the thread that writes files has failed; cib.xml may be out of date");
         }
         // Clear the recorded start failure again. A second daemon may have recorded one meanwhile,
@@ -221,7 +210,6 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
     }
     let boot = exec::boot_id(&paths.boot_id())
         .map_err(|e| fatal(format!("cannot read this boot's id: {e}")))?;
-    let incarnation = next_incarnation(&paths.cib_dir().join("incarnation"))?;
     let salt = random_u64()?;
     restrict_permissions(paths);
     let marked_file = move_over::marked_file(&paths.cib_dir());
@@ -232,9 +220,8 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
             fatal(format!("cannot move the former log in {} away: {e}", paths.cib_dir().display()))
         })?;
     }
-    // The log store creates its own subdirectory.
-    let (store, recovered) =
-        LogStore::open(&paths.cib_dir()).map_err(|e| fatal(model::with_causes(&e)))?;
+    let restart = RestartFiles::new(paths.cib_dir(), &paths.run_dir(), boot.to_string());
+    let (store, recovered, incarnation) = restart.open().map_err(fatal)?;
     if let Some(torn) = &recovered.torn {
         tracing::warn!("{torn}");
     }
@@ -351,11 +338,12 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
 
     let (log_done_sender, log_done) = mpsc::unbounded_channel();
     let cannot = |what: &str, e: &io::Error| fatal(format!("cannot start {what}: {e}"));
-    let log = log_thread(store, log_done_sender).map_err(|e| cannot("the log's thread", &e))?;
+    let log =
+        log_thread(store, restart, log_done_sender).map_err(|e| cannot("the log's thread", &e))?;
     let inputs = Inputs::new(paths.pengine_dir());
     let events = super::event_writer::EventWriter::new(paths.events_dir());
     let file_writer =
-        spawn_file_writer(paths.cib_dir(), view_file, attributes_file, events, inputs)
+        spawn_file_writer(paths.cib_dir(), view_file, attributes_file.clone(), events, inputs)
             .map_err(|e| cannot("the configurations' thread", &e))?;
     let (may_link, linked) = oneshot::channel();
     let executor = ExecutorLink::spawn(paths.lrmd_socket(), linked);
@@ -384,7 +372,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
             |e| fatal(format!("cannot listen on {}: {e}", paths.node_socket().display())),
         )?;
     core.note_conf_warnings(now, conf.warnings.iter().map(|warning| warning.in_file(&conf.file)));
-    let files = (file_writer.sender, file_writer.write_error);
+    let files = (FileQueue::new(file_writer.sender, attributes_file), file_writer.write_error);
     let dlm = DlmLink::bind(&paths.dlm_socket(), own_addresses.first().map(SocketAddr::ip))
         .map_err(|e| fatal(format!("cannot listen on {}: {e}", paths.dlm_socket().display())))?;
     let (remotes, restored) = RemoteLinks::bind(paths, remote_tools).map_err(|e| {
@@ -465,36 +453,6 @@ fn lock(path: &Path) -> Result<Flock<fs::File>, Fatal> {
             path.display()
         ))
     })
-}
-
-/// Allocates and saves the number that identifies this run of the daemon. It is higher than any
-/// before, even after a crash.
-fn next_incarnation(path: &Path) -> Result<Incarnation, Fatal> {
-    let cannot = |e: &dyn std::fmt::Display| {
-        fatal(format!("cannot count this start in {}: {e}", path.display()))
-    };
-    let last: u64 = match fs::read_to_string(path) {
-        Ok(text) => text.trim().parse().unwrap_or(0),
-        Err(error) if error.kind() == io::ErrorKind::NotFound => 0,
-        Err(error) => return Err(cannot(&error)),
-    };
-    // Use the wall clock as a lower bound, so that the number still increases after a disk wipe. A
-    // clock that goes back cannot decrease it.
-    let clock = u64::try_from(wall_time().0).unwrap_or(0);
-    let next = (last + 1).max(clock);
-    let text = next.to_string();
-    let written = files::replace(path, text.as_bytes(), FileOptions::CONFIGURATION);
-    // On a full disk no new file can be created, so overwrite the existing one in place.
-    let written = written.or_else(|error| match error.kind() {
-        io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded if last > 0 => {
-            let file = fs::OpenOptions::new().write(true).open(path)?;
-            file.write_all_at(text.as_bytes(), 0)?;
-            file.sync_data()
-        }
-        _ => Err(error),
-    });
-    written.map_err(|e| cannot(&e))?;
-    Ok(Incarnation(next))
 }
 
 /// Listens on every link of this node, at the addresses that the heartbeats use. A daemon that

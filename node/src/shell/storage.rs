@@ -15,13 +15,14 @@ use super::disk::{Batch, FileWrite, LogDone, WriteErrorReceiver};
 use super::fencing_file::FencingFile;
 use super::pending_change::PendingChange;
 use super::quorum_memory::QuorumMemory;
+use super::restart::FileQueue;
 use super::ticket_files::TicketFiles;
 
 /// The queues of the two writer threads, and the small files that the event loop maintains.
 pub(super) struct Storage {
     log: Sender<Batch>,
     log_results: mpsc::UnboundedReceiver<LogDone>,
-    files: Sender<FileWrite>,
+    files: FileQueue,
     write_error: WriteErrorReceiver,
     fencing_file: FencingFile,
     bootstrap: Bootstrap,
@@ -34,7 +35,7 @@ pub(super) struct Storage {
 impl Storage {
     pub(super) fn new(
         (log, log_results): (Sender<Batch>, mpsc::UnboundedReceiver<LogDone>),
-        (files, write_error): (Sender<FileWrite>, WriteErrorReceiver),
+        (files, write_error): (FileQueue, WriteErrorReceiver),
         fencing_file: FencingFile,
         bootstrap: Bootstrap,
         quorum_memory: QuorumMemory,
@@ -68,24 +69,27 @@ impl Storage {
         }
     }
 
-    pub(super) fn write(&self, file_write: FileWrite) {
-        if self.files.send(file_write).is_err() {
-            tracing::error!("cannot save a file: the thread that writes files has ended");
-        }
+    pub(super) fn write(&mut self, file_write: FileWrite) {
+        self.files.push(file_write);
+    }
+
+    /// Returns `true` if the daemon may exit for a restart now. See [`FileQueue::poll_restart`].
+    pub(super) fn poll_restart(&mut self, is_wanted: bool) -> bool {
+        self.files.poll_restart(is_wanted)
     }
 
     /// Queues a file with changes that were made without the replicated log.
-    fn write_change(&self, path: PathBuf, text: String) -> PendingChange {
+    fn write_change(&mut self, path: PathBuf, text: String) -> PendingChange {
         let (result, pending) = PendingChange::new();
         self.write(FileWrite::Change { path, text, result });
         pending
     }
 
-    pub(super) fn save_decisions(&self, text: String) -> PendingChange {
+    pub(super) fn save_decisions(&mut self, text: String) -> PendingChange {
         self.write_change(self.decisions.clone(), text)
     }
 
-    pub(super) fn save_revocations(&self, text: String) -> PendingChange {
+    pub(super) fn save_revocations(&mut self, text: String) -> PendingChange {
         self.write_change(self.tickets.revocations().into(), text)
     }
 

@@ -269,3 +269,24 @@ fn peeking_needs_no_lock_and_changes_nothing() {
     let (_locked, recovered) = open(dir.path());
     assert_eq!(LogStore::peek(dir.path()).expect("readable"), recovered.state);
 }
+
+#[test]
+fn a_settled_log_is_opened_without_a_write_unless_it_has_changed() {
+    let dir = scratch();
+    write_log(dir.path(), 1);
+    let (mut store, _) = open(dir.path());
+    store.append(&[entry(3)], false).expect("written");
+    let extent = store.settle().expect("settled");
+    assert!(matches!(store.append(&[entry(4)], true), Err(AppendError::EarlierWriteFailed { .. })));
+    drop(store);
+    let file = OpenOptions::new().write(true).open(file_of(dir.path())).expect("a file");
+    let metadata = || file.metadata().expect("metadata");
+    assert_eq!(metadata().len(), extent.length);
+    file.set_modified(std::time::UNIX_EPOCH).expect("set");
+    let reopen = || LogStore::open_settled(dir.path(), Some(extent)).expect("the log opens").1;
+    assert_eq!(last(&reopen().state), 3);
+    assert_eq!(metadata().modified().expect("a time"), std::time::UNIX_EPOCH);
+    file.write_all_at(b"torn", extent.length).expect("written");
+    assert!(reopen().torn.is_some());
+    assert_eq!(metadata().len(), extent.length);
+}
