@@ -202,14 +202,15 @@ impl LogStore {
         Ok((store, recovered))
     }
 
-    /// Does the disk work of the next opening in advance: truncates the log after its last complete
-    /// frame and syncs it. All later batches are rejected.
+    /// Does the disk work of the next opening in advance: restores the log if it was deleted,
+    /// truncates it after its last complete frame and syncs it. All later batches are rejected.
     pub fn settle(&mut self) -> Result<Extent, OpenError> {
         self.has_failed = true;
         if let Some(segment) = &self.segment {
             // An earlier attempt may have failed in its sync.
             segment.drop_cached_pages();
         }
+        self.restore().map_err(io::Error::other).map_err(open_error("restore", &self.dir))?;
         if let Some(torn) = self.load(None)?.torn {
             tracing::debug!("{torn}");
         }
@@ -308,6 +309,10 @@ impl LogStore {
             std::fs::rename(&temporary, &segment.path)?;
             Ok(file)
         });
+        if written.is_err() {
+            // A partial copy would keep a full disk full.
+            drop(std::fs::remove_file(&temporary));
+        }
         segment.file =
             written.map_err(|source| append_error("write again", segment.path.clone(), source))?;
         (segment.synced, segment.reserved) = (segment.end, segment.end);

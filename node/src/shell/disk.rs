@@ -86,9 +86,9 @@ pub(crate) fn log_thread(
             }
             if is_full {
                 let bytes = ROOM_BYTES + 2 * log_store::size_of(&records);
-                watch_disk(&mut store, &restart, bytes, &done);
-                // Hold the log's lock until the daemon ends.
-                while batches.recv().is_ok() {}
+                watch_disk(&mut store, &restart, bytes, &mut restores, &done);
+                // Hold the log's lock and restore deleted files until the daemon ends.
+                while next_batch(&batches, &mut store, &mut restores, &done).is_some() {}
                 return;
             }
         }
@@ -105,15 +105,21 @@ fn next_batch(
     done: &mpsc::UnboundedSender<LogDone>,
 ) -> Option<Batch> {
     loop {
-        if std::mem::replace(reported, store.restores()) != store.restores() {
-            done.send(LogDone::Restored).ok()?;
-        }
+        report_restores(store, reported, done);
         match batches.recv_timeout(super::deleted_files::INTERVAL) {
             // Rewrite the log files if they were deleted. If this fails, the next batch reports the
             // error and stops the log.
             Err(std_mpsc::RecvTimeoutError::Timeout) => drop(store.restore()),
             received => return received.ok(),
         }
+    }
+}
+
+/// Sends [`LogDone::Restored`] if the log has been restored more often than `reported`.
+fn report_restores(store: &LogStore, reported: &mut u64, done: &mpsc::UnboundedSender<LogDone>) {
+    if std::mem::replace(reported, store.restores()) != store.restores() {
+        // The receiver may already be gone.
+        let _sent = done.send(LogDone::Restored);
     }
 }
 
@@ -124,11 +130,16 @@ fn watch_disk(
     store: &mut LogStore,
     restart: &RestartFiles,
     bytes: u64,
+    reported: &mut u64,
     done: &mpsc::UnboundedSender<LogDone>,
 ) {
     let mut checks_with_room = 0;
     let mut last_error = String::new();
     while !done.is_closed() {
+        // The operator may have deleted the log to free space. If the restore fails although the
+        // disk has room, `prepare` reports the error.
+        drop(store.restore());
+        report_restores(store, reported, done);
         checks_with_room = if store.has_room_for(bytes) { checks_with_room + 1 } else { 0 };
         if checks_with_room >= CHECKS_WITH_ROOM {
             let Err(error) = restart.prepare(store) else {
@@ -550,8 +561,27 @@ fn replace_hard_link(file: &Path, name: &Path) -> std::io::Result<()> {
 
 #[cfg(test)]
 mod tests {
+    use membership::raft::record::Base;
+
     use super::super::pending_change::PendingChange;
     use super::*;
+
+    #[test]
+    fn a_log_that_is_deleted_to_free_space_is_restored_before_the_restart() {
+        let directory = tempfile::tempdir().unwrap();
+        let cib_dir = directory.path().join("cib");
+        let restart = RestartFiles::new(cib_dir.clone(), directory.path(), "boot".to_owned());
+        let (mut store, _, _) = restart.open().unwrap();
+        let base = Base { store: 7, ..Base::default() };
+        store.append(&[Record::base(base.clone())], true).unwrap();
+        std::fs::remove_dir_all(cib_dir.join("raft")).unwrap();
+        let (done, mut events) = mpsc::unbounded_channel();
+        watch_disk(&mut store, &restart, 1, &mut 0, &done);
+        assert!(matches!(events.try_recv(), Ok(LogDone::Restored)));
+        assert!(matches!(events.try_recv(), Ok(LogDone::RestartPrepared)));
+        drop(store);
+        assert_eq!(restart.open().unwrap().1.state, Some(base));
+    }
 
     #[tokio::test]
     async fn the_writer_reports_whether_a_change_is_on_disk() {

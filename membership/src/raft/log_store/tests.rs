@@ -290,3 +290,14 @@ fn a_settled_log_is_opened_without_a_write_unless_it_has_changed() {
     assert!(reopen().torn.is_some());
     assert_eq!(metadata().len(), extent.length);
 }
+
+#[test]
+fn settling_restores_a_deleted_log() {
+    let dir = scratch();
+    write_log(dir.path(), 1);
+    let (mut store, _) = open(dir.path());
+    std::fs::remove_file(file_of(dir.path())).expect("removed");
+    store.settle().expect("settled");
+    drop(store);
+    assert_eq!(last(&open(dir.path()).1.state), 2);
+}
