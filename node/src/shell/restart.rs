@@ -40,8 +40,14 @@ impl RestartFiles {
         let Extent { number, length } = store.settle().map_err(|e| model::with_causes(&e))?;
         let incarnation = next_incarnation(&self.incarnation)?.0;
         let text = format!("{}\n{incarnation}\n{number}\n{length}\n", self.boot);
-        files::replace(&self.record, text.as_bytes(), FileOptions::RUNTIME)
-            .map_err(|e| format!("cannot write {}: {e}", self.record.display()))
+        // Without the record, the next daemon only repeats the disk work.
+        if let Err(error) = files::replace(&self.record, text.as_bytes(), FileOptions::RUNTIME) {
+            tracing::warn!(
+                "cannot write {}, so the restart of the node daemon may take longer: {error}",
+                self.record.display()
+            );
+        }
+        Ok(())
     }
 
     /// Opens the log and returns it with the incarnation of this daemon. After a prepared restart,
@@ -192,6 +198,15 @@ mod tests {
         let restart = restart_files(directory.path(), "boot");
         let prepared = prepare(&restart);
         assert_eq!(restart.open().unwrap().2, prepared);
+        assert!(restart.open().unwrap().2 > prepared);
+    }
+
+    #[test]
+    fn a_restart_does_not_need_the_record() {
+        let directory = tempfile::tempdir().unwrap();
+        fs::write(directory.path().join("run"), "not a directory").unwrap();
+        let restart = restart_files(directory.path(), "boot");
+        let prepared = prepare(&restart);
         assert!(restart.open().unwrap().2 > prepared);
     }
 
