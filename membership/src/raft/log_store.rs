@@ -237,6 +237,11 @@ impl LogStore {
         };
         self.number = *newest;
         let recovered = self.recover(*newest, settled)?;
+        if !older.is_empty() {
+            // The rename of the newest file may not be on disk yet.
+            files::sync_directory(&self.dir)
+                .map_err(open_error("sync the directory", &self.dir))?;
+        }
         for number in older {
             let path = self.path(*number);
             std::fs::remove_file(&path).map_err(open_error("remove", &path))?;
