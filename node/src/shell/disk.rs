@@ -181,8 +181,8 @@ pub(crate) enum FileWrite {
     Fencings { path: PathBuf, archive: stonithd::core::Archive },
     /// A scheduler input.
     Input { severity: Severity, document: Arc<Element>, now: WallTime },
-    /// A request to finish all earlier requests and to retry the failed ones. The thread then drops
-    /// the sender, and does not touch the disk until the next request.
+    /// A request to finish all earlier requests and to retry the failed ones. Once every `Change`
+    /// is saved, the thread drops the sender and does not touch the disk until the next request.
     Flush(std_mpsc::Sender<()>),
 }
 
@@ -287,13 +287,16 @@ struct Writer {
 impl Writer {
     fn run(&mut self) {
         loop {
-            let next = if let Some(flush) = self.flush.take() {
+            if self.flush.is_some() {
                 self.retry_changes();
+            }
+            let is_saved = self.unsaved_changes.is_empty();
+            let next = if let Some(flush) = self.flush.take_if(|_| is_saved) {
                 self.retry_document();
                 drop(flush);
                 let Ok(request) = self.file_writes.recv() else { return };
                 Ok(request)
-            } else if self.unwritten.is_some() || !self.unsaved_changes.is_empty() {
+            } else if self.unwritten.is_some() || !is_saved {
                 self.file_writes.recv_timeout(RETRY_INTERVAL)
             } else {
                 self.file_writes.recv().map_err(|_| std_mpsc::RecvTimeoutError::Disconnected)
@@ -607,6 +610,28 @@ mod tests {
         assert!(path("without-quorum.json/file").exists(), "the write is retried");
         drop(writer.sender);
         writer.thread.join().unwrap();
+    }
+
+    #[test]
+    fn a_flush_waits_for_an_unsaved_change_and_the_end_retries_it() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = |name: &str| directory.path().join(name);
+        let (events, inputs) = (EventWriter::new(path("events")), Inputs::new(path("pengine")));
+        let writer =
+            spawn_file_writer(path(""), path("view"), path("attributes"), events, inputs).unwrap();
+        std::fs::write(path("obstacle"), "").unwrap();
+        let (result, _pending) = PendingChange::new();
+        let change =
+            FileWrite::Change { path: path("obstacle/file"), text: "[]".to_owned(), result };
+        writer.sender.send(change).unwrap();
+        let (flush, flushed) = std_mpsc::channel();
+        writer.sender.send(FileWrite::Flush(flush)).unwrap();
+        let waited = flushed.recv_timeout(Duration::from_millis(200));
+        assert_eq!(waited, Err(std_mpsc::RecvTimeoutError::Timeout));
+        std::fs::remove_file(path("obstacle")).unwrap();
+        drop(writer.sender);
+        writer.thread.join().unwrap();
+        assert!(path("obstacle/file").exists());
     }
 
     #[test]
