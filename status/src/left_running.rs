@@ -21,7 +21,7 @@ pub fn problems(status: &Status) -> Vec<Problem> {
         let promotions = promotions.unwrap_or_default();
         let message = format!(
             "{name} was stopped and left {names} running, which no other node takes over until {name} is back, \
-             or is confirmed off with 'pcs stonith confirm {name}'{promotions}"
+             or you have switched that host off and typed 'pcs stonith confirm {name}'{promotions}"
         );
         let subject = Subject::Node(name.clone());
         let remedy = Remedy::run("Start the cluster there", ["pcs", "cluster", "start", name]);
