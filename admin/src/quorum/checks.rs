@@ -91,11 +91,12 @@ pub(super) enum Refusal {
     )]
     Unconfirmed { node: String },
     #[error(
-        "{node} is up, and has left {} running. Switch {node} off, or stop that by hand and then \
+        "{node} is up, and has left {} running. {}Switch {node} off, or stop that by hand and then \
          stop pcsd there, which does not notice a stop by hand. Then repeat this command",
-        resources.join(", ")
+        resources.join(", "),
+        start_advice(node, *is_removed)
     )]
-    LeftRunning { node: String, resources: Vec<String> },
+    LeftRunning { node: String, resources: Vec<String>, is_removed: bool },
     #[error(
         "{node} is up, but its pcsd cannot be asked what runs there; that needs root and 'pcs host \
          auth {node}'. Or make sure that nothing runs there, type 'pcs stonith confirm {node}', and \
@@ -123,6 +124,16 @@ impl Refusal {
             | Self::LeftRunning { .. }
             | Self::Unasked { .. } => ExitCode::Unsafe,
             _ => ExitCode::Error,
+        }
+    }
+}
+
+/// Returns the advice to start the cluster on `node`, unless corosync.conf no longer lists it.
+fn start_advice(node: &str, is_removed: bool) -> String {
+    match is_removed {
+        true => String::new(),
+        false => {
+            format!("To bring it back, type 'pcs cluster start {node}'. To continue without it: ")
         }
     }
 }
@@ -172,7 +183,7 @@ pub(super) fn word(
     unfenced: &[String],
     reports: &BTreeMap<String, HostReport>,
 ) -> Result<(), Refusal> {
-    nothing_left_running(reports)?;
+    nothing_left_running(info, reports)?;
     let is_up =
         |node: &str| info.nodes.iter().any(|one| one.name == node && one.pcsd == Some(true));
     for node in unfenced {
@@ -187,11 +198,16 @@ pub(super) fn word(
 ///
 /// The report can be outdated, because pcsd does not notice a stop by hand. The operator can always
 /// end the refusal by stopping that pcsd.
-pub(super) fn nothing_left_running(reports: &BTreeMap<String, HostReport>) -> Result<(), Refusal> {
+pub(super) fn nothing_left_running(
+    info: &LiveInfo,
+    reports: &BTreeMap<String, HostReport>,
+) -> Result<(), Refusal> {
     match reports.iter().find(|(_, report)| !report.left_running.is_empty()) {
-        Some((node, report)) => {
-            Err(Refusal::LeftRunning { node: node.clone(), resources: report.left_running.clone() })
-        }
+        Some((node, report)) => Err(Refusal::LeftRunning {
+            node: node.clone(),
+            resources: report.left_running.clone(),
+            is_removed: info.nodes.iter().all(|one| one.name != *node),
+        }),
         None => Ok(()),
     }
 }
@@ -279,17 +295,21 @@ mod tests {
 
     #[test]
     fn a_confirmation_is_refused_as_long_as_pcsd_reports_resources_left_running() {
+        let nodes = vec![LiveNode { id: 2, name: "n2".into(), ..LiveNode::default() }];
+        let info = LiveInfo { nodes, ..LiveInfo::default() };
         let check = |left_running| {
             let report = HostReport { left_running, ..HostReport::default() };
-            nothing_left_running(&[("n2".to_owned(), report)].into())
+            nothing_left_running(&info, &[("n2".to_owned(), report)].into())
         };
         let refusal = check(vec!["web".to_owned()]).unwrap_err();
         assert_eq!(refusal.code(), ExitCode::Unsafe);
-        for part in ["has left web running", "Switch n2 off", "stop pcsd there"] {
+        for part in
+            ["has left web running", "pcs cluster start n2", "Switch n2 off", "stop pcsd there"]
+        {
             assert!(refusal.to_string().contains(part), "{refusal}");
         }
         assert_eq!(check(Vec::new()), Ok(()));
-        assert_eq!(nothing_left_running(&BTreeMap::new()), Ok(()));
+        assert_eq!(nothing_left_running(&info, &BTreeMap::new()), Ok(()));
     }
 
     #[test]
@@ -324,6 +344,7 @@ mod tests {
         let report = HostReport { left_running: vec!["r".to_owned()], ..HostReport::default() };
         let refusal = word(&info, &n2, &[("n2".to_owned(), report)].into()).unwrap_err();
         assert!(matches!(refusal, Refusal::LeftRunning { .. }), "{refusal}");
+        assert!(!refusal.to_string().contains("pcs cluster start"), "{refusal}");
         assert_eq!(refusal.code(), ExitCode::Unsafe);
     }
 

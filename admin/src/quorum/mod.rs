@@ -349,8 +349,8 @@ impl Session {
         let known = info.nodes.iter().find(|one| one.name == node).or_else(by_id);
         let voter = || info.log.voters.iter().find(|name| name.as_str() == node);
         let names = Vec::from_iter(known.map(|one| &one.name).or_else(voter).cloned());
-        self.check_lifeless(info, &names)
-            .and_then(|reports| checks::nothing_left_running(&reports))
+        self.check_lifeless(info.clone(), &names)
+            .and_then(|reports| checks::nothing_left_running(&info, &reports))
             .map_err(|why| Error::Refused { message: why.to_string(), code: why.code() })
     }
 
