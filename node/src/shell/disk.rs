@@ -445,7 +445,8 @@ impl Writer {
     }
 }
 
-/// Saves this node's transient attributes. The file is in memory, so this does not block.
+/// Saves this node's transient attributes without a sync. The runtime directory is normally in
+/// memory, but in a container it may be on a disk, and this call can then block.
 pub(super) fn save_attributes(path: &Path, text: &str) {
     if let Err(error) = files::replace(path, text.as_bytes(), FileOptions::RUNTIME) {
         tracing::warn!(
