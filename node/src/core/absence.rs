@@ -192,6 +192,27 @@ impl NodeCore {
         self.notify_fencer(now, stonithd::core::Event::VoidProofs(absent));
     }
 
+    /// Returns the absent nodes that have ended.
+    pub(super) fn ended_nodes(&self) -> Vec<NodeId> {
+        self.absent_nodes().into_iter().filter(|node| self.fate(*node) == Fate::Ended).collect()
+    }
+
+    /// Holds back the fencings if a peer has voided the proof for one of the `ended` nodes, so that
+    /// this partition would fence it again.
+    ///
+    /// That peer may have seen a later boot, or be that boot. The node can join only after its own
+    /// partition has noticed its losses and agreed on a view, and each takes up to one token.
+    pub(super) fn await_returning_nodes(&mut self, now: Now, ended: &[NodeId]) {
+        let is_due = |node: &NodeId| match self.fate(*node) {
+            Fate::Unknown => true,
+            Fate::Empty => self.lost_voters().is_some_and(|lost| lost.contains(node)),
+            Fate::Ended => false,
+        };
+        if ended.iter().any(is_due) {
+            self.await_absent_nodes(now, 2 * self.settings.token_ms);
+        }
+    }
+
     /// Voids all that is known about the absent nodes, after an unfencing or a sign of their life.
     ///
     /// An absent node may have cut the members off and started their resources. Of two partitions that

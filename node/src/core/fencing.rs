@@ -174,7 +174,9 @@ impl NodeCore {
         self.publish_active_devices(now);
         let has_guards = matches!(message, Message::Guards(_));
         let has_records = matches!(message, Message::Records(_));
+        let ended = if has_records { self.ended_nodes() } else { Vec::new() };
         self.notify_fencer(now, Event::Message { from, message });
+        self.await_returning_nodes(now, &ended);
         if has_guards {
             self.publish_watchdogs(now);
         }
