@@ -1,14 +1,15 @@
 //! Scenario tests for fencing with several node daemons.
 
 use crmd::core::attributes::SetAttribute;
+use crmd::core::interface::Duty;
 use membership::core::Warning;
 use model::{ExitCode, Incarnation, NodeId};
-use stonithd::core::{Message, WatchdogGuarantee};
+use stonithd::core::{Message, Record, WatchdogGuarantee};
 
 use crate::core::host_facts::HostFacts;
 use crate::core::interface::Input;
 use crate::core::message::{Action, Caller, FenceParams, PeerMessage, Target, ToolRequest};
-use crate::core::testing::{Cluster, FENCED};
+use crate::core::testing::{Cluster, FENCED, TOKEN_MS};
 
 /// Powers off the node that runs `resource` and updates the view. Returns that node and the
 /// remaining nodes.
@@ -546,6 +547,50 @@ fn half_of_four_nodes_continues_after_it_has_fenced_the_other_half() {
         }
         for resource in ["a", "b", "c", "d"] {
             assert!(matches!(cluster.active_nodes(resource)[..], [node] if rest.contains(&node)));
+        }
+    }
+}
+
+#[test]
+fn a_node_whose_proof_a_peer_has_voided_gets_two_tokens_to_join() {
+    for joins in [true, false] {
+        let (rest, back) = ([NodeId(1), NodeId(2)], NodeId(4));
+        let mut cluster = Cluster::with(4, FENCED, &["a", "b", "c", "d"]);
+        [NodeId(3), back].into_iter().for_each(|node| cluster.power_off(node));
+        cluster.view(&rest, true);
+        // Stop when the survivors are the only voters, but no DC has recorded the proofs.
+        let deadline = cluster.now + 5_000;
+        while rest.iter().any(|node| cluster.core(*node).consensus().voters().len() > 2) {
+            assert!(cluster.now < deadline, "the half does not continue");
+            if !cluster.deliver_one() {
+                cluster.held.extend([(rest[0], rest[1]), (rest[1], rest[0])]);
+                cluster.run(10);
+                cluster.held.clear();
+            }
+        }
+        for node in rest {
+            assert_ne!(cluster.core(node).duty(), Duty::Dc);
+            assert!(cluster.core(node).fencing_proof(back).is_some());
+            let records = cluster.core(node).fencer().records().into_iter();
+            let voided = records
+                .filter(|one| one.request.target.node == Some(back))
+                .map(|one| Record { lifted: true, ..one.clone() });
+            let message = PeerMessage::Fencer(Message::Records(voided.collect()));
+            cluster.input(node, Input::Peer { from: back, message });
+            assert_eq!(cluster.core(node).fencing_proof(back), None);
+        }
+        cluster.fenced.clear();
+        cluster.run(2 * TOKEN_MS - 200);
+        assert_eq!(cluster.fenced, [""; 0]);
+        if joins {
+            cluster.start(back, false);
+            cluster.view(&[rest[0], rest[1], back], true);
+        }
+        cluster.run(10_000);
+        let expected: &[&str] = if joins { &[] } else { &["reboot n4"] };
+        assert_eq!(cluster.fenced, expected);
+        for resource in ["a", "b", "c", "d"] {
+            assert_eq!(cluster.active_nodes(resource).len(), 1, "{resource}, joins: {joins}");
         }
     }
 }
