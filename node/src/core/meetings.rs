@@ -23,6 +23,7 @@ impl NodeCore {
             self.consensus.restore_met(met.nodes.iter().copied());
         }
         self.executor.restore_followed(met.followed);
+        self.pings.restore_started(met.started.clone());
         self.sightings.restore(met);
     }
 
@@ -35,15 +36,6 @@ impl NodeCore {
                 self.notify_fencer(now, stonithd::core::Event::BootSeen { node, boot });
             }
         }
-    }
-
-    /// Returns `true` if a member's current daemon has sent a message to this daemon, or since its
-    /// return to an earlier one.
-    pub(super) fn has_spoken(&self, node: NodeId) -> bool {
-        let member = self.view.members.get(&node);
-        let incarnation = member.map(|one| one.incarnation).or(self.sightings.incarnation(node));
-        self.pings.has_started(node)
-            || incarnation.is_some_and(|incarnation| self.sightings.has_spoken(node, incarnation))
     }
 
     /// Saves the returns that the log lacks, and the `voters` that were met with their generation.
@@ -70,7 +62,6 @@ impl NodeCore {
             recorded: record.boot,
             boot: self.controller.boot_to_fence(record.node),
             incarnation: self.sightings.incarnation(record.node),
-            has_spoken: self.has_spoken(record.node),
         };
         let is_peer = |node| node != self.settings.me && self.settings.nodelist.contains_key(&node);
         let records = self.store.records().values();
@@ -80,8 +71,8 @@ impl NodeCore {
             None => outdated.map(to_return).collect(),
         };
         let lost_access = self.sightings.lost_access().clone();
-        let met =
-            Met { boot: self.settings.boot, generation, nodes, followed, returns, lost_access };
+        let (boot, started) = (self.settings.boot, self.pings.started().clone());
+        let met = Met { boot, generation, nodes, followed, returns, lost_access, started };
         out.extend(self.sightings.save(met).map(Output::KeepMet));
     }
 }

@@ -169,7 +169,7 @@ impl NodeCore {
         let has_met_us = |node: &NodeId| {
             !self.controller.is_arbitrator(*node)
                 && (self.is_active_member(*node)
-                    || (self.has_spoken(*node)
+                    || (self.pings.has_started(*node)
                         && self.pings.silent_peers().any(|one| one == *node)))
         };
         self.has_quorum_without(leaving) && staying.iter().any(has_met_us)

@@ -244,6 +244,16 @@ impl Pings {
         self.peers.get(&node).is_some_and(|peer| self.started.get(&node) == Some(&peer.incarnation))
     }
 
+    /// Returns the last daemon of each peer from which a message has arrived.
+    pub(in crate::core) fn started(&self) -> &BTreeMap<NodeId, Incarnation> {
+        &self.started
+    }
+
+    /// Takes over [`Self::started`] from the previous daemon in this boot.
+    pub(in crate::core) fn restore_started(&mut self, started: BTreeMap<NodeId, Incarnation>) {
+        self.started = started;
+    }
+
     fn is_late(&self, peer: &Peer) -> bool {
         self.since(peer.responded_at) >= RESPONSE_TIMEOUT_MS
     }

@@ -19,6 +19,9 @@ pub(in crate::core) struct Met {
     pub(in crate::core) returns: Vec<Return>,
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub(in crate::core) lost_access: BTreeSet<FencingId>,
+    /// The last daemon of each peer from which a message has arrived.
+    #[serde(default)]
+    pub(in crate::core) started: BTreeMap<NodeId, Incarnation>,
 }
 
 /// A boot or daemon of another node that is later than the one in its record.
@@ -28,9 +31,6 @@ pub(in crate::core) struct Return {
     pub(in crate::core) recorded: BootId,
     pub(in crate::core) boot: BootId,
     pub(in crate::core) incarnation: Option<Incarnation>,
-    /// `true` if a message of that daemon has arrived.
-    #[serde(default)]
-    pub(in crate::core) has_spoken: bool,
 }
 
 /// First-hand knowledge about other nodes, and what the other components were last told of it.
@@ -169,13 +169,6 @@ impl Sightings {
         self.incarnations.extend(seen);
         self.lost_access.clone_from(&met.lost_access);
         self.saved = Some(met);
-    }
-
-    /// Returns `true` if the saved returns show a message from this daemon of `node`.
-    pub(in crate::core) fn has_spoken(&self, node: NodeId, incarnation: Incarnation) -> bool {
-        let mut returns = self.saved.iter().flat_map(|met| &met.returns);
-        returns
-            .any(|one| one.node == node && one.incarnation == Some(incarnation) && one.has_spoken)
     }
 
     pub(in crate::core) fn saved(&self) -> Option<&Met> {
