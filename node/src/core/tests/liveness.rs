@@ -159,6 +159,24 @@ fn a_node_of_a_pair_withdraws_also_after_a_restart_of_its_daemon() {
 }
 
 #[test]
+fn a_restarted_daemon_gives_time_to_start_only_to_a_peer_that_has_restarted_too() {
+    for has_peer_restarted in [false, true] {
+        let mut cluster = formed(2, FENCED);
+        let (peer, observer) = (NodeId(1), NodeId(2));
+        cut(&mut cluster, peer, true);
+        if has_peer_restarted {
+            cluster.start(peer, false);
+        }
+        cluster.start(observer, false);
+        cluster.view(&[peer, observer], true);
+        cluster.run(25_000);
+        assert!(!cluster.core(observer).pings.is_unreachable(peer));
+        cluster.run(10_000);
+        assert_eq!(cluster.core(observer).pings.is_unreachable(peer), !has_peer_restarted);
+    }
+}
+
+#[test]
 fn a_guarded_node_with_a_closed_port_withdraws_if_it_has_left_resources_running() {
     for maintenance in ["true", "false"] {
         let mut cluster = formed(3, FENCED);
