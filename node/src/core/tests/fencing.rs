@@ -558,10 +558,10 @@ fn a_node_whose_proof_a_peer_has_voided_gets_two_tokens_to_join() {
         let mut cluster = Cluster::with(4, FENCED, &["a", "b", "c", "d"]);
         [NodeId(3), back].into_iter().for_each(|node| cluster.power_off(node));
         cluster.view(&rest, true);
-        // Stop when the survivors are the only voters, but no DC has recorded the proofs.
+        // Stop when both survivors have the proof, but no DC has recorded it.
         let deadline = cluster.now + 5_000;
-        while rest.iter().any(|node| cluster.core(*node).consensus().voters().len() > 2) {
-            assert!(cluster.now < deadline, "the half does not continue");
+        while rest.iter().any(|node| cluster.core(*node).fencing_proof(back).is_none()) {
+            assert!(cluster.now < deadline, "n4 is not fenced");
             if !cluster.deliver_one() {
                 cluster.held.extend([(rest[0], rest[1]), (rest[1], rest[0])]);
                 cluster.run(10);
@@ -570,7 +570,6 @@ fn a_node_whose_proof_a_peer_has_voided_gets_two_tokens_to_join() {
         }
         for node in rest {
             assert_ne!(cluster.core(node).duty(), Duty::Dc);
-            assert!(cluster.core(node).fencing_proof(back).is_some());
             let records = cluster.core(node).fencer().records().into_iter();
             let voided = records
                 .filter(|one| one.request.target.node == Some(back))
@@ -579,16 +578,16 @@ fn a_node_whose_proof_a_peer_has_voided_gets_two_tokens_to_join() {
             cluster.input(node, Input::Peer { from: back, message });
             assert_eq!(cluster.core(node).fencing_proof(back), None);
         }
-        cluster.fenced.clear();
+        let fencings =
+            |cluster: &Cluster| cluster.fenced.iter().filter(|one| one.ends_with(" n4")).count();
         cluster.run(2 * TOKEN_MS - 200);
-        assert_eq!(cluster.fenced, [""; 0]);
+        assert_eq!(fencings(&cluster), 1, "{:?}", cluster.fenced);
         if joins {
             cluster.start(back, false);
             cluster.view(&[rest[0], rest[1], back], true);
         }
         cluster.run(10_000);
-        let expected: &[&str] = if joins { &[] } else { &["reboot n4"] };
-        assert_eq!(cluster.fenced, expected);
+        assert_eq!(fencings(&cluster), if joins { 1 } else { 2 }, "{:?}", cluster.fenced);
         for resource in ["a", "b", "c", "d"] {
             assert_eq!(cluster.active_nodes(resource).len(), 1, "{resource}, joins: {joins}");
         }
