@@ -23,6 +23,8 @@ pub struct LogClaim {
     pub emptied: BTreeSet<NodeId>,
     /// The nodes that an entry not yet known to be committed makes voters, or removes as voters.
     pub changing: BTreeSet<NodeId>,
+    /// The voters that have left in order, and keep their votes for a while.
+    pub stopped: BTreeSet<NodeId>,
     /// The nodes that vote or may run resources, or `None` if that is not certain.
     pub indispensable: Option<BTreeSet<NodeId>>,
 }
@@ -42,8 +44,8 @@ pub enum Share {
     NoLog,
     /// Fewer than half, or no majority because a member has lost its copy.
     Minority,
-    /// Exactly half, but a pending change of the voters, or fewer expected votes, may have made the
-    /// others a majority.
+    /// Exactly half, but the others may have quorum: by a pending change of the voters, by fewer
+    /// expected votes or by the tie breaker.
     ChangingHalf,
     /// Exactly half, and this node cannot rule out that the other half has continued alone.
     DoubtfulHalf,

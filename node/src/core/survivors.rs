@@ -12,6 +12,7 @@ use std::sync::Arc;
 
 use crmd::core::entry::RecordState;
 use crmd::core::{Now, marks_unfencing};
+use membership::core::quorum::EvenSplit;
 use membership::core::rules::{Fate, Survivor};
 use membership::raft::{self, Dispensable, Licence};
 use model::{NodeId, Safeguard};
@@ -239,6 +240,10 @@ impl NodeCore {
         }
         self.save_meetings(claim.as_ref().map(|one| (one.position.0, one.met.clone())), out);
         let Some(mut claim) = claim else { return };
+        if matches!(self.even_split, EvenSplit::ByTieBreaker(_)) {
+            let voters = claim.voters.iter().copied();
+            claim.stopped = voters.filter(|id| self.has_record(*id, RecordState::Clean)).collect();
+        }
         let is_needed = self.small_quorum.size().is_some();
         // A doubt does not withhold the quorum that is needed to resolve it.
         let may_run = |node: &NodeId| {

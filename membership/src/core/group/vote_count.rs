@@ -7,8 +7,8 @@ use model::quorum_device::{DeviceAnswer, DeviceVote};
 use model::{Monotonic, NodeId};
 
 use super::super::event::Effect;
-use super::super::log_claim::{LogVerdict, Share};
-use super::super::quorum::{Support, VoteClaim, compute_quorum, configured_votes};
+use super::super::log_claim::{LogClaim, LogVerdict, Share};
+use super::super::quorum::{Support, VoteClaim, compute_quorum, configured_votes, tie_winner};
 use super::Group;
 
 impl Group {
@@ -200,14 +200,28 @@ impl Group {
     /// `wait_for_all` is the administrator's choice there.
     pub(super) fn judge_by_log(&self, members: &[NodeId]) -> Option<LogVerdict> {
         let is_pair = self.conf.rules.two_node && self.conf.nodes.len() == 2;
-        let mut verdict = self.log.as_ref().filter(|_| !is_pair)?.judge(members);
+        let log = self.log.as_ref().filter(|_| !is_pair)?;
+        let mut verdict = log.judge(members);
         // Nodes that boot raise the expected votes, and could give quorum to the losing half too.
         if matches!(verdict.share, Share::Half | Share::DoubtfulHalf)
-            && self.history.may_be_outvoted(&self.conf.rules, members)
+            && (self.history.may_be_outvoted(&self.conf.rules, members)
+                || self.may_lose_tie(log, members))
         {
             verdict.share = Share::ChangingHalf;
         }
         Some(verdict)
+    }
+
+    /// Returns `true` if `members` need the tie breaker, and the log gives it to another node.
+    ///
+    /// The tie breaker moves with each quorate view, but a member can miss a view that the others
+    /// have installed. Each half could then claim it, while the voters are the same for both.
+    fn may_lose_tie(&self, log: &LogClaim, members: &[NodeId]) -> bool {
+        let Some(breaker) = &self.conf.rules.auto_tie_breaker else { return false };
+        let nodes = members.iter().filter_map(|node| self.conf.nodes.get(node));
+        let votes: u32 = nodes.map(|node| node.votes).sum();
+        let winner = tie_winner(breaker, &(&log.voters - &log.stopped));
+        votes <= self.history.expected / 2 && winner.is_some_and(|node| !members.contains(&node))
     }
 
     /// Emits the effects that describe the quorum rules, if corosync.conf has changed them.

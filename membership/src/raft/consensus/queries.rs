@@ -219,6 +219,7 @@ impl Consensus {
             emptied,
             voters,
             changing,
+            stopped: BTreeSet::new(),
             indispensable: None,
         })
     }

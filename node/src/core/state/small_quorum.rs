@@ -42,10 +42,12 @@ impl SmallQuorum {
     /// Records a claim. Returns `true` if more has changed than the index at which it was read.
     pub(in crate::core) fn note_claim(&mut self, claim: &LogClaim) -> bool {
         let is_known = self.claim.as_ref().is_some_and(|known| {
-            let LogClaim { position, voters, met, emptied, changing, indispensable } = known;
+            let LogClaim { position, voters, met, emptied, changing, stopped, indispensable } =
+                known;
             position.0 == claim.position.0
                 && [voters, met, emptied, changing]
                     == [&claim.voters, &claim.met, &claim.emptied, &claim.changing]
+                && *stopped == claim.stopped
                 && *indispensable == claim.indispensable
         });
         if !is_known {

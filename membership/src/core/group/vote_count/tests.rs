@@ -1,7 +1,8 @@
-//! Tests how views wait for a quorum device.
+//! Tests how views get quorum from a quorum device or the tie breaker.
 
 use std::collections::BTreeSet;
 
+use corosync_conf::TieBreaker;
 use model::NodeId;
 use model::quorum_device::{DeviceAnswer, DeviceVote};
 
@@ -283,5 +284,28 @@ fn a_node_that_boots_gives_no_quorum_to_the_side_that_has_lost_against_the_last_
         net.run(2_000);
         assert_eq!(net.view(1), losers);
         assert!((1..=nodes).all(|id| net.full_view(id).quorate == winners.contains(&id)));
+    }
+}
+
+#[test]
+fn a_half_wins_a_tie_only_if_the_log_agrees_that_the_tie_breaker_has_moved() {
+    let set = |ids: &[u32]| ids.iter().copied().map(NodeId).collect::<BTreeSet<_>>();
+    for (voters, stopped, is_quorate) in [
+        (set(&[1, 2, 3, 4]), set(&[]), false),
+        (set(&[1, 2, 3, 4]), set(&[1]), true),
+        (set(&[2, 3, 4]), set(&[]), true),
+    ] {
+        let auto_tie_breaker = Some(TieBreaker::Lowest);
+        let mut net = Net::new(4, 1, VoteRules { auto_tie_breaker, ..VoteRules::default() }, 3);
+        net.start_all();
+        let claim = LogClaim { met: voters.clone(), voters, stopped, ..LogClaim::default() };
+        (1..=4).for_each(|id| net.handle_event(id, Event::Log(Box::new(claim.clone()))));
+        net.run(2_000);
+        for lost in [1, 4] {
+            net.crash(lost);
+            net.run(1_500);
+        }
+        assert_eq!(net.view(2), [2, 3]);
+        assert_eq!(net.full_view(2).quorate, is_quorate, "{claim:?}");
     }
 }
