@@ -1,10 +1,11 @@
 //! Counts quorum votes for a hypothetical membership, such as after the loss of a node.
 
 use corosync_conf::TieBreaker;
+use model::NodeId;
 use model::group::GroupStatus;
 use model::quorum_device::{DeviceAlgorithm, DeviceVote};
 use pengine::status::Status;
-use status::live::LiveInfo;
+use status::live::{LiveInfo, LiveNode};
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 
 use crate::Host;
@@ -55,15 +56,17 @@ impl Votes {
         let staying = || nodes.iter().filter(|node| stays(&node.name, node.member));
         let of_nodes: u32 = staying().map(|node| node.votes).sum();
         let total = of_nodes + device_votes(&info.membership, of_nodes);
-        let members = || info.membership.members().map(|node| node.id);
-        let winner = match breaker {
-            TieBreaker::Lowest => members().min(),
-            TieBreaker::Highest => members().max(),
-            TieBreaker::Listed(ids) => {
-                ids.iter().copied().find(|id| members().any(|one| one == *id))
-            }
-        };
         let voters = &info.log.voters;
+        // A lost node keeps the tie breaker as long as it is a voter.
+        let is_lost = |node: &&LiveNode| node.away.is_some_and(|away| !away.orderly);
+        let lost = info.nodes.iter().filter(is_lost).filter(|node| voters.contains(&node.name));
+        let members = info.membership.members().map(|node| node.id);
+        let ids: Vec<NodeId> = members.chain(lost.map(|node| NodeId(node.id))).collect();
+        let winner = match breaker {
+            TieBreaker::Lowest => ids.iter().min().copied(),
+            TieBreaker::Highest => ids.iter().max().copied(),
+            TieBreaker::Listed(listed) => listed.iter().copied().find(|id| ids.contains(id)),
+        };
         let present = staying().filter(|node| voters.contains(&node.name)).count();
         Self {
             total,
@@ -174,7 +177,26 @@ mod tests {
         let second_wins =
             |breaker| Votes::of_cluster(&info, &breaker, |name, _| name == "n2").is_quorate();
         assert!(!second_wins(TieBreaker::Lowest) && second_wins(TieBreaker::Highest));
-        assert!(second_wins(TieBreaker::Listed([9, 2, 1].map(model::NodeId).into())));
+        assert!(second_wins(TieBreaker::Listed([9, 2, 1].map(NodeId).into())));
+    }
+
+    #[test]
+    fn a_lost_voter_keeps_the_tie_breaker() {
+        for orderly in [true, false] {
+            let mut info = LiveInfo::default();
+            for id in 1..=4 {
+                let node = serde_json::json!({"id": id, "name": format!("n{id}"), "votes": 1,
+                    "member": id > 1, "contact": "Local", "joins": 1, "links": []});
+                info.membership.nodes.push(serde_json::from_value(node).unwrap());
+                info.log.voters.push(format!("n{id}"));
+            }
+            let away = Some(status::events::Departure { since: 0, orderly });
+            info.nodes.push(LiveNode { id: 1, name: "n1".to_owned(), away, ..LiveNode::default() });
+            let quorum = &mut info.membership.quorum;
+            (quorum.expected, quorum.needed, quorum.auto_tie_breaker) = (4, 3, true);
+            let stays = |name: &str, is_member| is_member && name != "n4";
+            assert_eq!(Votes::of_cluster(&info, &TieBreaker::Lowest, stays).is_quorate(), orderly);
+        }
     }
 
     #[test]

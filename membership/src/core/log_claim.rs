@@ -6,7 +6,10 @@
 
 use std::collections::BTreeSet;
 
+use corosync_conf::TieBreaker;
 use model::NodeId;
+
+use super::quorum::tie_winner;
 
 /// The state of the replicated log on one node, as far as it affects quorum.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -25,6 +28,8 @@ pub struct LogClaim {
     pub changing: BTreeSet<NodeId>,
     /// The voters that have left in order, and keep their votes for a while.
     pub stopped: BTreeSet<NodeId>,
+    /// The stopped voters that this node has seen again. Others may know them as active.
+    pub restarted: BTreeSet<NodeId>,
     /// The nodes that vote or may run resources, or `None` if that is not certain.
     pub indispensable: Option<BTreeSet<NodeId>>,
 }
@@ -58,6 +63,14 @@ pub enum Share {
 }
 
 impl LogClaim {
+    /// Returns `true` unless the log may give the tie breaker to a node that is not in `members`.
+    pub fn allows_tie(&self, breaker: &TieBreaker, members: &[NodeId]) -> bool {
+        let running = &self.voters - &self.stopped;
+        [&(&running | &self.restarted), &running]
+            .into_iter()
+            .all(|voters| tie_winner(breaker, voters).is_none_or(|node| members.contains(&node)))
+    }
+
     /// Returns how `members` stand in the log.
     pub fn judge(&self, members: &[NodeId]) -> LogVerdict {
         let is_member = |node: &NodeId| members.contains(node);

@@ -182,7 +182,10 @@ impl NodeCore {
             EvenSplit::Neither => false,
             EvenSplit::Both | EvenSplit::ByDevice => true,
             EvenSplit::ByTieBreaker(breaker) => {
+                let staying = Vec::from_iter(rest.iter().copied());
+                let mut claim = self.small_quorum.claim().into_iter();
                 tie_winner(breaker, &members).is_some_and(|node| rest.contains(&node))
+                    && claim.all(|claim| claim.allows_tie(breaker, &staying))
             }
         };
         let fewest = self.small_quorum.size().unwrap_or(nodes.div_ceil(2));

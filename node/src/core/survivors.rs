@@ -241,8 +241,12 @@ impl NodeCore {
         self.save_meetings(claim.as_ref().map(|one| (one.position.0, one.met.clone())), out);
         let Some(mut claim) = claim else { return };
         if matches!(self.even_split, EvenSplit::ByTieBreaker(_)) {
-            let voters = claim.voters.iter().copied();
-            claim.stopped = voters.filter(|id| self.has_record(*id, RecordState::Clean)).collect();
+            for record in claim.voters.iter().filter_map(|node| self.store.records().get(node)) {
+                if record.state == RecordState::Clean {
+                    claim.stopped.insert(record.node);
+                    claim.restarted.extend(self.has_returned(record).then_some(record.node));
+                }
+            }
         }
         let is_needed = self.small_quorum.size().is_some();
         // A doubt does not withhold the quorum that is needed to resolve it.

@@ -8,7 +8,7 @@ use model::{Monotonic, NodeId};
 
 use super::super::event::Effect;
 use super::super::log_claim::{LogClaim, LogVerdict, Share};
-use super::super::quorum::{Support, VoteClaim, compute_quorum, configured_votes, tie_winner};
+use super::super::quorum::{Support, VoteClaim, compute_quorum, configured_votes};
 use super::Group;
 
 impl Group {
@@ -220,8 +220,7 @@ impl Group {
         let Some(breaker) = &self.conf.rules.auto_tie_breaker else { return false };
         let nodes = members.iter().filter_map(|node| self.conf.nodes.get(node));
         let votes: u32 = nodes.map(|node| node.votes).sum();
-        let winner = tie_winner(breaker, &(&log.voters - &log.stopped));
-        votes <= self.history.expected / 2 && winner.is_some_and(|node| !members.contains(&node))
+        votes <= self.history.expected / 2 && !log.allows_tie(breaker, members)
     }
 
     /// Emits the effects that describe the quorum rules, if corosync.conf has changed them.

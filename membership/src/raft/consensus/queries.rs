@@ -219,8 +219,7 @@ impl Consensus {
             emptied,
             voters,
             changing,
-            stopped: BTreeSet::new(),
-            indispensable: None,
+            ..LogClaim::default()
         })
     }
 }

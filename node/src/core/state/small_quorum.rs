@@ -39,16 +39,16 @@ impl SmallQuorum {
         Some(claim.indispensable.as_ref()? - &(&claim.voters - voters))
     }
 
+    /// Returns the last claim.
+    pub(in crate::core) fn claim(&self) -> Option<&LogClaim> {
+        self.claim.as_ref()
+    }
+
     /// Records a claim. Returns `true` if more has changed than the index at which it was read.
     pub(in crate::core) fn note_claim(&mut self, claim: &LogClaim) -> bool {
-        let is_known = self.claim.as_ref().is_some_and(|known| {
-            let LogClaim { position, voters, met, emptied, changing, stopped, indispensable } =
-                known;
-            position.0 == claim.position.0
-                && [voters, met, emptied, changing]
-                    == [&claim.voters, &claim.met, &claim.emptied, &claim.changing]
-                && *stopped == claim.stopped
-                && *indispensable == claim.indispensable
+        let is_known = self.claim.as_mut().is_some_and(|known| {
+            known.position.1 = claim.position.1;
+            known == claim
         });
         if !is_known {
             self.claim = Some(claim.clone());

@@ -290,15 +290,17 @@ fn a_node_that_boots_gives_no_quorum_to_the_side_that_has_lost_against_the_last_
 #[test]
 fn a_half_wins_a_tie_only_if_the_log_agrees_that_the_tie_breaker_has_moved() {
     let set = |ids: &[u32]| ids.iter().copied().map(NodeId).collect::<BTreeSet<_>>();
-    for (voters, stopped, is_quorate) in [
-        (set(&[1, 2, 3, 4]), set(&[]), false),
-        (set(&[1, 2, 3, 4]), set(&[1]), true),
-        (set(&[2, 3, 4]), set(&[]), true),
+    for (voters, stopped, restarted, is_quorate) in [
+        (set(&[1, 2, 3, 4]), set(&[]), set(&[]), false),
+        (set(&[1, 2, 3, 4]), set(&[1]), set(&[]), true),
+        (set(&[1, 2, 3, 4]), set(&[1]), set(&[1]), false),
+        (set(&[2, 3, 4]), set(&[]), set(&[]), true),
     ] {
         let auto_tie_breaker = Some(TieBreaker::Lowest);
         let mut net = Net::new(4, 1, VoteRules { auto_tie_breaker, ..VoteRules::default() }, 3);
         net.start_all();
-        let claim = LogClaim { met: voters.clone(), voters, stopped, ..LogClaim::default() };
+        let claim =
+            LogClaim { met: voters.clone(), voters, stopped, restarted, ..LogClaim::default() };
         (1..=4).for_each(|id| net.handle_event(id, Event::Log(Box::new(claim.clone()))));
         net.run(2_000);
         for lost in [1, 4] {
