@@ -216,11 +216,16 @@ impl Group {
     ///
     /// The tie breaker moves with each quorate view, but a member can miss a view that the others
     /// have installed. Each half could then claim it, while the voters are the same for both.
+    ///
+    /// Expected votes that the rules have lowered do not count, because the other half may still
+    /// expect all votes.
     fn may_lose_tie(&self, log: &LogClaim, members: &[NodeId]) -> bool {
         let Some(breaker) = &self.conf.rules.auto_tie_breaker else { return false };
         let nodes = members.iter().filter_map(|node| self.conf.nodes.get(node));
         let votes: u32 = nodes.map(|node| node.votes).sum();
-        votes <= self.history.expected / 2 && !log.allows_tie(breaker, members)
+        let listed: u32 = self.conf.nodes.values().map(|node| node.votes).sum();
+        let least = if self.history.is_set_by_operator { 0 } else { listed };
+        votes <= self.history.expected.max(least) / 2 && !log.allows_tie(breaker, members)
     }
 
     /// Emits the effects that describe the quorum rules, if corosync.conf has changed them.

@@ -264,6 +264,7 @@ fn a_node_that_boots_gives_no_quorum_to_the_side_that_has_lost_against_the_last_
             auto_tie_breaker: Some(corosync_conf::TieBreaker::Lowest),
             ..VoteRules::default()
         };
+        let is_first_a_voter = voters.contains(&1);
         let voters: BTreeSet<NodeId> = voters.iter().copied().map(NodeId).collect();
         let claim = Box::new(LogClaim { met: voters.clone(), voters, ..LogClaim::default() });
         let mut net = Net::new(nodes, 1, rules, 3);
@@ -283,8 +284,45 @@ fn a_node_that_boots_gives_no_quorum_to_the_side_that_has_lost_against_the_last_
         net.handle_event(1, Event::Log(claim));
         net.run(2_000);
         assert_eq!(net.view(1), losers);
-        assert!((1..=nodes).all(|id| net.full_view(id).quorate == winners.contains(&id)));
+        assert!(losers.iter().all(|id| !net.full_view(*id).quorate));
+        // As a voter, node 1 keeps the tie breaker.
+        assert!(winners.iter().all(|id| net.full_view(*id).quorate != is_first_a_voter));
     }
+}
+
+#[test]
+fn last_man_standing_gives_no_quorum_to_a_half_that_lacks_the_tie_breaker_of_the_log() {
+    let rules = VoteRules {
+        last_man_standing_ms: Some(1_000),
+        auto_tie_breaker: Some(TieBreaker::Lowest),
+        ..VoteRules::default()
+    };
+    let voters: BTreeSet<NodeId> = (1..=4).map(NodeId).collect();
+    let claim = LogClaim { met: voters.clone(), voters, ..LogClaim::default() };
+    let mut net = Net::new(4, 1, rules, 3);
+    net.start_all();
+    (1..=4).for_each(|id| net.handle_event(id, Event::Log(Box::new(claim.clone()))));
+    net.run(2_000);
+    (2..=4).for_each(|id| net.cut_both(1, id));
+    net.run(4_000);
+    assert_eq!(net.host(2).group.history.expected, 3);
+
+    // Node 4 forgets the view without node 1, and boots on the side of that node.
+    net.crash(4);
+    net.run(2_000);
+    net.heal();
+    for (one, two) in [(1, 2), (1, 3), (4, 2), (4, 3)] {
+        net.cut_both(one, two);
+    }
+    net.start(4, false);
+    net.handle_event(4, Event::Log(Box::new(LogClaim { met: BTreeSet::new(), ..claim })));
+    net.run(5_000);
+    assert_eq!([net.view(1), net.view(2)], [[1, 4], [2, 3]]);
+    assert_eq!([1, 2].map(|id| net.full_view(id).quorate), [true, false]);
+
+    [2, 3].into_iter().for_each(|id| net.handle_event(id, Event::ExpectedVotes(2)));
+    net.run(500);
+    assert!(net.full_view(2).quorate, "an operator's word still counts");
 }
 
 #[test]
