@@ -1,6 +1,9 @@
 //! Counts quorum votes for a hypothetical membership, such as after the loss of a node.
 
+use std::collections::BTreeSet;
+
 use corosync_conf::TieBreaker;
+use membership::core::quorum::tie_winner;
 use model::NodeId;
 use model::group::GroupStatus;
 use model::quorum_device::{DeviceAlgorithm, DeviceVote};
@@ -61,12 +64,8 @@ impl Votes {
         let is_lost = |node: &&LiveNode| node.away.is_some_and(|away| !away.orderly);
         let lost = info.nodes.iter().filter(is_lost).filter(|node| voters.contains(&node.name));
         let members = info.membership.members().map(|node| node.id);
-        let ids: Vec<NodeId> = members.chain(lost.map(|node| NodeId(node.id))).collect();
-        let winner = match breaker {
-            TieBreaker::Lowest => ids.iter().min().copied(),
-            TieBreaker::Highest => ids.iter().max().copied(),
-            TieBreaker::Listed(listed) => listed.iter().copied().find(|id| ids.contains(id)),
-        };
+        let ids: BTreeSet<NodeId> = members.chain(lost.map(|node| NodeId(node.id))).collect();
+        let winner = tie_winner(breaker, &ids);
         let present = staying().filter(|node| voters.contains(&node.name)).count();
         Self {
             total,

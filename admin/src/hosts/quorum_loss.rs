@@ -1,10 +1,13 @@
 //! Checks that stopping or removing nodes does not cost the remaining nodes their quorum.
 
 use client::peers::send_request;
+use corosync_conf::TieBreaker;
 use pcs::cluster::protocol::{QuorumState, Request};
+use status::live::LiveInfo;
 
 use super::{Fields, HostsError, LOCAL_TIMEOUT, node_names, peers, run};
 use crate::Session;
+use crate::votes::Votes;
 
 impl Session {
     /// Fails if stopping this node would cost the other nodes their quorum.
@@ -20,7 +23,7 @@ impl Session {
             // whether its software version can take over the tie-breaking role.
             return self.require_quorum_without(&[local]);
         }
-        refuse(&state, &[local])
+        self.require_votes_without(&state, &[local])
     }
 
     /// Fails if stopping the `leaving` nodes would cost the other nodes their quorum.
@@ -34,10 +37,42 @@ impl Session {
             let request = send_request(peer, Request::GetQuorumInfo, &fields, LOCAL_TIMEOUT);
             let Ok(response) = run(request)? else { continue };
             let Ok(state) = serde_json::from_str::<QuorumState>(&response.body) else { continue };
-            return refuse(&state, leaving);
+            return self.require_votes_without(&state, leaving);
         }
         Ok(())
     }
+
+    /// Fails if the other nodes have too few votes and do not win a tie. pcsd does not report the
+    /// tie breaker, so it counts only if the local node daemon responds.
+    fn require_votes_without(
+        &self,
+        state: &QuorumState,
+        leaving: &[String],
+    ) -> Result<(), HostsError> {
+        let wins_tie = || {
+            let breaker = self.host().corosync_conf().ok()?.quorum.auto_tie_breaker?;
+            let info = self.host().endpoint.connect().ok()?.info().ok()?;
+            Some(rest_wins_tie(&info, &breaker, leaving))
+        };
+        match refuse(state, leaving) {
+            Err(_) if wins_tie() == Some(true) => Ok(()),
+            result => result,
+        }
+    }
+}
+
+/// Returns `true` if the members that stay are a half that keeps quorum by `auto_tie_breaker`.
+fn rest_wins_tie(info: &LiveInfo, breaker: &TieBreaker, leaving: &[String]) -> bool {
+    let stays = |name: &str, is_member: bool| is_member && leaving.iter().all(|one| one != name);
+    let votes = Votes::of_cluster(info, breaker, stays);
+    // A half has no quorum while a voter is missing that it has not seen.
+    let is_seen = |name: &String| {
+        info.nodes.iter().any(|node| node.name == *name && (node.member || node.away.is_some()))
+    };
+    info.quorate
+        && votes.wins_tie_breaker
+        && votes.can_recover()
+        && info.log.voters.iter().all(is_seen)
 }
 
 fn refuse(state: &QuorumState, leaving: &[String]) -> Result<(), HostsError> {
@@ -60,6 +95,8 @@ fn refuse(state: &QuorumState, leaving: &[String]) -> Result<(), HostsError> {
 
 #[cfg(test)]
 mod tests {
+    use status::live::LiveNode;
+
     use super::*;
 
     fn state(votes: &[(&str, u32)], quorum: u32) -> QuorumState {
@@ -89,6 +126,31 @@ mod tests {
         let older_pair = state(&[("a", 1), ("b", 1)], 2);
         assert!(!may_stop(&older_pair, &["a"]));
         assert!(may_stop(&QuorumState { takes_tie_breaker: true, ..older_pair }, &["a"]));
+    }
+
+    #[test]
+    fn the_half_with_the_tie_breaker_keeps_quorum() {
+        let mut info = LiveInfo { quorate: true, ..LiveInfo::default() };
+        for id in 1..=4_u32 {
+            let name = format!("n{id}");
+            let node = serde_json::json!({"id": id, "name": name, "votes": 1,
+                "member": true, "contact": "Local", "joins": 1, "links": []});
+            info.membership.nodes.push(serde_json::from_value(node).unwrap());
+            info.log.voters.push(name.clone());
+            info.nodes.push(LiveNode { id, name, member: true, ..LiveNode::default() });
+        }
+        let quorum = &mut info.membership.quorum;
+        (quorum.expected, quorum.needed, quorum.auto_tie_breaker) = (4, 3, true);
+        let wins = |info: &LiveInfo, leaving: &[&str]| {
+            let leaving: Vec<String> = leaving.iter().map(|&name| name.to_owned()).collect();
+            rest_wins_tie(info, &TieBreaker::Lowest, &leaving)
+        };
+        assert!(wins(&info, &["n3", "n4"]));
+        assert!(!wins(&info, &["n1", "n2"]) && !wins(&info, &["n2", "n3", "n4"]));
+        (info.membership.nodes[3].member, info.nodes[3].member) = (false, false);
+        assert!(!wins(&info, &["n3"]), "n4 was never seen");
+        info.nodes[3].away = Some(status::events::Departure { since: 0, orderly: true });
+        assert!(wins(&info, &["n3"]));
     }
 
     #[test]
