@@ -26,6 +26,8 @@ pub struct LogClaim {
     pub emptied: BTreeSet<NodeId>,
     /// The nodes that an entry not yet known to be committed makes voters, or removes as voters.
     pub changing: BTreeSet<NodeId>,
+    /// The index of the last such entry.
+    pub changing_at: Option<u64>,
     /// The voters that have left in order, and keep their votes for a while.
     pub stopped: BTreeSet<NodeId>,
     /// The stopped voters that this node has seen again. Others may know them as active.
@@ -69,6 +71,19 @@ impl LogClaim {
         [&(&running | &self.restarted), &running]
             .into_iter()
             .all(|voters| tie_winner(breaker, voters).is_none_or(|node| members.contains(&node)))
+    }
+
+    /// Returns the claim that holds once the pending additions of voters are applied, if there are
+    /// any. Other nodes may have applied them already.
+    pub fn after_additions(&self) -> Option<Self> {
+        let index = self.changing_at.filter(|_| !self.changing.is_subset(&self.voters))?;
+        Some(Self {
+            position: (self.position.0, index),
+            voters: &self.voters | &self.changing,
+            changing: &self.changing & &self.voters,
+            changing_at: None,
+            ..self.clone()
+        })
     }
 
     /// Returns how `members` stand in the log.

@@ -202,6 +202,14 @@ impl Group {
         let is_pair = self.conf.rules.two_node && self.conf.nodes.len() == 2;
         let log = self.log.as_ref().filter(|_| !is_pair)?;
         let mut verdict = log.judge(members);
+        // A majority that has acknowledged a new voter may be the losing half for the others.
+        if verdict.share == Share::Majority
+            && let Some(next) = log.after_additions()
+            && !matches!(next.judge(members).share, Share::Majority | Share::Everything)
+            && self.may_lose_tie(&next, members)
+        {
+            return Some(LogVerdict { position: next.position, share: Share::ChangingHalf });
+        }
         // Nodes that boot raise the expected votes, and could give quorum to the losing half too.
         if matches!(verdict.share, Share::Half | Share::DoubtfulHalf)
             && (self.history.may_be_outvoted(&self.conf.rules, members)

@@ -139,6 +139,15 @@ impl Consensus {
         changes.flat_map(|change| change.changes).filter_map(of_a_voter).collect()
     }
 
+    /// Returns the index of the last change of the configuration that is not applied yet.
+    pub(super) fn last_pending_change(&self) -> Option<u64> {
+        let entries = self.phase.raw()?.store().after(self.applied);
+        entries
+            .filter(|entry| convert::conf_change(entry).is_some())
+            .last()
+            .map(|entry| entry.index)
+    }
+
     /// Makes this node the holder of a licence for its half.
     pub(super) fn begin_half(&mut self, id: RequestId, licence: Licence, out: &mut Vec<Effect>) {
         match self.halves(licence == Licence::Unlicensed).filter(|_| self.attempt.is_none()) {

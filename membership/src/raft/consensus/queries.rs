@@ -207,7 +207,9 @@ impl Consensus {
             && (voters.len() != 2 || self.has_all_entries_of_pair());
         let met = voters.iter().copied().filter(|node| may_hold_licence && self.has_met(*node));
         let position = (self.generation().0, self.applied);
-        let changing = self.pending_voter_changes().into_iter().map(|(node, _)| node).collect();
+        let changing: BTreeSet<NodeId> =
+            self.pending_voter_changes().into_iter().map(|(node, _)| node).collect();
+        let changing_at = if changing.is_empty() { None } else { self.last_pending_change() };
         let emptied = voters
             .iter()
             .copied()
@@ -219,6 +221,7 @@ impl Consensus {
             emptied,
             voters,
             changing,
+            changing_at,
             ..LogClaim::default()
         })
     }

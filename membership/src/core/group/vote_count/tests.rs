@@ -349,3 +349,30 @@ fn a_half_wins_a_tie_only_if_the_log_agrees_that_the_tie_breaker_has_moved() {
         assert_eq!(net.full_view(2).quorate, is_quorate, "{claim:?}");
     }
 }
+
+#[test]
+fn a_majority_loses_the_tie_as_soon_as_a_member_has_stored_the_return_of_the_tie_breaker() {
+    let voters: BTreeSet<NodeId> = (2..=4).map(NodeId).collect();
+    let claim =
+        |index| LogClaim { position: (1, index), voters: voters.clone(), ..LogClaim::default() };
+    // Node 2 has the addition at index 9. If node 3 has applied more, the addition was replaced.
+    for (added, applied_by_3, is_quorate) in [(1, 8, false), (1, 10, true), (5, 8, true)] {
+        let auto_tie_breaker = Some(TieBreaker::Lowest);
+        let mut net = Net::new(4, 1, VoteRules { auto_tie_breaker, ..VoteRules::default() }, 3);
+        net.start_all();
+        (1..=4).for_each(|id| net.handle_event(id, Event::Log(Box::new(claim(5)))));
+        net.run(2_000);
+        net.crash(1);
+        net.run(1_500);
+        let changing = BTreeSet::from([NodeId(added)]);
+        let pending = LogClaim { changing, changing_at: Some(9), ..claim(7) };
+        net.handle_event(2, Event::Log(Box::new(pending)));
+        net.handle_event(3, Event::Log(Box::new(claim(applied_by_3))));
+        net.run(500);
+        assert!(net.full_view(2).quorate);
+        net.crash(4);
+        net.run(1_500);
+        assert_eq!(net.view(2), [2, 3]);
+        assert_eq!([2, 3].map(|id| net.full_view(id).quorate), [is_quorate; 2], "{added}");
+    }
+}
