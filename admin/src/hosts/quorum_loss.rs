@@ -65,10 +65,9 @@ impl Session {
 fn rest_wins_tie(info: &LiveInfo, breaker: &TieBreaker, leaving: &[String]) -> bool {
     let stays = |name: &str, is_member: bool| is_member && leaving.iter().all(|one| one != name);
     let votes = Votes::of_cluster(info, breaker, stays);
-    // A half has no quorum while a voter is missing that it has not seen.
-    let is_seen = |name: &String| {
-        info.nodes.iter().any(|node| node.name == *name && (node.member || node.away.is_some()))
-    };
+    // A half has no quorum while a voter is missing that its daemons have not seen. The status
+    // shows that only for members.
+    let is_seen = |name: &String| info.nodes.iter().any(|node| node.name == *name && node.member);
     info.quorate
         && votes.wins_tie_breaker
         && votes.can_recover()
@@ -148,8 +147,8 @@ mod tests {
         assert!(wins(&info, &["n3", "n4"]));
         assert!(!wins(&info, &["n1", "n2"]) && !wins(&info, &["n2", "n3", "n4"]));
         (info.membership.nodes[3].member, info.nodes[3].member) = (false, false);
-        assert!(!wins(&info, &["n3"]), "n4 was never seen");
-        info.nodes[3].away = Some(status::events::Departure { since: 0, orderly: true });
+        assert!(!wins(&info, &["n3"]), "n4 may not have been seen");
+        info.log.voters.pop();
         assert!(wins(&info, &["n3"]));
     }
 

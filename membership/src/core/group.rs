@@ -198,7 +198,7 @@ impl Group {
             Event::Device(answer) => self.device_answered(answer),
             Event::ExpectedVotes(votes) => {
                 self.history.set_expected(votes.saturating_sub(self.conf.rules.device_votes()));
-                self.history.is_set_by_operator = true;
+                (self.history.is_set_by_operator, self.history.is_overridden) = (true, true);
                 self.newer = NewerSettings::default();
                 self.has_changes = true;
             }

@@ -140,6 +140,8 @@ pub struct VoteHistory {
     pub last_man_standing_at: Option<Monotonic>,
     /// `true` if an operator has set the expected votes since this daemon started.
     pub is_set_by_operator: bool,
+    /// `true` from then until the expected votes rise again.
+    pub is_overridden: bool,
 }
 
 /// The inputs to a view's quorum other than the votes of its members.
@@ -205,6 +207,7 @@ impl VoteHistory {
 
     /// Sets the expected votes.
     pub fn set_expected(&mut self, votes: u32) {
+        self.is_overridden &= votes <= self.expected;
         self.expected = votes.max(1);
         self.highest_expected = self.highest_expected.max(self.expected);
     }

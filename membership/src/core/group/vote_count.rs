@@ -232,7 +232,7 @@ impl Group {
         let nodes = members.iter().filter_map(|node| self.conf.nodes.get(node));
         let votes: u32 = nodes.map(|node| node.votes).sum();
         let listed: u32 = self.conf.nodes.values().map(|node| node.votes).sum();
-        let least = if self.history.is_set_by_operator { 0 } else { listed };
+        let least = if self.history.is_overridden { 0 } else { listed };
         votes <= self.history.expected.max(least) / 2 && !log.allows_tie(breaker, members)
     }
 

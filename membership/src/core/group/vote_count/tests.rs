@@ -303,6 +303,9 @@ fn last_man_standing_gives_no_quorum_to_a_half_that_lacks_the_tie_breaker_of_the
     net.start_all();
     (1..=4).for_each(|id| net.handle_event(id, Event::Log(Box::new(claim.clone()))));
     net.run(2_000);
+    // The votes rise again at once, which ends the effect of this command.
+    [2, 3].into_iter().for_each(|id| net.handle_event(id, Event::ExpectedVotes(2)));
+    net.run(500);
     (2..=4).for_each(|id| net.cut_both(1, id));
     net.run(4_000);
     assert_eq!(net.host(2).group.history.expected, 3);
