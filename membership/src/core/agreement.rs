@@ -5,7 +5,7 @@
 //! remaining nodes choose the next best. The scores can differ while only some members have
 //! installed a view; `group::deadline` resolves that.
 
-use std::cmp::Ordering;
+use std::cmp::{Ordering, Reverse};
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::{BootId, Incarnation, NodeId};
@@ -102,14 +102,9 @@ impl Choice {
     /// nodes, fewer arbitrators, more nodes that already share a membership, fewer nodes whose
     /// connectivity a peer disputes, lower node IDs.
     pub(super) fn compare(&self, score: &SetScore, members: &[NodeId]) -> Ordering {
-        let arbitrators =
-            |set: &[NodeId]| set.iter().filter(|node| self.arbitrators.contains(node)).count();
-        self.score
-            .votes
-            .cmp(&score.votes)
-            .then(self.members.len().cmp(&members.len()))
-            .then(arbitrators(members).cmp(&arbitrators(&self.members)))
-            .then(self.score.largest_shared_view.cmp(&score.largest_shared_view))
+        let is_arbitrator = |node: &NodeId| self.arbitrators.contains(node);
+        rank(&self.score, &self.members, is_arbitrator)
+            .cmp(&rank(score, members, is_arbitrator))
             .then(score.doubted.cmp(&self.score.doubted))
             .then_with(|| members.cmp(&self.members))
     }
@@ -118,6 +113,16 @@ impl Choice {
     pub(super) fn is_beaten_by(&self, proposal: &Proposal) -> bool {
         self.compare(&proposal.score, &proposal.members) == Ordering::Less
     }
+}
+
+/// Returns the rank of a set before disputes and node IDs decide; see [`Choice::compare`].
+pub(super) fn rank(
+    score: &SetScore,
+    members: &[NodeId],
+    is_arbitrator: impl Fn(&NodeId) -> bool,
+) -> (u32, usize, Reverse<usize>, u8) {
+    let arbitrators = members.iter().filter(|node| is_arbitrator(node)).count();
+    (score.votes, members.len(), Reverse(arbitrators), score.largest_shared_view)
 }
 
 /// A Bron-Kerbosch search, with pivoting, for maximal fully connected sets.

@@ -11,7 +11,7 @@
 
 use model::{Monotonic, NodeId, Safeguard};
 
-use super::super::agreement::Candidates;
+use super::super::agreement::{self, Candidates};
 use super::super::beat::Proposal;
 use super::super::peer::Contact;
 use super::Group;
@@ -39,7 +39,8 @@ impl Group {
     /// Returns the flapping peers whose readmission delay would cost this node its place. Another
     /// member has admitted them, and may follow their proposal, which lacks this node.
     pub(super) fn held_rivals(&self, now: Monotonic) -> Vec<NodeId> {
-        let rank = |one: &Proposal| (one.score.votes, one.score.largest_shared_view);
+        let is_arbitrator = |id: &NodeId| self.conf.nodes.get(id).is_some_and(|one| one.arbitrator);
+        let rank = |one: &Proposal| agreement::rank(&one.score, &one.members, is_arbitrator);
         let is_member = |node: &NodeId| self.view().is_some_and(|v| v.members.contains_key(node));
         let is_rival = |(_, contact): &(NodeId, &Contact)| {
             let theirs = &contact.last.proposal;

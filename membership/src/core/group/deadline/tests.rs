@@ -267,3 +267,27 @@ fn a_starting_node_forms_no_view_without_a_node_that_its_peer_reaches() {
     let views = net.views_seen(1);
     assert!(views.iter().all(|(_, view)| view.members.contains_key(&NodeId(2))), "{views:?}");
 }
+
+#[test]
+fn an_arbitrator_that_delays_a_flapping_peer_keeps_its_place() {
+    let mut net = Net::new(3, 1, VoteRules::default(), 1);
+    net.conf.nodes.get_mut(&NodeId(3)).unwrap().arbitrator = true;
+    net.start_all();
+    net.run(2_000);
+    for _ in 0..4 {
+        net.cut_both(1, 3);
+        net.run(1_500);
+        net.heal();
+        net.run(100);
+    }
+    net.run(10_000);
+    assert!(is_whole(&net));
+    [2, 3].into_iter().for_each(|id| net.cut_both(1, id));
+    net.run(2_500);
+    assert_eq!(net.view(3), [2, 3]);
+    net.take_effects(2);
+    net.heal();
+    net.run(20_000);
+    assert!(is_whole(&net));
+    assert!(net.views_seen(2).iter().all(|(_, view)| view.members.contains_key(&NodeId(3))));
+}
