@@ -336,7 +336,10 @@ impl NodeCore {
     }
 
     /// Resends the executor reports that the DC has not acknowledged.
-    fn resend_reports(&self, dc: NodeId, out: &mut Vec<Output>) {
+    fn resend_reports(&mut self, dc: NodeId, out: &mut Vec<Output>) {
+        if self.executor.unacknowledged().next().is_some() {
+            self.executor.report_to(dc);
+        }
         for report in self.executor.unacknowledged() {
             self.send(dc, PeerMessage::Report(report.clone()), out);
         }
@@ -417,9 +420,11 @@ impl NodeCore {
         match (self.duty(), self.dc()) {
             (Duty::Dc | Duty::Coordinator, _) => {
                 let node = self.settings.me;
+                self.executor.report_to(node);
                 self.notify_controller(now, controller::Event::Executor { node, report });
             }
             (Duty::Member, Some(dc)) if self.links.contains(&dc) => {
+                self.executor.report_to(dc);
                 self.send(dc, PeerMessage::Report(report), out);
             }
             // No DC is reachable, so drop the report. Operation results are resent later, but the
@@ -441,6 +446,7 @@ impl NodeCore {
         }
         self.redirect_pending_requests(now, out);
         if let Some(dc) = dc.filter(|dc| *dc != self.settings.me) {
+            self.executor.turn_to(dc, (self.leadership.generation, self.leadership.term));
             self.announce_executor(out);
             self.resend_reports(dc, out);
         }

@@ -23,6 +23,8 @@ pub(in crate::core) struct OwnExecutor {
     alerted: u64,
     /// `true` if the DC still has to be notified that the executor has connected.
     needs_announcement: bool,
+    /// The DC or coordinator that was last given a report.
+    reported_to: Option<NodeId>,
     /// The `GiveWay` command for the executor. It is kept from the time another node's replicated
     /// log replaces this node's until a DC of that log takes control of the executor.
     pending_give_way: Option<ExecutorCommand>,
@@ -56,6 +58,20 @@ impl OwnExecutor {
     /// Records that the DC must be asked to take control of the executor.
     pub(in crate::core) fn announce(&mut self) {
         self.needs_announcement = true;
+    }
+
+    /// Records that `node` is given a report, and may acknowledge it.
+    pub(in crate::core) fn report_to(&mut self, node: NodeId) {
+        self.reported_to = Some(node);
+    }
+
+    /// Records that the reports go to `dc` from now on, while the log is in `term`.
+    ///
+    /// A DC of a new term asks for the history by itself. An earlier one must be told to ask again if
+    /// a coordinator has had the reports meanwhile, because it may not have lost quorum itself.
+    pub(in crate::core) fn turn_to(&mut self, dc: NodeId, term: (Generation, Term)) {
+        let has_missed_reports = self.reported_to.is_some_and(|last| last != dc);
+        self.needs_announcement |= has_missed_reports && term <= self.highest_term;
     }
 
     /// Returns `true` if the DC must be asked to take control of the executor, and clears that

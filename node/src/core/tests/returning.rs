@@ -727,3 +727,15 @@ fn a_pair_with_shared_disks_reports_a_peer_that_booted_without_a_connection_and_
         }
     }
 }
+
+#[test]
+fn the_dc_learns_what_a_member_has_stopped_while_only_that_member_lacked_quorum() {
+    let mut cluster = Cluster::with(3, FENCED, &["a"]);
+    let (dc, home) = (cluster.dc(), prefer_follower(&mut cluster));
+    cluster.view(&[home], false);
+    cluster.run(500);
+    assert_eq!(cluster.active_nodes("a"), []);
+    cluster.view(&nodes(3), true);
+    cluster.run(2_000);
+    assert_eq!((cluster.dc(), cluster.active_nodes("a")), (dc, vec![home]));
+}
