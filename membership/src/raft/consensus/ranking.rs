@@ -20,7 +20,11 @@ impl Consensus {
             lineage::promotion(&theirs.lineage).filter(|one| !self.own.lineage.contains(one))?;
         let was_promoted =
             lineage::promotion(&self.own.lineage).is_some_and(|own| !theirs.lineage.contains(own));
-        let has_consented = promotion.witnesses.contains_key(&self.config.node.0) && !was_promoted;
+        // A member can miss the promotion, and then help the given-up nodes to elect a leader.
+        let last_term = self.phase.raw().map_or(0, |raw| raw.raft.raft_log.last_term());
+        let witnessed = promotion.witnesses.get(&self.config.node.0);
+        let has_consented =
+            witnessed.is_some_and(|term| *term == 0 || last_term <= *term) && !was_promoted;
         (!has_consented).then_some(ResetReason::GivenUp {
             has_changes: was_promoted || self.version.1 > promotion.salt,
         })

@@ -521,7 +521,7 @@ impl Consensus {
         self.forget_requests(None, out);
         let Some(raw) = self.phase.raw_mut() else { return };
         let conf = raw.raft.prs().conf().to_conf_state();
-        let term = raw.raft.term + 1;
+        let (term, last_term) = (raw.raft.term + 1, raw.raft.raft_log.last_term());
         let mut log = std::mem::take(raw.mut_store());
 
         // Keep the unapplied entries, but blank the voter changes among them, because the voters
@@ -540,7 +540,7 @@ impl Consensus {
         let mut context = self.context(RequestId(0));
         let consenting =
             self.view.members.keys().filter(|_| matches!(licence, Licence::Promoted { .. }));
-        let witnesses = consenting.map(|node| (node.0, 0)).collect();
+        let witnesses = consenting.map(|node| (node.0, last_term)).collect();
         context.ancestor = Some(Ancestor {
             generation,
             by: me.0,

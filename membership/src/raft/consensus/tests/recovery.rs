@@ -6,7 +6,7 @@ use model::NodeId;
 use super::faults::Faults;
 use super::world::World;
 use crate::raft::consensus::CommitBlocker;
-use crate::raft::event::{Event, NewestCopy, Objection, Rejection, RequestId};
+use crate::raft::event::{Event, NewestCopy, Objection, Rejection, RequestId, ResetReason};
 
 /// Returns a five-node cluster in which only nodes 3 and 4 remain. Node 4 lacks the last
 /// acknowledged write.
@@ -53,6 +53,30 @@ fn recovery_is_refused_if_another_survivor_has_newer_entries() {
     }
     world.until_whole(20_000).expect("who was not lost after all is taken in");
     assert!(world.nodes.iter().all(|node| node.state == [write]));
+}
+
+#[test]
+fn a_member_at_a_promotion_counts_as_given_up_only_if_it_has_continued_with_the_old_log() {
+    for (continues, reason) in
+        [(false, ResetReason::Stale), (true, ResetReason::GivenUp { has_changes: false })]
+    {
+        let (mut world, _) = two_of_five(7);
+        recover(&mut world, 2);
+        while world.nodes[2].went_alone == 0 {
+            world.step();
+        }
+        world.crash(2);
+        world.crash(3);
+        world.boot(3);
+        if continues {
+            [0, 1, 4].into_iter().for_each(|lost| world.boot(lost));
+        }
+        world.run(5_000);
+        assert_eq!((world.leader().is_some(), world.nodes[3].last_reset), (continues, None));
+        world.boot(2);
+        world.run(5_000);
+        assert_eq!(world.nodes[3].last_reset, Some(reason));
+    }
 }
 
 #[test]

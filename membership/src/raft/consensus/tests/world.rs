@@ -43,6 +43,7 @@ pub(super) struct Node {
     pub(super) disk: Option<Base>,
     pub(super) archives: u32,
     pub(super) resets: u32,
+    pub(super) last_reset: Option<ResetReason>,
     pub(super) incarnation: u64,
     pub(super) marked: bool,
     pub(super) batches: VecDeque<Batch>,
@@ -121,6 +122,7 @@ impl World {
             disk: None,
             archives: 0,
             resets: 0,
+            last_reset: None,
             incarnation: 0,
             marked,
             batches: VecDeque::new(),
@@ -336,6 +338,7 @@ impl World {
                     }
                     self.nodes[index].former_state = std::mem::take(&mut self.nodes[index].state);
                     self.nodes[index].resets += 1;
+                    self.nodes[index].last_reset = Some(reason);
                     self.note(|| format!("{id} gives way to {winner}: {reason:?}"));
                 }
                 Effect::UndoReset => {
