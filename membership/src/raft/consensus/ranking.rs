@@ -20,11 +20,12 @@ impl Consensus {
             lineage::promotion(&theirs.lineage).filter(|one| !self.own.lineage.contains(one))?;
         let was_promoted =
             lineage::promotion(&self.own.lineage).is_some_and(|own| !theirs.lineage.contains(own));
-        // A member can miss the promotion, and then help the given-up nodes to elect a leader.
+        // A member can miss the promotion, and then continue with the nodes that were given up.
         let last_term = self.phase.raw().map_or(0, |raw| raw.raft.raft_log.last_term());
-        let witnessed = promotion.witnesses.get(&self.config.node.0);
+        let is_covered =
+            |term: &u64| (*term == 0 || last_term <= *term) && self.own.writes <= promotion.writes;
         let has_consented =
-            witnessed.is_some_and(|term| *term == 0 || last_term <= *term) && !was_promoted;
+            promotion.witnesses.get(&self.config.node.0).is_some_and(is_covered) && !was_promoted;
         (!has_consented).then_some(ResetReason::GivenUp {
             has_changes: was_promoted || self.version.1 > promotion.salt,
         })

@@ -65,7 +65,7 @@ impl Consensus {
     }
 
     /// Returns the other members, except those that are known to have no copy of this log.
-    fn members_with_copy(&self) -> impl Iterator<Item = NodeId> {
+    pub(super) fn members_with_copy(&self) -> impl Iterator<Item = NodeId> {
         let lacks_copy = |node: &NodeId| {
             let greeting = self.peers.get(node).and_then(|peer| peer.greeting());
             greeting.is_some_and(|greeting| {

@@ -538,8 +538,8 @@ impl Consensus {
             }
         }
         let mut context = self.context(RequestId(0));
-        let consenting =
-            self.view.members.keys().filter(|_| matches!(licence, Licence::Promoted { .. }));
+        let members = self.members_with_copy().chain([me]);
+        let consenting = members.filter(|_| matches!(licence, Licence::Promoted { .. }));
         let witnesses = consenting.map(|node| (node.0, last_term)).collect();
         context.ancestor = Some(Ancestor {
             generation,

@@ -80,6 +80,35 @@ fn a_member_at_a_promotion_counts_as_given_up_only_if_it_has_continued_with_the_
 }
 
 #[test]
+fn a_member_at_a_promotion_counts_as_given_up_if_the_old_leader_has_sent_it_more_writes() {
+    let mut world = World::new(7, 5, true);
+    world.until_whole(3_000).expect("a new cluster forms");
+    let leader = world.leader().expect("a leader");
+    let (promoted, member) = ((leader + 1) % 5, (leader + 2) % 5);
+    let minority = [promoted, member].map(|index| world.nodes[index].id.0);
+    for other in (1..=5).filter(|node| !minority.contains(node)) {
+        world.cut.extend(minority.into_iter().flat_map(|node| [(node, other), (other, node)]));
+    }
+    world.update_views();
+    world.run(2_000);
+    recover(&mut world, promoted);
+    while world.nodes[promoted].went_alone == 0 {
+        world.step();
+    }
+    world.crash(promoted);
+    world.crash(member);
+    world.heal();
+    world.boot(member);
+    let term = world.core(leader).authority();
+    world.write(leader);
+    world.run(5_000);
+    assert_eq!((world.core(member).authority(), world.nodes[member].last_reset), (term, None));
+    world.boot(promoted);
+    world.run(5_000);
+    assert!(matches!(world.nodes[member].last_reset, Some(ResetReason::GivenUp { .. })));
+}
+
+#[test]
 fn only_one_of_several_concurrent_recoveries_proceeds() {
     for seed in 1..=40 {
         let (mut world, _) = two_of_five(seed);
