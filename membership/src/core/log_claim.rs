@@ -26,7 +26,7 @@ pub struct LogClaim {
     pub emptied: BTreeSet<NodeId>,
     /// The nodes that an entry not yet known to be committed makes voters, or removes as voters.
     pub changing: BTreeSet<NodeId>,
-    /// The index of the last such entry.
+    /// The index of the last pending change of the voters or learners, unless `changing` is empty.
     pub changing_at: Option<u64>,
     /// The voters that have left in order, and keep their votes for a while.
     pub stopped: BTreeSet<NodeId>,

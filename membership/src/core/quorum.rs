@@ -140,7 +140,7 @@ pub struct VoteHistory {
     pub last_man_standing_at: Option<Monotonic>,
     /// `true` if an operator has set the expected votes since this daemon started.
     pub is_set_by_operator: bool,
-    /// `true` from then until the expected votes rise again.
+    /// `true` if an operator has set the expected votes, and they have not risen since.
     pub is_overridden: bool,
 }
 

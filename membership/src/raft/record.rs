@@ -238,8 +238,8 @@ pub struct Ancestor {
     pub unlicensed: bool,
     /// The daemon run ID of each node that took part in creating the log, unless it was created from
     /// the marker of `pcs cluster setup`. If several voters continued as a half, they are listed
-    /// with the value 0. The members that consent to a promotion are listed with the term of the last entry before
-    /// it, or with 0 by an earlier version.
+    /// with the value 0. The members that consent to a promotion are listed with the term of the last
+    /// entry before it, or with 0 if that is unknown.
     #[prost(btree_map = "uint32, uint64", tag = "6")]
     pub witnesses: BTreeMap<u32, u64>,
 }
