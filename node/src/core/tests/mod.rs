@@ -3,6 +3,7 @@
 mod arbitrator;
 mod cluster;
 mod fencing;
+mod full_disk;
 mod given_up;
 mod leaving;
 mod liveness;
