@@ -4,7 +4,7 @@
 //! from any failure. The node with the stopped log therefore polls its peer. If the peer is healthy
 //! but has had no DC for some time, the node stops its resources and leaves. The peer then
 //! continues as it would after losing any node. With three voters, the other two form a majority,
-//! so the node stays and follows the DC.
+//! so the node stays and follows the DC. If it knows no DC, it asks all members to join its executor.
 
 use crmd::core::Now;
 use model::ExitCode;
@@ -38,12 +38,32 @@ impl NodeCore {
             self.leaving.shutdown(now.monotonic);
             return;
         }
-        let may_ask = self.stopped_log.is_check_due(now.monotonic);
-        let Some(other) = other.filter(|_| may_ask) else { return };
+        if !self.stopped_log.is_check_due(now.monotonic) {
+            return;
+        }
+        let Some(other) = other else { return self.look_for_dc(now, out) };
         let id = self.pending_requests.number();
         self.stopped_log.record_check(now.monotonic, id);
         let what = Ask::Act(Action::WaitIdle { timeout_ms: 0 });
         self.send(other, PeerMessage::Ask { id, what }, out);
+    }
+
+    /// Asks all members to join this node's executor. Only the DC or its stand-in does so.
+    ///
+    /// A node with a stopped log knows the DC only from a `Join` command. If a coordinator's command
+    /// has replaced that of the DC, the DC may have no reason to send another one.
+    fn look_for_dc(&mut self, now: Now, out: &mut Vec<Output>) {
+        if !self.view.quorate {
+            return;
+        }
+        // An absent coordinator may have used a higher sequence number than the DC will.
+        self.executor.forget_dc();
+        // This counts as a check, which limits the rate. No response has its ID.
+        let id = self.pending_requests.number();
+        self.stopped_log.record_check(now.monotonic, id);
+        for node in self.others().into_iter().filter(|node| self.links.contains(node)) {
+            self.send(node, PeerMessage::ExecutorUp, out);
+        }
     }
 
     /// Handles a peer's response to the question whether there is a DC. Returns `false` if `id`

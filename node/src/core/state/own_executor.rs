@@ -104,7 +104,7 @@ impl OwnExecutor {
         self.dc.map(|(_, dc)| dc)
     }
 
-    /// Clears the recorded DC after it has stepped down.
+    /// Clears the recorded DC after it has stepped down or left the view.
     pub(in crate::core) fn forget_dc(&mut self) {
         self.dc = None;
     }
