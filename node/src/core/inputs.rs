@@ -446,7 +446,12 @@ impl NodeCore {
         }
         self.redirect_pending_requests(now, out);
         if let Some(dc) = dc.filter(|dc| *dc != self.settings.me) {
-            self.executor.turn_to(dc, (self.leadership.generation, self.leadership.term));
+            // A log may have stopped in the term of a candidacy, which no DC has.
+            let term = match self.log_stopped() {
+                Some(_) => self.executor.highest_term(),
+                None => (self.leadership.generation, self.leadership.term),
+            };
+            self.executor.turn_to(dc, term);
             self.announce_executor(out);
             self.resend_reports(dc, out);
         }
