@@ -4,7 +4,8 @@
 //! from any failure. The node with the stopped log therefore polls its peer. If the peer is healthy
 //! but has had no DC for some time, the node stops its resources and leaves. The peer then
 //! continues as it would after losing any node. With three voters, the other two form a majority,
-//! so the node stays and follows the DC. If it knows no DC, it asks all members to join its executor.
+//! so the node stays and follows the DC. If it knows no DC, it asks all members to join its
+//! executor.
 
 use crmd::core::Now;
 use model::ExitCode;
