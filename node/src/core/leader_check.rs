@@ -54,7 +54,8 @@ impl NodeCore {
     /// A node with a stopped log knows the DC only from a `Join` command. If a coordinator's command
     /// has replaced that of the DC, the DC may have no reason to send another one.
     fn look_for_dc(&mut self, now: Now, out: &mut Vec<Output>) {
-        if !self.view.quorate {
+        // A lone node keeps its DC, because in a pair it does not search after the peer returns.
+        if !self.view.quorate || self.view.members.len() == 1 {
             return;
         }
         // An absent coordinator may have used a higher sequence number than the DC will.

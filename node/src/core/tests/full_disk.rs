@@ -112,3 +112,18 @@ fn a_member_whose_log_stops_after_it_has_followed_a_coordinator_finds_the_dc() {
     cluster.run(3_000);
     assert_recovered(&cluster, roles);
 }
+
+#[test]
+fn the_node_of_a_pair_without_a_log_still_knows_its_dc_after_it_was_alone() {
+    let mut cluster = Cluster::with(2, FENCED, &["a"]);
+    let (dc, node) = (cluster.dc(), cluster.follower());
+    cluster.host(node).disk_is_full = true;
+    cluster.change(dc, r#"<crm_config><cluster_property_set id="x"/></crm_config>"#);
+    cluster.run(200);
+    assert!(cluster.core(node).log_stopped().is_some());
+    assert_eq!(cluster.core(node).dc(), Some(dc));
+    cluster.view(&[node], true);
+    cluster.run(1_500);
+    cluster.view(&[dc, node], true);
+    assert_eq!(cluster.core(node).dc(), Some(dc));
+}
