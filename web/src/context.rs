@@ -170,7 +170,14 @@ impl Context {
 
 #[cfg(test)]
 mod tests {
-    use super::numbered;
+    use super::{ClusterStatus, Context, Rc, numbered};
+
+    impl Context {
+        /// Replaces the status, so that a test on a CIB file can show a running cluster.
+        pub(crate) fn set_status(&mut self, status: ClusterStatus) {
+            self.status = Some(Ok(Rc::new(status)));
+        }
+    }
 
     #[test]
     fn nodes_sort_by_their_numbers() {

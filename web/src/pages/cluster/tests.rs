@@ -1,7 +1,9 @@
 //! Renders the pages of nodes, fencing and the cluster from a CIB file.
 
 use admin::action::Action;
+use admin::status::StatusRequest;
 use admin::{Host, Source};
+use status::live::{LiveInfo, LiveNode};
 
 use crate::context::{Context, Upload};
 use crate::form::{Form, Input};
@@ -43,6 +45,38 @@ fn get(target: &str) -> String {
         Reply::Raw { body, .. } => String::from_utf8(body).unwrap(),
         other => unreachable!("{target}: {other:?}"),
     }
+}
+
+/// Renders a page with its buttons, in a partition that lacks `n2` and has no quorum.
+/// `runs_cluster` is the report of the pcsd on `n2`.
+fn get_without_n2(target: &str, is_unclean: bool, runs_cluster: Option<bool>) -> String {
+    let reply = with_context(target, |context| {
+        let mut status = context.session.status(&StatusRequest::default()).unwrap();
+        let all = &mut status.state.snapshot.status.nodes;
+        let missing = all.iter_mut().find(|node| node.name == "n2").unwrap();
+        (missing.online, missing.unclean) = (false, is_unclean);
+        let node = |id: u32| LiveNode {
+            id,
+            name: format!("n{id}"),
+            member: id != 2,
+            runs_cluster: runs_cluster.filter(|_| id == 2),
+            ..LiveNode::default()
+        };
+        let nodes = (1..=3).map(node).collect();
+        status.state.live =
+            Some(LiveInfo { local_node: "n1".into(), nodes, ..LiveInfo::default() });
+        context.set_status(status);
+        router::respond(context)
+    });
+    let Reply::Page(page) = reply else { unreachable!("{target}") };
+    assert!(page.section.is_some(), "{target}: {}", page.content.0);
+    page.actions.into_string() + &page.content.into_string()
+}
+
+/// Returns the card of the node with this ID.
+fn card(page: &str, id: u32) -> &str {
+    let (_, rest) = page.split_once(&format!("id=\"node-{id}\"")).unwrap();
+    rest.split_once("</article>").unwrap().0
 }
 
 /// Returns the table row that contains `text`.
@@ -96,6 +130,40 @@ fn the_loss_of_a_node_lists_what_moves_and_what_stays_down() {
     assert!(row(&page, "/resources/web").contains(">moves<"), "{page}");
     let page = get("/nodes/n3/loss");
     assert!(row(&page, "/resources/db").contains("stays down"), "{page}");
+}
+
+#[test]
+fn a_missing_node_that_runs_the_cluster_is_unknown_and_links_to_its_page() {
+    for is_unclean in [false, true] {
+        let [overview, own] =
+            ["/", "/nodes/n2"].map(|target| get_without_n2(target, is_unclean, Some(true)));
+        for html in [card(&overview, 2), own.as_str()] {
+            assert!(html.contains(">Open the page on n2</a>"), "{html}");
+            assert!(html.contains("href=\"https://n2/\""), "{html}");
+            assert!(html.contains("its resources are unknown here"), "{html}");
+            assert!(!html.contains("No resource runs here"), "{html}");
+            assert!(!html.contains("node.confirm_off"), "{html}");
+        }
+        assert!(card(&overview, 2).contains(">unknown<"), "{overview}");
+        assert!(card(&overview, 3).contains(">online<"), "{overview}");
+        // The fence device is stopped here, but may run on `n2`.
+        assert!(overview.contains("1 unknown"), "{overview}");
+    }
+}
+
+#[test]
+fn a_lost_node_without_a_sign_of_life_can_be_confirmed_off() {
+    for runs_cluster in [None, Some(false)] {
+        let [overview, own] =
+            ["/", "/nodes/n2"].map(|target| get_without_n2(target, true, runs_cluster));
+        for html in [card(&overview, 2), own.as_str()] {
+            assert!(html.contains("node.confirm_off"), "{html}");
+            assert!(html.contains("No resource runs here"), "{html}");
+            assert!(!html.contains("Open the page on"), "{html}");
+        }
+        assert!(card(&overview, 2).contains(">lost<"), "{overview}");
+        assert!(overview.contains("1 stopped"), "{overview}");
+    }
 }
 
 #[test]
