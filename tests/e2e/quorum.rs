@@ -2,8 +2,11 @@
 
 use std::time::Duration;
 
+use serde_json::{Value, json};
+
 use crate::needs::NFTABLES;
 use crate::scenario::{Scenario, scenario};
+use crate::web_access::User;
 use crate::world::{TestResult, World, ensure, pause};
 
 pub(crate) const TESTS: &[Scenario] = &[
@@ -104,12 +107,53 @@ fn living_peer(world: &mut World) -> TestResult {
         let wanted = ["ser1 is not off: its pcsd", "Repair the connection", stop];
         world.expect_failure(1, line, &wanted)?;
     }
+    page_and_api_refuse_to_give_up_ser1(world)?;
     world.expect_failure(0, "pcs stonith confirm ser2 --force", &["ser2 is not off"])?;
     world.run_ok(1, fence)?;
     world.run_ok(1, "pcs quorum expected-votes 1")?;
     world.run_ok(1, "pcs resource create two ocf:test:journal")?;
     world.wait_started_on(1, "one", 1)?;
     world.check_never_active_twice()
+}
+
+/// Checks that the page of ser2 offers no recovery, and that page and API refuse a forced one.
+fn page_and_api_refuse_to_give_up_ser1(world: &World) -> TestResult {
+    let user = User::log_in_on(world, 1, "hacluster")?;
+    let mut overview = String::new();
+    world.wait("the link to the page on ser1", || {
+        overview = user.get("/")?.body;
+        Ok(overview.contains("Open the page on ser1"))
+    })?;
+    let offers_recovery =
+        overview.contains("quorum.unblock") || overview.contains("quorum.recover");
+    ensure(!offers_recovery, || overview)?;
+    let has_reason = |text: &str| text.to_lowercase().contains("ser1 is not off: its pcsd");
+    for action in [
+        json!({"action": "quorum.unblock", "nodes": ["ser1"]}),
+        json!({"action": "quorum.recover", "nodes": ["ser1"]}),
+        json!({"action": "node.confirm_off", "node": "ser1"}),
+    ] {
+        let dialog = user.submit("/plan", &format!("force=true&action={action}"))?.body;
+        let can_apply = dialog.contains("name=\"proposal\"");
+        ensure(has_reason(&dialog) && !can_apply, || format!("{action}: {dialog}"))?;
+
+        let change = json!({"actions": [action], "force": true}).to_string();
+        let plan = user.post("/systole/v1/changes?plan=true", &change)?;
+        ensure(plan.status == 422 && has_reason(&plan.body), || format!("{change}: {plan:?}"))?;
+
+        // A client of the API can apply a change without a plan.
+        let accepted = user.post("/systole/v1/changes?wait=true", &change)?;
+        ensure(accepted.status == 202, || format!("{change}: {accepted:?}"))?;
+        let mut task = Value::Null;
+        world.wait("the end of the task", || {
+            let body = user.get(accepted.header("location"))?.body;
+            task = serde_json::from_str(&body).unwrap_or_default();
+            Ok(task["state"] != "running")
+        })?;
+        let is_rejected = task["state"] == "failed" && task["error"]["kind"] == "rejected";
+        ensure(is_rejected && has_reason(&task.to_string()), || format!("{change}: {task}"))?;
+    }
+    ensure(world.host(0).is_up(), || "a refused recovery has fenced ser1".to_owned())
 }
 
 fn stopped_peer(world: &mut World) -> TestResult {

@@ -89,7 +89,7 @@ fn visits() -> Vec<Visit> {
 }
 
 /// The credentials of one user on one host.
-struct User {
+pub(crate) struct User {
     client: PcsdClient,
     origin: String,
     cookie: String,
@@ -100,7 +100,11 @@ struct User {
 
 impl User {
     fn log_in(world: &World, name: &str) -> TestResult<Self> {
-        let client = PcsdClient::new(&world.cluster, 0)?;
+        Self::log_in_on(world, 0, name)
+    }
+
+    pub(crate) fn log_in_on(world: &World, host: usize, name: &str) -> TestResult<Self> {
+        let client = PcsdClient::new(&world.cluster, host)?;
         let cookie = client.log_in(name, PASSWORD)?;
         let form = format!("username={name}&password={PASSWORD}");
         let bearer = format!("Bearer {}", client.send("POST", "/remote/auth", &[], &form)?.body);
@@ -117,11 +121,16 @@ impl User {
         }
     }
 
-    fn get(&self, path: &str) -> TestResult<Response> {
+    pub(crate) fn get(&self, path: &str) -> TestResult<Response> {
         Ok(self.client.send("GET", path, &self.headers(path.starts_with("/systole")), "")?)
     }
 
-    fn submit(&self, path: &str, fields: &str) -> TestResult<Response> {
+    /// Sends a JSON document to the API.
+    pub(crate) fn post(&self, path: &str, body: &str) -> TestResult<Response> {
+        Ok(self.client.send("POST", path, &self.headers(true), body)?)
+    }
+
+    pub(crate) fn submit(&self, path: &str, fields: &str) -> TestResult<Response> {
         let form = format!("{}&{fields}", self.token_field);
         Ok(self.client.send("POST", path, &self.headers(false), &form)?)
     }
