@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use crate::scenario::{Scenario, scenario};
+use crate::web_access::User;
 use crate::world::{TestResult, World, ensure};
 
 pub(crate) const TESTS: &[Scenario] = &[
@@ -15,6 +16,9 @@ pub(crate) const TESTS: &[Scenario] = &[
     }),
     scenario("a_failing_device_is_tried_again_and_its_messages_show_no_secret", || {
         World::with_fencing(2, failing_device)
+    }),
+    scenario("the_form_of_a_fence_device_requires_the_node_of_a_management_board", || {
+        World::with_fencing(2, board_form)
     }),
 ];
 
@@ -39,6 +43,14 @@ case "$input" in
 esac
 echo "Failed: wrong number $(echo "$input" | sed -n 's/^pin=//p')" >&2
 exit 1
+"#;
+
+/// An agent that only prints its metadata. The parameter `port_as_ip` marks it as the agent of a
+/// management board.
+const BOARD_AGENT: &str = r#"#!/bin/sh
+echo '<resource-agent name="fence_board"><parameters><parameter name="ip"/>
+    <parameter name="port_as_ip"/></parameters><actions><action name="reboot"/></actions>
+    </resource-agent>'
 "#;
 
 fn outlives_daemon(world: &mut World) -> TestResult {
@@ -94,4 +106,21 @@ fn failing_device(world: &mut World) -> TestResult {
     world.expect_output(0, "echo tried $(wc -l </run/monitors) times", &["tried 3 times"])?;
     world.run_ok(0, "pcs stonith delete power")?;
     world.expect_failure(0, "pcs stonith fence ser2", &["wrong number ******"]).map(drop)
+}
+
+fn board_form(world: &mut World) -> TestResult {
+    let file = "/usr/sbin/fence_board";
+    world.run_ok(0, &format!("cat >{file} <<'AGENT'\n{BOARD_AGENT}AGENT\nchmod 755 {file}"))?;
+    let user = User::log_in_on(world, 0, "hacluster")?;
+    for (agent, is_board) in [("fence_board", true), ("fence_lab", false)] {
+        let form = user.get(&format!("/forms/create?agent=stonith:{agent}"))?.body;
+        // Take the rest of the input element, its suggestions and its help.
+        let (_, rest) = form.split_once("name=\"p.pcmk_host_list\"").unwrap_or_default();
+        let (field, _) = rest.split_once("</div>").unwrap_or_default();
+        let is_right = field.contains(" required") == is_board
+            && field.contains("The one node that") == is_board
+            && ["ser1", "ser2"].iter().all(|node| field.contains(&format!("value=\"{node}\"")));
+        ensure(is_right, || format!("the host list of {agent} is wrong:\n{form}"))?;
+    }
+    Ok(())
 }
