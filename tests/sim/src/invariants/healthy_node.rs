@@ -6,14 +6,20 @@
 //! resets it or revokes its storage access.
 //!
 //! These nodes count as affected, too:
+//! - A node on which a stop fails or hangs, or that leaves after `shutdown-escalation` without a
+//!   record of a clean stop. Its resources may still run, and only a fencing ends them.
 //! - A node that stops its cluster services while it has a lockspace. Its kernel keeps the locks and
 //!   can still write, so only a fencing lets the others recover them.
 //! - A node of a pair whose disk is full. It blocks every change and cannot record its leave. We accept
 //!   a fencing, so that only the log or a proof ever ends a vote, and never a node's unstored promise.
 //! - Both sides of an equal split, and both ends of a broken link. Each observes the same whether its
 //!   own port or the other one has failed, and one of them must go.
+//! - Both nodes of a pair with `auto_tie_breaker`, if a lasting firewall passes only the heartbeats
+//!   of one. Only the side with the tie breaker can continue, whichever side has the firewall.
 //! - A node that cuts separate from the majority of the votes, including those of an `lms` device. To
 //!   the majority, it looks like a node that hangs with its resources.
+//! - A node that cuts separate from the majority of the running nodes. A stopped node does not help
+//!   its side, and the other side may not need a majority of all nodes.
 //! - With watchdog-only fencing or `no-quorum-policy=suicide`, all nodes once faults affect half of
 //!   them, or one and the quorum device. A node cannot tell that from a majority that continues behind
 //!   a cut, so it must end. Invariant 14 is stricter for a single split of a cluster with a device.
@@ -30,11 +36,16 @@
 //! - A node that stops or loses a disk in maintenance mode. It cannot stop its resources first.
 //! - A remote node or a guest with a slight fault, once any other fault has occurred. A command or a
 //!   failed resource can move or stop the connection that it needs to return in time.
+//! - A node that the operator reboots because it stays without storage or hangs without resources.
+//!   To the others, that reboot is a failure.
 //!
 //! Each of these events permits one more fencing of an affected node:
 //! - A further failure of a node, the network or a device. It can lose a confirmation, and a device
 //!   that has acted then looks like one that has not. A command, a clock step or a failed resource
 //!   permits none.
+//! - A failed stop, or such a reboot by the operator. Each is a failure of its own.
+//! - Each fencing by a partition without quorum under `no-quorum-policy=suicide`. The majority does
+//!   not learn of it, and fences the node again.
 //! - The fencing of a node that has a device fence another one. That result is lost in the same way.
 //! - A reset that no running node is waiting for: by a watchdog in a cluster with shared disks, or by
 //!   a device whose agent's host has failed. Nobody learns of it, so the host looks merely cut off.

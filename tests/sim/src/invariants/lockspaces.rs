@@ -16,8 +16,18 @@
 //! Exemptions:
 //! - The time limit for the stop does not run while a daemon is paused or hangs. The node cannot act
 //!   then, and the others do not start without it.
-//! - A join may be refused with fencing switched off, on an arbitrator, on a node that may be fenced,
-//!   and before the log has the feature level.
+//! - A kernel that is cut off from the storage need not replay a journal, because it cannot write.
+//! - A join may be refused with fencing switched off, on an arbitrator, on a node that may be
+//!   fenced, and before the log has the feature level. That last refusal may arrive 1 s after the
+//!   level was raised, or after a pause of the node, which delays it.
+//! - A boot that was expelled stays refused, even with its storage back. The others have recovered
+//!   the locks that its kernel may still hold.
+//! - A log that was given up has its own records and change numbers. So a clean record counts only
+//!   in logs on the node's own side of a promotion, and not on a node that waits for the winning
+//!   log.
+//! - After a recovery command, a kernel that was left out no longer counts as failed once a start
+//!   lists it again, because only a given-up log may have left it out. It still does not get the
+//!   storage back.
 
 use std::collections::BTreeMap;
 

@@ -1,7 +1,10 @@
 //! Invariant 20: a migrating resource is in one place. It arrives only if it is active nowhere else,
 //! and it is neither started nor sent off again while it is on its way.
 //!
-//! Exemption: as in invariant 1, a node without storage access does not count.
+//! Exemptions, as in invariant 1:
+//! - A node without storage access does not count, because it is fenced.
+//! - The check is suspended from a split without fencing until the cluster has settled. Neither
+//!   side can stop the other.
 
 use model::AgentAction::{MigrateFrom, MigrateTo, Start};
 use model::{NodeId, Operation};

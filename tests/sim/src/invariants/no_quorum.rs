@@ -2,7 +2,8 @@
 //! `demote`, only unpromoted instances of the database may remain. `suicide` without fencing is `stop`.
 //!
 //! Such a node may have active resources only while its partition is busy, that is, shortly after
-//! an operation or a fault began or ended.
+//! an operation or a fault began or ended. With remote nodes it has 3 s more, because it leaves the
+//! majority that time to take them over with their resources running.
 //!
 //! Exemptions: maintenance mode prevents the stop. A resource whose stop has failed or timed out
 //! stays active, and so does one that must stop after it.

@@ -8,6 +8,9 @@
 //! Exemptions, because a node cannot know the terms of the others:
 //! - Both sides of a split without fencing may continue in the same term.
 //! - A restored disk has forgotten the later terms, until its node meets the others.
+//!
+//! A coordinator is no DC and has won no term, so its commands do not count as those of a DC. That
+//! includes its last command, which can result from the same input that makes it the DC.
 
 use std::collections::BTreeMap;
 

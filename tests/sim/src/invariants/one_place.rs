@@ -3,10 +3,20 @@
 //!
 //! Without fencing, nothing can guarantee this during a split, or while no member may connect to a
 //! remote node. The check then resumes when the cluster has settled, and by that time each second
-//! copy must have stopped.
+//! copy must have stopped. Invariants 2, 19 and 20 are suspended for the same time.
 //!
 //! Exemption: a node without storage access does not count, because storage fencing leaves the node
 //! running by design. [`unfencing`](super::unfencing) checks that access is not restored too early.
+//!
+//! The simulated operator also prevents three second copies, as `docs/recovery.md` and
+//! `docs/safety.md` tell a real one to:
+//! - If a missing node serves alone during a recovery command, the operator switches it off even
+//!   after a successful storage fencing. Each side could otherwise unfence itself.
+//! - The operator reboots a remote node that only the given-up changes have added. The recovered
+//!   side does not know that node, and so cannot fence it.
+//! - With only watchdogs, given-up hosts stay off until the faults end. They could otherwise boot
+//!   behind a cut and serve, because a watchdog does not end a node that has quorum. With
+//!   `no-quorum-policy=ignore`, so does a host that was confirmed off, because it needs no quorum.
 
 use model::{NodeId, ResourceId};
 

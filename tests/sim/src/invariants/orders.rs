@@ -3,8 +3,12 @@
 //! A dependent resource is activated only after its base has started, and not while that stops. A
 //! base is stopped only after its dependent resource has stopped.
 //!
-//! Exemption: the orders are not checked from the failure of a node until the cluster has settled.
-//! A partition must stop its resources whatever runs in the other one.
+//! Exemptions:
+//! - The orders are not checked from the failure of a node until the cluster has settled. A
+//!   partition must stop its resources whatever runs in the other one.
+//! - A base that has crashed counts as started, because the cluster may not know of the crash yet.
+//! - The stop of the database is not checked, because its order concerns only the promotion and the
+//!   demotion. After a failed probe, the scheduler does not know the role, and plans no demotion.
 
 use model::AgentAction::{Demote, MigrateFrom, MigrateTo, Promote, Start, Stop};
 use model::{NodeId, Operation};

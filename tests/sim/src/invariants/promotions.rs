@@ -1,6 +1,9 @@
 //! Invariant 19: a clone never has more promoted instances than configured.
 //!
-//! Exemption: as in invariant 1, a node without storage access does not count.
+//! Exemptions, as in invariant 1:
+//! - A node without storage access does not count, because it is fenced.
+//! - The check is suspended from a split without fencing until the cluster has settled. Neither
+//!   side can stop the other.
 
 use crate::setting::DB;
 use crate::world::World;

@@ -7,10 +7,15 @@
 //! The second rule is checked while that is the sole fault in a cluster whose resources were all
 //! running, and which keeps its quorum. It covers the resources that depend on no other one.
 //!
-//! Invariant 9 covers remote nodes with one exemption: after several faults, a remote node may be
-//! fenced if no node with quorum had a connection to it for `dc-deadtime`. That time does not
-//! apply if the nodes that are left cannot connect, as in standby, with a hung executor, behind a
-//! firewall or cut off from the storage.
+//! Invariant 9 covers remote nodes with these exemptions:
+//! - After several faults, a remote node may be fenced if no node with quorum had a connection to
+//!   it for `dc-deadtime`. That time does not apply if the nodes that are left cannot connect, as
+//!   in standby, with a hung executor, behind a firewall or cut off from the storage.
+//! - The connection of a router that is being fenced for a failed stop does not count for that
+//!   rule, because that router no longer serves.
+//! - A remote node may be fenced if a partition cuts it off from half of the nodes, or from all
+//!   that have power. They may be the side that continues, and a last node cannot tell the loss of
+//!   its own cable from that of the remote node.
 
 use model::{AgentAction, NodeId, Operation, View};
 

@@ -5,6 +5,10 @@
 //! a node that shut down cleanly with resources still running.
 //!
 //! Exemptions:
+//! - As in invariant 1, the check is suspended from a split without fencing until the cluster has
+//!   settled. Neither side can stop the other.
+//! - A clone is meant to run on several nodes. Invariant 19 checks its promotions.
+//! - A fence device may start at any time, because a second copy of it endangers no data.
 //! - A connection to a remote node may start at any time, because it displaces the former one.
 //! - A node without storage access counts as fenced. It may start resources on itself. After a
 //!   recovery command, it may be cut off without knowing, and start them on other such nodes.

@@ -4,6 +4,21 @@
 //! Hosts are destroyed when the faults end. The others must get a DC, accept changes and run all
 //! resources, with no help but the commands that their status advises. Where no device works, the
 //! operator's confirmation takes its place.
+//!
+//! Exemptions:
+//! - The survivor's log must have the feature level, which tickets and remote nodes need. The
+//!   cluster raises it only when all nodes have met. With a ticket, a remote node or a guest, or
+//!   after a recovery command, every host needs it: a promoted log without it would win over the
+//!   survivor's.
+//! - No host is destroyed before the cluster is configured, because there is no service to return
+//!   to. Nor is one destroyed between the restore of a disk and the next settling, because the
+//!   restore is noticed only while another node remembers what that disk had acknowledged.
+//! - With `no-quorum-policy=suicide`, the operator reboots all remaining hosts together if the
+//!   reboot of one that is cut off from the storage costs the others their quorum, as
+//!   `docs/fencing.md` says. They would otherwise fence themselves, and need their own reboots in
+//!   turn.
+//! - For the same reason, the operator types no recovery command under that policy while a member
+//!   that is cut off from the storage still needs its reboot.
 
 use super::convergence;
 use crate::world::World;
