@@ -28,7 +28,8 @@ pub(super) fn of(action: &Action, force: bool) -> Vec<String> {
             "The cluster switches {} off, if a fence device can, and starts the resources here. \
              Where no fencing succeeds, it takes your word that the node is off. If such a node \
              still runs resources, they run twice, and shared data can be destroyed. Changes of \
-             the configuration that exist only there are lost.",
+             the configuration that exist only there are lost. Boot such a node only when it can \
+             reach this one.",
             nodes.join(", ")
         ),
         Action::NodeAdd { node, .. } => format!(

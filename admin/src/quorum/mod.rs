@@ -314,6 +314,11 @@ impl Session {
                 plural(unfenced.len(), "was", "were"),
                 plural(unfenced.len(), "it is", "they are"),
             )));
+            self.warn(Progress::Action(format!(
+                "Warning: keep {} off until {} can reach this node, or resources may run twice",
+                quoted(&unfenced),
+                plural(unfenced.len(), "it", "they"),
+            )));
         }
         self.await_dc(&request)
     }
