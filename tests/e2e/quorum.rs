@@ -374,11 +374,14 @@ fn lost_for_ever(world: &mut World) -> TestResult {
     world.until_output(0, "pcs status", &["WITHOUT quorum"])?;
     world.expect_failure(0, "pcs quorum recover ser2 --force", &["ser3 is missing, too"])?;
     world.expect_failure(0, "pcs quorum recover ser1 ser2 ser3 --force", &["ser1 is not lost"])?;
-    world.expect_output(
+    let output = world.expect_output(
         0,
-        "pcs quorum recover ser2 ser3 --force",
+        "pcs quorum recover ser2 ser3 --force 2>&1",
         &["Node: ser2 fenced", "Node: ser3 fenced", "goes on without ser2 ser3"],
     )?;
+    let counts = ["Node: ser2 fenced", "Fencing ser2 again", "Fencing ser3 again", "Unable to"]
+        .map(|text| output.stdout.matches(text).count());
+    ensure(counts == [1, 1, 0, 0], || output.stdout.clone())?;
     world.wait_started_on(0, "one", 0)?;
     world.run_ok(0, "pcs resource create two ocf:test:journal")?;
     world.run_ok(0, "pcs cluster node remove ser3 --skip-offline")?;

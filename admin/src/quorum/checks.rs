@@ -91,6 +91,12 @@ pub(super) enum Refusal {
     )]
     Unconfirmed { node: String },
     #[error(
+        "another missing node may have restarted {node}, and its second fencing has failed \
+         ({reason}). No node was given up. Leave the missing nodes off, and repeat this command. If \
+         it fails again, switch {node} off by hand and type 'pcs quorum {command} --force'"
+    )]
+    NotFencedAgain { node: String, reason: String, command: String },
+    #[error(
         "{node} is up, and has left {} running. {}Switch {node} off, or stop that by hand and then \
          stop pcsd there, which does not notice a stop by hand. Then repeat this command",
         resources.join(", "),
@@ -212,6 +218,16 @@ pub(super) fn nothing_left_running(
     }
 }
 
+/// Returns the arguments of `pcs quorum` with which an operator can give the word for missing nodes.
+pub(super) fn command(info: &LiveInfo) -> String {
+    let missing = info.missing_nodes();
+    if info.way_back() == Some(WayBack::Recover) && !missing.is_empty() {
+        format!("recover {}", missing.join(" "))
+    } else {
+        "unblock".to_owned()
+    }
+}
+
 /// Checks that the node daemon will accept the request once the missing nodes are off.
 pub(super) fn way(request: &RecoveryRequest, info: &LiveInfo) -> Result<(), Refusal> {
     let is_accepted = match (request, info.way_back()) {
@@ -238,14 +254,9 @@ pub(super) fn way(request: &RecoveryRequest, info: &LiveInfo) -> Result<(), Refu
         // This command cannot ask for the operator's word on a removed voter.
         (
             RecoveryRequest::ExpectedVotes(_),
-            Some(way @ (WayBack::Fencing | WayBack::Unblock | WayBack::Recover)),
+            Some(WayBack::Fencing | WayBack::Unblock | WayBack::Recover),
         ) if !removed_voters(info).is_empty() => {
-            let (removed, missing) = (removed_voters(info), info.missing_nodes());
-            let command = if way == WayBack::Recover && !missing.is_empty() {
-                format!("recover {}", missing.join(" "))
-            } else {
-                "unblock".to_owned()
-            };
+            let (removed, command) = (removed_voters(info), command(info));
             return Err(Refusal::RemovedVoters { removed, command });
         }
         (_, way) => matches!(way, Some(WayBack::Fencing | WayBack::Unblock | WayBack::Recover)),

@@ -5,10 +5,12 @@
 //!
 //! 1. [`Session::check_recovery`] refuses everything that is unsafe or cannot work.
 //! 2. [`Session::fence_missing`] fences the missing nodes.
-//! 3. [`Session::complete_recovery`] continues without them, and waits for a DC. The caller must
-//!    first get the operator's word for [`FencedRecovery::unfenced`].
+//! 3. [`Session::complete_recovery`] fences again those that another missing node may have
+//!    restarted, continues without them, and waits for a DC. The caller must first get the
+//!    operator's word for [`FencedRecovery::unfenced`].
 
 mod checks;
+mod second_fencing;
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -26,6 +28,7 @@ use wire::tools::action::{ExpectedVotes, Fence, Kind, Recover, Unblock};
 
 pub use self::checks::RecoveryRequest;
 use self::checks::{Refusal, is_confirmed};
+use self::second_fencing::{Partition, needs_no_promotion};
 use crate::status::{Inquiry, ask_absent};
 use crate::{Error, Progress, Result, Session};
 
@@ -36,6 +39,8 @@ const CHECK_LIFETIME: Duration = Duration::from_secs(5);
 /// The time within which the node daemon notices that a host no longer accepts connections.
 const HOST_CHECK_TIMEOUT: Duration = Duration::from_secs(12);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// The reason why a fencing by a watchdog does not count before a promotion.
+const WATCHDOG_DOUBT: &str = "it may have quorum, so its watchdog may still be fed";
 
 /// A recovery that has passed all checks. Nothing has been changed yet.
 #[derive(Debug)]
@@ -59,12 +64,18 @@ pub struct FencedRecovery {
     /// The nodes that a device has switched off.
     switched_off: Vec<String>,
     unfenced: Vec<String>,
+    /// The node whose fencing was tried last.
+    last_target: Option<String>,
 }
 
 impl FencedRecovery {
     /// Returns the missing nodes that only the operator can confirm off.
     pub fn unfenced(&self) -> &[String] {
         &self.unfenced
+    }
+
+    fn refused(&self, why: &Refusal) -> Error {
+        self.checked.request.refused(why, &nobody_given_up(&self.switched_off))
     }
 }
 
@@ -169,16 +180,8 @@ impl Session {
         let mut targets = [checked.missing.as_slice(), checked.removed.as_slice()].concat();
         targets.retain(|node| !arbitrators.contains(node));
         for (index, node) in targets.iter().enumerate() {
-            // A missing node may have joined or booted during a question or the previous fencing.
             let info = self.cluster()?.info()?;
-            let outcome = if info.missing_nodes() != checked.missing {
-                Err(Refusal::MembersChanged)
-            } else if checked.checked_at.elapsed() > CHECK_LIFETIME {
-                self.check_lifeless(info, &targets[index..]).map(drop)
-            } else {
-                Ok(())
-            };
-            outcome
+            self.check_still_absent(info, &checked, &targets[index..])
                 .map_err(|why| checked.request.refused(&why, &nobody_given_up(&switched_off)))?;
             match self.switch_off(node, &checked)? {
                 Switched::ByDevice => {
@@ -193,26 +196,38 @@ impl Session {
             }
         }
         // If the fencings have brought no licence, the missing nodes may have continued alone.
-        let is_licensed = unfenced.is_empty()
-            && matches!(self.cluster()?.info()?.way_back(), None | Some(WayBack::Fencing));
+        let is_licensed =
+            unfenced.is_empty() && needs_no_promotion(&self.cluster()?.info()?, &unfenced);
         for node in by_watchdog {
             if checked.trusts_watchdogs && is_licensed {
                 self.report_fenced(&node);
             } else {
-                let reason = "it may have quorum, so its watchdog may still be fed";
-                self.report_unfenced(&node, reason);
+                self.report_unfenced(&node, WATCHDOG_DOUBT);
                 unfenced.push(node);
             }
         }
-        Ok(FencedRecovery { checked, switched_off, unfenced })
+        Ok(FencedRecovery { checked, switched_off, unfenced, last_target: targets.pop() })
+    }
+
+    /// Refuses to fence `targets` if a missing node has joined, or one of them has booted, during a
+    /// question or an earlier fencing.
+    fn check_still_absent(
+        &self,
+        info: LiveInfo,
+        checked: &CheckedRecovery,
+        targets: &[String],
+    ) -> Result<(), Refusal> {
+        if info.missing_nodes() != checked.missing {
+            Err(Refusal::MembersChanged)
+        } else if checked.checked_at.elapsed() > CHECK_LIFETIME {
+            self.check_lifeless(info, targets).map(drop)
+        } else {
+            Ok(())
+        }
     }
 
     fn report_fenced(&mut self, node: &str) {
         self.report_step(Progress::Action(format!("Node: {node} fenced")));
-    }
-
-    fn report_unfenced(&mut self, node: &str, reason: &str) {
-        self.warn(Progress::Action(format!("Warning: Unable to fence '{node}': {reason}")));
     }
 
     /// Returns `true` if the cluster itself fences a node that corosync.conf no longer lists. It
@@ -228,7 +243,7 @@ impl Session {
             }))
     }
 
-    /// Fences one node.
+    /// Fences one node, unless the cluster cannot or must not.
     fn switch_off(&mut self, node: &str, checked: &CheckedRecovery) -> Result<Switched> {
         if !checked.has_device {
             return Ok(Switched::Not("the cluster has no fence device".to_owned()));
@@ -238,6 +253,12 @@ impl Session {
             return Ok(Switched::Not(reason.to_owned()));
         }
         self.report_step(Progress::Action(format!("Fencing {node}...")));
+        self.request_off(node, checked)
+    }
+
+    /// Asks the fencer to switch a node off. The request has no tolerance, so the fencer runs an
+    /// agent even if it has just fenced that node.
+    fn request_off(&mut self, node: &str, checked: &CheckedRecovery) -> Result<Switched> {
         let fence = Fence { target: node.to_owned(), action: "off".to_owned(), ..Fence::default() };
         // The times of the records may come from a wrong clock, so they do not show which are new.
         let earlier = self.cluster()?.info()?.fencings;
@@ -269,58 +290,12 @@ impl Session {
 
     /// Continues without the missing nodes, and takes the operator's word for the unfenced ones.
     /// Succeeds only if the cluster can act afterwards.
+    ///
+    /// It first fences again the nodes that another missing node may have restarted. If that fails,
+    /// only a forced session takes the operator's word for them, too.
     pub fn complete_recovery(&mut self, fenced: FencedRecovery) -> Result {
-        self.give_up_missing(fenced).map_err(with_unknown_outcome)
-    }
-
-    fn give_up_missing(&mut self, fenced: FencedRecovery) -> Result {
-        let FencedRecovery { checked, switched_off, unfenced } = fenced;
-        let CheckedRecovery { request, view, missing, removed, .. } = checked;
-        // The fencing and the operator's answer can take minutes, so check again. A fenced node may
-        // even have returned and left.
-        let start = Instant::now();
-        loop {
-            let info = self.cluster()?.info()?;
-            let checked = match info.view == view && info.missing_nodes() == missing {
-                true => self.check_word(info, &unfenced),
-                false => Err(Refusal::MembersChanged),
-            };
-            match checked {
-                Ok(()) => break,
-                // The host may have been switched off since the node daemon last tried it.
-                Err(Refusal::Unasked { .. }) if start.elapsed() < HOST_CHECK_TIMEOUT => {
-                    self.cluster()?.pause(10 * POLL_INTERVAL);
-                }
-                Err(why) => return Err(request.refused(&why, &nobody_given_up(&switched_off))),
-            }
-        }
-        // The node daemon records the operator's word only for the nodes in corosync.conf.
-        for node in removed.iter().filter(|node| unfenced.contains(node)) {
-            match self.confirm_off(node) {
-                // The cluster does not wait for the fencing of a node that it cannot name.
-                Ok(()) | Err(Error::Refused { code: ExitCode::NoSuch, .. }) => {}
-                Err(error) => {
-                    let why =
-                        format!("{error}. Look at 'pcs status' before you repeat this command");
-                    return Err(request.error(&why, error.exit_code()));
-                }
-            }
-        }
-        self.send_recovery(&request)?;
-        if !unfenced.is_empty() {
-            self.warn(Progress::Action(format!(
-                "Warning: {} {} not fenced; the cluster takes your word that {} off",
-                quoted(&unfenced),
-                plural(unfenced.len(), "was", "were"),
-                plural(unfenced.len(), "it is", "they are"),
-            )));
-            self.warn(Progress::Action(format!(
-                "Warning: keep {} off until {} can reach this node, or resources may run twice",
-                quoted(&unfenced),
-                plural(unfenced.len(), "it", "they"),
-            )));
-        }
-        self.await_dc(&request)
+        let is_forced = self.is_forced();
+        second_fencing::complete(self, fenced, is_forced).map_err(with_unknown_outcome)
     }
 
     /// Sets the expected votes. In a partition that waits for missing nodes this is a recovery, in
@@ -418,5 +393,79 @@ impl Session {
             }
             self.cluster()?.pause(POLL_INTERVAL);
         }
+    }
+}
+
+impl Partition for Session {
+    fn live_info(&mut self) -> Result<LiveInfo> {
+        Ok(self.cluster()?.info()?)
+    }
+
+    fn check_unchanged(&mut self, fenced: &FencedRecovery) -> Result {
+        let CheckedRecovery { view, missing, .. } = &fenced.checked;
+        // The fencing and the operator's answer can take minutes. A fenced node may even have
+        // returned and left.
+        let start = Instant::now();
+        loop {
+            let info = self.cluster()?.info()?;
+            let checked = match info.view == *view && info.missing_nodes() == *missing {
+                true => self.check_word(info, &fenced.unfenced),
+                false => Err(Refusal::MembersChanged),
+            };
+            match checked {
+                Ok(()) => return Ok(()),
+                // The host may have been switched off since the node daemon last tried it.
+                Err(Refusal::Unasked { .. }) if start.elapsed() < HOST_CHECK_TIMEOUT => {
+                    self.cluster()?.pause(10 * POLL_INTERVAL);
+                }
+                Err(why) => return Err(fenced.refused(&why)),
+            }
+        }
+    }
+
+    fn fence_again(&mut self, node: &str, fenced: &FencedRecovery) -> Result<Switched> {
+        let info = self.cluster()?.info()?;
+        self.check_still_absent(info, &fenced.checked, &[node.to_owned()])
+            .map_err(|why| fenced.refused(&why))?;
+        self.report_step(Progress::Action(format!(
+            "Fencing {node} again, because another missing node may have restarted it..."
+        )));
+        self.request_off(node, &fenced.checked)
+    }
+
+    fn report_unfenced(&mut self, node: &str, reason: &str) {
+        self.warn(Progress::Action(format!("Warning: Unable to fence '{node}': {reason}")));
+    }
+
+    fn give_up_missing(&mut self, fenced: FencedRecovery) -> Result {
+        let FencedRecovery { checked, unfenced, .. } = fenced;
+        let CheckedRecovery { request, removed, .. } = checked;
+        // The node daemon records the operator's word only for the nodes in corosync.conf.
+        for node in removed.iter().filter(|node| unfenced.contains(node)) {
+            match self.confirm_off(node) {
+                // The cluster does not wait for the fencing of a node that it cannot name.
+                Ok(()) | Err(Error::Refused { code: ExitCode::NoSuch, .. }) => {}
+                Err(error) => {
+                    let why =
+                        format!("{error}. Look at 'pcs status' before you repeat this command");
+                    return Err(request.error(&why, error.exit_code()));
+                }
+            }
+        }
+        self.send_recovery(&request)?;
+        if !unfenced.is_empty() {
+            self.warn(Progress::Action(format!(
+                "Warning: {} {} not fenced; the cluster takes your word that {} off",
+                quoted(&unfenced),
+                plural(unfenced.len(), "was", "were"),
+                plural(unfenced.len(), "it is", "they are"),
+            )));
+            self.warn(Progress::Action(format!(
+                "Warning: keep {} off until {} can reach this node, or resources may run twice",
+                quoted(&unfenced),
+                plural(unfenced.len(), "it", "they"),
+            )));
+        }
+        self.await_dc(&request)
     }
 }
