@@ -3,8 +3,10 @@
 //!
 //! The steps are those of the real commands. They refuse while a missing node shows that it runs
 //! the cluster, and fence each missing node. If that fails, the operator switches the host off.
+//! Before a promotion, they fence again each node that another missing node may have restarted. If
+//! that fails, the operator switches the host off, too, as for a command with `--force`.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, VecDeque};
 
 use membership::raft::last_promotion;
 use model::group::ContactState;
@@ -193,25 +195,38 @@ impl World {
         for other in &missing {
             self.causes.note(self.now, *other, Harm::Serious);
         }
+        let mut targets = VecDeque::from(missing.clone());
+        targets.retain(|id| self.setting.arbitrator != Some(*id));
         self.operator.command = Some(Command {
             kind,
             node,
             view: self.view_number(node),
             missing,
+            targets,
+            repeated: VecDeque::new(),
+            is_repeating: false,
+            needs_word: false,
             switched_off: BTreeSet::new(),
             kept,
         });
-        self.continue_command(None);
+        self.continue_command();
     }
 
-    /// Fences the missing node that follows `done`, or sends the command's last request.
-    fn continue_command(&mut self, done: Option<NodeId>) {
-        let Some(command) = &self.operator.command else { return };
+    /// Returns `true` unless the partition of the command continues without a promotion.
+    fn needs_promotion(&self) -> bool {
+        self.operator.command.as_ref().is_some_and(|command| {
+            let daemon = self.hosts.get(&command.node).and_then(|host| host.core.as_ref());
+            let way = daemon.and_then(|one| one.core.way_back());
+            way.is_some_and(|way| way != WayBack::Fencing || command.needs_word)
+        })
+    }
+
+    /// Fences the next missing node, or sends the command's last request.
+    fn continue_command(&mut self) {
+        let needs_promotion = self.needs_promotion();
+        let Some(command) = &mut self.operator.command else { return };
         let (kind, node, missing) = (command.kind, command.node, command.missing.clone());
-        let next = missing
-            .iter()
-            .copied()
-            .find(|id| Some(*id) > done && self.setting.arbitrator != Some(*id));
+        let next = command.next_target(needs_promotion);
         let request = match (kind, next) {
             (CommandKind::Confirm, None) => return self.end_command(),
             (CommandKind::Confirm, Some(target)) => {
@@ -261,15 +276,20 @@ impl World {
                 if !is_ok || (serves && self.setting.fencing == Fencing::Storage) {
                     self.switch_off_by_hand(target);
                 }
-                // The manual says to leave a fenced node off while others are still being fenced.
                 let is_off = self.hosts.get(&target).is_some_and(|host| !host.powered);
-                let command = self.operator.command.as_mut();
-                if let Some(command) =
-                    command.filter(|one| is_off && one.missing.last() != Some(&target))
-                {
-                    command.switched_off.insert(target);
+                if let Some(command) = &mut self.operator.command {
+                    command.needs_word |= !is_ok;
+                    if is_ok && self.setting.fencing != Fencing::Watchdog {
+                        command.note_fenced(target);
+                    }
+                    // The manual says to leave a fenced node off while others are still being fenced.
+                    let is_last =
+                        command.missing.last() == Some(&target) && command.repeated.is_empty();
+                    if is_off && !is_last {
+                        command.switched_off.insert(target);
+                    }
                 }
-                self.continue_command(Some(target));
+                self.continue_command();
             }
             AdminRequest::Unblock | AdminRequest::Recover(_) if is_ok => {
                 self.counts.recoveries += 1;

@@ -1,6 +1,6 @@
 //! The progress of the operator's recovery commands, and the changes that they may give up.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use model::{Generation, NodeId};
 
@@ -36,12 +36,40 @@ pub(crate) struct Command {
     /// The node on which the command runs.
     pub(crate) node: NodeId,
     pub(crate) missing: Vec<NodeId>,
+    /// The missing nodes whose first fencing or confirmation has not begun.
+    pub(crate) targets: VecDeque<NodeId>,
+    /// The nodes that a device has fenced before the last missing node was known to be off. They
+    /// are fenced again before a promotion.
+    pub(crate) repeated: VecDeque<NodeId>,
+    /// `true` once the second fencings have begun.
+    pub(crate) is_repeating: bool,
+    /// `true` if a fencing has failed, so that the command needs the operator's word.
+    pub(crate) needs_word: bool,
     /// The number of the view in which the command was typed.
     pub(crate) view: Option<u64>,
     /// The hosts that the operator keeps off until the command has ended.
     pub(crate) switched_off: BTreeSet<NodeId>,
     /// The acknowledged changes that a member had when the command began.
     pub(crate) kept: BTreeSet<u64>,
+}
+
+impl Command {
+    /// Removes and returns the next node to fence or confirm.
+    pub(crate) fn next_target(&mut self, needs_promotion: bool) -> Option<NodeId> {
+        self.targets.pop_front().or_else(|| {
+            self.is_repeating = true;
+            self.repeated.pop_front().filter(|_| needs_promotion)
+        })
+    }
+
+    /// Records that a device has fenced `node`.
+    pub(crate) fn note_fenced(&mut self, node: NodeId) {
+        // The operator's word is later than every fencing.
+        let is_last_evidence = self.targets.is_empty() && !self.needs_word;
+        if !self.is_repeating && !is_last_evidence {
+            self.repeated.push_back(node);
+        }
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
