@@ -448,3 +448,75 @@ fn a_node_serves_without_quorum_only_after_its_wait_and_then_waits_for_nobody() 
     assert!(cluster.core(TWO).serves_without_quorum());
     assert_eq!(cluster.core(TWO).serving_node(), None);
 }
+
+const BOOTED: [NodeId; 3] = [NodeId(3), NodeId(4), NodeId(5)];
+
+/// Returns five nodes, of which a majority has booted and doubts the first two.
+fn booted_without_two() -> Cluster {
+    let mut cluster = Cluster::with(5, FENCED, &["a"]);
+    (1..=5).for_each(|node| cluster.power_off(NodeId(node)));
+    start_majority(&mut cluster);
+    cluster
+}
+
+fn start_majority(cluster: &mut Cluster) {
+    cluster.slow_agents = Some(Vec::new());
+    BOOTED.into_iter().for_each(|node| cluster.start(node, false));
+    cluster.view(&BOOTED, true);
+    cluster.run(3_000);
+}
+
+/// Runs the cluster with a device that fails for `unreachable`, and returns its successful calls.
+fn run_device(cluster: &mut Cluster, ms: u64, unreachable: Option<NodeId>) -> Vec<String> {
+    let mut calls = Vec::new();
+    for _ in 0..ms / 100 {
+        cluster.run(100);
+        assert!(cluster.active_nodes("a").len() <= 1, "after {calls:?}");
+        for (node, run, call) in cluster.slow_agents.replace(Vec::new()).unwrap() {
+            let (_, name) = call.parameters.iter().find(|(key, _)| key == "nodename").unwrap();
+            let target = NodeId(name[1..].parse().unwrap());
+            let result = if unreachable == Some(target) {
+                Err("no route to the device".to_owned())
+            } else {
+                if call.action != "on" {
+                    cluster.power_off(target);
+                }
+                calls.push(format!("{} {name}", call.action));
+                Ok("Success".to_owned())
+            };
+            cluster.input(node, Input::FenceAgentEnded { run, result });
+        }
+    }
+    calls
+}
+
+#[test]
+fn a_doubted_node_is_fenced_again_if_another_one_may_have_switched_it_on() {
+    for restarts_daemons in [false, true] {
+        let mut cluster = booted_without_two();
+        assert_eq!(run_device(&mut cluster, 30_000, Some(TWO)), ["off n1"]);
+        if restarts_daemons {
+            start_majority(&mut cluster);
+            run_device(&mut cluster, 30_000, Some(TWO));
+        }
+        assert_eq!(cluster.active_nodes("a"), []);
+        // The second node serves behind a cut. It has rebooted the first one, which has joined it.
+        cluster.host(ONE).executor.active.insert("a".into());
+        let mut calls = run_device(&mut cluster, 70_000, None);
+        let mut later = calls.split_off(calls.len().min(2));
+        later.sort();
+        later.dedup();
+        assert_eq!(calls, ["off n2", "off n1"]);
+        assert_eq!(later, ["on n1", "on n2"]);
+        assert!(BOOTED.contains(&cluster.active_nodes("a")[0]));
+        assert!(cluster.core(BOOTED[0]).store().records().values().all(|one| !one.doubted));
+    }
+}
+
+#[test]
+fn a_doubted_node_that_the_operator_has_confirmed_off_is_not_fenced_after_another_one() {
+    let mut cluster = booted_without_two();
+    cluster.act(BOOTED[0], Action::ConfirmOff { target: "n1".to_owned() });
+    assert_eq!(run_device(&mut cluster, 30_000, None), ["reboot n2"]);
+    assert_eq!(cluster.active_nodes("a").len(), 1);
+}
