@@ -239,6 +239,47 @@ impl NodeCore {
         self.record_doubts(now);
     }
 
+    /// Voids the proofs that devices have given while another node was in doubt, once each doubted
+    /// node has been off. That node may have switched their targets on again.
+    ///
+    /// Every member does this, because it may become the DC. If quorum is ignored or a device
+    /// unfences, a node that has booted starts nothing before its partition has fenced this one.
+    pub(super) fn void_early_proofs(&mut self, now: Now) {
+        let applies = !self.policy.ignores_quorum && !self.policy.unfencing;
+        // The proof may have arrived before a DC could record the doubt.
+        let doubts_all = self.duty() == Duty::Dc && !self.trusts_records();
+        let (mut doubted, mut fenced) = (BTreeSet::new(), BTreeSet::new());
+        for node in self.absent_nodes().into_iter().filter(|_| applies) {
+            let record = self.store.records().get(&node);
+            let Some(record) = record.filter(|one| one.doubted || doubts_all) else { continue };
+            if self.is_doubted(record) {
+                doubted.insert(node);
+            } else if !self.controller.is_arbitrator(node)
+                && self.fencer.is_off_by_agents(&self.target(&self.name_of(node)))
+            {
+                fenced.insert(node);
+            }
+        }
+        self.repetitions.update(&doubted, fenced);
+        let early = if self.view.quorate { self.repetitions.take_early() } else { BTreeSet::new() };
+        if !early.is_empty() {
+            self.notify_fencer(now, stonithd::core::Event::VoidProofs(early));
+            self.publish_unproven(now);
+        }
+    }
+
+    /// Returns `true` if a doubted node must be fenced again, because its first proof was too early.
+    pub fn repeats_fencing(&self, node: NodeId) -> bool {
+        self.repetitions.is_due(node)
+    }
+
+    /// Returns `true` if the log must keep the doubt about a fenced node, so that a daemon without
+    /// the proof fences it again, too.
+    fn awaits_repetition(&self, node: NodeId) -> bool {
+        (self.repetitions.is_early(node) || self.repetitions.is_due(node))
+            && !self.view.members.contains_key(&node)
+    }
+
     /// Returns `true` for a doubted node that has not been back since this log was promoted.
     pub(super) fn is_given_up(&self, node: NodeId) -> bool {
         self.consensus.last_promotion() == self.consensus.generation().0
@@ -365,11 +406,13 @@ impl NodeCore {
     pub(super) fn publish_kept_off(&mut self, now: Now) {
         let records = self.store.records().values();
         let absent = records.filter(|record| !self.view.members.contains_key(&record.node));
-        let doubted: Vec<_> =
-            absent.filter(|one| self.is_doubted(one)).map(|one| one.node).collect();
+        let is_open = |one: &&NodeRecord| self.is_doubted(one) || self.awaits_repetition(one.node);
+        let doubted: Vec<_> = absent.filter(is_open).map(|one| one.node).collect();
+        // A node that is about to be fenced again would boot in vain.
+        let repeats = self.view.quorate && self.repetitions.is_pending();
         let nodes = self.settings.nodelist.keys().copied();
         let mut kept_off: BTreeSet<NodeId> =
-            nodes.filter(|node| doubted.iter().any(|other| other != node)).collect();
+            nodes.filter(|node| repeats || doubted.iter().any(|other| other != node)).collect();
         let has_booted_in_vain = |node: &NodeId| {
             let boot = self.controller.boot_to_fence(*node);
             self.store.records().get(node).is_some_and(|record| record.boot != boot)
@@ -406,7 +449,8 @@ impl NodeCore {
             let is_lost = record.may_run()
                 && !self.view.members.contains_key(&record.node)
                 && !self.starts_without_log()
-                && !self.sightings.predates_unfencing(record.node);
+                && !self.sightings.predates_unfencing(record.node)
+                && !self.repeats_fencing(record.node);
             let blocks_licence =
                 voters.contains(&record.node) && self.fate(record.node) != Fate::Ended;
             acts && !is_lost && (blocks_licence || self.is_doubted(record))
@@ -476,12 +520,14 @@ impl NodeCore {
         if self.duty() != Duty::Dc {
             return;
         }
+        let needs_doubt =
+            |one: &NodeRecord| self.may_be_outdated(one) || self.awaits_repetition(one.node);
         let outdated = self
             .store
             .records()
             .values()
             .filter(|record| self.requests.proposed_doubt(record.node).is_none())
-            .filter(|record| record.doubted != self.may_be_outdated(record));
+            .filter(|record| record.doubted != needs_doubt(record));
         for record in outdated.cloned().collect::<Vec<_>>() {
             self.propose_record(now, NodeRecord { doubted: !record.doubted, ..record });
         }
@@ -501,7 +547,8 @@ impl NodeCore {
             && self.store.records().values().any(is_blocked);
         if !must_wait {
             self.record_doubts(now);
-            self.propose_record(now, record);
+            let doubted = record.doubted || self.awaits_repetition(record.node);
+            self.propose_record(now, NodeRecord { doubted, ..record });
         }
     }
 

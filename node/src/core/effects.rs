@@ -567,6 +567,7 @@ impl NodeCore {
             self.record_unlogged_fencings(now, out);
         }
         if duty == Duty::Dc {
+            self.void_early_proofs(now);
             // Tell the controller about completed fencings, but only on a DC. A node that merely
             // stands in for the DC must request the fencing itself, because the result allows the
             // survivor of a two-node cluster to continue alone.

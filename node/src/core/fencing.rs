@@ -368,10 +368,13 @@ impl NodeCore {
             return; // no node of this cluster
         };
         let ends_boot = record.request.action.ends_boot();
+        // The controller could start resources as soon as it knows the last proof.
+        self.void_early_proofs(now);
+        let is_void = record.lifted || (ends_boot && self.repeats_fencing(node));
         let failure = match &record.state {
             State::Failed(reason) => Some(reason.clone()),
             State::Done if record.refuted => Some(record.why_refuted()),
-            State::Done if record.lifted => Some("its confirmation is outdated".to_owned()),
+            State::Done if is_void => Some("its confirmation is outdated".to_owned()),
             State::Done | State::Pending | State::Held(_) => None,
         };
         if let Some(reason) = failure {

@@ -29,7 +29,7 @@ use super::remotes::Terms;
 use super::state::{
     Admitted, AlertedFencings, DlmClient, GoingAlone, KeptAttributes, Leaving, Listening,
     LogRequests, Mandate, OwnExecutor, PendingDecisions, PendingRequests, Pings, Policy, Postponed,
-    Problems, RemoteLinks, Sightings, SmallQuorum, StoppedLog, Succession, Withdrawal,
+    Problems, RemoteLinks, Repetitions, Sightings, SmallQuorum, StoppedLog, Succession, Withdrawal,
 };
 use super::store::Store;
 use super::tickets::Tickets;
@@ -76,6 +76,7 @@ pub struct NodeCore {
     pub(super) leaving: Leaving,
     pub(super) going_alone: GoingAlone,
     pub(super) sightings: Sightings,
+    pub(super) repetitions: Repetitions,
     pub(super) small_quorum: SmallQuorum,
     pub(super) listening: Listening,
     pub(super) admitted: Admitted,
@@ -183,6 +184,7 @@ impl NodeCore {
             admitted: Admitted::default(),
             going_alone: GoingAlone::default(),
             sightings: Sightings::default(),
+            repetitions: Repetitions::default(),
             small_quorum: SmallQuorum::default(),
             listening: Listening::new(),
             unwritten: PendingDecisions::default(),
@@ -384,6 +386,7 @@ impl NodeCore {
                 continue;
             }
             self.publish_unfencing(now);
+            self.void_early_proofs(now);
             self.go_alone_when_due(now);
             self.doubt_after_displacement(now);
             self.publish_kept_off(now);

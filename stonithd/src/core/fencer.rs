@@ -316,6 +316,13 @@ impl Fencer {
         self.context.history.proof_of(target).is_some_and(|record| record.devices.is_empty())
     }
 
+    /// Returns `true` if `target` counts as off only because fence agents have reported that.
+    pub fn is_off_by_agents(&self, target: &Target) -> bool {
+        let is_proof = |one: &&Record| one.proves_off() && one.request.target.is_same(target);
+        let is_by_agent = |one: &Record| one.devices.iter().any(|id| id != self_fencing::DEVICE);
+        self.is_off(target) && self.context.history.all().filter(is_proof).all(is_by_agent)
+    }
+
     /// Returns the fencing that this node could not carry out with a device that needs its access to
     /// the storage, unless such a device has worked since.
     pub fn refused_fencing(&self) -> Option<FencingId> {
