@@ -68,6 +68,9 @@ impl World {
         } else if !switches_on {
             self.reach_step(Step::AgentRunning, by, target);
             self.excuse_by_policy(by, target);
+            let daemon = self.host(by).core.as_ref();
+            let is_repetition = daemon.is_some_and(|one| one.core.repeats_fencing(target));
+            self.causes.note_agent(target, is_repetition);
             let outcome = self.causes.check_judge(by, target, "has a device fence");
             self.record_check(outcome);
             let outcome = remote_nodes::check_fencing(self, by, target);

@@ -53,6 +53,9 @@
 //!   that has switched the wrong outlet, followed by a cut.
 //! - With `no-quorum-policy=ignore` and more than two nodes, a boot. An absent node that is still off
 //!   looks like one that has caused that boot and serves, because starts without quorum leave no record.
+//!
+//! A fencing of a doubted node may be repeated once if another node was in doubt, too. That node may have
+//! switched the first one on again.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -103,6 +106,10 @@ pub(crate) struct Causes {
     /// The targets of a fencing from the other side of a cut.
     fenced_across_cut: BTreeSet<NodeId>,
     fencings: BTreeMap<NodeId, u64>,
+    /// The nodes whose last fencing was no repetition.
+    repeatable: BTreeSet<NodeId>,
+    /// The nodes whose last fence agent was started to repeat a fencing.
+    repeating: BTreeSet<NodeId>,
     /// `true` if all resources were running when the cluster was last idle, and agents do not fail
     /// at random. Only an injected fault can then change a resource.
     was_steady: bool,
@@ -293,12 +300,22 @@ impl Causes {
         self.harms.iter().all(|(_, harm)| *harm != Harm::Unmanaged)
     }
 
+    /// Records whether the fence agent that starts for `node` repeats the fencing of a doubted node.
+    pub(crate) fn note_agent(&mut self, node: NodeId, is_repetition: bool) {
+        self.repeating.remove(&node);
+        self.repeating.extend(is_repetition.then_some(node));
+    }
+
     /// Records a fencing of `node`. Returns an error if no fault has affected the node, or if it
     /// was fenced more often than there were failures.
     pub(crate) fn check_fencing(&mut self, node: NodeId) -> Result<(), String> {
         if !self.is_affected(node) {
             return Err(format!("invariant 9: n{node} is fenced, but no fault has touched it"));
         }
+        if self.repeating.remove(&node) && self.repeatable.remove(&node) {
+            return Ok(());
+        }
+        self.repeatable.insert(node);
         let fencings = self.fencings.entry(node).or_default();
         *fencings += 1;
         if *fencings > self.failures {
@@ -331,6 +348,17 @@ mod tests {
         assert!(!causes.is_affected(N1));
         causes.note_delay();
         assert!(causes.is_affected(N1));
+    }
+
+    #[test]
+    fn a_fencing_is_repeated_only_once() {
+        let mut causes = Causes::default();
+        causes.note(0, N1, Harm::Absence);
+        assert_eq!(causes.check_fencing(N1), Ok(()));
+        for is_permitted in [true, false] {
+            causes.note_agent(N1, true);
+            assert_eq!(causes.check_fencing(N1).is_ok(), is_permitted);
+        }
     }
 
     #[test]
