@@ -204,7 +204,9 @@ impl NodeCore {
         let action = Action::parse(action).unwrap_or(Action::Reboot);
         // After a reboot, a node that was given up and cannot reach this one would fence it in turn.
         // Without the log, a member that does not report would be fenced again after each boot.
+        // A repetition must not switch on a node that an operator has switched off.
         let stays_off = self.is_given_up(node)
+            || (self.repeats_fencing(node) && self.was_switched_off(node))
             || (self.starts_without_log()
                 && (self.pings.has_left_unreachable(node)
                     || self.controller.unknown_members().any(|other| other == node)));
@@ -245,6 +247,16 @@ impl NodeCore {
         };
         self.publish_active_devices(now);
         self.notify_fencer(now, Event::Fence { client: None, request });
+    }
+
+    /// Returns `true` if the last request that a device has carried out for `node` was `off`.
+    fn was_switched_off(&self, node: NodeId) -> bool {
+        let last = self.fencer.records().into_iter().rfind(|one| {
+            one.request.target.node == Some(node)
+                && one.state == State::Done
+                && !one.devices.is_empty()
+        });
+        last.is_some_and(|one| one.request.action == Action::Off)
     }
 
     /// Resolves a name or node ID to a fencing target. An unknown name is treated as a host outside

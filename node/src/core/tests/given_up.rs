@@ -514,6 +514,18 @@ fn a_doubted_node_is_fenced_again_if_another_one_may_have_switched_it_on() {
 }
 
 #[test]
+fn the_repetition_leaves_a_node_off_that_the_operator_has_switched_off() {
+    let mut cluster = booted_without_two();
+    assert_eq!(run_device(&mut cluster, 30_000, Some(TWO)), ["off n1"]);
+    let (target, action) = ("n1".to_owned(), stonithd::core::Action::Off);
+    let params = FenceParams { target, action, delay_ms: None, timeout_ms: 0, tolerance_ms: 0 };
+    cluster.act(BOOTED[0], Action::Fence(params));
+    assert_eq!(run_device(&mut cluster, 5_000, Some(TWO)), ["off n1"]);
+    assert_eq!(run_device(&mut cluster, 70_000, None), ["off n2", "off n1", "on n2"]);
+    assert_eq!(cluster.active_nodes("a").len(), 1);
+}
+
+#[test]
 fn a_doubted_node_that_the_operator_has_confirmed_off_is_not_fenced_after_another_one() {
     let mut cluster = booted_without_two();
     cluster.act(BOOTED[0], Action::ConfirmOff { target: "n1".to_owned() });
