@@ -38,6 +38,16 @@ impl Progress {
     }
 }
 
+/// The state of the search for a thread whose request to leave was lost.
+#[derive(Clone, Copy, Debug)]
+enum LeaveSearch {
+    Done,
+    Due,
+    /// It is repeated when no join or leave is under way. An earlier daemon may have responded to
+    /// one without saving that, and another thread is then mistaken for the one that has left.
+    Inconclusive,
+}
+
 /// The lockspaces of one node.
 #[derive(Debug)]
 pub struct Lockspaces {
@@ -51,6 +61,7 @@ pub struct Lockspaces {
     retry_at: Option<Monotonic>,
     /// The time until which nothing starts, because a name may stand for a new lockspace by now.
     held_until: Monotonic,
+    leave_search: LeaveSearch,
     reported: Option<Report>,
 }
 
@@ -68,6 +79,7 @@ impl Lockspaces {
             requests,
             retry_at: None,
             held_until: Monotonic(0),
+            leave_search: LeaveSearch::Done,
             reported: None,
         }
     }
@@ -132,10 +144,26 @@ impl Lockspaces {
 
     /// Returns `true` if more threads wait in the kernel than this daemon knows of. The caller must
     /// then send [`Event::LeaveLost`].
-    pub fn has_missed_leave(&self, waiting: impl FnOnce() -> usize) -> bool {
+    ///
+    /// Call it whenever all effects have been applied. It uses `waiting` only after an
+    /// [`Event::Found`]. That function returns `None` if a uevent is still to be handled.
+    pub fn has_missed_leave(&mut self, waiting: impl FnOnce() -> Option<usize>) -> bool {
         let all = &self.saved.lockspaces;
         let awaited = all.values().filter(|one| one.phase != Phase::Joined).count();
-        awaited < all.len() && waiting() > awaited
+        let is_due = match self.leave_search {
+            LeaveSearch::Done => false,
+            LeaveSearch::Due => true,
+            LeaveSearch::Inconclusive => awaited == 0,
+        };
+        if !is_due {
+            return false;
+        }
+        let Some(waiting) = (if awaited < all.len() { waiting() } else { Some(0) }) else {
+            return false;
+        };
+        self.leave_search =
+            if awaited == 0 { LeaveSearch::Done } else { LeaveSearch::Inconclusive };
+        waiting > awaited
     }
 
     pub fn report(&self) -> Report {
@@ -201,6 +229,7 @@ impl Lockspaces {
     }
 
     fn found(&mut self, found: &BTreeMap<String, bool>, out: &mut Vec<Effect>) {
+        self.leave_search = LeaveSearch::Due;
         let gone = self.progress.keys().filter(|name| !found.contains_key(*name));
         for name in gone.cloned().collect::<Vec<_>>() {
             self.release(&name, None, out);

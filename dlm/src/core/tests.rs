@@ -234,7 +234,11 @@ fn an_unmount_waits_for_a_current_table() {
 fn nothing_starts_until_the_kernel_has_reported_which_lockspace_a_lost_leave_released() {
     let mut node = Node::running();
     node.handle(Event::NodeDaemonLost);
-    assert!(!node.core.has_missed_leave(|| 0) && node.core.has_missed_leave(|| 1));
+    for waiting in [0, 1] {
+        node.handle(Event::Found([("g".to_owned(), true)].into()));
+        assert!(!node.core.has_missed_leave(|| None));
+        assert_eq!(node.core.has_missed_leave(|| Some(waiting)), waiting == 1);
+    }
     node.handle(Event::LeaveLost);
     node.peer(Action::Leave);
     assert_eq!(node.kernel[..2], ["stop", "finish Ok(())"]);
@@ -261,4 +265,17 @@ fn a_host_from_a_log_that_is_replaced_during_the_first_join_is_removed_at_its_ex
     node.kernel.clear();
     node.apply(&Entry::Expel { node: PEER, boot: BOOT });
     assert_eq!(node.kernel[..2], ["stop", "remove host 2"]);
+}
+
+#[test]
+fn a_lost_leave_is_found_after_a_join_whose_response_was_not_saved() {
+    let mut node = Node::running();
+    node.handle(Event::Online("h".to_owned()));
+    node.handle(Event::Found([("g".to_owned(), true), ("h".to_owned(), true)].into()));
+    // The only waiting thread leaves `g`, but the daemon takes it for the one that joins `h`.
+    assert!(!node.core.has_missed_leave(|| Some(1)));
+    node.commit();
+    assert_eq!(node.kernel.last().unwrap(), "finish Ok(())");
+    assert!(node.core.has_missed_leave(|| Some(1)));
+    assert!(!node.core.has_missed_leave(|| Some(1)), "a later thread has sent a uevent");
 }

@@ -193,7 +193,12 @@ impl World {
         if std::mem::take(&mut daemon.has_peeked) {
             uevents.pop_front();
         }
-        let event = if let Some(uevent) =
+        let waits = |one: &&Lockspace| matches!(one.program, Program::Joining | Program::Leaving);
+        let waiting =
+            || uevents.is_empty().then(|| dlm.kernel.lockspaces.values().filter(waits).count());
+        let event = if daemon.core.has_missed_leave(waiting) {
+            Event::LeaveLost
+        } else if let Some(uevent) =
             uevents.front().filter(|_| !prefers_link || daemon.inbox.is_empty())
         {
             daemon.has_peeked = true;
@@ -216,11 +221,6 @@ impl World {
         let noted = (!matches!(event, Event::Node(_) | Event::Tick)).then(|| event.clone());
         let mut effects = Vec::new();
         daemon.core.handle(now, event, &mut effects);
-        let waits = |one: &&Lockspace| matches!(one.program, Program::Joining | Program::Leaving);
-        let waiting = || dlm.kernel.lockspaces.values().filter(waits).count();
-        if matches!(noted, Some(Event::Found(_))) && daemon.core.has_missed_leave(waiting) {
-            daemon.core.handle(now, Event::LeaveLost, &mut effects);
-        }
         daemon.effects = effects.into();
         if let Some(event) = noted {
             self.note(|| format!("n{node} dlm_controld gets {event:?}"));

@@ -81,6 +81,7 @@ impl Worker {
     /// Serves until a signal asks for a restart, or for the end while no lockspace is left.
     pub(super) fn run(mut self) -> io::Result<()> {
         loop {
+            self.steering.finish_lost_leave(&self.uevents)?;
             self.connect();
             self.flush()?;
             let readable = self.wait()?;
@@ -143,10 +144,7 @@ impl Worker {
     fn read_uevents(&mut self, mut may_have_missed: bool) -> io::Result<()> {
         loop {
             match self.uevents.peek()? {
-                Peeked::Empty if may_have_missed => {
-                    self.steering.scan()?;
-                    return self.steering.finish_lost_leave(&self.uevents);
-                }
+                Peeked::Empty if may_have_missed => return self.steering.scan(),
                 Peeked::Empty => return Ok(()),
                 Peeked::Overflow => may_have_missed = true,
                 Peeked::Message(uevent) => {

@@ -289,8 +289,11 @@ impl Steering {
 
     /// Lets a program continue whose request to leave was lost.
     pub(super) fn finish_lost_leave(&mut self, uevents: &Uevents) -> io::Result<()> {
-        let waiting = || uevent::waiting_threads(&self.paths);
-        if !self.core.has_missed_leave(waiting) || !uevents.is_empty()? {
+        let waiting = || {
+            let threads = uevent::waiting_threads(&self.paths);
+            uevents.is_empty().is_ok_and(|is_empty| is_empty).then_some(threads)
+        };
+        if !self.core.has_missed_leave(waiting) {
             return Ok(());
         }
         tracing::warn!("the request to leave a lockspace was lost; letting the program continue");
