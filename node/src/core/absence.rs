@@ -258,6 +258,10 @@ impl NodeCore {
                 && self.fencer.is_off_by_agents(&self.target(&self.name_of(node)))
             {
                 fenced.insert(node);
+                // A recovery command has repeated the fencings of the nodes that it gave up.
+                if self.duty() == Duty::Dc && !self.is_promoted_without(node) {
+                    self.repetitions.note_proof(node);
+                }
             }
         }
         self.repetitions.update(&doubted, fenced);
@@ -282,10 +286,14 @@ impl NodeCore {
 
     /// Returns `true` for a doubted node that has not been back since this log was promoted.
     pub(super) fn is_given_up(&self, node: NodeId) -> bool {
-        self.consensus.last_promotion() == self.consensus.generation().0
-            && !self.consensus.voters().contains(&node)
+        self.is_promoted_without(node)
             && self.doubted_nodes().contains(&node)
             && self.is_recorded_empty(node)
+    }
+
+    fn is_promoted_without(&self, node: NodeId) -> bool {
+        self.consensus.last_promotion() == self.consensus.generation().0
+            && !self.consensus.voters().contains(&node)
     }
 
     fn is_recorded_empty(&self, node: NodeId) -> bool {

@@ -16,11 +16,22 @@ pub(in crate::core) struct Repetitions {
     early: BTreeSet<NodeId>,
     /// The nodes whose early proof is void, and that have no later one.
     due: BTreeSet<NodeId>,
+    /// The doubted nodes, and the fenced ones that this daemon has known as doubted.
+    watched: BTreeSet<NodeId>,
 }
 
 impl Repetitions {
+    /// Records that a device has fenced `node`. Proofs that have arrived before the doubt about their
+    /// targets count as arriving together, because their order is unknown.
+    pub(in crate::core) fn note_proof(&mut self, node: NodeId) {
+        if self.watched.insert(node) {
+            self.unfenced.insert(node);
+        }
+    }
+
     /// Records the nodes that are `doubted` now, and the former ones that a device has `fenced`.
     pub(in crate::core) fn update(&mut self, doubted: &BTreeSet<NodeId>, fenced: BTreeSet<NodeId>) {
+        self.watched = doubted | &(&self.watched & &fenced);
         self.due = doubted & &(&self.early | &self.due);
         let former = std::mem::replace(&mut self.unfenced, doubted - &self.due);
         let is_early = |node: &NodeId| {
@@ -81,6 +92,19 @@ mod tests {
         let state = &mut Repetitions::default();
         assert!(step(state, &[1, 2], &[]).is_empty());
         assert_eq!(step(state, &[], &[1, 2]), [1, 2]);
+    }
+
+    #[test]
+    fn proofs_from_before_the_doubts_are_void_once() {
+        let state = &mut Repetitions::default();
+        let note_both = |state: &mut Repetitions| {
+            [NodeId(1), NodeId(2)].into_iter().for_each(|node| state.note_proof(node));
+        };
+        note_both(state);
+        assert_eq!(step(state, &[], &[1, 2]), [1, 2]);
+        assert!(step(state, &[1, 2], &[]).is_empty());
+        note_both(state);
+        assert!(step(state, &[], &[1, 2]).is_empty() && !state.is_pending());
     }
 
     #[test]
