@@ -29,6 +29,8 @@
 //! changes alone. To continue would break invariant 3, so the node must advise `pcs quorum unblock`,
 //! unless `wait_for_all=0` gives those changes up or the node has no log at all. With power fencing, a
 //! crash of its daemon is no such reason, because the peer continues only after it has ended this boot.
+//! A node whose peer is lost while it unfences that node must advise the command even with
+//! `wait_for_all=0`. It cannot know whether the device has acted, so it may still be cut off.
 //!
 //! `pcs cluster node remove` stops the node, destroys its files, and writes and reloads
 //! `corosync.conf`. The DC proposes the voter's removal as soon as it has reloaded. If n3 of three
@@ -49,6 +51,7 @@ use membership::core::log_claim::Share;
 use model::{NodeId, View};
 use node::core::NodeCore;
 use status::live::WayBack;
+use stonithd::core::{Action, State};
 
 use super::service_holds;
 use crate::setting::Fencing;
@@ -97,7 +100,9 @@ fn must_elect(world: &World, view: &View) -> bool {
             && match daemon.core.way_back() {
                 Some(WayBack::Unblock) => {
                     let remembers_peer = host.crashed_as_survivor && ends_boot;
-                    let starts_alone = world.setting.starts_alone && fencing.works();
+                    let starts_alone = world.setting.starts_alone
+                        && fencing.works()
+                        && !lacks_result_of_unfencing(&daemon.core);
                     !starts_alone && !remembers_peer && !has_half(&daemon.core)
                 }
                 _ => daemon.core.consensus().voters().is_empty(),
@@ -128,6 +133,14 @@ fn must_elect(world: &World, view: &View) -> bool {
         && world.client.configured
         && world.causes.lets_resources_stop()
         && view.members.keys().all(is_ready)
+}
+
+/// Returns `true` if the last fence action that `core` knows for its own node is an unfencing that
+/// has not succeeded.
+fn lacks_result_of_unfencing(core: &NodeCore) -> bool {
+    let records = core.fencer().records();
+    let last = records.iter().rfind(|one| one.request.target.node == Some(core.settings().me));
+    last.is_some_and(|one| one.request.action == Action::On && one.state != State::Done)
 }
 
 /// Returns `true` if `core` is one of two voters, and has met the other one.
