@@ -9,6 +9,9 @@
 //! A node that has had no connection since it booted never withdraws, so a lasting fault causes one
 //! fencing. In a pair, the other node switches it off if it can then continue alone.
 //!
+//! One of two voters also switches the other off if it reaches a majority of the members. The other
+//! may not know that a third voter was removed, and would then neither withdraw nor continue.
+//!
 //! The coordinator of a partition that ignores quorum withdraws whenever its port is closed, and is
 //! switched off instead of rebooted.
 //!
@@ -79,33 +82,48 @@ impl NodeCore {
         self.store.records().get(&node).is_some_and(|record| record.boot != boot)
     }
 
-    /// Fences the other of two voters if it has booted and has been unreachable since.
+    /// Fences the other of two voters if it is unreachable and does not withdraw.
     pub(super) fn fence_mute_peer(&mut self, now: Now) {
+        let Some(peer) = self.replaceable_peer() else { return };
+        let me = self.settings.me;
+        let has_booted = self.has_booted_unrecorded(peer)
+            && !self.could_continue(&BTreeSet::from([peer]), &BTreeSet::from([me]));
+        // The peer's own turn comes first. It may reach a majority, too, so the IDs set an order.
+        let due_ms = self.turn_ms(3 + u64::from(me > peer));
+        let reason = if has_booted {
+            "it has had no connection since it booted"
+        } else if self.pings.may_judge() && self.pings.unreachable_ms(peer) >= Some(due_ms) {
+            "its messages do not arrive, unlike those of the other members"
+        } else {
+            return;
+        };
+        if self.withdrawal == Withdrawal::None && self.pings.take_fencing() {
+            self.fence_reasons.insert(self.name_of(peer), reason.to_owned());
+            // After a fast reboot it would be a member again before this node has continued.
+            self.fence_for_plan(now, (peer, self.controller.boot_to_fence(peer)), "off", 0);
+        }
+    }
+
+    /// Returns the other of two voters if it is unreachable, and this node could switch it off and
+    /// continue.
+    fn replaceable_peer(&self) -> Option<NodeId> {
         let (me, voters) = (self.settings.me, self.consensus.voters());
-        let peer = voters.iter().copied().find(|node| self.pings.is_unreachable(*node));
-        let Some(peer) = peer.filter(|_| voters.len() == 2) else { return };
-        let (ours, theirs) = (BTreeSet::from([me]), BTreeSet::from([peer]));
-        let boot = self.controller.boot_to_fence(peer);
-        let would_be_licensed = self.as_survivor().may_hold_licence()
+        let peer = voters.iter().copied().find(|node| self.pings.is_unreachable(*node))?;
+        let would_be_licensed = voters.len() == 2
+            && self.as_survivor().may_hold_licence()
             && self.consensus.claim().is_some_and(|claim| claim.judge(&[me]).share == Share::Half)
-            && self.has_quorum_without(&theirs);
+            && self.has_quorum_without(&BTreeSet::from([peer]));
         let can_fence = self.policy.fencing
             && self.policy.has_fence_device
             && !self.policy.unfencing
             && !self.policy.is_in_maintenance
             && !self.controller.is_arbitrator(peer);
-        if self.has_booted_unrecorded(peer)
-            && would_be_licensed
-            && can_fence
-            && !self.could_continue(&theirs, &ours)
-            && self.withdrawal == Withdrawal::None
-            && self.pings.take_fencing()
-        {
-            let reason = "it has had no connection since it booted".to_owned();
-            self.fence_reasons.insert(self.name_of(peer), reason);
-            // After a fast reboot it would be a member again before this node has continued.
-            self.fence_for_plan(now, (peer, boot), "off", 0);
-        }
+        (would_be_licensed && can_fence).then_some(peer)
+    }
+
+    /// Returns for how long the other side must have been unreachable when `turn` begins.
+    fn turn_ms(&self, turn: u64) -> u64 {
+        turn * (TURN_MS + 2 * self.settings.token_ms)
     }
 
     /// Returns `true` if this node coordinates members that ignore quorum and cannot reach it. Only
@@ -141,7 +159,7 @@ impl NodeCore {
         }
         let goes_second = ours.first() < theirs.first() && self.has_quorum_without(&theirs);
         let turn = 2 * u64::from(is_port_open) + u64::from(goes_second);
-        let due_ms = Some(turn * (TURN_MS + 2 * self.settings.token_ms));
+        let due_ms = Some(self.turn_ms(turn));
         if !is_port_open {
             return self.pings.disconnected_ms(self.is_active_member(me)) >= due_ms;
         }
@@ -149,6 +167,7 @@ impl NodeCore {
         self.policy.can_fence
             && !self.policy.is_in_maintenance
             && self.is_active_member(me)
+            && !(self.pings.may_judge() && self.replaceable_peer().is_some())
             && theirs.iter().all(|node| self.pings.unreachable_ms(*node) >= due_ms)
     }
 

@@ -308,6 +308,31 @@ fn a_dc_without_messages_withdraws_if_the_remaining_half_would_have_quorum() {
 }
 
 #[test]
+fn one_of_two_voters_that_reaches_a_third_member_fences_the_other_instead_of_withdrawing() {
+    let (all, third) = ([1, 2, 3].map(NodeId), NodeId(2));
+    for (stays, mute) in [(NodeId(1), NodeId(3)), (NodeId(3), NodeId(1))] {
+        let mut cluster = formed(3, FENCED);
+        all.into_iter().for_each(|node| cluster.input(node, Input::SmallestQuorum(Some(1))));
+        cluster.power_off(third);
+        cluster.view(&[stays, mute], true);
+        cluster.run(10_000);
+        assert_eq!(cluster.core(stays).consensus().voters(), [stays, mute].into());
+        cut(&mut cluster, mute, true);
+        cluster.start(third, false);
+        cluster.view(&all, true);
+        // The view keeps the mute node, as if it did not know that it has to withdraw.
+        cluster.run(75_000);
+        assert_eq!(cluster.fenced, ["reboot n2"]);
+        cluster.fenced.clear();
+        assert_eq!(first_fencing(&mut cluster), [format!("off n{mute}")]);
+        assert!(!cluster.host(stays).heartbeats_suspended);
+        cluster.view(&[stays, third], true);
+        cluster.run(10_000);
+        assert!(["a", "b", "c"].iter().all(|id| cluster.active_nodes(id).len() == 1));
+    }
+}
+
+#[test]
 fn a_withdrawn_node_that_nobody_fences_returns() {
     let mut cluster = formed(2, FENCED);
     cut(&mut cluster, NodeId(1), true);
