@@ -31,6 +31,8 @@ pub(super) struct PeerReport {
     pub(super) may_serve: bool,
     /// `true` if the node does not coordinate, because the cluster is in service elsewhere.
     pub(super) is_held: bool,
+    /// The member with the lowest ID that does not respond to the node.
+    pub(super) first_silent: Option<NodeId>,
 }
 
 /// The age of a node's configuration, in one view without quorum.

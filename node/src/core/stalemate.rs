@@ -9,8 +9,8 @@
 //! A node that has had no connection since it booted never withdraws, so a lasting fault causes one
 //! fencing. In a pair, the other node switches it off if it can then continue alone.
 //!
-//! One of two voters also switches the other off if it reaches a majority of the members. The other
-//! may not know that a third voter was removed, and would then neither withdraw nor continue.
+//! One of two voters also switches the other off if a majority of the members cannot reach that one.
+//! It may not know that a third voter was removed, and would then neither withdraw nor continue.
 //!
 //! The coordinator of a partition that ignores quorum withdraws whenever its port is closed, and is
 //! switched off instead of rebooted.
@@ -88,11 +88,12 @@ impl NodeCore {
         let me = self.settings.me;
         let has_booted = self.has_booted_unrecorded(peer)
             && !self.could_continue(&BTreeSet::from([peer]), &BTreeSet::from([me]));
-        // The peer's own turn comes first. It may reach a majority, too, so the IDs set an order.
+        // The peer's own turn comes first, and the IDs decide when that is.
         let due_ms = self.turn_ms(3 + u64::from(me > peer));
         let reason = if has_booted {
             "it has had no connection since it booted"
-        } else if self.pings.may_judge() && self.pings.unreachable_ms(peer) >= Some(due_ms) {
+        } else if self.is_mute_for_majority(peer) && self.pings.unreachable_ms(peer) >= Some(due_ms)
+        {
             "its messages do not arrive, unlike those of the other members"
         } else {
             return;
@@ -119,6 +120,17 @@ impl NodeCore {
             && !self.policy.is_in_maintenance
             && !self.controller.is_arbitrator(peer);
         (would_be_licensed && can_fence).then_some(peer)
+    }
+
+    /// Returns `true` if this node reaches a majority of the members, and they all miss `peer`.
+    /// Majorities overlap, so `peer` cannot find the same about this node.
+    fn is_mute_for_majority(&self, peer: NodeId) -> bool {
+        let silent: BTreeSet<NodeId> = self.pings.silent_peers().collect();
+        let reached = self.others().into_iter().filter(|node| !silent.contains(node));
+        let reports: Vec<_> = reached.filter_map(|node| self.current_report(node)).collect();
+        self.pings.may_judge()
+            && !reports.is_empty()
+            && reports.iter().all(|report| report.first_silent == Some(peer))
     }
 
     /// Returns for how long the other side must have been unreachable when `turn` begins.
@@ -167,7 +179,7 @@ impl NodeCore {
         self.policy.can_fence
             && !self.policy.is_in_maintenance
             && self.is_active_member(me)
-            && !(self.pings.may_judge() && self.replaceable_peer().is_some())
+            && !self.replaceable_peer().is_some_and(|peer| self.is_mute_for_majority(peer))
             && theirs.iter().all(|node| self.pings.unreachable_ms(*node) >= due_ms)
     }
 

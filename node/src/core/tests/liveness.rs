@@ -333,6 +333,23 @@ fn one_of_two_voters_that_reaches_a_third_member_fences_the_other_instead_of_wit
 }
 
 #[test]
+fn two_voters_that_both_reach_a_third_member_do_not_fence_each_other() {
+    let all @ [one, third, other] = [1, 2, 3].map(NodeId);
+    let mut cluster = formed(3, FENCED);
+    all.into_iter().for_each(|node| cluster.input(node, Input::SmallestQuorum(Some(1))));
+    cluster.power_off(third);
+    cluster.view(&[one, other], true);
+    cluster.run(10_000);
+    assert_eq!(cluster.core(one).consensus().voters(), [one, other].into());
+    cluster.held.extend([(one, other), (other, one)]);
+    cluster.start(third, false);
+    cluster.view(&all, true);
+    assert_eq!(first_withdrawn(&mut cluster), [3]);
+    cluster.run(DEADLINES_MS);
+    assert_eq!(cluster.fenced, ["reboot n2"], "no voter is fenced while it is a member");
+}
+
+#[test]
 fn a_withdrawn_node_that_nobody_fences_returns() {
     let mut cluster = formed(2, FENCED);
     cut(&mut cluster, NodeId(1), true);

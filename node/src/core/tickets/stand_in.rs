@@ -27,6 +27,7 @@ impl NodeCore {
             is_giving_way: self.executor.is_giving_way(),
             may_serve: self.may_serve_without_log(self.settings.me),
             is_held: self.serving_node().is_some(),
+            first_silent: self.pings.silent_peers().next(),
         }
     }
 
