@@ -152,17 +152,27 @@ impl NodeCore {
     }
 
     fn must_withdraw(&self, is_port_open: bool) -> bool {
-        let (me, voters) = (self.settings.me, self.consensus.voters());
+        let (me, mut voters) = (self.settings.me, self.consensus.voters());
         let silent: BTreeSet<NodeId> = self.pings.silent_peers().collect();
         let present = voters.iter().copied().filter(|node| self.view.members.contains_key(node));
-        let (theirs, ours): (BTreeSet<NodeId>, _) = present.partition(|node| silent.contains(node));
+        let (mut theirs, ours): (BTreeSet<NodeId>, _) =
+            present.partition(|node| silent.contains(node));
         if 2 * theirs.len() > voters.len() {
             // The majority also tries to fence this node for resources that an earlier run of the
             // cluster has left running here.
             let has_resources = self.is_active_member(me) || self.has_left_resources_running();
-            return !is_port_open
+            if !is_port_open
                 && self.fencer.is_guarded()
-                && self.pings.disconnected_ms(has_resources).is_some();
+                && self.pings.disconnected_ms(has_resources).is_some()
+            {
+                return true;
+            }
+            // They may have committed a pending removal, and be only half of the voters now.
+            for node in self.consensus.claim().into_iter().flat_map(|claim| claim.changing) {
+                if theirs.remove(&node) {
+                    voters.remove(&node);
+                }
+            }
         }
         let has_dc = self.leadership.leader.is_some_and(|node| !silent.contains(&node));
         let is_stalemate = 2 * theirs.len() == voters.len() && ours.contains(&me) && !has_dc;
@@ -179,7 +189,7 @@ impl NodeCore {
         self.policy.can_fence
             && !self.policy.is_in_maintenance
             && self.is_active_member(me)
-            && !self.replaceable_peer().is_some_and(|peer| self.is_mute_for_majority(peer))
+            && !theirs.first().is_some_and(|peer| self.is_mute_for_majority(*peer))
             && theirs.iter().all(|node| self.pings.unreachable_ms(*node) >= due_ms)
     }
 

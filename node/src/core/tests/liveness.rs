@@ -333,6 +333,25 @@ fn one_of_two_voters_that_reaches_a_third_member_fences_the_other_instead_of_wit
 }
 
 #[test]
+fn a_mute_voter_withdraws_if_the_others_may_have_committed_the_removal_of_a_third() {
+    let mut cluster = formed(3, FENCED);
+    let (all, dc, third) = ([1, 2, 3].map(NodeId), cluster.dc(), cluster.follower());
+    let mute = all.into_iter().find(|node| ![dc, third].contains(node)).unwrap();
+    cluster.power_off(third);
+    cluster.view(&[dc, mute], true);
+    cluster.run(10_000);
+    cut(&mut cluster, mute, false);
+    all.into_iter().for_each(|node| cluster.input(node, Input::SmallestQuorum(Some(1))));
+    cluster.run(200);
+    assert_eq!(cluster.core(mute).consensus().claim().unwrap().changing, [third].into());
+    cut(&mut cluster, mute, true);
+    cluster.start(third, false);
+    cluster.view(&all, true);
+    assert_eq!(first_withdrawn(&mut cluster), [mute.0]);
+    assert_eq!(cluster.core(mute).consensus().voters().len(), 3);
+}
+
+#[test]
 fn two_voters_that_both_reach_a_third_member_do_not_fence_each_other() {
     let all @ [one, third, other] = [1, 2, 3].map(NodeId);
     let mut cluster = formed(3, FENCED);
