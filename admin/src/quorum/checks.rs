@@ -92,8 +92,8 @@ pub(super) enum Refusal {
     Unconfirmed { node: String },
     #[error(
         "another missing node may have restarted {node}, and its second fencing has failed \
-         ({reason}). No node was given up. Leave the missing nodes off, and repeat this command. If \
-         it fails again, switch {node} off by hand and type 'pcs quorum {command} --force'"
+         ({reason}). No node was given up. Switch {node} off by hand, leave the other missing \
+         nodes off, and type 'pcs quorum {command} --force'"
     )]
     NotFencedAgain { node: String, reason: String, command: String },
     #[error(
