@@ -29,8 +29,8 @@
 //! changes alone. To continue would break invariant 3, so the node must advise `pcs quorum unblock`,
 //! unless `wait_for_all=0` gives those changes up or the node has no log at all. With power fencing, a
 //! crash of its daemon is no such reason, because the peer continues only after it has ended this boot.
-//! A node whose peer is lost while it unfences that node must advise the command even with
-//! `wait_for_all=0`. It cannot know whether the device has acted, so it may still be cut off.
+//! If the peer is lost before the node's own unfencing has succeeded, the node must advise the command
+//! even with `wait_for_all=0`. It cannot know whether the device has acted, so it may still be cut off.
 //!
 //! `pcs cluster node remove` stops the node, destroys its files, and writes and reloads
 //! `corosync.conf`. The DC proposes the voter's removal as soon as it has reloaded. If n3 of three
