@@ -2,11 +2,11 @@
 
 use cib::Element;
 use model::Interval;
-use pengine::status::NodeStatus;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::problem::Remedy;
+use crate::seen::ClusterSnapshot;
 use crate::summary_text::time;
 use crate::time::Time;
 
@@ -158,18 +158,19 @@ pub enum Resolution {
 
 impl Resolution {
     /// Returns why the fencing `failed` no longer matters, or `None` if its target still needs it.
-    pub fn of(failed: &Fencing, all: &[Fencing], nodes: &[NodeStatus]) -> Option<Self> {
-        let node = nodes.iter().find(|node| node.name == failed.target);
+    pub fn of(failed: &Fencing, snapshot: &ClusterSnapshot) -> Option<Self> {
+        let node = snapshot.status.nodes.iter().find(|node| node.name == failed.target);
         let is_proof = |one: &&Fencing| {
             one.target == failed.target
                 && one.outcome == Outcome::Done
                 && one.action != "on"
                 && one.ended >= Some(failed.began)
         };
-        match (node, all.iter().rfind(is_proof)) {
+        match (node, snapshot.fencings.iter().rfind(is_proof)) {
             // Never treat a failed unfencing as resolved, because a node that still needs it looks
             // healthy.
             _ if failed.action == "on" => None,
+            _ if snapshot.possibly_restarted.contains(&failed.target) => None,
             (Some(node), _) if node.unclean => None,
             (Some(node), _) if node.online => Some(Self::Member),
             (_, Some(proof)) if proof.is_confirmation() => Some(Self::Confirmed),
@@ -255,7 +256,8 @@ pub fn xml(all: &[Fencing]) -> Element {
 
 #[cfg(test)]
 mod tests {
-    use super::{Fencing, Outcome, with_outcome, xml};
+    use super::{Fencing, Outcome, Resolution, with_outcome, xml};
+    use crate::live::{LiveInfo, LiveNode};
 
     fn fencing(target: &str, outcome: Outcome, began: i64) -> Fencing {
         Fencing {
@@ -271,6 +273,22 @@ mod tests {
             ended: (outcome != Outcome::Pending).then_some(began + 1),
             ..Fencing::default()
         }
+    }
+
+    #[test]
+    fn a_failure_after_a_successful_fencing_is_over_only_with_a_new_proof() {
+        let failed = fencing("ser2", Outcome::Failed, 200);
+        let resolution = |fencings| {
+            let nodes = vec![LiveNode { id: 2, name: "ser2".to_owned(), ..LiveNode::default() }];
+            let mut snapshot = crate::facts::seen(&cib::Element::new("cib"));
+            snapshot.merge_live(&LiveInfo { nodes, fencings, ..LiveInfo::default() });
+            Resolution::of(&failed, &snapshot)
+        };
+        let done = |began| fencing("ser2", Outcome::Done, began);
+        assert_eq!(resolution(vec![failed.clone()]), Some(Resolution::NotNeeded));
+        assert_eq!(resolution(vec![done(100), failed.clone()]), None);
+        let fenced_again = vec![done(100), failed.clone(), done(300)];
+        assert_eq!(resolution(fenced_again), Some(Resolution::Fenced));
     }
 
     #[test]

@@ -105,9 +105,12 @@ pub struct LiveInfo {
 }
 
 impl LiveInfo {
-    /// Returns the names of the absent nodes that are confirmed off.
+    /// Returns the names of the absent nodes that are confirmed off, unless a later fencing has
+    /// failed.
     pub fn fenced_nodes(&self) -> Vec<String> {
-        self.nodes.iter().filter(|node| node.is_fenced).map(|node| node.name.clone()).collect()
+        let is_off =
+            |node: &&LiveNode| node.is_fenced && self.failed_repetition(&node.name).is_none();
+        self.nodes.iter().filter(is_off).map(|node| node.name.clone()).collect()
     }
 
     /// Returns `true` if the fencing of a node is on hold, or has failed since its `departure`.

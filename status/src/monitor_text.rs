@@ -243,7 +243,7 @@ fn failures_at_their_end(status: &Status, scope: Scope<'_>) -> Vec<FailedAction>
 fn fencing_lines(fencing: &Fencing, seen: &ClusterSnapshot) -> Vec<String> {
     let mut lines = vec![format!("* {}", fencing.line())];
     if fencing.outcome == Outcome::Failed
-        && let Some(resolution) = Resolution::of(fencing, &seen.fencings, &seen.status.nodes)
+        && let Some(resolution) = Resolution::of(fencing, seen)
     {
         let (reason, remedy) =
             (resolution.describe(&fencing.target), Resolution::remedy(&fencing.target));

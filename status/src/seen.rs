@@ -21,6 +21,8 @@ pub struct ClusterSnapshot {
     pub tickets: Vec<Ticket>,
     /// The fencing history. It is empty unless the cluster is live.
     pub fencings: Vec<Fencing>,
+    /// The absent nodes that have a [`LiveInfo::failed_repetition`].
+    pub possibly_restarted: Vec<String>,
     /// `true` if the state is that of a running cluster.
     pub is_live: bool,
 }
@@ -33,7 +35,14 @@ impl ClusterSnapshot {
         let tickets = tickets::read(cib, &status, Time::from_unix_secs(now.secs()));
         tickets::mark_resources(&mut status.resources, &tickets);
         let summary = Summary::from_status(cib, &status);
-        Self { summary, status, tickets, fencings: Vec::new(), is_live: false }
+        Self {
+            summary,
+            status,
+            tickets,
+            fencings: Vec::new(),
+            possibly_restarted: Vec::new(),
+            is_live: false,
+        }
     }
 
     /// Merges the runtime information of a live cluster into the state read from the CIB.
@@ -60,6 +69,8 @@ impl ClusterSnapshot {
         crate::remote_nodes::merge_live(&mut self.status, info);
         self.is_live = true;
         self.fencings.clone_from(&info.fencings);
+        self.possibly_restarted = info.missing_nodes();
+        self.possibly_restarted.retain(|name| info.failed_repetition(name).is_some());
         self.status.nodes.sort_by(|a, b| a.name.cmp(&b.name));
         self.summary.quorate = info.quorate;
         self.summary.dc = info.dc.as_ref().map(|name| {

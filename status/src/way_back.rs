@@ -99,6 +99,23 @@ impl LiveInfo {
         past.max_by_key(|one| (one.ended, one.end_time))
     }
 
+    /// Returns the newest failed fencing of an absent node, if it began after a device had last fenced
+    /// that node in this absence. The node may have been restarted in between.
+    pub fn failed_repetition(&self, name: &str) -> Option<&Fencing> {
+        let node = self.nodes.iter().find(|node| node.name == name && !node.member)?;
+        let proof = self.last_fencing(name).filter(|one| !one.is_confirmation())?;
+        let ended = proof.ended?;
+        if node.away.is_some_and(|away| away.since > ended.saturating_add(NOTICE_DELAY_SECS)) {
+            return None;
+        }
+        self.fencings.iter().rfind(|one| {
+            one.target == name
+                && one.outcome == Outcome::Failed
+                && one.action != "on"
+                && (one.began, one.start_time) > (ended, proof.end_time)
+        })
+    }
+
     fn fencings_of(&self, node: &str) -> impl Iterator<Item = &Fencing> {
         self.fencings.iter().filter(move |one| {
             one.target == node && one.outcome == Outcome::Done && one.action != "on" && !one.refuted
@@ -259,6 +276,51 @@ mod tests {
                 assert_eq!(sign(&info), lives.then_some(expected), "{ended} {device:?}");
             }
         }
+    }
+
+    /// Returns a fencing of `n2` that takes 100 ms.
+    fn attempt(outcome: Outcome, began_ms: i64) -> Fencing {
+        Fencing {
+            target: "n2".to_owned(),
+            action: "off".to_owned(),
+            devices: vec!["power".to_owned()],
+            outcome,
+            began: began_ms / 1_000,
+            ended: Some((began_ms + 100) / 1_000),
+            start_time: Some(Time::from_unix_ms(began_ms)),
+            end_time: Some(Time::from_unix_ms(began_ms + 100)),
+            ..Fencing::default()
+        }
+    }
+
+    #[test]
+    fn a_node_counts_as_fenced_unless_a_later_fencing_has_failed() {
+        let done = |began_ms| attempt(Outcome::Done, began_ms);
+        let failed = |began_ms| attempt(Outcome::Failed, began_ms);
+        let confirmed = |began_ms| Fencing { devices: Vec::new(), ..done(began_ms) };
+        let unfencing = Fencing { action: "on".to_owned(), ..failed(2_000) };
+        let mut info = alone(3);
+        info.nodes[1].is_fenced = true;
+        for (fencings, may_run) in [
+            (vec![done(1_000), failed(1_500)], true),
+            (vec![failed(1_000), done(1_500)], false),
+            (vec![done(1_000), failed(1_050)], false),
+            (vec![done(1_000), unfencing], false),
+            (vec![done(1_000), failed(2_000), done(3_000)], false),
+            (vec![done(1_000), failed(2_000), confirmed(3_000), failed(4_000)], false),
+        ] {
+            info.fencings = fencings;
+            assert_eq!(info.failed_repetition("n2").is_some(), may_run, "{:?}", info.fencings);
+            assert_eq!(info.fenced_nodes().is_empty(), may_run, "{:?}", info.fencings);
+        }
+    }
+
+    #[test]
+    fn a_fencing_in_an_earlier_absence_is_not_repeated() {
+        let mut info = alone(3);
+        info.fencings = vec![attempt(Outcome::Done, 1_000), attempt(Outcome::Failed, 600_000)];
+        info.nodes[1].away = Some(crate::events::Departure { since: 500, orderly: true });
+        assert_eq!(info.failed_repetition("n2"), None);
     }
 
     #[test]

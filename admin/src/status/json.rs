@@ -187,8 +187,7 @@ fn fail_counts(state: &ClusterState) -> Vec<FailCountView> {
 }
 
 fn fencing<'a>(fencing: &'a Fencing, state: &ClusterState) -> FencingView<'a> {
-    let snapshot = &state.snapshot;
-    let resolution = Resolution::of(fencing, &snapshot.fencings, &snapshot.status.nodes);
+    let resolution = Resolution::of(fencing, &state.snapshot);
     FencingView {
         fencing,
         start_time: Time::from_unix_secs(fencing.began),

@@ -10,7 +10,7 @@ pub(super) fn problems(snapshot: &ClusterSnapshot) -> Vec<Problem> {
     let problem = |fencing: &Fencing| {
         let Fencing { action, target, reason, .. } = fencing;
         let mut message = format!("the last {action} of {target} by fencing failed: {reason}");
-        let remedy = match Resolution::of(fencing, &snapshot.fencings, &snapshot.status.nodes) {
+        let remedy = match Resolution::of(fencing, snapshot) {
             Some(resolution) => {
                 message = format!("{message}; this is over: {}", resolution.describe(target));
                 Resolution::remedy(target)

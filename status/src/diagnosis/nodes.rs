@@ -37,6 +37,8 @@ enum Exit<'a> {
     Fenced(&'a Fencing),
     /// An operator confirmed that the node is off.
     Confirmed(&'a Fencing),
+    /// This fencing has failed after a successful one.
+    NotFencedAgain(&'a Fencing),
 }
 
 /// The present state of an absent node.
@@ -86,7 +88,8 @@ pub(super) fn problems(
         // Ignore the fencing history of a node that still has to be fenced, because its entries
         // concern an earlier absence.
         let fencings = if lost.is_some() { &[] } else { info.fencings.as_slice() };
-        let exit = exit(node, fencings);
+        let failed = info.failed_repetition(name).filter(|_| lost.is_none() || node.is_fenced);
+        let exit = failed.map_or_else(|| exit(node, fencings), Exit::NotFencedAgain);
         let mut presence = presence(node, info, hosts.get(name), reported);
         if matches!(presence, Presence::HostUp) && may_postdate_probe(exit, now) {
             presence = Presence::Unknown;
@@ -316,6 +319,11 @@ fn describe(
         (Presence::HostDown | Presence::Unknown, Exit::Confirmed(_)) => {
             (kind, departure, Some(Remedy::manual("Boot it when it is repaired")))
         }
+        (Presence::HostDown | Presence::Unknown, Exit::NotFencedAgain(_)) => {
+            let text = format!("{departure}; it may be running, although it was fenced before");
+            let advice = "Switch it off by hand, then say so";
+            (kind, text, Some(Remedy::run(advice, ["pcs", "stonith", "confirm", name])))
+        }
         (Presence::HostDown, _) => {
             let text = format!(
                 "{departure}; neither packets arrive nor does its pcsd answer: it is off, or the network is cut"
@@ -348,6 +356,9 @@ fn describe_exit(exit: Exit<'_>) -> (ProblemKind, Option<i64>, String) {
         Exit::Lost(at) => (ProblemKind::NodeLost, at, "lost since".to_owned()),
         Exit::Confirmed(fencing) => {
             (ProblemKind::NodeFenced, ended(fencing), "confirmed off by an operator at".to_owned())
+        }
+        Exit::NotFencedAgain(fencing) => {
+            (ProblemKind::NodeLost, ended(fencing), "its last fencing failed at".to_owned())
         }
         Exit::Fenced(fencing) => {
             let verb = match fencing.action.as_str() {
@@ -405,6 +416,19 @@ mod tests {
             |ended| problem(&absent(true, true, vec![fencing("off", &["power"], ended)]), None);
         assert!(text(1_998).to_string().ends_with("stonith_admin --unfence n2"));
         assert!(text(1_980).message.contains("port is open"));
+    }
+
+    #[test]
+    fn a_node_whose_second_fencing_has_failed_may_run_until_it_is_confirmed_off() {
+        let failed =
+            Fencing { outcome: Outcome::Failed, began: 1_010, ..fencing("off", &["power"], 1_011) };
+        let mut info = absent(false, false, vec![fencing("off", &["power"], 1_002), failed]);
+        let text = problem(&info, None).to_string();
+        assert!(text.starts_with("n2: its last fencing failed at"), "{text}");
+        assert!(text.contains("may be running") && !text.contains("switched off"), "{text}");
+        assert!(text.contains("by hand") && text.ends_with("pcs stonith confirm n2"), "{text}");
+        info.fencings.push(fencing("off", &[], 1_020));
+        assert!(problem(&info, None).message.contains("confirmed off by an operator"));
     }
 
     #[test]
