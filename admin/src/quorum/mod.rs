@@ -195,9 +195,9 @@ impl Session {
                 }
             }
         }
+        let info = self.cluster()?.info()?;
         // If the fencings have brought no licence, the missing nodes may have continued alone.
-        let is_licensed =
-            unfenced.is_empty() && needs_no_promotion(&self.cluster()?.info()?, &unfenced);
+        let is_licensed = unfenced.is_empty() && needs_no_promotion(&info, &unfenced);
         for node in by_watchdog {
             if checked.trusts_watchdogs && is_licensed {
                 self.report_fenced(&node);
@@ -206,7 +206,9 @@ impl Session {
                 unfenced.push(node);
             }
         }
-        Ok(FencedRecovery { checked, switched_off, unfenced, last_target: targets.pop() })
+        let fenced = FencedRecovery { checked, switched_off, unfenced, last_target: targets.pop() };
+        second_fencing::check_repeated(&info, &fenced, self.is_forced())?;
+        Ok(fenced)
     }
 
     /// Refuses to fence `targets` if a missing node has joined, or one of them has booted, during a

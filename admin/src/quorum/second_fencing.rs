@@ -33,6 +33,26 @@ pub(super) fn needs_no_promotion(info: &LiveInfo, unfenced: &[String]) -> bool {
     info.way_back().is_none_or(|way| way == WayBack::Fencing && unfenced.is_empty())
 }
 
+/// Refuses a repeated command whose first fencing fails for a node that was fenced earlier.
+///
+/// That attempt is a second fencing, too, so the word for the node needs the same force. Otherwise
+/// a repetition with `--yes` would get past the refusal in [`complete`].
+pub(super) fn check_repeated(info: &LiveInfo, fenced: &FencedRecovery, is_forced: bool) -> Result {
+    let checked = &fenced.checked;
+    if is_forced || info.can_act() || checked.missing.len() + checked.removed.len() < 2 {
+        return Ok(());
+    }
+    for node in info.nodes.iter().filter(|one| one.is_fenced && fenced.unfenced.contains(&one.name))
+    {
+        if let Some(failed) = info.failed_repetition(&node.name) {
+            let (node, reason) = (node.name.clone(), failed.reason.clone());
+            let why = Refusal::NotFencedAgain { node, reason, command: checks::command(info) };
+            return Err(checked.request.error(&why, why.code()));
+        }
+    }
+    Ok(())
+}
+
 /// Completes a recovery for whose unfenced nodes the operator's word is given.
 ///
 /// If `is_forced`, that word also covers a node whose second fencing fails.
@@ -86,6 +106,7 @@ mod tests {
     use std::time::Instant;
 
     use model::ExitCode;
+    use status::fencings::{Fencing, Outcome};
     use status::live::LiveNode;
 
     use super::*;
@@ -241,6 +262,36 @@ mod tests {
         complete(&mut partition, all_switched_off(), true).unwrap();
         let expected = ["check", "off n2", "warn n2", "off n3", "check", "give up [n2]"];
         assert_eq!(partition.steps, expected);
+    }
+
+    #[test]
+    fn a_repeated_command_needs_force_or_a_confirmation_after_a_failed_second_fencing() {
+        let attempt = |outcome, began: i64| Fencing {
+            target: "n2".to_owned(),
+            action: "off".to_owned(),
+            devices: vec!["power".to_owned()],
+            outcome,
+            began,
+            ended: Some(began + 1),
+            ..Fencing::default()
+        };
+        let fenced = recovery("n2 n3 n4", "n3 n4", "n2");
+        let mut info = Recorder::default().live_info().unwrap();
+        info.fencings = vec![attempt(Outcome::Failed, 20)];
+        assert!(check_repeated(&info, &fenced, false).is_ok());
+
+        info.fencings.insert(0, attempt(Outcome::Done, 10));
+        info.nodes[1].is_fenced = true;
+        let error = check_repeated(&info, &fenced, false).unwrap_err().to_string();
+        for part in ["may have restarted n2", "'pcs quorum recover n2 n3 n4 --force'"] {
+            assert!(error.contains(part), "{error}");
+        }
+        assert!(check_repeated(&info, &fenced, true).is_ok());
+        assert!(check_repeated(&info, &recovery("n2", "", "n2"), false).is_ok());
+
+        let confirmation = Fencing { devices: Vec::new(), ..attempt(Outcome::Done, 30) };
+        info.fencings.extend([confirmation, attempt(Outcome::Failed, 40)]);
+        assert!(check_repeated(&info, &fenced, false).is_ok());
     }
 
     #[test]
