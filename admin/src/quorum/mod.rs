@@ -28,7 +28,7 @@ use wire::tools::action::{ExpectedVotes, Fence, Kind, Recover, Unblock};
 
 pub use self::checks::RecoveryRequest;
 use self::checks::{Refusal, is_confirmed};
-use self::second_fencing::{Partition, needs_no_promotion};
+use self::second_fencing::Partition;
 use crate::status::{Inquiry, ask_absent};
 use crate::{Error, Progress, Result, Session};
 
@@ -197,7 +197,8 @@ impl Session {
         }
         let info = self.cluster()?.info()?;
         // If the fencings have brought no licence, the missing nodes may have continued alone.
-        let is_licensed = unfenced.is_empty() && needs_no_promotion(&info, &unfenced);
+        let is_licensed =
+            unfenced.is_empty() && matches!(info.way_back(), None | Some(WayBack::Fencing));
         for node in by_watchdog {
             if checked.trusts_watchdogs && is_licensed {
                 self.report_fenced(&node);

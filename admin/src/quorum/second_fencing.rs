@@ -4,7 +4,7 @@
 //! still on then sees the loss of a fenced one, and can reboot or unfence it. So once the last
 //! missing node is known to be off, each other node that a device has fenced is fenced again.
 
-use status::live::{LiveInfo, WayBack};
+use status::live::LiveInfo;
 
 use super::checks::{self, RecoveryRequest, Refusal};
 use super::{FencedRecovery, Switched, WATCHDOG_DOUBT};
@@ -23,14 +23,6 @@ pub(super) trait Partition {
 
     /// Asks the node daemon to continue without the missing nodes, and waits for a DC.
     fn give_up_missing(&mut self, fenced: FencedRecovery) -> Result;
-}
-
-/// Returns `true` if the partition continues without a promotion of its log.
-///
-/// The holder of a licence has met the missing nodes in this boot. They therefore have no quorum
-/// once one of them is off, and restart nobody.
-pub(super) fn needs_no_promotion(info: &LiveInfo, unfenced: &[String]) -> bool {
-    info.way_back().is_none_or(|way| way == WayBack::Fencing && unfenced.is_empty())
 }
 
 /// Refuses a repeated command whose first fencing fails for a node that was fenced earlier.
@@ -67,7 +59,8 @@ pub(super) fn complete(
         partition.check_unchanged(&fenced)?;
     }
     for node in nodes {
-        if needs_no_promotion(&partition.live_info()?, &fenced.unfenced) {
+        // A pending licence is not enough: if it is abandoned, the request promotes the log.
+        if partition.live_info()?.can_act() {
             break;
         }
         let reason = match partition.fence_again(&node, &fenced)? {
@@ -75,9 +68,9 @@ pub(super) fn complete(
             Switched::ByWatchdog => WATCHDOG_DOUBT.to_owned(),
             Switched::Not(reason) => reason,
         };
-        // A licence or a returning node may have arrived during the fencing.
+        // A licence or a returning node may have brought a DC during the fencing.
         let info = partition.live_info()?;
-        if needs_no_promotion(&info, &fenced.unfenced) {
+        if info.can_act() {
             break;
         }
         let request = &fenced.checked.request;
@@ -107,7 +100,7 @@ mod tests {
 
     use model::ExitCode;
     use status::fencings::{Fencing, Outcome};
-    use status::live::LiveNode;
+    use status::live::{LiveNode, WayBack};
 
     use super::*;
     use crate::quorum::CheckedRecovery;
@@ -122,6 +115,8 @@ mod tests {
         by_watchdog: Option<&'static str>,
         /// The number of steps after which the partition waits only for fencings.
         licensed_after: Option<usize>,
+        /// The number of steps after which the partition has a DC.
+        acts_after: Option<usize>,
         /// The number of steps after which the members have changed.
         changed_after: Option<usize>,
     }
@@ -140,6 +135,9 @@ mod tests {
             let mut info = LiveInfo { local_node: "n1".into(), nodes, ..LiveInfo::default() };
             let is_licensed = self.has_taken(self.licensed_after);
             info.log.way_back = Some(if is_licensed { WayBack::Fencing } else { WayBack::Recover });
+            if self.has_taken(self.acts_after) {
+                (info.quorate, info.dc, info.dc_has_log) = (true, Some("n1".to_owned()), true);
+            }
             Ok(info)
         }
 
@@ -228,16 +226,25 @@ mod tests {
     }
 
     #[test]
-    fn a_licence_needs_no_second_fencing_unless_it_rests_on_the_word() {
+    fn a_pending_licence_does_not_replace_the_second_fencing() {
         let licensed = || Recorder { licensed_after: Some(0), ..Recorder::default() };
-        assert_eq!(steps(licensed(), all_switched_off()), ["check", "check", "give up []"]);
+        let expected = ["check", "off n2", "off n3", "check", "give up []"];
+        assert_eq!(steps(licensed(), all_switched_off()), expected);
+        let mut failing = Recorder { failing: Some("n2"), ..licensed() };
+        assert!(complete(&mut failing, all_switched_off(), false).is_err());
         let with_word = steps(licensed(), recovery("n3 n4", "n3", "n4"));
         assert_eq!(with_word, ["check", "off n3", "check", "give up [n4]"]);
     }
 
     #[test]
-    fn a_licence_that_arrives_meanwhile_makes_a_failure_harmless() {
-        let late = Recorder { failing: Some("n2"), licensed_after: Some(2), ..Recorder::default() };
+    fn a_partition_with_a_dc_needs_no_second_fencing() {
+        let acting = Recorder { acts_after: Some(0), ..Recorder::default() };
+        assert_eq!(steps(acting, all_switched_off()), ["check", "check", "give up []"]);
+    }
+
+    #[test]
+    fn a_dc_that_arrives_meanwhile_makes_a_failure_harmless() {
+        let late = Recorder { failing: Some("n2"), acts_after: Some(2), ..Recorder::default() };
         assert_eq!(steps(late, all_switched_off()), ["check", "off n2", "check", "give up []"]);
     }
 
