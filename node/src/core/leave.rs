@@ -15,7 +15,8 @@
 //! watchdog to reset the host. [`Output::Leave`] distinguishes the two cases.
 //!
 //! A partition can have quorum but lack a majority of the log's voters, and thus have no DC. A node
-//! there treats itself as a one-node partition without quorum, stops its resources and leaves.
+//! there treats itself as a one-node partition without quorum, stops its resources and leaves. So
+//! does a node that cannot reach its DC or coordinator.
 //!
 //! A leaving node is removed from the voters if the remaining nodes would otherwise lack a
 //! majority.
@@ -46,7 +47,8 @@ impl NodeCore {
             return;
         }
         self.release_all_when_drained(now, out);
-        let (dc, me) = (self.dc(), self.settings.me);
+        let me = self.settings.me;
+        let dc = self.dc().filter(|dc| !self.pings.is_unreachable(*dc));
         let Some(waited_ms) = self.leaving.due(now.monotonic, dc) else { return };
         if waited_ms >= self.controller.shutdown_escalation_ms() {
             // The shutdown has timed out, but is still graceful if all local resources have
@@ -127,6 +129,7 @@ impl NodeCore {
                 Some((NO_DC_TIMEOUT_MS, "this node was given up"))
             }
             Some(raft::CommitBlocker::NoLeader) => Some((LEADERLESS_MS, "no DC is elected")),
+            None if self.dc().is_some() => Some((NO_DC_TIMEOUT_MS, "the DC does not respond")),
             Some(raft::CommitBlocker::NotCreated { .. }) | None => None,
         };
         let Some((timeout_ms, reason)) = found else {

@@ -485,3 +485,18 @@ fn a_booted_peer_whose_messages_never_arrive_is_reported_after_its_time_to_start
     cluster.run(15_000);
     assert!(cluster.problem_kinds(stays).contains(&blocked));
 }
+
+#[test]
+fn a_node_can_leave_although_its_coordinator_is_unreachable() {
+    let mut cluster = formed(5, FENCED);
+    let members @ [coordinator, mute] = [1, 2].map(NodeId);
+    (3..=5).for_each(|node| cluster.power_off(NodeId(node)));
+    cut(&mut cluster, mute, true);
+    cluster.view(&members, false);
+    cluster.run(DEADLINES_MS);
+    assert_eq!(cluster.core(mute).dc(), Some(coordinator));
+    cluster.act(mute, Action::Leave { all: false });
+    cluster.run(20_000);
+    assert!(cluster.host(mute).left);
+    assert!(["a", "b", "c"].iter().all(|id| !cluster.active_nodes(id).contains(&mute)));
+}
