@@ -189,6 +189,10 @@ impl LiveInfo {
             WayBack::Elsewhere { node } => {
                 format!("{node} has newer changes than this node: {step} on {node}")
             }
+            WayBack::SilentMember { node } if self.quorate => format!(
+                "{node} cannot exchange messages with all members: if this does not end, type 'pcs \
+                 cluster stop --force' on {node}"
+            ),
             WayBack::SilentMember { node } => format!(
                 "{node} does not say how new its configuration is: if this does not end, type 'pcs \
                  cluster stop --force' on {node}"

@@ -48,11 +48,8 @@ impl NodeCore {
         }
         let (nodes, has_voters) = (self.settings.nodelist.len(), consensus.has_voter_majority());
         // A recovery without a majority of the voters needs a response from every member.
-        let silent: Vec<_> = self.pings.silent_peers().collect();
-        if let Some(first) = silent.first().filter(|_| !quorate && !has_voters) {
-            let is_own_fault =
-                self.pings.is_port_closed() || (silent.len() > 1 && silent.len() + 1 == members);
-            let node = if is_own_fault { self.settings.me } else { *first };
+        if let Some(first) = self.pings.silent_peers().next().filter(|_| !quorate && !has_voters) {
+            let node = if self.is_own_fault() { self.settings.me } else { first };
             return Some(WayBack::SilentMember { node: self.name_of(node) });
         }
         let is_unblocked = nodes <= 2 || members >= nodes || (has_voters && 2 * members > nodes);
@@ -82,6 +79,38 @@ impl NodeCore {
             NewestCopy::Unknown(node) => WayBack::SilentMember { node: self.name_of(node) },
             NewestCopy::Nowhere => WayBack::NoCopy,
         })
+    }
+
+    /// Returns the way that the status shows. It is [`Self::way_back`], unless a member keeps a
+    /// partition with quorum from having a DC. Once that member is stopped, it is a missing node.
+    pub fn advised_way_back(&self) -> Option<WayBack> {
+        match self.member_to_stop().filter(|_| self.view.quorate && !self.has_dc()) {
+            Some(node) => Some(WayBack::SilentMember { node: self.name_of(node) }),
+            None => self.way_back(),
+        }
+    }
+
+    /// Returns one end of a broken connection between members. The choice ignores the voters,
+    /// because a node without connections may know an outdated set.
+    fn member_to_stop(&self) -> Option<NodeId> {
+        let (me, others) = (self.settings.me, self.others());
+        if self.pings.silent_peers().next().is_none() {
+            let mut reported =
+                others.into_iter().filter_map(|node| self.current_report(node)?.first_silent);
+            return reported.find(|node| self.pings.has_started(*node));
+        }
+        let peer = others.into_iter().find(|node| self.pings.is_unreachable(*node))?;
+        // Of two members, the one that may run resources stays.
+        let is_newcomer = self.view.members.len() == 2
+            && !self.is_active_member(me)
+            && self.is_active_member(peer);
+        Some(if self.is_own_fault() || is_newcomer { me } else { peer })
+    }
+
+    /// Returns `true` if this node's port is closed, or none of several other members responds.
+    fn is_own_fault(&self) -> bool {
+        let silent = self.pings.silent_peers().count();
+        self.pings.is_port_closed() || (silent > 1 && silent + 1 == self.view.members.len())
     }
 
     /// Returns `true` if no member can run resources. Arbitrators must not give up the other nodes,

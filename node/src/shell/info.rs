@@ -65,7 +65,7 @@ pub(super) fn live(core: &NodeCore, network: &Network, now: Now) -> LiveInfo {
             voters: consensus.voters().into_iter().map(name).collect(),
             obstacle,
             obstacle_kind,
-            way_back: core.way_back().filter(|_| !is_removed),
+            way_back: core.advised_way_back().filter(|_| !is_removed),
         },
         busy: !core.controller().is_idle(),
         fencings: core

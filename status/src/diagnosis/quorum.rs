@@ -6,7 +6,7 @@ use model::quorum_device::DeviceVote;
 use pengine::status::{ResourceStatus, Status};
 
 use super::nodes::{explains_absence, open_own_port};
-use crate::live::{LiveInfo, LiveNode, ObstacleKind};
+use crate::live::{LiveInfo, LiveNode, ObstacleKind, WayBack};
 use crate::names::{abridged, joined};
 use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 use crate::summary::property;
@@ -164,9 +164,11 @@ pub(super) fn log_obstacle(info: &LiveInfo, reported: &[Problem], now: Time) -> 
     // Without quorum, the problem about the quorum has the advice.
     let message = if info.quorate { with_advice(message, info, now) } else { message };
     let has_stopped = || reported.iter().any(|problem| problem.kind == ProblemKind::LogStopped);
+    let is_stalemate = matches!(info.way_back(), Some(WayBack::SilentMember { .. }));
     let severity = match info.log.obstacle_kind {
         Some(ObstacleKind::VotersMissing | ObstacleKind::Election) if !info.quorate => return None,
         Some(ObstacleKind::Stopped) if has_stopped() => return None,
+        Some(ObstacleKind::Election) if is_stalemate => Severity::Critical,
         Some(ObstacleKind::Election | ObstacleKind::Fencing | ObstacleKind::NotAdmitted) => {
             Severity::Notice
         }
@@ -200,12 +202,25 @@ mod tests {
             |id| LiveNode { id, name: format!("n{id}"), member: id == 1, ..Default::default() };
         let nodes = vec![node(1), node(2)];
         let mut info = LiveInfo { local_node: "n1".into(), nodes, ..LiveInfo::default() };
-        info.log.way_back = Some(crate::live::WayBack::Unblock);
+        info.log.way_back = Some(WayBack::Unblock);
         let text = |info: &LiveInfo| no_quorum(info, Time::from_unix_secs(9)).unwrap().to_string();
         assert!(text(&info).contains("type 'pcs quorum unblock'"));
         info.nodes[1].runs_cluster = Some(true);
         let text = text(&info);
         assert!(!text.contains("unblock") && text.contains("UDP and TCP on n1"), "{text}");
+    }
+
+    #[test]
+    fn an_election_that_a_member_blocks_is_critical_and_names_the_command() {
+        let mut info = LiveInfo { quorate: true, ..LiveInfo::default() };
+        info.log.obstacle = Some("a DC is being elected".to_owned());
+        info.log.obstacle_kind = Some(ObstacleKind::Election);
+        let problem = |info: &LiveInfo| log_obstacle(info, &[], Time::from_unix_secs(9)).unwrap();
+        assert_eq!(problem(&info).severity, Severity::Notice);
+        info.log.way_back = Some(WayBack::SilentMember { node: "n3".to_owned() });
+        let blocked = problem(&info);
+        assert_eq!(blocked.severity, Severity::Critical);
+        assert!(blocked.message.ends_with("type 'pcs cluster stop --force' on n3"), "{blocked}");
     }
 
     #[test]

@@ -40,8 +40,7 @@ impl NodeCore {
             let message = format!(
                 "{name} sends heartbeats but does not respond, so the state of its resources is unknown"
             );
-            let advice = self.advice_on_blocked(node, "Look for a firewall or a wrong MTU");
-            critical(blocked(&name, &message, &advice))
+            critical(blocked(&name, &message, "Look for a firewall or a wrong MTU"))
         }));
         let mut all: Vec<Condition> = all.into_iter().map(Condition::from).collect();
         all.extend(self.others().into_iter().filter(|node| !is_connected(node)).map(|node| {
@@ -49,7 +48,7 @@ impl NodeCore {
             let message =
                 format!("heartbeats of {name} arrive, but no connection to {name} can be made");
             Condition {
-                problem: blocked(&name, &message, &self.advice_on_blocked(node, OPEN_PORT)),
+                problem: blocked(&name, &message, OPEN_PORT),
                 delay_ms: CONNECTION_DELAY_MS,
             }
         }));
@@ -60,20 +59,6 @@ impl NodeCore {
             }
         }));
         all
-    }
-
-    /// Adds to `repair` the way to continue without a member that has booted. Such a member does
-    /// not withdraw by itself. A partition that has a DC already continues.
-    fn advice_on_blocked(&self, node: NodeId, repair: &str) -> String {
-        if self.dc().is_none()
-            && self.has_booted_unrecorded(node)
-            && self.has_quorum_without(&[node].into())
-        {
-            let name = self.name_of(node);
-            format!("{repair}. To continue without {name}, which has booted, switch it off")
-        } else {
-            repair.to_owned()
-        }
     }
 
     fn link_problem(&self, links: &Links, link: LinkId, fault: LinkFault) -> Problem {

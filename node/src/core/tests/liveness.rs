@@ -3,6 +3,7 @@
 use corosync_conf::TieBreaker;
 use membership::core::quorum::EvenSplit;
 use model::NodeId;
+use status::live::WayBack;
 
 use crate::core::Input;
 use crate::core::message::{Action, PeerMessage};
@@ -499,4 +500,60 @@ fn a_node_can_leave_although_its_coordinator_is_unreachable() {
     cluster.run(20_000);
     assert!(cluster.host(mute).left);
     assert!(["a", "b", "c"].iter().all(|id| !cluster.active_nodes(id).contains(&mute)));
+}
+
+fn assert_stop_is_advised(cluster: &Cluster, members: &[NodeId], mute: NodeId) {
+    let stop = Some(WayBack::SilentMember { node: format!("n{mute}") });
+    for node in members {
+        assert_eq!(cluster.core(*node).advised_way_back(), stop, "on n{node}");
+    }
+}
+
+#[test]
+fn with_one_of_four_voters_absent_the_advised_stop_of_a_mute_one_leads_to_a_recovery() {
+    let mut cluster = formed_with(4, &EvenSplit::Neither);
+    let (mute, absent) = (cluster.dc(), cluster.follower());
+    let mut members: Vec<NodeId> = (1..=4).map(NodeId).filter(|node| *node != absent).collect();
+    cluster.power_off(absent);
+    cut(&mut cluster, mute, true);
+    cluster.view(&members, true);
+    cluster.run(DEADLINES_MS);
+    assert_stop_is_advised(&cluster, &members, mute);
+    cluster.act(mute, Action::Leave { all: false });
+    cluster.run(20_000);
+    assert!(cluster.host(mute).left);
+    cluster.power_off(mute);
+    members.retain(|node| *node != mute);
+    cluster.view(&members, false);
+    cluster.run(5_000);
+    let recover = Some(WayBack::Recover);
+    assert!(members.iter().any(|node| cluster.core(*node).advised_way_back() == recover));
+}
+
+#[test]
+fn all_members_advise_to_stop_the_mute_one_of_two_voters() {
+    let mut cluster = formed(3, FENCED);
+    let (all, dc, third) = ([1, 2, 3].map(NodeId), cluster.dc(), cluster.follower());
+    let mute = all.into_iter().find(|node| ![dc, third].contains(node)).unwrap();
+    all.into_iter().for_each(|node| cluster.input(node, Input::SmallestQuorum(Some(1))));
+    cluster.power_off(third);
+    cluster.view(&[dc, mute], true);
+    cluster.run(10_000);
+    cut(&mut cluster, mute, true);
+    cluster.start(third, false);
+    cluster.view(&all, true);
+    cluster.run(DEADLINES_MS);
+    assert_stop_is_advised(&cluster, &[dc, mute], mute);
+    // The third node has had no message from the mute one, and first gives it time to start.
+    cluster.run(DEADLINES_MS);
+    assert_stop_is_advised(&cluster, &[third], mute);
+}
+
+#[test]
+fn a_cluster_with_a_dc_advises_no_stop() {
+    let mut cluster = formed(3, UNFENCED);
+    let (dc, mute) = (cluster.dc(), cluster.follower());
+    cut(&mut cluster, mute, true);
+    cluster.run(DEADLINES_MS);
+    assert_eq!(cluster.core(dc).advised_way_back(), None);
 }
