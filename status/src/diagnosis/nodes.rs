@@ -109,7 +109,15 @@ pub(super) fn problems(
         if matches!(presence, Presence::Blocked) && info.membership.members().count() <= 1 {
             return Some(problem.with_remedy(open_own_port(info)));
         }
-        if !(is_awaited && may_be_off && info.is_fencing_blocked(name, node.away)) {
+        let needs_word = is_awaited && info.is_fencing_blocked(name, node.away);
+        if needs_word && matches!(presence, Presence::NotRunning | Presence::HostUp) {
+            // A start does not help a node that was stopped because it has no connections.
+            problem.message = format!(
+                "{}; if it cannot rejoin, switch it off and type 'pcs stonith confirm {name}'",
+                problem.message
+            );
+        }
+        if !(needs_word && may_be_off) {
             return Some(problem);
         }
         Some(problem.with_remedy(Remedy::confirm_off(name)))
@@ -429,6 +437,17 @@ mod tests {
         assert!(text.contains("by hand") && text.ends_with("pcs stonith confirm n2"), "{text}");
         info.fencings.push(fencing("off", &[], 1_020));
         assert!(problem(&info, None).message.contains("confirmed off by an operator"));
+    }
+
+    #[test]
+    fn a_stopped_node_that_cannot_be_fenced_need_not_be_started() {
+        let failed =
+            Fencing { outcome: Outcome::Failed, began: 1_001, ..fencing("off", &[], 1_002) };
+        let mut info = absent(true, true, vec![failed]);
+        let message = |info: &LiveInfo| problem(info, Some(HostReport::default())).message;
+        assert!(!message(&info).contains("confirm"));
+        info.log.way_back = Some(WayBack::Fencing);
+        assert!(message(&info).ends_with("switch it off and type 'pcs stonith confirm n2'"));
     }
 
     #[test]
