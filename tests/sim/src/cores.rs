@@ -239,6 +239,9 @@ impl World {
             self.host(node).fence_runs.remove(run);
         }
         if let Input::View(view) = &input {
+            // The view that ends here may explain the repetition of a fencing.
+            let missing = self.missed_by(node);
+            self.causes.note_missing(node, &missing);
             self.observe_view(node, life, view);
         }
         let Some(core) = self.daemon_of(node, life) else { return };

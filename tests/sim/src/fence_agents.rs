@@ -69,8 +69,9 @@ impl World {
             self.reach_step(Step::AgentRunning, by, target);
             self.excuse_by_policy(by, target);
             let daemon = self.host(by).core.as_ref();
-            let is_repetition = daemon.is_some_and(|one| one.core.repeats_fencing(target));
-            self.causes.note_agent(target, is_repetition);
+            let claims_repetition = daemon.is_some_and(|one| one.core.repeats_fencing(target));
+            let missing = self.missed_by(by);
+            self.causes.note_agent(by, target, &missing, claims_repetition);
             let outcome = self.causes.check_judge(by, target, "has a device fence");
             self.record_check(outcome);
             let outcome = remote_nodes::check_fencing(self, by, target);
@@ -101,6 +102,14 @@ impl World {
         let daemon = self.hosts.get(&node).and_then(|host| host.core.as_ref());
         let members = daemon.into_iter().flat_map(|one| one.core.view().members.keys().copied());
         members.chain([node]).collect()
+    }
+
+    /// Returns the nodes in the `corosync.conf` of `node` that its view lacks, except an arbitrator.
+    pub(crate) fn missed_by(&self, node: NodeId) -> Vec<NodeId> {
+        let members = self.members_with(node);
+        let daemon = self.hosts.get(&node).and_then(|host| host.core.as_ref());
+        let nodes = daemon.into_iter().flat_map(|one| one.conf.nodes.iter().copied());
+        nodes.filter(|id| !members.contains(id) && self.setting.arbitrator != Some(*id)).collect()
     }
 
     /// Records the nodes that cuts keep out of the current views.

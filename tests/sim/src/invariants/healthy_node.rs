@@ -54,8 +54,9 @@
 //! - With `no-quorum-policy=ignore` and more than two nodes, a boot. An absent node that is still off
 //!   looks like one that has caused that boot and serves, because starts without quorum leave no record.
 //!
-//! A fencing of a doubted node may be repeated once if another node was in doubt, too. That node may have
-//! switched the first one on again.
+//! A fencing of a doubted node may be repeated once if another node may have switched it on again. The
+//! repeating node must have missed that node since the first fence agent for the target began. It cannot
+//! tell whether a missing node has power. An arbitrator does not count, because it fences nobody.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -106,6 +107,10 @@ pub(crate) struct Causes {
     /// The targets of a fencing from the other side of a cut.
     fenced_across_cut: BTreeSet<NodeId>,
     fencings: BTreeMap<NodeId, u64>,
+    /// The nodes for which a fence agent has begun.
+    targets: BTreeSet<NodeId>,
+    /// The pairs of a node and one of `targets`, if the node has missed a third node since.
+    suspicions: BTreeSet<(NodeId, NodeId)>,
     /// The nodes whose last fencing was no repetition.
     repeatable: BTreeSet<NodeId>,
     /// The nodes whose last fence agent was started to repeat a fencing.
@@ -300,10 +305,27 @@ impl Causes {
         self.harms.iter().all(|(_, harm)| *harm != Harm::Unmanaged)
     }
 
-    /// Records whether the fence agent that starts for `node` repeats the fencing of a doubted node.
-    pub(crate) fn note_agent(&mut self, node: NodeId, is_repetition: bool) {
-        self.repeating.remove(&node);
-        self.repeating.extend(is_repetition.then_some(node));
+    /// Records that a view of `node` lacks the `missing` nodes, which could switch a target on.
+    pub(crate) fn note_missing(&mut self, node: NodeId, missing: &[NodeId]) {
+        let targets = self.targets.iter().filter(|target| missing.iter().any(|one| one != *target));
+        self.suspicions.extend(targets.map(|target| (node, *target)));
+    }
+
+    /// Records a fence agent that `by` starts for `target` while its view lacks the `missing` nodes.
+    /// The daemon's claim of a repetition counts only if a missing node explains it.
+    pub(crate) fn note_agent(
+        &mut self,
+        by: NodeId,
+        target: NodeId,
+        missing: &[NodeId],
+        claims_repetition: bool,
+    ) {
+        self.targets.insert(target);
+        self.note_missing(by, missing);
+        self.repeating.remove(&target);
+        if claims_repetition && self.suspicions.contains(&(by, target)) {
+            self.repeating.insert(target);
+        }
     }
 
     /// Records a fencing of `node`. Returns an error if no fault has affected the node, or if it
@@ -356,7 +378,21 @@ mod tests {
         causes.note(0, N1, Harm::Absence);
         assert_eq!(causes.check_fencing(N1), Ok(()));
         for is_permitted in [true, false] {
-            causes.note_agent(N1, true);
+            causes.note_agent(N3, N1, &[N1, N2], true);
+            assert_eq!(causes.check_fencing(N1).is_ok(), is_permitted);
+        }
+    }
+
+    #[test]
+    fn a_repetition_needs_another_missing_node_since_the_first_agent() {
+        for (missing, is_permitted) in [(vec![N1], false), (vec![N1, N2], true)] {
+            let mut causes = Causes::default();
+            causes.note(0, N1, Harm::Absence);
+            causes.note_missing(N3, &[N1, N2]);
+            causes.note_agent(N3, N1, &[N1], false);
+            assert_eq!(causes.check_fencing(N1), Ok(()));
+            causes.note_missing(N3, &missing);
+            causes.note_agent(N3, N1, &[N1], true);
             assert_eq!(causes.check_fencing(N1).is_ok(), is_permitted);
         }
     }
