@@ -308,6 +308,9 @@ impl World {
         if is_faulty && !is_stop {
             self.causes.note_fault();
         }
+        if is_faulty && operation.action == AgentAction::Monitor {
+            self.host(node).may_hide_role |= operation.resource.as_str() == DB;
+        }
         if is_faulty && is_stop {
             self.causes.note_failure();
             self.causes.mark_affected(node);

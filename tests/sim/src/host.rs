@@ -105,6 +105,8 @@ pub(crate) struct Host {
     pub(crate) crashed: BTreeSet<ResourceId>,
     /// `true` if the database was promoted since its last start, and not demoted again.
     pub(crate) was_promoted: bool,
+    /// `true` if a probe or a monitor of the database has failed since its last promotion.
+    pub(crate) may_hide_role: bool,
     /// The resources that were active or starting when the host lost power. They stay in this set
     /// until the cluster can know that they have stopped.
     pub(crate) lost_with: BTreeSet<ResourceId>,
@@ -314,6 +316,7 @@ impl Host {
             active: BTreeSet::new(),
             crashed: BTreeSet::new(),
             was_promoted: false,
+            may_hide_role: false,
             lost_with: BTreeSet::new(),
             processes: BTreeMap::new(),
             calls: BTreeMap::new(),

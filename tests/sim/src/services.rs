@@ -26,6 +26,7 @@ impl World {
             (DB, Demote) => host.was_promoted = false,
             (DB, Promote) => {
                 host.was_promoted = true;
+                host.may_hide_role = false;
                 self.counts.promotions += 1;
                 self.record_exclusion(promotions::check(self));
             }

@@ -7,8 +7,10 @@
 //! - The orders are not checked from the failure of a node until the cluster has settled. A
 //!   partition must stop its resources whatever runs in the other one.
 //! - A base that has crashed counts as started, because the cluster may not know of the crash yet.
-//! - The stop of the database is not checked, because its order concerns only the promotion and the
-//!   demotion. After a failed probe, the scheduler does not know the role, and plans no demotion.
+//! - An instance of the database that is not promoted may stop at any time, because its order
+//!   concerns only the promotion and the demotion.
+//! - So may an instance whose probe or monitor has failed since its promotion. If its history was
+//!   deleted, the scheduler does not know the role, and plans no demotion.
 
 use model::AgentAction::{Demote, MigrateFrom, MigrateTo, Promote, Start, Stop};
 use model::{NodeId, Operation};
@@ -36,8 +38,7 @@ pub(crate) fn check(world: &World, node: NodeId, operation: &Operation) -> Resul
                     || !any(&|host| host.active.contains(base) || host.crashed.contains(base))
                     || (base == DB && !any(&|host| host.was_promoted))
             }
-            // The order concerns the demotion. After a failed probe, the scheduler knows of none.
-            Stop if id == DB => false,
+            Stop if id == DB && !any(&|host| host.is_promoted() && !host.may_hide_role) => false,
             Stop | Demote if id == base => any(&|host| {
                 host.active.contains(dependent)
                     || host.runs(dependent, &[Start, MigrateTo, MigrateFrom])
