@@ -158,6 +158,12 @@ impl World {
     /// Sends a request to a node daemon, if it is running.
     pub(crate) fn send_request(&mut self, node: NodeId, admin_request: AdminRequest) {
         let Some(life) = self.host(node).core.as_ref().map(|daemon| daemon.life) else { return };
+        let now = self.now;
+        if admin_request == AdminRequest::Leave
+            && let Some(daemon) = self.daemon_of(node, life)
+        {
+            daemon.leave_requested_at.get_or_insert(now);
+        }
         self.client.request_count += 1;
         let id = ToolId(self.client.request_count);
         let request = self.request(&admin_request);

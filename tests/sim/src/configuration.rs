@@ -9,6 +9,9 @@ use crate::state::ticket::{TICKET, TICKET_RESOURCE};
 /// The value of `dc-deadtime`.
 pub(crate) const DC_DEADTIME_MS: u64 = 2_000;
 
+/// The value of `shutdown-escalation` if fencing works. Otherwise it is longer.
+pub(crate) const ESCALATION_MS: u64 = 30_000;
+
 /// The time limit for starting a connection to a remote node.
 const CONNECT_MS: u64 = 12_000;
 
@@ -118,6 +121,7 @@ fn guest_attributes() -> String {
 
 fn properties(setting: &Setting) -> String {
     let fencing = setting.fencing;
+    let escalation = format!("{}s", ESCALATION_MS / 1_000);
     [
         ("stonith-enabled", if fencing == Fencing::Disabled { "false" } else { "true" }),
         ("no-quorum-policy", setting.no_quorum_policy),
@@ -129,7 +133,7 @@ fn properties(setting: &Setting) -> String {
         ("stonith-timeout", if fencing == Fencing::WrongOutlet { "6s" } else { "12s" }),
         // Use a short `shutdown-escalation` only if fencing works, because a node that exits with
         // running resources must be fenced.
-        ("shutdown-escalation", if fencing.works() { "30s" } else { "20min" }),
+        ("shutdown-escalation", if fencing.works() { escalation.as_str() } else { "20min" }),
     ]
     .into_iter()
     .chain(setting.services.map(|services| services.limit))

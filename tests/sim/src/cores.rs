@@ -114,6 +114,7 @@ impl World {
             facts_due: now + FACTS_INTERVAL_MS,
             service_reports: Vec::new(),
             service_seen_at: Default::default(),
+            leave_requested_at: None,
             left_in_order: None,
             is_withdrawn: false,
             group_due: 0,

@@ -200,6 +200,8 @@ pub(crate) struct DaemonInstance {
     pub(crate) service_reports: Vec<NodeId>,
     /// The time of the last request that found the cluster in service, by absent node.
     pub(crate) service_seen_at: BTreeMap<NodeId, u64>,
+    /// The time of the first request to leave.
+    pub(crate) leave_requested_at: Option<u64>,
     /// `Some` once the main loop has ended because the node is leaving. The value is `true` for a
     /// clean shutdown.
     pub(crate) left_in_order: Option<bool>,

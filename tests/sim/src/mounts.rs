@@ -57,6 +57,7 @@ impl World {
             // A mount reads the disk before it joins.
             None if host.has_storage && !is_removed => {
                 host.dlm.kernel.create(name, instance);
+                host.dlm.has_had_lockspace = true;
                 self.note(|| format!("n{node} a program joins {name}"));
                 self.wake_dlm(node);
             }

@@ -5,6 +5,7 @@ use membership::core::Event;
 use model::{AgentAction, Authority, BootId, NodeId};
 use sbd::core::ClusterState;
 
+use crate::configuration::ESCALATION_MS;
 use crate::host::Hang;
 use crate::protection::Protection;
 use crate::state::dlm::DlmEvent;
@@ -130,7 +131,7 @@ impl World {
     /// Ends the main loop of a leaving node daemon and schedules the notification of its peers.
     pub(crate) fn leave(&mut self, node: NodeId, life: u64, in_order: bool) {
         self.note(|| format!("n{node} leaves, in order: {in_order}"));
-        if !in_order {
+        if !in_order && self.may_leave_as_lost(node) {
             self.causes.mark_affected(node);
         }
         let Some(daemon) = self.daemon_of(node, life) else { return };
@@ -141,6 +142,16 @@ impl World {
         // out first.
         self.after(20, SimEvent::LeaveGroup { node, life });
         self.after(LEAVE_MS, SimEvent::Left { node, life });
+    }
+
+    /// Returns `true` if `node` may leave without a record of a clean stop, even if no other failure
+    /// has occurred.
+    fn may_leave_as_lost(&self, node: NodeId) -> bool {
+        self.hosts.get(&node).is_some_and(|host| {
+            let requested_at = host.core.as_ref().and_then(|daemon| daemon.leave_requested_at);
+            host.dlm.has_had_lockspace
+                || requested_at.is_some_and(|at| self.now - at >= ESCALATION_MS)
+        })
     }
 
     pub(crate) fn leave_group(&mut self, node: NodeId, life: u64) {
@@ -165,5 +176,33 @@ impl World {
         }
         let delay_ms = self.random.between(500, 8_000);
         self.start_cluster(node, delay_ms);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use model::NodeId;
+
+    use super::ESCALATION_MS;
+    use crate::faults::Fault;
+    use crate::setting::Fencing;
+    use crate::world::World;
+
+    const NODE: NodeId = NodeId(3);
+
+    #[test]
+    fn a_disorderly_leave_justifies_a_fencing_only_with_a_reason() {
+        for (waited_ms, has_had_lockspace, is_justified) in
+            [(ESCALATION_MS - 1, false, false), (ESCALATION_MS, false, true), (0, true, true)]
+        {
+            let mut world = World::settled(Fencing::Power, false);
+            world.inject_fault(NODE, Fault::OrderlyStop);
+            world.now += waited_ms;
+            let host = world.host(NODE);
+            host.dlm.has_had_lockspace = has_had_lockspace;
+            let life = host.core.as_ref().map_or(0, |daemon| daemon.life);
+            world.leave(NODE, life, false);
+            assert_eq!(world.causes.check_fencing(NODE).is_ok(), is_justified);
+        }
     }
 }

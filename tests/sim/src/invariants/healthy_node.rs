@@ -6,10 +6,12 @@
 //! resets it or revokes its storage access.
 //!
 //! These nodes count as affected, too:
-//! - A node on which a stop fails or hangs, or that leaves after `shutdown-escalation` without a
-//!   record of a clean stop. Its resources may still run, and only a fencing ends them.
-//! - A node that stops its cluster services while it has a lockspace. Its kernel keeps the locks and
-//!   can still write, so only a fencing lets the others recover them.
+//! - A node on which a stop fails or hangs, or that leaves without a record of a clean stop when
+//!   `shutdown-escalation` has passed since the request. Its resources may still run, and only a
+//!   fencing ends them.
+//! - A node that leaves without that record after it has had a lockspace in this boot. Its kernel keeps
+//!   the locks and can still write, so only a fencing lets the others recover them. The log may not
+//!   know yet that the lockspace has ended.
 //! - A node of a pair whose disk is full. It blocks every change and cannot record its leave. We accept
 //!   a fencing, so that only the log or a proof ever ends a vote, and never a node's unstored promise.
 //! - Both sides of an equal split, and both ends of a broken link. Each observes the same whether its

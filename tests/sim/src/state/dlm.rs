@@ -23,6 +23,8 @@ pub(crate) struct LockspaceHistory {
 #[derive(Debug, Default)]
 pub(crate) struct DlmHost {
     pub(crate) kernel: Kernel,
+    /// `true` once a program has created a lockspace.
+    pub(crate) has_had_lockspace: bool,
     /// The daemon's state in `/run/systole/dlm`, or `None` if no daemon has run yet.
     pub(crate) saved: Option<Saved>,
     pub(crate) daemon: Option<DlmDaemon>,
