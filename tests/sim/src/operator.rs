@@ -212,12 +212,11 @@ impl World {
         self.continue_command();
     }
 
-    /// Returns `true` unless the partition of the command continues without a promotion.
+    /// Returns `true` until the partition of the command can continue without the missing nodes.
     fn needs_promotion(&self) -> bool {
         self.operator.command.as_ref().is_some_and(|command| {
             let daemon = self.hosts.get(&command.node).and_then(|host| host.core.as_ref());
-            let way = daemon.and_then(|one| one.core.way_back());
-            way.is_some_and(|way| way != WayBack::Fencing || command.needs_word)
+            daemon.is_some_and(|one| one.core.way_back().is_some())
         })
     }
 
