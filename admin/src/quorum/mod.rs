@@ -34,6 +34,8 @@ use crate::{Error, Progress, Result, Session};
 
 /// The time to wait for a DC after the node daemon has accepted a request.
 const DC_TIMEOUT: Duration = Duration::from_secs(60);
+/// The time to wait for the DC that a pending licence brings.
+const LICENCE_TIMEOUT: Duration = Duration::from_secs(30);
 /// The age after which a check for signs of life is repeated before a fencing.
 const CHECK_LIFETIME: Duration = Duration::from_secs(5);
 /// The time within which the node daemon notices that a host no longer accepts connections.
@@ -195,12 +197,14 @@ impl Session {
                 }
             }
         }
+        let may_count = checked.trusts_watchdogs && unfenced.is_empty();
+        if may_count && !by_watchdog.is_empty() {
+            self.await_licence()?;
+        }
         let info = self.cluster()?.info()?;
-        // If the fencings have brought no licence, the missing nodes may have continued alone.
-        let is_licensed =
-            unfenced.is_empty() && matches!(info.way_back(), None | Some(WayBack::Fencing));
         for node in by_watchdog {
-            if checked.trusts_watchdogs && is_licensed {
+            // If the fencings have brought no DC, the missing nodes may have continued alone.
+            if may_count && info.can_act() {
                 self.report_fenced(&node);
             } else {
                 self.report_unfenced(&node, WATCHDOG_DOUBT);
@@ -210,6 +214,19 @@ impl Session {
         let fenced = FencedRecovery { checked, switched_off, unfenced, last_target: targets.pop() };
         second_fencing::check_repeated(&info, &fenced, self.is_forced())?;
         Ok(fenced)
+    }
+
+    /// Waits for a limited time while the partition expects a DC without a promotion.
+    fn await_licence(&mut self) -> Result {
+        let start = Instant::now();
+        loop {
+            let info = self.cluster()?.info()?;
+            let is_pending = matches!(info.way_back(), None | Some(WayBack::Fencing));
+            if info.can_act() || !is_pending || start.elapsed() > LICENCE_TIMEOUT {
+                return Ok(());
+            }
+            self.cluster()?.pause(POLL_INTERVAL);
+        }
     }
 
     /// Refuses to fence `targets` if a missing node has joined, or one of them has booted, during a
