@@ -450,7 +450,12 @@ impl Partition for Session {
         self.report_step(Progress::Action(format!(
             "Fencing {node} again, because another missing node may have restarted it..."
         )));
-        self.request_off(node, &fenced.checked)
+        let switched = self.request_off(node, &fenced.checked)?;
+        // A device can fail faster than a licensed half elects its DC.
+        if !matches!(switched, Switched::ByDevice) && fenced.unfenced.is_empty() {
+            self.await_licence()?;
+        }
+        Ok(switched)
     }
 
     fn report_unfenced(&mut self, node: &str, reason: &str) {
