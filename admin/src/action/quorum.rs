@@ -87,6 +87,9 @@ impl Session {
             })?;
         } else if matches!(info.way_back(), None | Some(WayBack::Fencing)) {
             return Ok(None);
+        } else if matches!(info.way_back(), Some(WayBack::SilentMember { .. })) {
+            let advice = info.way_back_advice();
+            return Ok(advice.map(|advice| format!("No resource starts yet, because {advice}.")));
         }
         let alternative = Action::of_missing_nodes(&info)
             .map(|action| format!(", or choose \"{}\" on the overview", action.title()));
