@@ -84,7 +84,11 @@ impl NodeCore {
     /// Returns the way that the status shows. It is [`Self::way_back`], unless a member keeps a
     /// partition with quorum from having a DC. Once that member is stopped, it is a missing node.
     pub fn advised_way_back(&self) -> Option<WayBack> {
-        match self.member_to_stop().filter(|_| self.view.quorate && !self.has_dc()) {
+        // One of two voters needs no other member to outlive its peer.
+        let continues_alone =
+            self.lost_voters().is_some_and(|lost| lost.len() == 1) && self.can_outlive_peer();
+        let is_stuck = self.view.quorate && !self.has_dc() && !continues_alone;
+        match self.member_to_stop().filter(|_| is_stuck) {
             Some(node) => Some(WayBack::SilentMember { node: self.name_of(node) }),
             None => self.way_back(),
         }
