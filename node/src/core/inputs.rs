@@ -367,7 +367,9 @@ impl NodeCore {
     /// Returns the command that sets the executor's quorum state. An executor without quorum starts
     /// nothing unless `no-quorum-policy=ignore` is set.
     pub(super) fn executor_quorum(&self) -> ExecutorCommand {
-        ExecutorCommand::Quorate { quorate: self.view.quorate || self.policy.ignores_quorum }
+        // A node that leaves by itself may still get commands from a DC that knows nothing of that.
+        let ignores_quorum = self.policy.ignores_quorum && !self.leaving.is_alone();
+        ExecutorCommand::Quorate { quorate: self.view.quorate || ignores_quorum }
     }
 
     /// Returns the command that configures the local executor. Without fencing, an executor that
