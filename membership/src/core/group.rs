@@ -213,6 +213,7 @@ impl Group {
             self.announce_smallest_quorum(out);
             self.compare_quorum_settings();
             self.bar_lost_suspects(now);
+            self.give_way_after_pause(now);
             // Repeat the agreement step, because adopting one membership may make the next one
             // possible. This converges within a few rounds.
             for _ in 0..4 {

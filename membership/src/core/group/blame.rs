@@ -7,6 +7,7 @@
 //! - A node that has recently missed heartbeats from most members is *isolated*. It does not
 //!   declare a member lost while another member still receives that member's heartbeats.
 //! - Every other node sides with the member whose heartbeats it has received on time.
+//! - A node that knows of its own pause gives way by itself, because there may be no witness.
 //!
 //! An isolated node leaves the membership by itself after a second token timeout. None of this
 //! helps in a two-node cluster, which has no third node as a witness.
@@ -170,6 +171,35 @@ impl Group {
         };
         let lost = suspects.missed_at.keys().copied().filter(is_lost_by_another).collect();
         self.bar(lost);
+    }
+
+    /// Leaves the membership after a pause of this node, if a member has lost it and can take its
+    /// place. The other members may have restarted or been isolated, and could choose either node.
+    pub(super) fn give_way_after_pause(&mut self, now: Monotonic) {
+        let Some(view) = self.view().filter(|view| view.members.len() > 2) else { return };
+        let has_lost_us = |node: NodeId, contact: &Contact| {
+            view.members[&node].incarnation == contact.incarnation
+                && !contact.last.is_mutual_with(self.me.node)
+                && !contact.last.leaving
+                && !self.peers[&node].barred
+        };
+        let can_replace_us = |node: NodeId, contact: &Contact| {
+            contact.last.votes >= self.own_votes()
+                && !self.conf.nodes.get(&node).is_some_and(|one| one.arbitrator)
+                && !contact.is_overdue(now)
+                && self.member_contacts().all(|(other, theirs)| {
+                    other == node
+                        || (contact.last.hears_on_time(other) && theirs.last.hears_on_time(node))
+                })
+        };
+        let gives_way = now < self.listens_until
+            && self
+                .member_contacts()
+                .any(|(node, contact)| has_lost_us(node, contact) && can_replace_us(node, contact));
+        if gives_way {
+            let members = self.member_contacts().map(|(node, _)| node).collect();
+            self.bar(members);
+        }
     }
 
     /// Returns the restarted members, if another member has left this node out, and either this node

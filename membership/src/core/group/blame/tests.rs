@@ -316,6 +316,22 @@ fn a_paused_node_forms_no_view_with_a_restarted_one_against_the_third() {
 }
 
 #[test]
+fn a_paused_node_gives_way_if_the_only_witness_restarts_during_the_agreement() {
+    for seed in 0..27 {
+        let mut net = formed(3, seed);
+        net.pause(1, 1_040);
+        net.run(880);
+        net.crash(2);
+        net.run(200);
+        net.start(2, true);
+        net.run(3_000);
+        let views = net.views_seen(2);
+        assert!(views.iter().all(|(_, view)| view.members.contains_key(&NodeId(3))), "seed {seed}");
+        assert_eq!(net.view(1), [1, 2, 3]);
+    }
+}
+
+#[test]
 fn a_node_that_is_paused_while_it_starts_forms_no_view_alone() {
     let mut net = Net::new(3, 1, VoteRules::default(), 1);
     net.start(1, false);
