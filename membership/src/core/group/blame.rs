@@ -175,6 +175,9 @@ impl Group {
 
     /// Leaves the membership after a pause of this node, if a member has lost it and can take its
     /// place. The other members may have restarted or been isolated, and could choose either node.
+    ///
+    /// It is too late once this node has proposed a view without that member. The others may have
+    /// installed it, and would lose both nodes.
     pub(super) fn give_way_after_pause(&mut self, now: Monotonic) {
         let Some(view) = self.view().filter(|view| view.members.len() > 2) else { return };
         let has_lost_us = |node: NodeId, contact: &Contact| {
@@ -184,7 +187,8 @@ impl Group {
                 && !self.peers[&node].barred
         };
         let can_replace_us = |node: NodeId, contact: &Contact| {
-            contact.last.votes >= self.own_votes()
+            self.proposal.members.contains(&node)
+                && contact.last.votes >= self.own_votes()
                 && !self.conf.nodes.get(&node).is_some_and(|one| one.arbitrator)
                 && !contact.is_overdue(now)
                 && self.member_contacts().all(|(other, theirs)| {

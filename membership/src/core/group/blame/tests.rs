@@ -332,6 +332,26 @@ fn a_paused_node_gives_way_if_the_only_witness_restarts_during_the_agreement() {
 }
 
 #[test]
+fn a_node_that_is_paused_after_its_proposal_does_not_give_way() {
+    let mut net = formed(3, 0);
+    net.cut_one_way(1, 2);
+    net.run(850);
+    net.cut_one_way(2, 3);
+    net.cut_one_way(3, 1);
+    while net.host(1).group.proposal.members.len() == 3 {
+        net.run(1);
+    }
+    net.pause(1, 700);
+    net.run(5);
+    assert_eq!([net.view(1), net.view(3)], [vec![1, 2, 3], vec![1, 3]]);
+    net.heal();
+    net.cut_one_way(1, 2);
+    net.run(2_000);
+    let views = net.views_seen(3);
+    assert!(views.iter().all(|(_, view)| view.members.contains_key(&NodeId(1))), "{views:?}");
+}
+
+#[test]
 fn a_node_that_is_paused_while_it_starts_forms_no_view_alone() {
     let mut net = Net::new(3, 1, VoteRules::default(), 1);
     net.start(1, false);
