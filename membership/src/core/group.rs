@@ -262,7 +262,8 @@ impl Group {
         let alone = self.installed.is_none().then(|| self.search_ends());
         let held = self.installed.as_ref().and_then(|installed| installed.held_until);
         let settled = self.installed.as_ref().map(|installed| installed.at + timeout_ms);
-        let own = [alone, held, settled, self.follows_at(), self.withdraws_at()];
+        let listens = Some(self.listens_until);
+        let own = [alone, held, settled, listens, self.follows_at(), self.withdraws_at()];
         peers.chain(own.into_iter().flatten()).chain(self.history.last_man_standing_at)
     }
 
@@ -488,6 +489,7 @@ impl Group {
             && !peer.barred
             && now >= contact.eligible_from
             && !self.has_left_us_out(node, contact)
+            && !self.stands_aside(now)
     }
 
     /// Ends the readmission delay of flapping peers where waiting would do harm.

@@ -206,6 +206,21 @@ impl Group {
         }
     }
 
+    /// Returns `true` if this node is alone after a pause of its own, and its former members are
+    /// still agreeing on a view without it. A restarted member could otherwise prefer this node.
+    pub(super) fn stands_aside(&self, now: Monotonic) -> bool {
+        let me = self.me.node;
+        now < self.listens_until
+            && self.view().is_some_and(|view| view.members.len() == 1)
+            && self.contacts().any(|(_, contact)| {
+                let proposed = &contact.last.proposal.members;
+                contact.is_alive(now)
+                    && contact.last.installed.as_ref().is_some_and(|v| v.members.contains(&me))
+                    && proposed.len() > 1
+                    && !proposed.contains(&me)
+            })
+    }
+
     /// Returns the restarted members, if another member has left this node out, and either this node
     /// was paused or isolated or their earlier daemon has agreed to that.
     ///
