@@ -191,10 +191,8 @@ impl Group {
                 && contact.last.votes >= self.own_votes()
                 && !self.conf.nodes.get(&node).is_some_and(|one| one.arbitrator)
                 && !contact.is_overdue(now)
-                && self.member_contacts().all(|(other, theirs)| {
-                    other == node
-                        || (contact.last.hears_on_time(other) && theirs.last.hears_on_time(node))
-                })
+                // The reports of the other members may still be queued, so only its own counts.
+                && self.member_contacts().all(|(other, _)| other == node || contact.last.hears_on_time(other))
         };
         let gives_way = now < self.listens_until
             && self
