@@ -189,7 +189,14 @@ impl NodeCore {
             let records = self.store.records().values().filter(|record| !record.doubted);
             self.sightings.suspect(&absent, records.map(|record| record.node));
         }
-        self.notify_fencer(now, stonithd::core::Event::VoidProofs(absent));
+        self.void_fencings(now, absent);
+    }
+
+    /// Voids the finished and the running fencings of `nodes`. A device may act long before its
+    /// agent reports.
+    fn void_fencings(&mut self, now: Now, nodes: BTreeSet<NodeId>) {
+        self.notify_fencer(now, stonithd::core::Event::VoidProofs(nodes.clone()));
+        self.notify_fencer(now, stonithd::core::Event::VoidRunning(nodes));
     }
 
     /// Returns the absent nodes that have ended.
@@ -233,8 +240,7 @@ impl NodeCore {
         }
         self.sightings.suspect(&absent, trusted.into_iter());
         self.sightings.note_unfenced(&absent);
-        self.notify_fencer(now, stonithd::core::Event::VoidProofs(absent.clone()));
-        self.notify_fencer(now, stonithd::core::Event::VoidRunning(absent));
+        self.void_fencings(now, absent);
         self.publish_unproven(now);
         self.record_doubts(now);
     }
@@ -515,9 +521,8 @@ impl NodeCore {
             return;
         }
         let absent = self.controller.remote_nodes().filter(|one| !one.is_connected);
-        let absent: BTreeSet<NodeId> = absent.map(|one| one.id).collect();
-        self.notify_fencer(now, stonithd::core::Event::VoidProofs(absent.clone()));
-        self.notify_fencer(now, stonithd::core::Event::VoidRunning(absent));
+        let absent = absent.map(|one| one.id).collect();
+        self.void_fencings(now, absent);
         if self.duty() == Duty::Coordinator {
             self.notify_controller(now, crmd::core::Event::DoubtedNodeEnded(fenced));
         }

@@ -472,6 +472,25 @@ fn an_absent_node_is_cut_off_only_after_the_unfencing_of_a_returning_node() {
 }
 
 #[test]
+fn if_quorum_is_ignored_a_boot_voids_a_fencing_whose_agent_still_runs() {
+    let mut cluster =
+        Cluster::with(3, &[FENCED, &[("no-quorum-policy", "ignore")]].concat(), &["a"]);
+    let (dc, booting) = (cluster.dc(), cluster.follower());
+    cluster.slow_agents = Some(Vec::new());
+    cluster.power_off(NodeId(6 - dc.0 - booting.0));
+    cluster.view(&[dc, booting], true);
+    cluster.run(1_000);
+    assert!(cluster.slow_agents.iter().flatten().any(|(node, ..)| *node == dc));
+    cluster.power_off(booting);
+    cluster.start(booting, false);
+    cluster.view(&[dc, booting], true);
+    cluster.run(1_000);
+    assert_eq!(end_agents(&mut cluster, "reboot", Ok("Success")), 1);
+    cluster.run(25_000);
+    assert_eq!(end_agents(&mut cluster, "reboot", Ok("Success")), 1, "it may have served since");
+}
+
+#[test]
 fn an_unfencing_voids_the_fencings_that_began_before_its_end() {
     for fencing_ends_first in [true, false] {
         let (mut cluster, home, absent) = boot_beside_an_absent_node();
