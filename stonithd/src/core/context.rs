@@ -10,7 +10,7 @@ use super::catalog::Catalog;
 use super::cluster::Cluster;
 use super::history::{History, Record};
 use super::interface::{Call, Now};
-use super::request::{Action, Request, Target};
+use super::request::{Action, FencingId, Request, Target};
 use super::self_fencing::{SelfFencing, Verdict};
 
 /// The time of the current event and the fencer's shared state.
@@ -73,6 +73,38 @@ impl Context {
     /// Returns the unfinished fencings that are run by this node or another current member.
     pub(super) fn in_progress(&self) -> impl Iterator<Item = &Record> {
         self.history.open().filter(|record| self.cluster.is_present(record.id.by))
+    }
+
+    /// Returns `true` if an agent is fencing another boot of `target`, and may hit this one.
+    pub(super) fn is_fencing_other_boot(&self, target: &Target) -> bool {
+        self.in_progress().filter(|one| one.is_fencing() && !one.devices.is_empty()).any(|one| {
+            one.request.target.is_named(&target.name) && !one.request.target.is_same(target)
+        })
+    }
+
+    /// Returns `true` if the target of `request` counts as a member. The cluster admits no node
+    /// while another boot of it is being fenced, and may ask only because it misses that node.
+    pub(super) fn is_admitted(&self, request: &Request) -> bool {
+        self.cluster.is_member(&request.target)
+            && !(request.by_cluster && self.is_fencing_other_boot(&request.target))
+    }
+
+    /// Returns `true` if another fencing of the same node takes precedence over the fencing `id`. A
+    /// fencing that is already using a device wins. Otherwise the one with the lower ID wins.
+    ///
+    /// Two fencings can exist if members that could not reach each other each started one.
+    pub(super) fn has_rival(&self, id: FencingId) -> bool {
+        let rank = |record: &Record| (record.devices.is_empty(), record.id);
+        let Some(own) = self.history.get(id).filter(|own| own.is_fencing()) else {
+            return false;
+        };
+        let target = &own.request.target;
+        (own.devices.is_empty() && self.is_fencing_other_boot(target))
+            || self.in_progress().any(|other| {
+                other.is_fencing()
+                    && other.request.target.is_same(target)
+                    && rank(other) < rank(own)
+            })
     }
 
     /// Returns `true` while the membership view may be stale because this node was stalled.

@@ -401,7 +401,7 @@ impl Fencing {
                 ));
             }
         }
-        if self.has_rival(context) {
+        if context.has_rival(self.id) {
             // Wait for the other fencing of the same target. Reset the device selection, so that
             // this fencing restarts from the first topology level if the other one fails.
             self.selection = Selection::default();
@@ -693,7 +693,7 @@ impl Fencing {
     /// Returns `true` if no further fence agent may start in the topology level `level`.
     fn must_interrupt(&self, context: &Context, level: &Sequence) -> bool {
         self.early_result(context, Some(level)).is_some()
-            || (level.done().next().is_none() && self.has_rival(context))
+            || (level.done().next().is_none() && context.has_rival(self.id))
             || level.is_outdated(context, &self.request, &self.offers)
     }
 
@@ -740,8 +740,9 @@ impl Fencing {
             return None;
         }
         let was_lost = context.history.get(self.id).is_some_and(|record| !record.was_member);
-        let is_back =
-            was_lost && *by_cluster && action.ends_boot() && context.cluster.is_running(target);
+        let is_back = was_lost && *by_cluster && action.ends_boot() && context.cluster.is_running(target)
+            // Until it can admit the node, the cluster would only repeat its request.
+            && (self.has_run_agent || !context.is_fencing_other_boot(target));
         if is_back && !self.has_run_agent {
             return Some(Err(format!("{name} is back, and no device had begun")));
         }
@@ -771,22 +772,6 @@ impl Fencing {
                 "{} has started again meanwhile; if it must be off, fence it again",
                 target.name
             )
-        })
-    }
-
-    /// Returns `true` if another fencing of the same target takes precedence over this one. A
-    /// fencing that is already using a device wins. Otherwise the one with the lower ID wins.
-    ///
-    /// Two fencings can exist if members that could not reach each other each started one.
-    fn has_rival(&self, context: &Context) -> bool {
-        let rank = |record: &Record| (record.devices.is_empty(), record.id);
-        let Some(own) = context.history.get(self.id).filter(|own| own.is_fencing()) else {
-            return false;
-        };
-        context.in_progress().any(|other| {
-            other.is_fencing()
-                && other.request.target.is_same(&own.request.target)
-                && rank(other) < rank(own)
         })
     }
 }

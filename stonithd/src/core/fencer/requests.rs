@@ -186,7 +186,7 @@ impl Fencer {
         for record in released {
             // Update whether the target is a member. If it was lost while the fencing was held
             // back, it is spared like any lost node if it returns in time.
-            let was_member = self.context.cluster.is_member(&record.request.target);
+            let was_member = self.context.is_admitted(&record.request);
             self.publish(Record { was_member, state: State::Pending, ..record }, out);
         }
     }
@@ -288,7 +288,7 @@ impl Fencer {
             delegate: None,
             devices: Vec::new(),
             proof: String::new(),
-            was_member: cluster.is_member(&request.target),
+            was_member: self.context.is_admitted(&request),
             began: now.wall,
             ended: None,
             refuted: false,

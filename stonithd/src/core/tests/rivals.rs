@@ -1,6 +1,6 @@
 //! Tests of fencings that become unnecessary or duplicated when partitions merge.
 
-use model::NodeId;
+use model::{BootId, NodeId};
 
 use crate::core::testing::{TestCluster, config, request, target};
 use crate::core::{Action, Event};
@@ -49,6 +49,25 @@ fn a_coordinator_that_yielded_resumes_when_its_rival_fails() {
     world.run(60_000);
     // `n1` and `n2` each run the fencing, and each tries the device twice on all three members.
     assert_eq!(world.used.len(), 12, "{:?}", world.used);
+}
+
+#[test]
+fn a_boot_that_waits_for_the_fencing_of_an_earlier_one_is_not_fenced_for_its_absence() {
+    let mut world = TestCluster::new(3, &config(&[("f", "pcmk_host_check=none")], ""));
+    (world.takes_ms, world.answer) = (10_000, |_| Err("timed out".to_owned()));
+    world.view(&[1, 2].map(NodeId));
+    world.fence(1, request(3, Action::Reboot, true));
+    world.run(2_000);
+    world.boots.insert(NodeId(3), BootId(33));
+    world.view(&[1, 2, 3].map(NodeId));
+    let mut later = request(3, Action::Reboot, true);
+    later.target.boot = Some(BootId(33));
+    world.fence(2, later);
+    world.run(30_000);
+    assert_eq!(world.used, ["f reboot n3 on n1"]);
+    assert!(
+        world.outcomes(2).contains(&"n3 stays: n3 is back, and no device had begun".to_owned())
+    );
 }
 
 #[test]
