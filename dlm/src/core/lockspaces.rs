@@ -258,8 +258,12 @@ impl Lockspaces {
         progress.confirmations.insert(from, change);
         let is_usable = progress.may_start || progress.pause.is_none();
         let has_confirmed = |saved: &SavedLockspace| saved.confirmed == change;
+        // A log that was given up may have the same number for a change with other members.
+        let logged = self.cluster.as_ref().and_then(|one| one.table.lockspaces().get(&lockspace));
+        let is_member = logged.is_some_and(|one| one.members.contains_key(&from));
         if !is_reply
             && is_usable
+            && is_member
             && self.saved.lockspaces.get(&lockspace).is_some_and(has_confirmed)
         {
             let message = Message::Stopped { lockspace, change, is_reply: true };

@@ -26,6 +26,8 @@ struct Node {
     request: Option<Request>,
     /// The effects on the kernel, such as `stop` and `remove host 2`.
     kernel: Vec<String>,
+    /// The nodes whose confirmations have got a reply.
+    replies: Vec<NodeId>,
 }
 
 impl Node {
@@ -35,7 +37,8 @@ impl Node {
         let cluster =
             Cluster { name, me: ME, boot: BOOT, address: ADDRESS, quorate: true, members, table };
         let (core, saved) = (Lockspaces::open(Saved::default(), &mut Vec::new()), Saved::default());
-        let mut node = Self { core, saved, cluster, request: None, kernel: Vec::new() };
+        let mut node =
+            Self { core, saved, cluster, request: None, kernel: Vec::new(), replies: Vec::new() };
         node.publish();
         node
     }
@@ -63,6 +66,13 @@ impl Node {
                 }
                 Effect::Node(ToNode::Request(request)) => {
                     self.request = Some(request);
+                    continue;
+                }
+                Effect::Node(ToNode::Send {
+                    to,
+                    message: Message::Stopped { is_reply: true, .. },
+                }) => {
+                    self.replies.push(to);
                     continue;
                 }
                 Effect::Node(_) | Effect::AddMember { .. } | Effect::SetId { .. } => continue,
@@ -127,6 +137,18 @@ fn a_join_finishes_after_all_members_have_stopped() {
     assert_eq!(node.pause(), Some(Pause::Members(vec![PEER])));
     node.peer_confirms();
     assert_eq!(node.kernel, ["add host 1", "stop", "add host 2", "start with 2", "finish Ok(())"]);
+}
+
+#[test]
+fn only_a_member_gets_a_reply_to_its_confirmation() {
+    let mut node = Node::running();
+    node.replies.clear();
+    let change = node.cluster.table.lockspaces()["g"].change;
+    for from in [NodeId(3), PEER] {
+        let message = Message::Stopped { lockspace: "g".to_owned(), change, is_reply: false };
+        node.handle(Event::Node(FromNode::Message { from, message }));
+    }
+    assert_eq!(node.replies, [PEER]);
 }
 
 #[test]
