@@ -173,7 +173,8 @@ impl NodeCore {
             && !self.view.members.keys().all(|node| self.shares_log(*node))
     }
 
-    /// Fences the missing voters again whose proof is void, or not for the boot that this node saw last.
+    /// Fences the missing voters whose proof is void or not for the boot that this node saw last, and
+    /// the stopped ones that this node doubts.
     ///
     /// The coordinator needs no further proof, but it may not have met them. Only this node could then
     /// hold the licence. It tries once in each view, and again after each further proof. A failed
@@ -199,10 +200,14 @@ impl NodeCore {
             one.proves_off() || (has_acted && is_last && !one.returned && !one.refuted)
         });
         let repetition = |node: NodeId| {
-            let proof = proofs.iter().rfind(|one| one.request.target.node == Some(node))?;
+            // The coordinator may have no doubt about a stopped node, and never fence it.
+            let is_stopped = self.has_record(node, RecordState::Clean);
+            let is_model =
+                |target: NodeId| target == node || (is_stopped && missing.contains(&target));
+            let proof = proofs.iter().rfind(|one| one.request.target.node.is_some_and(is_model))?;
             self.consensus.has_met(node).then(|| (node, proof.request.action.to_string()))
         };
-        let unproven = missing.into_iter().filter(|node| self.fate(*node) != Fate::Ended);
+        let unproven = missing.iter().copied().filter(|node| self.fate(*node) != Fate::Ended);
         let fencings = unproven.map(repetition).collect::<Option<Vec<_>>>().unwrap_or_default();
         if !fencings.is_empty()
             && !self.policy.is_in_maintenance

@@ -598,6 +598,24 @@ fn a_half_continues_if_the_proofs_are_void_on_the_only_member_that_has_met_the_v
 }
 
 #[test]
+fn a_half_continues_if_only_the_member_that_has_met_a_stopped_voter_doubts_it() {
+    let mut cluster = Cluster::with(4, FENCED, &["a"]);
+    cluster.act(NodeId(4), Action::Leave { all: false });
+    cluster.run(3_000);
+    cluster.power_off(ONE);
+    cluster.start(ONE, false);
+    cluster.view(&[ONE, TWO, THREE], true);
+    cluster.run(3_000);
+    cluster.power_off(THREE);
+    cluster.view(&[ONE, TWO], true);
+    let now = cluster.clocks();
+    cluster.host(TWO).core.as_mut().unwrap().doubt_absent_nodes(now);
+    cluster.run(2 * DEADTIME_MS);
+    assert!(cluster.fenced.contains(&"reboot n4".to_owned()), "{:?}", cluster.fenced);
+    assert_eq!(cluster.core(ONE).consensus().voters(), [ONE, TWO].into());
+}
+
+#[test]
 fn the_operator_continues_a_half_whose_coordinator_has_not_met_a_missing_voter() {
     let mut cluster = half_without_licence();
     cluster.devices_work = false;
