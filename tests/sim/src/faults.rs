@@ -592,8 +592,10 @@ impl World {
         ids.retain(|id| Some(*id) != self.resizing.newcomer);
         for node in ids.iter().copied() {
             let is_reached = |to: &&NodeId| !self.is_cut(node, **to) && !self.is_cut(**to, node);
-            // A stopped node does not help its side, and the other side may need no majority.
-            let is_counted = |id: &&NodeId| self.hosts[*id].core.is_some();
+            // A stopped or paused node does not help its side, and the other side may need no majority.
+            let is_counted = |id: &&NodeId| {
+                self.hosts[*id].core.as_ref().is_some_and(|daemon| daemon.frozen_until <= self.now)
+            };
             let running: Vec<&NodeId> = ids.iter().filter(is_counted).collect();
             if 2 * ids.iter().filter(is_reached).count() <= ids.len()
                 || 2 * running.iter().copied().filter(is_reached).count() <= running.len()

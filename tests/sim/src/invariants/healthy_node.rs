@@ -20,8 +20,8 @@
 //!   of one. Only the side with the tie breaker can continue, whichever side has the firewall.
 //! - A node that cuts separate from the majority of the votes, including those of an `lms` device. To
 //!   the majority, it looks like a node that hangs with its resources.
-//! - A node that cuts separate from the majority of the running nodes. A stopped node does not help
-//!   its side, and the other side may not need a majority of all nodes.
+//! - A node that cuts separate from the majority of the running nodes. A stopped or paused node does
+//!   not help its side, and the other side may not need a majority of all nodes.
 //! - With watchdog-only fencing or `no-quorum-policy=suicide`, all nodes once faults affect half of
 //!   them, or one and the quorum device. A node cannot tell that from a majority that continues behind
 //!   a cut, so it must end. Invariant 14 is stricter for a single split of a cluster with a device.
