@@ -740,9 +740,13 @@ impl Fencing {
             return None;
         }
         let was_lost = context.history.get(self.id).is_some_and(|record| !record.was_member);
-        let is_back = was_lost && *by_cluster && action.ends_boot() && context.cluster.is_running(target)
-            // Until it can admit the node, the cluster would only repeat its request.
-            && (self.has_run_agent || !context.is_fencing_other_boot(target));
+        // Until it can admit the node, the cluster would only repeat its request.
+        let may_end = self.has_run_agent || !context.is_fencing_other_boot(target);
+        let is_back = was_lost
+            && *by_cluster
+            && action.ends_boot()
+            && may_end
+            && context.cluster.is_running(target);
         if is_back && !self.has_run_agent {
             return Some(Err(format!("{name} is back, and no device had begun")));
         }

@@ -48,7 +48,7 @@ pub struct Record {
     pub devices: Vec<String>,
     /// The evidence of success, such as the agent's output or an operator's confirmation.
     pub proof: String,
-    /// `true` if the target was a member when the fencing began.
+    /// `true` if the target was a member that the cluster could admit when the fencing began.
     pub was_member: bool,
     /// The time of the request.
     pub began: WallTime,
