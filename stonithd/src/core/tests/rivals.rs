@@ -54,7 +54,8 @@ fn a_coordinator_that_yielded_resumes_when_its_rival_fails() {
 #[test]
 fn a_boot_that_waits_for_the_fencing_of_an_earlier_one_is_not_fenced_for_its_absence() {
     let mut world = TestCluster::new(3, &config(&[("f", "pcmk_host_check=none")], ""));
-    (world.takes_ms, world.answer) = (10_000, |_| Err("timed out".to_owned()));
+    world.takes_ms = 10_000;
+    world.answer = |_| Err("timed out".to_owned());
     world.view(&[1, 2].map(NodeId));
     world.fence(1, request(3, Action::Reboot, true));
     world.run(2_000);
