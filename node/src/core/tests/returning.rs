@@ -2,6 +2,7 @@
 
 use crmd::core::entry::RecordState;
 use model::{ExecutorCommand, ExitCode, NodeId};
+use status::live::WayBack;
 use status::problem::ProblemKind;
 use stonithd::core::device::AgentTraits;
 
@@ -717,9 +718,9 @@ fn a_pair_with_shared_disks_reports_a_peer_that_booted_without_a_connection_and_
         assert_eq!(actions_on(&cluster, home), [""; 0]);
         assert!(cluster.problem_kinds(peer).contains(&ProblemKind::TrafficBlocked));
         cluster.input(home, Input::HostFacts(Box::default()));
-        for (node, is_advised) in [(peer, true), (home, false)] {
-            let problems = format!("{:?}", cluster.core(node).problems(cluster.clocks()));
-            assert_eq!(problems.contains("has booted, switch it off"), is_advised, "{problems}");
+        let stop = Some(WayBack::SilentMember { node: format!("n{home}") });
+        for node in [peer, home] {
+            assert_eq!(cluster.core(node).advised_way_back(), stop, "on n{node}");
         }
         if is_repaired {
             cluster.held.clear();
@@ -741,8 +742,7 @@ fn a_pair_with_shared_disks_reports_a_peer_that_booted_without_a_connection_and_
             cluster.view(&nodes(2), true);
             cluster.run(30_000);
             cluster.input(peer, Input::HostFacts(Box::default()));
-            let problems = format!("{:?}", cluster.core(peer).problems(cluster.clocks()));
-            assert!(!problems.contains("has booted, switch it off"), "{problems}");
+            assert_eq!(cluster.core(peer).advised_way_back(), None);
         }
     }
 }
