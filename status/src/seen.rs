@@ -4,7 +4,7 @@ use cib::Element;
 use model::WallTime;
 use pengine::status::{NodeKind, NodeStatus, Status};
 
-use crate::fencings::Fencing;
+use crate::fencings::{Fencing, Outcome, Resolution};
 use crate::live::LiveInfo;
 use crate::summary::Summary;
 use crate::tickets::{self, Ticket};
@@ -92,6 +92,32 @@ impl ClusterSnapshot {
     /// Returns a node by its name.
     pub fn node(&self, name: &str) -> Option<&NodeStatus> {
         self.status.nodes.iter().find(|node| node.name == name)
+    }
+}
+
+impl Resolution {
+    /// Returns why the fencing `failed` no longer matters, or `None` if its target still needs it.
+    pub fn of(failed: &Fencing, snapshot: &ClusterSnapshot) -> Option<Self> {
+        let node = snapshot.status.nodes.iter().find(|node| node.name == failed.target);
+        let is_proof = |one: &&Fencing| {
+            one.target == failed.target
+                && one.outcome == Outcome::Done
+                && one.action != "on"
+                && one.ended >= Some(failed.began)
+        };
+        match (node, snapshot.fencings.iter().rfind(is_proof)) {
+            // Never treat a failed unfencing as resolved, because a node that still needs it looks
+            // healthy.
+            _ if failed.action == "on" => None,
+            _ if snapshot.possibly_restarted.contains(&failed.target) => None,
+            (Some(node), _) if node.unclean => None,
+            (Some(node), _) if node.online => Some(Self::Member),
+            (_, Some(proof)) if proof.is_confirmation() => Some(Self::Confirmed),
+            (_, Some(_)) => Some(Self::Fenced),
+            // A remote node that may run resources is fenced unless it connects.
+            (Some(node), None) if !node.kind.is_cluster_node() && !node.running.is_empty() => None,
+            (_, None) => Some(Self::NotNeeded),
+        }
     }
 }
 
