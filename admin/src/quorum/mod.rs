@@ -114,6 +114,18 @@ fn nobody_given_up(switched_off: &[String]) -> String {
     )
 }
 
+/// Corrects a refusal of the node daemon, whose "nothing was done" is true only of its own step.
+fn with_fencings(error: Error, switched_off: &[String]) -> Error {
+    let Error::Refused { message, code } = &error else { return error };
+    let mut message = message
+        .replace("nothing was done", "no node was given up")
+        .replace("Nothing was done", "No node was given up");
+    if !switched_off.is_empty() {
+        message = format!("{message}. This command has already fenced {}", quoted(switched_off));
+    }
+    Error::Refused { message, code: *code }
+}
+
 /// Adds the outcome and the next step to the error of a node daemon that has stopped responding.
 fn with_unknown_outcome(error: Error) -> Error {
     let Error::Daemon(LiveError::Failed(why)) = &error else { return error };
@@ -463,7 +475,7 @@ impl Partition for Session {
     }
 
     fn give_up_missing(&mut self, fenced: FencedRecovery) -> Result {
-        let FencedRecovery { checked, unfenced, .. } = fenced;
+        let FencedRecovery { checked, switched_off, unfenced, .. } = fenced;
         let CheckedRecovery { request, removed, .. } = checked;
         // The node daemon records the operator's word only for the nodes in corosync.conf.
         for node in removed.iter().filter(|node| unfenced.contains(node)) {
@@ -477,7 +489,7 @@ impl Partition for Session {
                 }
             }
         }
-        self.send_recovery(&request)?;
+        self.send_recovery(&request).map_err(|error| with_fencings(error, &switched_off))?;
         if !unfenced.is_empty() {
             self.warn(Progress::Action(format!(
                 "Warning: {} {} not fenced; the cluster takes your word that {} off",
@@ -492,5 +504,22 @@ impl Partition for Session {
             )));
         }
         self.await_dc(&request)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_refusal_of_the_daemon_names_the_nodes_that_are_already_fenced() {
+        let why = "a node came or went meanwhile; nothing was done, try again";
+        let refusal = || RecoveryRequest::Unblock.error(&why, ExitCode::TempFail);
+        let error = with_fencings(refusal(), &["n2".to_owned(), "n3".to_owned()]);
+        assert_eq!(error.exit_code(), ExitCode::TempFail);
+        let end = "no node was given up, try again. This command has already fenced 'n2', 'n3'";
+        assert!(error.to_string().ends_with(end), "{error}");
+        let error = with_fencings(refusal(), &[]);
+        assert!(error.to_string().ends_with("no node was given up, try again"), "{error}");
     }
 }
