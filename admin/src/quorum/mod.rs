@@ -76,8 +76,8 @@ impl FencedRecovery {
         &self.unfenced
     }
 
-    fn refused(&self, why: &Refusal) -> Error {
-        self.checked.request.refused(why, &nobody_given_up(&self.switched_off))
+    fn refused(&self, why: &Refusal, info: &LiveInfo) -> Error {
+        self.checked.request.refused(why, &nobody_given_up(&self.switched_off, info))
     }
 }
 
@@ -102,16 +102,24 @@ fn age_warning(cib: &Element) -> String {
 }
 
 /// Describes the state in which a recovery has ended early.
-fn nobody_given_up(switched_off: &[String]) -> String {
-    if switched_off.is_empty() {
-        return "No node was given up".to_owned();
+fn nobody_given_up(switched_off: &[String], info: &LiveInfo) -> String {
+    let (back, off): (Vec<&String>, Vec<&String>) = switched_off
+        .iter()
+        .partition(|name| info.nodes.iter().any(|node| node.member && node.name == **name));
+    let mut text = "No node was given up".to_owned();
+    if !off.is_empty() {
+        text = format!(
+            "{text}, but {} {} switched off. A node that can return may have newer changes, so \
+             switch it on instead of giving it up",
+            quoted(&off),
+            plural(off.len(), "was", "were"),
+        );
     }
-    format!(
-        "No node was given up, but {} {} switched off. A node that can return may have newer \
-         changes, so switch it on instead of giving it up",
-        quoted(switched_off),
-        plural(switched_off.len(), "was", "were"),
-    )
+    if !back.is_empty() {
+        let state = plural(back.len(), "was fenced, but has", "were fenced, but have");
+        text = format!("{text}. {} {state} returned", quoted(&back));
+    }
+    text
 }
 
 /// Corrects a refusal of the node daemon, whose "nothing was done" is true only of its own step.
@@ -195,8 +203,9 @@ impl Session {
         targets.retain(|node| !arbitrators.contains(node));
         for (index, node) in targets.iter().enumerate() {
             let info = self.cluster()?.info()?;
-            self.check_still_absent(info, &checked, &targets[index..])
-                .map_err(|why| checked.request.refused(&why, &nobody_given_up(&switched_off)))?;
+            self.check_still_absent(info.clone(), &checked, &targets[index..]).map_err(|why| {
+                checked.request.refused(&why, &nobody_given_up(&switched_off, &info))
+            })?;
             match self.switch_off(node, &checked)? {
                 Switched::ByDevice => {
                     self.report_fenced(node);
@@ -344,9 +353,10 @@ impl Session {
         let fenced = self.fence_missing(checked)?;
         if let Some(node) = fenced.unfenced.iter().find(|node| !is_confirmed(&info, node)) {
             let why = Refusal::Unconfirmed { node: node.clone() };
+            let info = self.cluster()?.info()?;
             let result = match fenced.switched_off.as_slice() {
                 [] => "The votes were not changed".to_owned(),
-                off => format!("The votes were not changed. {}", nobody_given_up(off)),
+                off => format!("The votes were not changed. {}", nobody_given_up(off, &info)),
             };
             return Err(request.refused(&why, &result));
         }
@@ -441,7 +451,7 @@ impl Partition for Session {
         loop {
             let info = self.cluster()?.info()?;
             let checked = match info.view == *view && info.missing_nodes() == *missing {
-                true => self.check_word(info, &fenced.unfenced),
+                true => self.check_word(info.clone(), &fenced.unfenced),
                 false => Err(Refusal::MembersChanged),
             };
             match checked {
@@ -450,15 +460,15 @@ impl Partition for Session {
                 Err(Refusal::Unasked { .. }) if start.elapsed() < HOST_CHECK_TIMEOUT => {
                     self.cluster()?.pause(10 * POLL_INTERVAL);
                 }
-                Err(why) => return Err(fenced.refused(&why)),
+                Err(why) => return Err(fenced.refused(&why, &info)),
             }
         }
     }
 
     fn fence_again(&mut self, node: &str, fenced: &FencedRecovery) -> Result<Switched> {
         let info = self.cluster()?.info()?;
-        self.check_still_absent(info, &fenced.checked, &[node.to_owned()])
-            .map_err(|why| fenced.refused(&why))?;
+        self.check_still_absent(info.clone(), &fenced.checked, &[node.to_owned()])
+            .map_err(|why| fenced.refused(&why, &info))?;
         self.report_step(Progress::Action(format!(
             "Fencing {node} again, because another missing node may have restarted it..."
         )));
@@ -509,7 +519,23 @@ impl Partition for Session {
 
 #[cfg(test)]
 mod tests {
+    use status::live::LiveNode;
+
     use super::*;
+
+    #[test]
+    fn a_fenced_node_that_has_returned_need_not_be_switched_on() {
+        let n2 = LiveNode { id: 2, name: "n2".to_owned(), member: true, ..LiveNode::default() };
+        let n3 = LiveNode { id: 3, name: "n3".to_owned(), ..LiveNode::default() };
+        let info = LiveInfo { nodes: vec![n2, n3], ..LiveInfo::default() };
+        assert_eq!(nobody_given_up(&[], &info), "No node was given up");
+        let text = nobody_given_up(&["n2".to_owned()], &info);
+        assert_eq!(text, "No node was given up. 'n2' was fenced, but has returned");
+        let text = nobody_given_up(&["n2".to_owned(), "n3".to_owned()], &info);
+        for part in ["but 'n3' was switched off", "switch it on", "'n2' was fenced, but has"] {
+            assert!(text.contains(part), "{text}");
+        }
+    }
 
     #[test]
     fn a_refusal_of_the_daemon_names_the_nodes_that_are_already_fenced() {

@@ -145,7 +145,7 @@ mod tests {
             let has_changed = self.has_taken(self.changed_after);
             self.steps.push("check".to_owned());
             match has_changed {
-                true => Err(fenced.refused(&Refusal::MembersChanged)),
+                true => Err(fenced.refused(&Refusal::MembersChanged, &self.live_info()?)),
                 false => Ok(()),
             }
         }
