@@ -75,6 +75,7 @@ pub(super) fn problems(
         // nodes as lost.
         return Vec::new();
     }
+    let switch_on = switch_on_advice(info);
     let problem = |node: &LiveNode| {
         let name = node.name.as_str();
         let lost =
@@ -94,7 +95,7 @@ pub(super) fn problems(
         if matches!(presence, Presence::HostUp) && may_postdate_probe(exit, now) {
             presence = Presence::Unknown;
         }
-        let mut problem = describe(name, exit, presence, &waiting)?;
+        let mut problem = describe(name, exit, presence, &waiting, &switch_on)?;
         if node.is_half_removed {
             problem = problem.with_remedy(finish_removal(name, info));
         }
@@ -123,6 +124,19 @@ pub(super) fn problems(
         Some(problem.with_remedy(Remedy::confirm_off(name)))
     };
     info.nodes.iter().filter(|node| !node.member).filter_map(problem).collect()
+}
+
+/// Returns the advice for a node that a device has switched off. After a failed second fencing, such
+/// a node could join the one that may be running.
+fn switch_on_advice(info: &LiveInfo) -> String {
+    let may_run = |node: &&LiveNode| node.is_fenced && info.failed_repetition(&node.name).is_some();
+    match info.nodes.iter().find(may_run).filter(|_| !info.can_act()) {
+        Some(node) => format!(
+            "Leave it off until the cluster continues, because {} may be running. Then switch it on",
+            node.name
+        ),
+        None => "Switch it on".to_owned(),
+    }
 }
 
 /// Returns a notice for each offline cluster node that only the CIB lists. An interrupted removal
@@ -245,12 +259,13 @@ fn presence<'a>(
 }
 
 /// Builds the `Problem` that describes an absent node. `waiting` lists the resources that are
-/// waiting for the node to be fenced.
+/// waiting for the node to be fenced. `switch_on` is the advice if a device has switched it off.
 fn describe(
     name: &str,
     exit: Exit<'_>,
     presence: Presence<'_>,
     waiting: &[&str],
+    switch_on: &str,
 ) -> Option<Problem> {
     let (kind, since, departure) = describe_exit(exit);
     let start = |advice| Some(Remedy::run(advice, ["pcs", "cluster", "start", name]));
@@ -310,11 +325,7 @@ fn describe(
         (Presence::HostDown | Presence::Unknown, Exit::Fenced(fencing))
             if fencing.action == "off" || fencing.stays_off =>
         {
-            (
-                kind,
-                departure,
-                Some(Remedy::run("Switch it on", ["stonith_admin", "--unfence", name])),
-            )
+            (kind, departure, Some(Remedy::run(switch_on, ["stonith_admin", "--unfence", name])))
         }
         (Presence::HostDown | Presence::Unknown, Exit::Fenced(fencing)) if fencing.is_kept_off => {
             let text = "the cluster switches it on when it can continue without the missing nodes";
@@ -437,6 +448,22 @@ mod tests {
         assert!(text.contains("by hand") && text.ends_with("pcs stonith confirm n2"), "{text}");
         info.fencings.push(fencing("off", &[], 1_020));
         assert!(problem(&info, None).message.contains("confirmed off by an operator"));
+    }
+
+    #[test]
+    fn after_a_failed_second_fencing_the_other_nodes_stay_off_until_the_cluster_continues() {
+        let done = |ended| Fencing { target: "n3".to_owned(), ..fencing("off", &["power"], ended) };
+        let failed = Fencing { outcome: Outcome::Failed, began: 1_010, ..done(1_011) };
+        let fencings = vec![done(1_002), fencing("off", &["power"], 1_004), failed];
+        let mut info = absent(false, false, fencings);
+        let n3 = LiveNode { id: 3, name: "n3".to_owned(), is_fenced: true, ..LiveNode::default() };
+        info.nodes.push(n3);
+        let text = problem(&info, None).to_string();
+        assert!(text.contains("Leave it off until the cluster continues, because n3"), "{text}");
+        assert!(text.ends_with("Then switch it on: stonith_admin --unfence n2"), "{text}");
+        (info.quorate, info.dc, info.dc_has_log) = (true, Some("n1".to_owned()), true);
+        let text = problem(&info, None).to_string();
+        assert!(text.ends_with(". Switch it on: stonith_admin --unfence n2"), "{text}");
     }
 
     #[test]
