@@ -191,7 +191,7 @@ impl LiveInfo {
             }
             WayBack::SilentMember { node } if self.quorate => format!(
                 "{node} cannot exchange messages with all members: if this does not end, type 'pcs \
-                 cluster stop --force' on {node}"
+                 cluster stop --force' on {node}, although that can cost the others their quorum"
             ),
             WayBack::SilentMember { node } => format!(
                 "{node} does not say how new its configuration is: if this does not end, type 'pcs \

@@ -220,7 +220,9 @@ mod tests {
         info.log.way_back = Some(WayBack::SilentMember { node: "n3".to_owned() });
         let blocked = problem(&info);
         assert_eq!(blocked.severity, Severity::Critical);
-        assert!(blocked.message.ends_with("type 'pcs cluster stop --force' on n3"), "{blocked}");
+        let end = "type 'pcs cluster stop --force' on n3, although that can cost the others their \
+                   quorum";
+        assert!(blocked.message.ends_with(end), "{blocked}");
     }
 
     #[test]
