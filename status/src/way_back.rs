@@ -182,12 +182,13 @@ impl LiveInfo {
             several => format!("if {} are certainly off", joined(several)),
         };
         let step = format!("{condition}, type 'pcs quorum {command}'");
+        let note = self.note_on_stopped_nodes();
         Some(match way {
             // The cluster fences by itself, and reports a fencing that fails.
             WayBack::Fencing if self.quorate => return None,
-            WayBack::Fencing | WayBack::Unblock | WayBack::Recover => step,
+            WayBack::Fencing | WayBack::Unblock | WayBack::Recover => format!("{step}{note}"),
             WayBack::Elsewhere { node } => {
-                format!("{node} has newer changes than this node: {step} on {node}")
+                format!("{node} has newer changes than this node: {step} on {node}{note}")
             }
             WayBack::SilentMember { node } if self.quorate => format!(
                 "{node} cannot exchange messages with all members: if this does not end, type 'pcs \
@@ -206,6 +207,20 @@ impl LiveInfo {
             }
             WayBack::Other => return None,
         })
+    }
+
+    /// Qualifies "certainly off" for the missing nodes whose pcsd reports that the cluster does not
+    /// run there. The recovery commands accept such a node unless it has left resources running.
+    fn note_on_stopped_nodes(&self) -> String {
+        let is_stopped = |node: &&LiveNode| !node.member && node.runs_cluster == Some(false);
+        let names: Vec<&str> = self.nodes.iter().filter(is_stopped).map(|one| &*one.name).collect();
+        if names.is_empty() {
+            return String::new();
+        }
+        format!(
+            " (on {}, it is enough that the cluster stays stopped and no resource runs)",
+            joined(&names)
+        )
     }
 }
 
@@ -334,6 +349,16 @@ mod tests {
         assert_eq!(sign(&info), Some(SignOfLife::DeviceVote));
         info.nodes[1].runs_cluster = Some(false);
         assert_eq!(sign(&info), None);
+    }
+
+    #[test]
+    fn a_node_whose_cluster_is_stopped_need_not_be_off() {
+        let mut info = alone(3);
+        info.nodes[1].runs_cluster = Some(false);
+        let advice = info.way_back_advice().unwrap();
+        let end = "are certainly off, type 'pcs quorum recover n2 n3' (on n2, it is enough that \
+                   the cluster stays stopped and no resource runs)";
+        assert!(advice.ends_with(end), "{advice}");
     }
 
     #[test]
