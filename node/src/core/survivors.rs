@@ -199,12 +199,14 @@ impl NodeCore {
             let has_acted = one.state == State::Done && one.request.action.ends_boot();
             one.proves_off() || (has_acted && is_last && !one.returned && !one.refuted)
         });
+        let newest = |nodes: &BTreeSet<NodeId>| {
+            proofs.iter().rfind(|one| one.request.target.node.is_some_and(|id| nodes.contains(&id)))
+        };
         let repetition = |node: NodeId| {
             // The coordinator may have no doubt about a stopped node, and never fence it.
             let is_stopped = self.has_record(node, RecordState::Clean);
-            let is_model =
-                |target: NodeId| target == node || (is_stopped && missing.contains(&target));
-            let proof = proofs.iter().rfind(|one| one.request.target.node.is_some_and(is_model))?;
+            let proof =
+                newest(&[node].into()).or_else(|| newest(&missing).filter(|_| is_stopped))?;
             self.consensus.has_met(node).then(|| (node, proof.request.action.to_string()))
         };
         let unproven = missing.iter().copied().filter(|node| self.fate(*node) != Fate::Ended);
