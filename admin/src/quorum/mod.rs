@@ -513,7 +513,17 @@ impl Partition for Session {
                 plural(unfenced.len(), "it", "they"),
             )));
         }
-        self.await_dc(&request)
+        self.await_dc(&request)?;
+        // The node daemon records no word for a node that it has fenced earlier, so the status would
+        // say that such a node may be running. An earlier confirmation could start a promotion that
+        // competes with the request.
+        let info = self.live_info()?;
+        for node in unfenced.iter().filter(|node| info.failed_repetition(node).is_some()) {
+            if let Err(error) = self.confirm_off(node) {
+                self.warn(Progress::Action(format!("Warning: {error}")));
+            }
+        }
+        Ok(())
     }
 }
 
