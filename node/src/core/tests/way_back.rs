@@ -1,10 +1,11 @@
 //! Clusters that have lost their voters, and the commands and rules that bring them back.
 
+use crmd::core::entry::RecordState;
 use model::{ExitCode, NodeId};
 use status::live::WayBack;
 
 use crate::core::Input;
-use crate::core::message::Action;
+use crate::core::message::{Action, FenceParams};
 use crate::core::testing::{Cluster, FENCED};
 
 pub(super) const ONE: NodeId = NodeId(1);
@@ -612,6 +613,33 @@ fn a_half_continues_if_only_the_member_that_has_met_a_stopped_voter_doubts_it() 
     cluster.host(TWO).core.as_mut().unwrap().doubt_absent_nodes(now);
     cluster.run(2 * DEADTIME_MS);
     assert!(cluster.fenced.contains(&"reboot n4".to_owned()), "{:?}", cluster.fenced);
+    assert_eq!(cluster.core(ONE).consensus().voters(), [ONE, TWO].into());
+}
+
+#[test]
+fn a_member_repeats_the_off_of_a_stopped_voter_although_another_node_was_rebooted_since() {
+    let (mut cluster, four) = (Cluster::with(4, FENCED, &["a"]), NodeId(4));
+    cluster.act(four, Action::Leave { all: false });
+    cluster.run(3_000);
+    cluster.power_off(ONE);
+    cluster.start(ONE, false);
+    cluster.view(&[ONE, TWO, THREE], true);
+    cluster.run(3_000);
+    // Without quorum, the third node is not fenced yet, and no DC records the fourth one as fenced.
+    cluster.power_off(THREE);
+    cluster.view(&[ONE, TWO], false);
+    let (target, action) = ("n4".to_owned(), stonithd::core::Action::Off);
+    let params = FenceParams { target, action, delay_ms: None, timeout_ms: 0, tolerance_ms: 0 };
+    cluster.act(ONE, Action::Fence(params));
+    cluster.run(3_000);
+    assert_eq!(cluster.fenced, ["off n4"]);
+    assert_eq!(cluster.core(TWO).store().records()[&four].state, RecordState::Clean);
+    cluster.view(&[ONE, TWO], true);
+    let now = cluster.clocks();
+    cluster.host(TWO).core.as_mut().unwrap().doubt_absent_nodes(now);
+    assert_eq!([ONE, TWO].map(|id| cluster.core(id).fencing_proof(four).is_some()), [true, false]);
+    cluster.run(2 * DEADTIME_MS);
+    assert_eq!(cluster.fenced, ["off n4", "reboot n3", "off n4"]);
     assert_eq!(cluster.core(ONE).consensus().voters(), [ONE, TWO].into());
 }
 
