@@ -218,7 +218,8 @@ impl LiveInfo {
             return String::new();
         }
         format!(
-            " (on {}, it is enough that the cluster stays stopped and no resource runs)",
+            " (on {}, it is enough that the cluster stays stopped and no resource runs, but the \
+             command switches each missing node off if a fence device can)",
             joined(&names)
         )
     }
@@ -357,7 +358,8 @@ mod tests {
         info.nodes[1].runs_cluster = Some(false);
         let advice = info.way_back_advice().unwrap();
         let end = "are certainly off, type 'pcs quorum recover n2 n3' (on n2, it is enough that \
-                   the cluster stays stopped and no resource runs)";
+                   the cluster stays stopped and no resource runs, but the command switches each \
+                   missing node off if a fence device can)";
         assert!(advice.ends_with(end), "{advice}");
     }
 
