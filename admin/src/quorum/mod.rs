@@ -515,9 +515,9 @@ impl Partition for Session {
         }
         self.await_dc(&request)?;
         // The node daemon records no word for a node that it has fenced earlier, so the status would
-        // say that such a node may be running. An earlier confirmation could start a promotion that
-        // competes with the request.
-        let info = self.live_info()?;
+        // say that such a node may be running. This comes last, because a confirmation before the
+        // request could start a competing promotion. A failure here does not undo the recovery.
+        let Ok(info) = self.live_info() else { return Ok(()) };
         for node in unfenced.iter().filter(|node| info.failed_repetition(node).is_some()) {
             if let Err(error) = self.confirm_off(node) {
                 self.warn(Progress::Action(format!("Warning: {error}")));
