@@ -598,8 +598,8 @@ fn a_half_continues_if_the_proofs_are_void_on_the_only_member_that_has_met_the_v
     assert_eq!(cluster.active_nodes("a").len(), 1, "{:?}", cluster.fenced);
 }
 
-#[test]
-fn a_half_continues_if_only_the_member_that_has_met_a_stopped_voter_doubts_it() {
+/// Returns four nodes of which the fourth has stopped, and the first has rebooted since.
+fn rebooted_after_a_stop() -> Cluster {
     let mut cluster = Cluster::with(4, FENCED, &["a"]);
     cluster.act(NodeId(4), Action::Leave { all: false });
     cluster.run(3_000);
@@ -607,6 +607,12 @@ fn a_half_continues_if_only_the_member_that_has_met_a_stopped_voter_doubts_it() 
     cluster.start(ONE, false);
     cluster.view(&[ONE, TWO, THREE], true);
     cluster.run(3_000);
+    cluster
+}
+
+#[test]
+fn a_half_continues_if_only_the_member_that_has_met_a_stopped_voter_doubts_it() {
+    let mut cluster = rebooted_after_a_stop();
     cluster.power_off(THREE);
     cluster.view(&[ONE, TWO], true);
     let now = cluster.clocks();
@@ -618,13 +624,7 @@ fn a_half_continues_if_only_the_member_that_has_met_a_stopped_voter_doubts_it() 
 
 #[test]
 fn a_member_repeats_the_off_of_a_stopped_voter_although_another_node_was_rebooted_since() {
-    let (mut cluster, four) = (Cluster::with(4, FENCED, &["a"]), NodeId(4));
-    cluster.act(four, Action::Leave { all: false });
-    cluster.run(3_000);
-    cluster.power_off(ONE);
-    cluster.start(ONE, false);
-    cluster.view(&[ONE, TWO, THREE], true);
-    cluster.run(3_000);
+    let (mut cluster, four) = (rebooted_after_a_stop(), NodeId(4));
     // Without quorum, the third node is not fenced yet, and no DC records the fourth one as fenced.
     cluster.power_off(THREE);
     cluster.view(&[ONE, TWO], false);
