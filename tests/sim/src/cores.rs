@@ -482,7 +482,7 @@ impl World {
         // A partition that ignores its lack of quorum cannot learn of a revocation elsewhere.
         let knows_ticket = view.quorate || !self.setting.ignores_quorum();
         let has_expiry = knows_ticket || tickets::has_expiry(&core.core);
-        let is_split = remote_nodes::is_split_unfenced(self, view);
+        let stranded = remote_nodes::stranded(self, view);
         if let ExecutorCommand::Execute { operation, .. } = command {
             let is_cut_off = |id| self.find_host(id).is_some_and(|host| !host.has_storage);
             let is_harmless = is_cut_off(node) && is_cut_off(target) && self.operator.has_given_up;
@@ -493,9 +493,7 @@ impl World {
                 target,
                 operation,
             );
-            if is_split {
-                self.causes.note_unfenced_split();
-            }
+            self.causes.note_stranded(&stranded);
             self.note(|| {
                 format!("n{node} to executor of n{target}: {} under {authority}", operation.key())
             });
@@ -503,7 +501,7 @@ impl World {
                 .find_host(target)
                 .is_some_and(|host| host.cut_off_at.is_some() && target == node)
             {
-                self.record_exclusion(outcome);
+                self.record_exclusion_of(&operation.resource, outcome);
             }
             let is_known = |loss: &Loss| knows_ticket || (*loss != Loss::Revocation && has_expiry);
             let loss = self.ticket.loss.filter(is_known);

@@ -411,7 +411,7 @@ impl World {
                 self.note(|| format!("n{node} {resource} IS ACTIVE"));
                 if counts {
                     let outcome = one_place::check(self, &resource, node);
-                    self.record_exclusion(outcome);
+                    self.record_exclusion_of(&resource, outcome);
                 }
             }
             AgentAction::Stop if !fails => {

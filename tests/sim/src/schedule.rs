@@ -134,7 +134,7 @@ impl World {
             return false;
         }
         let idle_ms = self.now - *self.schedule.idle_since.get_or_insert(self.now);
-        if self.causes.is_split_unfenced()
+        if (self.causes.is_split_unfenced() || !self.causes.stranded().is_empty())
             && let Err(why) = one_place::check_all(self)
         {
             if idle_ms > one_place::REUNION_MS {

@@ -7,7 +7,8 @@ use lrmd::core::{Outcome, Token};
 use membership::core::beat::Heartbeat;
 use model::group::LinkId;
 use model::{
-    ExecutorCommand, ExecutorReport, Generation, Incarnation, Monotonic, NodeId, WallTime,
+    ExecutorCommand, ExecutorReport, Generation, Incarnation, Monotonic, NodeId, ResourceId,
+    WallTime,
 };
 use node::core::Input;
 use node::core::message::PeerMessage;
@@ -400,6 +401,19 @@ impl World {
     pub(crate) fn record_exclusion(&mut self, outcome: Result<(), String>) {
         if !self.causes.is_split_unfenced() {
             self.record_check(outcome);
+        }
+    }
+
+    /// Like [`Self::record_exclusion`], for a resource that may run on a remote node. Nothing can
+    /// stop it on a node that was neither fenced nor reached.
+    pub(crate) fn record_exclusion_of(
+        &mut self,
+        resource: &ResourceId,
+        outcome: Result<(), String>,
+    ) {
+        let mut stranded = self.causes.stranded().iter().filter_map(|node| self.find_host(*node));
+        if !stranded.any(|host| host.may_be_active(resource)) {
+            self.record_exclusion(outcome);
         }
     }
 

@@ -99,6 +99,8 @@ pub(crate) struct Causes {
     has_delay: bool,
     /// `true` if the network has split in a cluster without fencing.
     is_split_unfenced: bool,
+    /// The remote nodes with resources that a partition could neither fence nor reach.
+    stranded: BTreeSet<NodeId>,
     last_fault_at: u64,
     harms: Vec<(NodeId, Harm)>,
     affected: BTreeSet<NodeId>,
@@ -236,6 +238,15 @@ impl Causes {
 
     pub(crate) fn is_split_unfenced(&self) -> bool {
         self.is_split_unfenced
+    }
+
+    /// Records remote nodes with resources that a partition can neither fence nor reach.
+    pub(crate) fn note_stranded(&mut self, nodes: &[NodeId]) {
+        self.stranded.extend(nodes);
+    }
+
+    pub(crate) fn stranded(&self) -> &BTreeSet<NodeId> {
+        &self.stranded
     }
 
     /// Records an event that may move resources, such as the failure of an agent.

@@ -1,9 +1,10 @@
 //! Invariant 1: a resource is never active on two nodes at once, according to the agents' actual
 //! effects.
 //!
-//! Without fencing, nothing can guarantee this during a split, or while no member may connect to a
-//! remote node. The check then resumes when the cluster has settled, and by that time each second
-//! copy must have stopped. Invariants 2, 19 and 20 are suspended for the same time.
+//! Without fencing, nothing can guarantee this during a split. The check then resumes when the
+//! cluster has settled, and by that time each second copy must have stopped. Invariants 2, 19 and 20
+//! are suspended for the same time. If no member may connect to a remote node, the same applies, but
+//! only to the resources that are active on that node.
 //!
 //! Exemption: a node without storage access does not count, because storage fencing leaves the node
 //! running by design. [`unfencing`](super::unfencing) checks that access is not restored too early.
@@ -45,4 +46,25 @@ pub(crate) fn check_all(world: &World) -> Result<(), String> {
             copies => Err(format!("invariant 1: {id} is active on {copies} nodes after a reunion")),
         }
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::host::Host;
+    use crate::setting::Fencing;
+    use crate::state::remotes::REMOTE;
+    use crate::world::World;
+
+    #[test]
+    fn an_unreachable_remote_node_excuses_only_its_own_resources() {
+        let mut world = World::settled(Fencing::Disabled, false);
+        let mut host = Host::new(None, true);
+        host.active.insert("a".into());
+        world.remote_hosts.insert(REMOTE, host);
+        world.causes.note_stranded(&[REMOTE]);
+        for id in ["a", "b"] {
+            world.record_exclusion_of(&id.into(), Err(id.to_owned()));
+        }
+        assert_eq!(world.failure.as_deref(), Some("b"));
+    }
 }

@@ -81,10 +81,13 @@ pub(crate) fn excuse_long_absence(world: &mut World) {
     }
 }
 
-/// Returns `true` if a partition can neither fence the running remote node nor connect to it.
-pub(crate) fn is_split_unfenced(world: &World, view: &View) -> bool {
-    world.setting.fencing == Fencing::Disabled
-        && world.causes.restricts_routers()
-        && world.remote_hosts.get(&REMOTE).is_some_and(|host| !host.active.is_empty())
-        && world.router_of(REMOTE).is_none_or(|router| !view.members.contains_key(&router))
+/// Returns the remote nodes with resources that a partition can neither fence nor connect to.
+pub(crate) fn stranded(world: &World, view: &View) -> Vec<NodeId> {
+    let is_stranded = |node: &NodeId| {
+        world.setting.fencing == Fencing::Disabled
+            && world.causes.restricts_routers()
+            && world.remote_hosts.get(node).is_some_and(|host| !host.active.is_empty())
+            && world.router_of(*node).is_none_or(|router| !view.members.contains_key(&router))
+    };
+    [REMOTE].into_iter().filter(is_stranded).collect()
 }

@@ -6,7 +6,8 @@
 //!
 //! Exemptions:
 //! - As in invariant 1, the check is suspended from a split without fencing until the cluster has
-//!   settled. Neither side can stop the other.
+//!   settled. Neither side can stop the other. Nor can a cluster without fencing stop the resources
+//!   on a remote node that it cannot reach.
 //! - A clone is meant to run on several nodes. Invariant 19 checks its promotions.
 //! - A fence device may start at any time, because a second copy of it endangers no data.
 //! - A connection to a remote node may start at any time, because it displaces the former one.
