@@ -12,6 +12,7 @@ use node::core::message::{
 use crate::configuration::{self, nvpair};
 use crate::invariants::kept_writes;
 use crate::setting::{Kind, SCORE};
+use crate::state::bundle::BUNDLE;
 use crate::state::ticket::TicketChange;
 use crate::world::{SimEvent, World};
 
@@ -37,10 +38,14 @@ pub(crate) enum AdminRequest {
     Refresh(Option<NodeId>),
     /// Sets the promotion score of a node, as the agent of the database does.
     Score(NodeId),
+    /// Like `Score`, for the replica to which the cluster has given this ID.
+    ReplicaScore(NodeId),
     /// Turns `maintenance-mode` on or off.
     Maintenance(bool),
     /// Shuts down the receiving node cleanly.
     Leave,
+    /// Like `Leave`, as a part of `pcs cluster stop --all`.
+    LeaveWithAll,
     /// Confirms that a remote node is off. It is switched on again afterwards.
     ConfirmOff(NodeId),
     /// Confirms that a cluster node is off, as a recovery command.
@@ -159,7 +164,7 @@ impl World {
     pub(crate) fn send_request(&mut self, node: NodeId, admin_request: AdminRequest) {
         let Some(life) = self.host(node).core.as_ref().map(|daemon| daemon.life) else { return };
         let now = self.now;
-        if admin_request == AdminRequest::Leave
+        if matches!(admin_request, AdminRequest::Leave | AdminRequest::LeaveWithAll)
             && let Some(daemon) = self.daemon_of(node, life)
         {
             daemon.leave_requested_at.get_or_insert(now);
@@ -216,10 +221,11 @@ impl World {
             }
             AdminRequest::Enabled(name, on) => {
                 let value = if *on { "Started" } else { "Stopped" };
+                let kind = if *name == BUNDLE { "bundle" } else { "primitive" };
                 modify(format!(
-                    "<primitive id=\"{name}\"><meta_attributes id=\"{name}-meta\"><nvpair \
+                    "<{kind} id=\"{name}\"><meta_attributes id=\"{name}-meta\"><nvpair \
                      id=\"{name}-target-role\" name=\"target-role\" value=\"{value}\"/>\
-                     </meta_attributes></primitive>"
+                     </meta_attributes></{kind}>"
                 ))
             }
             AdminRequest::Prefer(name, node) => modify(format!(
@@ -241,6 +247,9 @@ impl World {
             }
             AdminRequest::Leave => {
                 ToolRequest::Act { caller, action: Action::Leave { all: false } }
+            }
+            AdminRequest::LeaveWithAll => {
+                ToolRequest::Act { caller, action: Action::Leave { all: true } }
             }
             AdminRequest::Unblock => ToolRequest::Act { caller, action: Action::Unblock },
             AdminRequest::Recover(lost) => {
@@ -268,7 +277,10 @@ impl World {
                 ToolRequest::Act { caller, action: Action::Refresh(target) }
             }
             AdminRequest::Score(node) => {
-                ToolRequest::Attributes { caller, changes: vec![score(*node)] }
+                ToolRequest::Attributes { caller, changes: vec![score(*node, 10 * node.0)] }
+            }
+            AdminRequest::ReplicaScore(node) => {
+                ToolRequest::Attributes { caller, changes: vec![score(*node, 10)] }
             }
             AdminRequest::Cleanup => {
                 ToolRequest::Act { caller, action: Action::Cleanup(Target::default()) }
@@ -381,7 +393,7 @@ impl World {
 }
 
 /// Returns the request with which the database's agent sets its promotion score.
-fn score(node: NodeId) -> SetAttribute {
-    let (name, value) = (SCORE.to_owned(), Some((10 * node.0).to_string()));
+fn score(node: NodeId, score: u32) -> SetAttribute {
+    let (name, value) = (SCORE.to_owned(), Some(score.to_string()));
     SetAttribute { node, set: None, name, value, dampening_ms: None, private: false }
 }

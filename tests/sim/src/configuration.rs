@@ -1,9 +1,12 @@
 //! The configuration that is written into a new cluster.
 
+use model::NodeId;
+
 use crate::devices::Device;
 use crate::protection::Protection;
 use crate::setting::{ADDRESS, DB, FS, Fencing, MACHINE, SLOW_RESOURCE, Setting};
-use crate::state::remotes::{CONNECTION, FAR, GUEST, INNER, REMOTE, VM};
+use crate::state::bundle::{BUNDLE, CONTROL_PORT, REPLICAS};
+use crate::state::remotes::{self, FAR, GUEST, INNER, REMOTE, VM};
 use crate::state::ticket::{TICKET, TICKET_RESOURCE};
 
 /// The value of `dc-deadtime`.
@@ -22,6 +25,7 @@ pub(crate) fn to_xml(setting: &Setting, removed: Option<Protection>) -> String {
     let [a, b, first, second] = ["a", "b", "first", "second"].map(|id| primitive(id, setting));
     let (remotes, locations) = remote_nodes(setting);
     let (services, relations) = services(setting);
+    let (bundle, bans, defaults) = bundle(setting);
     let levels = if setting.fencing == Fencing::Levels { levels() } else { String::new() };
     let ticket = format!(
         "<rsc_ticket id='needs-ticket' rsc='{TICKET_RESOURCE}' ticket='{TICKET}' loss-policy='stop'/>"
@@ -30,11 +34,11 @@ pub(crate) fn to_xml(setting: &Setting, removed: Option<Protection>) -> String {
     format!(
         "<configuration><crm_config><cluster_property_set id='cib-bootstrap-options'>{}\
          </cluster_property_set></crm_config><nodes/><resources>{devices}{a}{b}\
-         <group id='pair'>{first}{second}</group>{remotes}{services}</resources><constraints>\
+         <group id='pair'>{first}{second}</group>{remotes}{services}{bundle}</resources><constraints>\
          <rsc_location id='a-likes-n1' rsc='a' node='n1' score='100'/>\
          <rsc_order id='a-then-b' first='a' then='b'/>\
          <rsc_colocation id='pair-not-with-b' rsc='pair' with-rsc='b' score='-50'/>{ticket}\
-         {locations}{relations}</constraints>{levels}</configuration>",
+         {locations}{relations}{bans}</constraints>{defaults}{levels}</configuration>",
         properties(setting)
     )
 }
@@ -44,41 +48,80 @@ pub(crate) fn nvpair(set: &str, name: &str, value: &str) -> String {
     format!("<nvpair id='{set}-{name}' name='{name}' value='{value}'/>")
 }
 
-/// Returns the resources and the constraints that belong to the remote node and the guest node.
+/// Returns the resources and the constraints that belong to the remote nodes and the guest node.
 fn remote_nodes(setting: &Setting) -> (String, String) {
     let (mut resources, mut constraints) = (Vec::new(), Vec::new());
-    let likes = |resource: &str, node| {
-        format!(
-            "<rsc_location id='{resource}-likes-n{node}' rsc='{resource}' node='n{node}' score='100'/>"
-        )
-    };
-    if setting.has_remote {
+    let likes = |resource: &str, node: NodeId| location(resource, "likes", node, "100");
+    for (node, far) in setting.remote_nodes().into_iter().zip(FAR) {
+        let connection = remotes::name_of(node);
         let op = |name: &str, interval_ms: u64| {
             format!(
-                "<op id='{CONNECTION}-{name}' name='{name}' interval='{interval_ms}ms' \
+                "<op id='{connection}-{name}' name='{name}' interval='{interval_ms}ms' \
                  timeout='{CONNECT_MS}ms'/>"
             )
         };
         let once = ["start", "stop", "migrate_to", "migrate_from"].map(|name| op(name, 0)).concat();
         resources.push(format!(
-            "<primitive id='{CONNECTION}' class='ocf' provider='pacemaker' type='remote'>\
+            "<primitive id='{connection}' class='ocf' provider='pacemaker' type='remote'>\
              <operations>{once}{}</operations></primitive>",
             op("monitor", 30_000)
         ));
-        resources.push(primitive(FAR, setting));
-        constraints.extend([likes(FAR, REMOTE), likes(SLOW_RESOURCE, REMOTE)]);
+        resources.push(primitive(far, setting));
+        constraints.push(likes(far, node));
+    }
+    if setting.has_remote {
+        constraints.push(likes(SLOW_RESOURCE, REMOTE));
         // This resource runs there only while n1 is away, which a new DC cannot guess.
-        constraints.push(likes("a", REMOTE).replace("'100'", "'50'"));
+        constraints.push(location("a", "likes", REMOTE, "50"));
     }
     if setting.has_guest {
         resources.extend([primitive(VM, setting), primitive(INNER, setting)]);
         constraints.extend([likes(INNER, GUEST), likes("pair", GUEST)]);
         // The guest stays on a cluster node, whose power and cable it shares.
-        constraints.extend(setting.has_remote.then(|| {
-            format!("<rsc_location id='vm-avoids' rsc='{VM}' node='n{REMOTE}' score='-INFINITY'/>")
-        }));
+        constraints.extend(setting.remote_nodes().into_iter().map(|node| ban(VM, node)));
     }
+    let home = setting.ticket_home;
+    constraints.extend(home.map(|node| location(TICKET_RESOURCE, "prefers", node, "500")));
     (resources.concat(), constraints.concat())
+}
+
+fn location(resource: &str, verb: &str, node: NodeId, score: &str) -> String {
+    format!(
+        "<rsc_location id='{resource}-{verb}-n{node}' rsc='{resource}' node='n{node}' \
+         score='{score}'/>"
+    )
+}
+
+fn ban(resource: &str, node: NodeId) -> String {
+    location(resource, "avoids", node, "-INFINITY")
+}
+
+/// Returns the bundle, its constraints, and the defaults for the operations of its parts.
+fn bundle(setting: &Setting) -> (String, String, String) {
+    let Some(bundle) = setting.bundle else { return Default::default() };
+    let network = if bundle.has_addresses {
+        format!("ip-range-start='{}'", REPLICAS[0].ip)
+    } else {
+        format!("control-port='{CONTROL_PORT}'")
+    };
+    let resource = format!(
+        "<bundle id='{BUNDLE}'><podman image='sim' replicas='{}' promoted-max='{}'/>\
+         <network {network}/>{}{}</bundle>",
+        REPLICAS.len(),
+        u8::from(bundle.is_promotable),
+        options(BUNDLE, &[("resource-stickiness", "200")]),
+        primitive(DB, setting)
+    );
+    // The containers stay on cluster nodes, like the guest.
+    let others = setting.remote_nodes().into_iter().chain(setting.has_guest.then_some(GUEST));
+    let bans: String = others.map(|node| ban(BUNDLE, node)).collect();
+    let defaults = format!(
+        "<op_defaults><meta_attributes id='parts'><rule id='parts-rule' score='INFINITY'>\
+         <rsc_expression id='parts-agents' class='ocf' provider='heartbeat'/></rule>{}\
+         </meta_attributes></op_defaults>",
+        nvpair("parts", "timeout", "3s")
+    );
+    (resource, bans, defaults)
 }
 
 /// Returns the resources and the constraints of [`crate::setting::Services`].
@@ -183,12 +226,16 @@ fn primitive(id: &str, setting: &Setting) -> String {
         "<op id='promoted' name='monitor' role='Promoted' interval='{}ms' timeout='2s'/>",
         setting.monitor_ms - 100
     );
+    let notify = setting.bundle.map(|one| options(id, &[("notify", &one.notifies.to_string())]));
     let (meta, more) = match id {
         VM => (guest_attributes(), String::new()),
         MACHINE => {
             (options(id, &[("allow-migrate", "true")]), once(&["migrate_to", "migrate_from"]))
         }
-        DB => (String::new(), once(&["promote", "demote", "notify"]) + &promoted),
+        DB if setting.bundle.is_some_and(|bundle| !bundle.is_promotable) => {
+            (notify.unwrap_or_default(), once(&["notify"]))
+        }
+        DB => (notify.unwrap_or_default(), once(&["promote", "demote", "notify"]) + &promoted),
         _ => Default::default(),
     };
     format!(

@@ -22,8 +22,13 @@ pub(crate) fn asks_daemon(operation: &Operation) -> bool {
         && matches!(operation.action, Start | MigrateFrom | Stop)
 }
 
-fn endpoint(name: &NodeName) -> Endpoint {
-    Endpoint { host: name.to_string(), port: PORT }
+fn endpoint(operation: &Operation) -> Endpoint {
+    let host = operation.parameters.get("addr").cloned();
+    let port = operation.parameters.get("port").and_then(|port| port.parse().ok());
+    Endpoint {
+        host: host.unwrap_or_else(|| operation.resource.to_string()),
+        port: port.unwrap_or(PORT),
+    }
 }
 
 impl World {
@@ -46,7 +51,7 @@ impl World {
             self.host(node).connections.remove(&name);
             Request::Disconnect { name }
         } else {
-            Request::Connect { endpoint: endpoint(&name), name }
+            Request::Connect { endpoint: endpoint(&operation), name }
         };
         self.remotes.asking.insert(process, node);
         let Some(life) = self.host(node).core.as_ref().map(|daemon| daemon.life) else {
@@ -75,7 +80,7 @@ impl World {
                 self.end_connection_agent(node, process, 0)
             }
             Response::Connected(session) => {
-                let connection = Connection { endpoint: endpoint(&name), session };
+                let connection = Connection { endpoint: endpoint(&operation), session };
                 self.host(node).connections.insert(name, connection);
                 self.end_connection_agent(node, process, 0);
             }

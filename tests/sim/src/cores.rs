@@ -413,11 +413,14 @@ impl World {
                 self.clean_up_late_failure();
                 self.clean_up_remote_failure(resource.as_str());
             }
-            JournalEvent::FencingFailed { node, .. } if node.as_str() == remotes::CONNECTION => {
-                self.confirm_remote_off();
-            }
             JournalEvent::FencingFailed { node: name, .. } => {
-                if let Some((target, _)) = self.conf.names().into_iter().find(|(_, n)| n == name) {
+                if let Some(remote) =
+                    remotes::named(name.as_str()).filter(|one| !remotes::is_guest(*one))
+                {
+                    self.confirm_remote_off(remote);
+                } else if let Some((target, _)) =
+                    self.conf.names().into_iter().find(|(_, n)| n == name)
+                {
                     self.confirm_after_failure(node, target);
                 }
             }
@@ -497,9 +500,8 @@ impl World {
             self.note(|| {
                 format!("n{node} to executor of n{target}: {} under {authority}", operation.key())
             });
-            if !self
-                .find_host(target)
-                .is_some_and(|host| host.cut_off_at.is_some() && target == node)
+            let place = self.host_of_guest(target).unwrap_or(target);
+            if !self.find_host(place).is_some_and(|host| host.cut_off_at.is_some() && place == node)
             {
                 self.record_exclusion_of(&operation.resource, outcome);
             }

@@ -45,6 +45,14 @@ pub struct Counts {
     pub remote_fencings: u64,
     /// The number of times that a guest ended while it had resources.
     pub guest_losses: u64,
+    /// The number of times that the container of a replica ended while it had its resource.
+    pub replica_losses: u64,
+    /// The number of faults that hit one of several remote nodes.
+    pub faults_among_remotes: u64,
+    /// The number of `ticket_losses` at which the resource ran on a remote node or a guest.
+    pub remote_ticket_losses: u64,
+    /// The number of times that a cluster with a bundle restarted in maintenance mode.
+    pub cluster_restarts: u64,
     pub promotions: u64,
     pub migrations: u64,
     /// The number of commands that were given on purpose while an agent ran.
@@ -67,7 +75,7 @@ pub struct Counts {
 
 impl Counts {
     /// Returns the name and the value of each count.
-    pub fn columns(&self) -> [(&'static str, u64); 30] {
+    pub fn columns(&self) -> [(&'static str, u64); 34] {
         [
             ("elections", self.elections),
             ("fencings", self.fencings),
@@ -89,6 +97,10 @@ impl Counts {
             ("takeovers of a remote node", self.takeovers),
             ("fencings of a remote node", self.remote_fencings),
             ("losses of a guest", self.guest_losses),
+            ("losses of a replica", self.replica_losses),
+            ("faults among several remote nodes", self.faults_among_remotes),
+            ("losses of a ticket on a remote node", self.remote_ticket_losses),
+            ("restarts in maintenance", self.cluster_restarts),
             ("promotions", self.promotions),
             ("live migrations", self.migrations),
             ("commands during an operation", self.interruptions),
@@ -130,6 +142,10 @@ impl AddAssign for Counts {
         self.takeovers += other.takeovers;
         self.remote_fencings += other.remote_fencings;
         self.guest_losses += other.guest_losses;
+        self.replica_losses += other.replica_losses;
+        self.faults_among_remotes += other.faults_among_remotes;
+        self.remote_ticket_losses += other.remote_ticket_losses;
+        self.cluster_restarts += other.cluster_restarts;
         self.promotions += other.promotions;
         self.migrations += other.migrations;
         self.interruptions += other.interruptions;

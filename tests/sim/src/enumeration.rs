@@ -126,7 +126,10 @@ impl Procedure {
             has_ticket: false,
             lockspaces: 0,
             has_remote: false,
+            more_remotes: 0,
             has_guest: false,
+            bundle: None,
+            ticket_home: None,
             services: None,
             ..Setting::draw(random)
         }

@@ -14,7 +14,8 @@ use node::core::Input;
 use crate::connection_agent::asks_daemon;
 use crate::host::{Call, ExecutorInstance, Hang, Process};
 use crate::invariants::{
-    arbitrator, maintenance, migrations, one_dc, one_place, orders, remote_nodes, restarts,
+    arbitrator, containers, maintenance, migrations, one_dc, one_place, orders, remote_nodes,
+    restarts,
 };
 use crate::protection::Protection;
 use crate::setting::{DB, SLOW_RESOURCE, is_clone};
@@ -280,7 +281,7 @@ impl World {
         let outcome = remote_nodes::check_operation(self, node, &operation);
         self.record_check(outcome);
         self.record_exclusion(migrations::check_operation(self, node, &operation));
-        for check in [orders::check, maintenance::check] {
+        for check in [orders::check, maintenance::check, containers::check] {
             self.record_check(check(self, node, &operation));
         }
         // The agent of a connection fails only if it cannot connect.
@@ -433,7 +434,7 @@ impl World {
         {
             process.outcome.rc = code.code();
         }
-        self.follow_vm(node);
+        self.follow_containers(node);
     }
 
     pub(crate) fn agent_ends(&mut self, node: NodeId, number: u64) {

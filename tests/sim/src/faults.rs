@@ -6,8 +6,9 @@ use crate::client::AdminRequest;
 use crate::host::{Hang, STUCK_MS};
 use crate::invariants::healthy_node::Harm;
 use crate::setting::{Fencing, Kind, MACHINE, Pace, RESOURCES, TOKEN_MS};
+use crate::state::bundle;
 use crate::state::partitions::Split;
-use crate::state::remotes::{GUEST, REMOTE};
+use crate::state::remotes;
 use crate::world::{SimEvent, World};
 
 /// A fault or an operator action that begins at one node.
@@ -379,8 +380,12 @@ impl World {
         if self.hosts.len() > 2
             && (fault.is_local() || (fault == Fault::Partition && self.hosts.len() == 3))
         {
-            let hosts_guest = self.remotes.guest_host == Some(node);
-            self.causes.spare_remote_nodes(if hosts_guest { &[REMOTE] } else { &[REMOTE, GUEST] });
+            let mut spared = self.setting.remote_hosts();
+            spared.retain(|one| {
+                let needs = [self.host_of_guest(*one), self.router_of(*one)];
+                !remotes::is_guest(*one) || !needs.contains(&Some(node))
+            });
+            self.causes.spare_remote_nodes(&spared);
         }
         self.record_fault_duration(0);
         self.inject(node, fault);
@@ -516,13 +521,15 @@ impl World {
     /// detect this.
     pub(crate) fn crash_resource(&mut self, node: NodeId) {
         let active = &self.host(node).active;
-        let all = RESOURCES.map(ResourceId::from);
-        let here: Vec<ResourceId> = all.into_iter().filter(|id| active.contains(id)).collect();
+        // The monitor of a replica's address is too rare for the length of a run.
+        let may_crash = |id: &&str| active.contains(*id) && !bundle::is_address(id);
+        let here: Vec<ResourceId> =
+            RESOURCES.into_iter().filter(may_crash).map(ResourceId::from).collect();
         let Some(resource) = self.random.pick(&here) else { return };
         self.host(node).active.remove(resource);
         self.host(node).crashed.insert(resource.clone());
         self.note(|| format!("n{node} {resource} crashed"));
-        self.follow_vm(node);
+        self.follow_containers(node);
         self.record_fault_duration(self.setting.monitor_ms);
     }
 
@@ -656,8 +663,8 @@ impl World {
         if fault == Fault::HostPause && host.powered {
             host.sbd.frozen_until = host.sbd.frozen_until.max(end);
             host.dlm.frozen_until = host.dlm.frozen_until.max(end);
-            if self.remotes.guest_host == Some(node) {
-                self.pause_remote(GUEST, end);
+            for guest in self.guests_on(node) {
+                self.pause_remote(guest, end);
             }
         }
     }

@@ -14,7 +14,7 @@ use crate::host::FenceRun;
 use crate::invariants::{arbitrator, remote_nodes, unfencing};
 use crate::protection::Protection;
 use crate::setting::Fencing;
-use crate::state::remotes::GUEST;
+use crate::state::remotes;
 use crate::step::Step;
 use crate::watchdog::MSGWAIT_MS;
 use crate::world::{SimEvent, World};
@@ -30,13 +30,16 @@ impl World {
         };
         let devices = Device::all_of(self.setting.fencing);
         let device = devices.iter().copied().find(|device| device.id() == call.device);
-        let target = parameter("plug").and_then(|plug| plug.strip_prefix('n')?.parse().ok());
-        let (Some(device), Some(target)) = (device, target.map(NodeId)) else {
+        let target = parameter("plug").and_then(|plug| {
+            remotes::named(plug).or_else(|| plug.strip_prefix('n')?.parse().ok().map(NodeId))
+        });
+        let (Some(device), Some(target)) = (device, target) else {
             return self.record_check(Err(format!(
                 "n{by} runs a fence agent without an outlet: {call:?}"
             )));
         };
-        if target == GUEST {
+        // The scheduler unfences a guest like any other node.
+        if remotes::is_guest(target) && (device != Device::Storage || call.action != "on") {
             return self
                 .record_check(Err(format!("n{by} runs a fence agent for a guest: {call:?}")));
         }
@@ -196,6 +199,7 @@ impl World {
                 host.cut_off_in_boot = host.boots;
                 if std::mem::take(&mut self.host(target).has_storage) {
                     self.host(target).is_cut_off_unnoticed = true;
+                    self.share_storage_with_guests(target);
                     self.note(|| format!("n{target} is cut off from the storage"));
                     self.count_fencing(target);
                 }
@@ -211,12 +215,17 @@ impl World {
     }
 
     fn switch_on(&mut self, AgentRun { device, target, .. }: AgentRun) {
+        if remotes::is_guest(target) {
+            // A guest has the storage access of its host.
+            return;
+        }
         if device == Device::Storage {
             let outcome = unfencing::check(target, self.host(target));
             self.record_check(outcome);
             self.note(|| format!("n{target} has the storage"));
             let host = self.host(target);
             host.has_storage = true;
+            self.share_storage_with_guests(target);
             self.counts.unfencings += u64::from(self.host(target).cut_off_at.take().is_some());
         } else if self.host(target).supplies_off.remove(&device) {
             self.boot_later(target);

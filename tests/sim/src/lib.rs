@@ -5,7 +5,8 @@
 //! (`node::core::NodeCore`), an executor (`lrmd::core::Executor`), a scheduler
 //! (`pengine::schedule`), and optionally sbd (`sbd::core::Guard`), the client of a quorum device
 //! (`qdevice::core::Client`) and `dlm_controld` (`dlm::core::Lockspaces`). Only their I/O is simulated.
-//! Some clusters also have a remote node and a guest node, which run only an executor.
+//! Some clusters also have remote nodes, a guest node and the replicas of a bundle, which run only
+//! an executor.
 //!
 //! A run has two phases. In the fault phase, random faults are injected and nothing unsafe may
 //! happen. In the calm phase that follows, the cluster must become healthy. The module `invariants`
@@ -18,6 +19,7 @@
 )]
 
 mod client;
+mod cluster_restart;
 mod conf_file;
 mod configuration;
 mod connection_agent;

@@ -23,8 +23,7 @@ impl World {
         };
         let candidates: Vec<NodeId> = self.ids().into_iter().filter(can_serve).collect();
         // A promoted log that lacks the level wins over the survivor's.
-        let needs_level =
-            self.setting.has_ticket || self.setting.has_remote || self.setting.has_guest;
+        let needs_level = self.setting.has_ticket || !self.remote_hosts.is_empty();
         let is_new = (self.operator.has_given_up || needs_level)
             && self.hosts.values().any(|host| !host.has_feature_level);
         let is_ready = !is_new && self.client.configured && self.schedule.restored_node.is_none();

@@ -20,7 +20,7 @@ use crate::invariants::healthy_node::Harm;
 use crate::invariants::kept_writes;
 use crate::setting::{Fencing, RESOURCES};
 use crate::state::recovery::{Command, CommandKind};
-use crate::state::remotes::{CONNECTION, REMOTE};
+use crate::state::remotes;
 use crate::world::World;
 
 /// The time after which the operator follows the advice if hosts are known to be destroyed.
@@ -244,21 +244,24 @@ impl World {
         }
         self.operator.has_given_up |= next.is_none() || is_word;
         if next.is_none() {
-            self.reboot_unknown_remote(node);
+            for remote in self.setting.remote_nodes() {
+                self.reboot_unknown_remote(node, remote);
+            }
         }
         self.send_request(node, request);
     }
 
     /// Reboots a remote node that the configuration of `node` lacks, as the manual says. Only the
     /// changes that are given up know that it runs resources.
-    fn reboot_unknown_remote(&mut self, node: NodeId) {
+    fn reboot_unknown_remote(&mut self, node: NodeId, remote: NodeId) {
+        let connection = remotes::name_of(remote);
         let daemon = self.hosts.get(&node).and_then(|host| host.core.as_ref());
         let is_unknown =
-            daemon.is_some_and(|one| one.core.store().committed().find_id(CONNECTION).is_none());
-        if is_unknown && self.is_remote(REMOTE) && self.host(REMOTE).powered {
-            self.causes.note(self.now, REMOTE, Harm::Serious);
-            self.reset(REMOTE, "the operator reboots it");
-            self.host(REMOTE).lost_with.clear();
+            daemon.is_some_and(|one| one.core.store().committed().find_id(connection).is_none());
+        if is_unknown && self.host(remote).powered {
+            self.causes.note(self.now, remote, Harm::Serious);
+            self.reset(remote, "the operator reboots it");
+            self.host(remote).lost_with.clear();
         }
     }
 

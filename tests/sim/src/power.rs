@@ -8,6 +8,7 @@ use sbd::core::ClusterState;
 use crate::configuration::ESCALATION_MS;
 use crate::host::Hang;
 use crate::protection::Protection;
+use crate::state::cluster_restart::RestartPhase;
 use crate::state::dlm::DlmEvent;
 use crate::state::remotes::Gateway;
 use crate::world::{SimEvent, World};
@@ -125,7 +126,7 @@ impl World {
             self.unmute(&self.connections_of(node));
         }
         self.random = chance;
-        self.follow_vm(node);
+        self.follow_containers(node);
     }
 
     /// Ends the main loop of a leaving node daemon and schedules the notification of its peers.
@@ -161,7 +162,7 @@ impl World {
     }
 
     /// Stops the daemons of a node that has left the cluster, and schedules their restart after a
-    /// random delay.
+    /// random delay, unless the operator is stopping the whole cluster.
     pub(crate) fn stop_cluster(&mut self, node: NodeId, life: u64) {
         let Some(daemon) = self.daemon_of(node, life) else { return };
         let in_order = daemon.left_in_order == Some(true);
@@ -172,6 +173,9 @@ impl World {
         self.end_daemon(node);
         self.end_executor(node);
         if in_order && self.destroy_if_removed(node) {
+            return;
+        }
+        if self.cluster_restart.phase == RestartPhase::Stopping {
             return;
         }
         let delay_ms = self.random.between(500, 8_000);

@@ -1,4 +1,4 @@
-//! The faults and operator actions that concern the remote node and the guest node.
+//! The faults and operator actions that concern remote nodes, the guest node and replicas.
 //!
 //! Their routers and hosts also suffer all faults of cluster nodes.
 
@@ -7,8 +7,9 @@ use model::NodeId;
 use crate::client::AdminRequest;
 use crate::invariants::healthy_node::Harm;
 use crate::network::Directions;
-use crate::setting::Fencing;
-use crate::state::remotes::{self, GUEST, REMOTE, VM};
+use crate::setting::{DB, Fencing};
+use crate::state::bundle::{self, BUNDLE};
+use crate::state::remotes::{self, VM};
 use crate::world::{SimEvent, World};
 
 /// The time after which the operator clears a failure that keeps a remote node from being used.
@@ -17,7 +18,7 @@ const CLEANUP_MS: u64 = 3_000;
 /// A fault or an operator action that concerns a remote node or a guest node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Fault {
-    /// The host loses its power. For a guest, its virtual machine crashes.
+    /// The host loses its power. For a guest, its virtual machine or container crashes.
     PowerLoss,
     /// The executor is killed and restarts well within the token timeout.
     ExecutorRestart,
@@ -36,7 +37,7 @@ enum Fault {
     OrderlyStop,
     /// The operator moves the connection, or the virtual machine of a guest.
     Move,
-    /// The operator disables the connection, or the virtual machine of a guest, for a while.
+    /// The operator disables the connection, the virtual machine or the bundle for a while.
     Disable,
     /// n1 loses its power, and later all other cluster nodes. No node then knows what runs here.
     ClusterLoss,
@@ -81,6 +82,23 @@ impl Fault {
         }
     }
 
+    /// Returns `true` if this fault can hit a replica. Its container ends with its executor, and a
+    /// preference of the bundle would move either replica.
+    fn suits_replica(self) -> bool {
+        !matches!(
+            self,
+            Self::ExecutorRestart | Self::ExecutorOutage | Self::OrderlyStop | Self::Move
+        )
+    }
+
+    /// Returns `true` if this fault of `node` must leave the resources on `other` alone.
+    fn spares(self, node: NodeId, other: NodeId) -> bool {
+        if self == Self::Disable && bundle::is_replica(node) {
+            return !bundle::is_replica(other);
+        }
+        other != node || (self == Self::Move && !remotes::is_guest(node))
+    }
+
     fn harm(self) -> Harm {
         match self {
             Self::ExecutorRestart | Self::BrokenConnection => Harm::Restart,
@@ -117,23 +135,27 @@ impl World {
     pub(crate) fn inject_remote(&mut self, node: NodeId) {
         let fault = loop {
             let fault = self.random.weighted(&FAULTS);
-            if fault.suits(self.setting.fencing) {
+            if fault.suits(self.setting.fencing)
+                && (fault.suits_replica() || !bundle::is_replica(node))
+            {
                 break fault;
             }
         };
         self.note(|| format!("FAULT n{node} {fault:?}"));
         self.causes.note(self.now, node, fault.harm());
-        self.causes.spare_remote_nodes(if fault == Fault::Move && node == REMOTE {
-            &[REMOTE, GUEST]
-        } else if node == REMOTE {
-            &[GUEST]
-        } else {
-            &[REMOTE]
-        });
+        let mut spared = self.setting.remote_hosts();
+        spared.retain(|other| fault.spares(node, *other));
+        self.causes.spare_remote_nodes(&spared);
+        self.counts.faults_among_remotes +=
+            u64::from(self.setting.more_remotes > 0 && !remotes::is_guest(node));
         self.record_fault_duration(0);
-        let resource = if node == GUEST { VM } else { remotes::CONNECTION };
+        let resource = match remotes::container_of(node) {
+            Some(_) if bundle::is_replica(node) => BUNDLE,
+            Some(container) => container,
+            None => remotes::name_of(node),
+        };
         match fault {
-            Fault::PowerLoss if node == GUEST => self.crash_vm(),
+            Fault::PowerLoss if remotes::is_guest(node) => self.crash_container(node),
             Fault::PowerLoss => {
                 self.power_off(node, "its power went");
                 let end = self.draw_end(200, 9_000);
@@ -189,10 +211,11 @@ impl World {
         }
     }
 
-    fn crash_vm(&mut self) {
-        if let Some(host) = self.remotes.guest_host {
-            self.host(host).active.remove(VM);
-            self.follow_vm(host);
+    fn crash_container(&mut self, guest: NodeId) {
+        if let Some((host, container)) = self.host_of_guest(guest).zip(remotes::container_of(guest))
+        {
+            self.host(host).active.remove(container);
+            self.follow_containers(host);
             self.record_fault_duration(self.setting.monitor_ms);
         }
     }
@@ -210,7 +233,7 @@ impl World {
         cuts
     }
 
-    /// Decides which sides of a partition reach the remote node, and returns the new cuts. `side` is
+    /// Decides which sides of a partition reach each remote node, and returns the new cuts. `side` is
     /// not larger than `rest`. With `is_unplugged`, it has lost its cable.
     pub(crate) fn place_remote(
         &mut self,
@@ -218,43 +241,48 @@ impl World {
         rest: &[NodeId],
         is_unplugged: bool,
     ) -> Directions {
-        if !self.setting.has_remote {
-            return Vec::new();
-        }
         let choices = [(2, side), (2, &[][..]), (1, rest)];
-        let without = if is_unplugged { side } else { self.random.weighted(&choices) };
-        self.note(|| format!("  n{REMOTE} is cut off from {without:?}"));
-        // A last node cannot tell the loss of its own cable from that of the remote node.
-        let is_last = self.hosts.iter().all(|(id, host)| without.contains(id) || !host.powered);
-        if !without.is_empty() && (is_last || 2 * without.len() >= self.hosts.len()) {
-            self.causes.mark_affected(REMOTE);
+        let mut cuts = Vec::new();
+        for remote in self.setting.remote_nodes() {
+            let without = if is_unplugged { side } else { self.random.weighted(&choices) };
+            self.note(|| format!("  n{remote} is cut off from {without:?}"));
+            // A last node cannot tell the loss of its own cable from that of the remote node.
+            let is_last = self.hosts.iter().all(|(id, host)| without.contains(id) || !host.powered);
+            if !without.is_empty() && (is_last || 2 * without.len() >= self.hosts.len()) {
+                self.causes.mark_affected(remote);
+            }
+            cuts.extend(self.cut_remote(remote, without));
         }
-        self.cut_remote(REMOTE, without)
+        cuts
     }
 
-    /// Has the operator switch the remote node off and confirm that, if no device can fence it. A
+    /// Has the operator switch a remote node off and confirm that, if no device can fence it. A
     /// connection that has failed and was stopped starts again only after the fencing.
-    pub(crate) fn confirm_remote_off(&mut self) {
+    pub(crate) fn confirm_remote_off(&mut self, node: NodeId) {
         // Maintenance mode disarms the watchdog, and a promoted log may not know that it is armed.
         let lacks_watchdog = self.setting.fencing == Fencing::Watchdog
             && (!self.causes.lets_resources_stop() || self.operator.has_given_up);
         let cannot_fence = self.setting.fencing == Fencing::Failing || lacks_watchdog;
-        if self.calm && cannot_fence && self.host(REMOTE).stays_off_until != u64::MAX {
-            self.power_off(REMOTE, "the operator switches it off");
-            let host = self.host(REMOTE);
+        if self.calm && cannot_fence && self.host(node).stays_off_until != u64::MAX {
+            self.power_off(node, "the operator switches it off");
+            let host = self.host(node);
             host.lost_with.clear();
             host.stays_off_until = u64::MAX;
-            self.client.enqueue(AdminRequest::ConfirmOff(REMOTE));
+            self.client.enqueue(AdminRequest::ConfirmOff(node));
         }
     }
 
-    /// Has the operator clear a fatal failure of a connection or of the virtual machine. The cluster
-    /// would otherwise run out of nodes that may connect.
+    /// Has the operator clear a fatal failure of a connection, of the virtual machine or in the
+    /// bundle. The cluster would otherwise run out of nodes for them.
     pub(crate) fn clean_up_remote_failure(&mut self, resource: &str) {
-        if resource == VM || remotes::named(resource).is_some() {
+        let is_bundled =
+            self.setting.bundle.is_some() && (resource == DB || bundle::is_part(resource));
+        if is_bundled || resource == VM || remotes::named(resource).is_some() {
             let at = self.record_fault_duration(CLEANUP_MS);
             self.causes.note_fault();
-            self.causes.restrict_routers();
+            if !is_bundled {
+                self.causes.restrict_routers();
+            }
             self.at(at, SimEvent::RequestQueued(AdminRequest::Cleanup));
         }
     }

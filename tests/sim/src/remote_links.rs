@@ -3,13 +3,13 @@
 //! A connection keeps the order of its frames, and stalls while the network is cut or its receiver
 //! is paused. Each end closes it after a token timeout without a heartbeat.
 
-use model::remote::{FromRemote, Hello, LinkError, ToRemote};
+use model::remote::{Endpoint, FromRemote, Hello, LinkError, ToRemote};
 use model::{NodeId, NodeName};
 use node::core::{Input, LinkEvent, RemoteInput, RemoteOutput};
 
 use crate::setting::TOKEN_MS;
 use crate::state::remotes::{
-    self, End, GUEST, GatewayFrame, Progress, RemoteConnection, RemoteEvent, RouterFrame,
+    self, End, GatewayFrame, Progress, RemoteConnection, RemoteEvent, RouterFrame,
 };
 use crate::step::Step;
 use crate::world::{SimEvent, World};
@@ -19,6 +19,9 @@ const BEAT_MS: u64 = TOKEN_MS / 5;
 
 /// The time limit for TCP to connect.
 const CONNECT_MS: u64 = 2_000;
+
+/// The time after which an attempt fails if nothing listens at its endpoint.
+const REFUSAL_MS: u64 = 20;
 
 /// The time limit of one attempt to connect.
 const ATTEMPT_MS: u64 = 10_000;
@@ -40,9 +43,9 @@ impl World {
     /// Carries out an action of a node daemon on its connections.
     pub(crate) fn carry_out_remote(&mut self, router: NodeId, life: u64, output: RemoteOutput) {
         match output {
-            RemoteOutput::Dial { attempt, hello, .. } => {
+            RemoteOutput::Dial { attempt, endpoint, hello } => {
                 self.close_link(router, &hello.name);
-                self.dial_remote(router, life, attempt, hello);
+                self.dial_remote(router, life, attempt, &endpoint, hello);
             }
             RemoteOutput::Send { name, message } => {
                 if let Some((id, connection)) = self.link_of(router, &name)
@@ -72,9 +75,23 @@ impl World {
         }
     }
 
-    fn dial_remote(&mut self, router: NodeId, life: u64, attempt: u64, hello: Hello) {
-        let Some(remote) = remotes::named(hello.name.as_str()) else {
+    fn dial_remote(
+        &mut self,
+        router: NodeId,
+        life: u64,
+        attempt: u64,
+        endpoint: &Endpoint,
+        hello: Hello,
+    ) {
+        let Some(wanted) = remotes::named(hello.name.as_str()) else {
             return self.record_check(Err(format!("n{router} dials an unknown host: {hello:?}")));
+        };
+        let Some(remote) = self.listener_at(endpoint, wanted) else {
+            self.note(|| format!("n{router} dials n{wanted}, but {endpoint} is closed"));
+            let event = LinkEvent::Down(LinkError::Unreachable("it is closed".to_owned()));
+            let link = RemoteInput::Link { name: hello.name, attempt, event };
+            let input = Box::new(Input::Remote(link));
+            return self.after(REFUSAL_MS, SimEvent::Input { node: router, life, input });
         };
         self.note(|| format!("n{router} dials n{remote}: {:?}", hello.dial));
         let (id, now) = (self.number(), self.now);
@@ -138,10 +155,11 @@ impl World {
     fn has_path(&self, router: NodeId, remote: NodeId) -> bool {
         let passes = |to: NodeId| !self.is_cut(router, to) && !self.is_cut(to, router);
         let is_on = |node| self.find_host(node).is_some_and(|host| host.powered);
-        let host = self.remotes.guest_host.filter(|_| remote == GUEST);
+        let host = self.host_of_guest(remote);
         // A router that exchanges only heartbeats has no connections either. That would rightly cost
         // a remote node its lease, so it is not simulated with sbd.
-        let is_muted = remote != GUEST && !self.setting.fencing.has_sbd() && self.is_muted(router);
+        let is_muted =
+            !remotes::is_guest(remote) && !self.setting.fencing.has_sbd() && self.is_muted(router);
         !is_muted && is_on(router) && is_on(remote) && passes(remote) && host.is_none_or(passes)
     }
 

@@ -129,6 +129,7 @@ fn run_phases(world: &mut World, steps: u64) -> u64 {
     while step < steps
         || (step < RESIZING_FACTOR * steps && world.must_resize())
         || world.is_awaiting_dc()
+        || world.cluster_restart.is_in_progress()
     {
         step += 1;
         world.run_until(world.now + STEP_MS);

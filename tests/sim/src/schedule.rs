@@ -9,7 +9,6 @@ use crate::invariants::{
     remote_nodes, service_holds,
 };
 use crate::setting::{Fencing, Kind, Pace};
-use crate::state::remotes::REMOTE;
 use crate::step::{COMMON_STEPS, Step};
 use crate::world::{SimEvent, World};
 
@@ -33,6 +32,11 @@ impl World {
         }
         if self.random.permille(if self.setting.kind == Kind::Plain { 8 } else { 20 }) {
             self.write(node);
+        }
+        if self.cluster_restart.is_in_progress()
+            || (has_settled && self.begin_cluster_restart(node))
+        {
+            return;
         }
         if has_settled && self.must_resize() && self.random.permille(750) {
             self.arm_second_fault(&[Step::Resize; 12]);
@@ -68,7 +72,7 @@ impl World {
             let mut steps = [&COMMON_STEPS, further].concat();
             steps.extend((self.setting.fencing == Fencing::Storage).then_some(Step::Unfencing));
             steps.extend((self.setting.lockspaces > 0).then_some(Step::LockspaceStopped));
-            steps.extend(self.remote_hosts.iter().flat_map(|_| [Step::RemoteDialed; 2]));
+            steps.extend(self.remote_hosts.iter().take(2).flat_map(|_| [Step::RemoteDialed; 2]));
             self.schedule.trigger = self.random.pick(&steps).copied();
             self.schedule.skips = match self.schedule.trigger {
                 Some(Step::Resize) => self.random.below(2 * self.hosts.len() as u64 + 1),
@@ -171,6 +175,7 @@ impl World {
         self.maintenance_since = maintenance::since(self);
         self.send_next_request();
         self.continue_resize();
+        self.continue_cluster_restart();
         self.tend_ticket();
         self.follow_advice();
         remote_nodes::excuse_long_absence(self);
@@ -187,7 +192,7 @@ impl World {
             self.record_check(outcome);
         }
         if self.agents.is_empty() && !self.is_awaiting_dc() {
-            for node in self.ids().into_iter().chain(self.setting.has_remote.then_some(REMOTE)) {
+            for node in self.ids().into_iter().chain(self.setting.remote_nodes()) {
                 self.repair(node);
             }
         }

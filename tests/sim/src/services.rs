@@ -5,6 +5,7 @@ use model::{AgentAction, NodeId, OcfCode, Operation};
 use crate::client::AdminRequest;
 use crate::invariants::{migrations, promotions};
 use crate::setting::{DB, MACHINE, SCORE};
+use crate::state::{bundle, remotes};
 use crate::world::World;
 
 impl World {
@@ -39,11 +40,27 @@ impl World {
                 {
                     self.send_request(node, AdminRequest::Score(node));
                 }
+                self.score_replica(node);
                 return is_promoted.then_some(OcfCode::RunningPromoted);
             }
             _ => {}
         }
         None
+    }
+
+    /// Sets the promotion score of a replica through its router, unless it has one.
+    fn score_replica(&mut self, node: NodeId) {
+        if !bundle::is_replica(node) || !self.setting.bundle.is_some_and(|one| one.is_promotable) {
+            return;
+        }
+        let Some(router) = self.router_of(node) else { return };
+        let unscored = self.host(router).core.as_ref().and_then(|daemon| {
+            let id = daemon.core.controller().remote_id(remotes::name_of(node))?;
+            daemon.core.attributes().get(id, SCORE).is_none().then_some(id)
+        });
+        if let Some(id) = unscored {
+            self.send_request(router, AdminRequest::ReplicaScore(id));
+        }
     }
 
     /// Moves the machine if the target's host is reachable, whether or not it runs the cluster.

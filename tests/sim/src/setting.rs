@@ -3,22 +3,46 @@
 use model::NodeId;
 
 use crate::random::Random;
-use crate::state::remotes::{FAR, GUEST, INNER, VM};
+use crate::state::bundle::{self, REPLICAS};
+use crate::state::remotes::{self, FAR, GUEST, INNER, REMOTES, VM};
 
 /// The ids of all resources, apart from fence devices and connections. `first` and `second` form a
 /// group. [`Setting::resources`] has those of one cluster.
-pub const RESOURCES: [&str; 11] =
-    ["a", "b", "first", "second", FAR, VM, INNER, FS, MACHINE, DB, ADDRESS];
+pub const RESOURCES: [&str; 17] = [
+    "a",
+    "b",
+    "first",
+    "second",
+    FAR[0],
+    FAR[1],
+    FAR[2],
+    VM,
+    INNER,
+    FS,
+    MACHINE,
+    DB,
+    ADDRESS,
+    REPLICAS[0].container,
+    REPLICAS[0].address,
+    REPLICAS[1].container,
+    REPLICAS[1].address,
+];
 
 /// The pairs of resources of which the first starts before the second, and stops after it.
-pub const ORDERS: [(&str, &str); 4] =
-    [("a", "b"), ("first", "second"), (FS, MACHINE), (DB, ADDRESS)];
+pub const ORDERS: [(&str, &str); 6] = [
+    ("a", "b"),
+    ("first", "second"),
+    (FS, MACHINE),
+    (DB, ADDRESS),
+    (REPLICAS[0].address, REPLICAS[0].container),
+    (REPLICAS[1].address, REPLICAS[1].container),
+];
 
 /// A cloned file system.
 pub const FS: &str = "fs";
 /// A virtual machine that needs [`FS`] and migrates live.
 pub const MACHINE: &str = "machine";
-/// A promotable database.
+/// A database, which is either a promotable clone or the resource inside the bundle.
 pub const DB: &str = "db";
 /// The node attribute with the promotion score of [`DB`].
 pub const SCORE: &str = "master-db";
@@ -47,6 +71,32 @@ impl Services {
             (1, ("batch-limit", "3")),
         ]);
         chance.permille(350).then(|| Self { notifies: chance.permille(400), limit })
+    }
+}
+
+/// The settings of a bundle with two replicas, in which [`DB`] runs.
+#[derive(Clone, Copy, Debug)]
+pub struct Bundle {
+    pub is_promotable: bool,
+    /// The value of `notify` for the database.
+    pub notifies: bool,
+    /// `true` if each replica has an address. Otherwise it listens on a port of its host.
+    pub has_addresses: bool,
+    /// `true` if the operator restarts the whole cluster in maintenance mode.
+    pub restarts_cluster: bool,
+}
+
+impl Bundle {
+    fn draw(chance: &mut Random, fencing: Fencing) -> Option<Self> {
+        // A node that returns with resources may be quarantined for its unfencing, which stops them.
+        let may_restart = !fencing.loses_only_power() && fencing != Fencing::Storage;
+        let bundle = Self {
+            is_promotable: chance.permille(600),
+            notifies: chance.permille(300),
+            has_addresses: chance.permille(400),
+            restarts_cluster: chance.permille(500) && may_restart,
+        };
+        chance.permille(140).then_some(bundle)
     }
 }
 
@@ -239,7 +289,12 @@ pub struct Setting {
     /// The number of lockspaces that programs join and leave.
     pub lockspaces: usize,
     pub has_remote: bool,
+    /// The number of remote nodes beside the first one.
+    pub more_remotes: usize,
     pub has_guest: bool,
+    pub bundle: Option<Bundle>,
+    /// The remote node or guest node that the resource under the ticket prefers.
+    pub ticket_home: Option<NodeId>,
     pub services: Option<Services>,
 }
 
@@ -322,25 +377,64 @@ impl Setting {
             // Leave the generator unchanged, so that seeds without lockspaces keep their course.
             lockspaces: Random::new(chance.clone().number()).weighted(&[(14, 0), (3, 2), (3, 3)]),
             has_remote: remote && is_fixed,
-            // A host without storage may still run the guest, and only one guest is simulated.
-            has_guest: guest && is_fixed && fencing != Fencing::Storage,
+            more_remotes: 0,
+            has_guest: guest && is_fixed,
+            bundle: None,
+            ticket_home: None,
             services: Services::draw(&mut Random::new(chance.clone().number() ^ 1))
                 .filter(|_| is_fixed && !remote && !guest),
         };
         let has_pcsd_network = (setting.starts_alone || setting.ignores_quorum())
             && fencing != Fencing::Disabled
             && Random::new(chance.clone().number() ^ 2).permille(600);
-        Self { has_pcsd_network, ..setting }
+        let setting = Self { has_pcsd_network, ..setting };
+        if is_fixed {
+            setting.extend_remotes(&mut Random::new(chance.clone().number() ^ 4))
+        } else {
+            setting
+        }
     }
 
-    /// Returns the resources that must run exactly once.
+    /// Sometimes adds further remote nodes, a ticket for a resource on one of them, or a bundle.
+    fn extend_remotes(mut self, chance: &mut Random) -> Self {
+        let more_remotes = chance.weighted(&[(3, 0), (1, 1), (1, 2)]);
+        self.more_remotes = if self.has_remote { more_remotes } else { 0 };
+        let homes = self.remote_hosts();
+        self.ticket_home = chance.pick(&homes).copied().filter(|_| chance.permille(300));
+        self.has_ticket |= self.ticket_home.is_some();
+        // Only one copy of each container is simulated, and a split without fencing makes two.
+        self.bundle = Bundle::draw(chance, self.fencing)
+            .filter(|_| self.services.is_none() && !self.splits_unfenced);
+        if self.bundle.is_some_and(|bundle| bundle.restarts_cluster) {
+            // The restart needs a steady cluster, and a lock holder that leaves is fenced.
+            (self.pace, self.random_failures, self.lockspaces) = (Pace::Episodes, false, 0);
+        }
+        self
+    }
+
+    /// Returns the remote nodes, without the guests.
+    pub fn remote_nodes(&self) -> Vec<NodeId> {
+        let count = if self.has_remote { 1 + self.more_remotes } else { 0 };
+        REMOTES.into_iter().take(count).collect()
+    }
+
+    /// Returns the remote nodes, the guest node and the replicas.
+    pub fn remote_hosts(&self) -> Vec<NodeId> {
+        let mut hosts = self.remote_nodes();
+        hosts.extend(self.has_guest.then_some(GUEST));
+        hosts.extend(self.bundle.iter().flat_map(|_| REPLICAS.map(|replica| replica.host)));
+        hosts
+    }
+
+    /// Returns the resources that must run exactly once, apart from the parts of the bundle.
     pub fn resources(&self) -> Vec<&'static str> {
-        let exists = |id: &&str| match *id {
-            FAR => self.has_remote,
+        let far = &FAR[..self.remote_nodes().len()];
+        let exists = |id: &&'static str| match *id {
             VM | INNER => self.has_guest,
             MACHINE | ADDRESS => self.services.is_some(),
             FS | DB => false,
-            _ => true,
+            _ if FAR.contains(id) => far.contains(id),
+            _ => !bundle::is_part(id),
         };
         RESOURCES.into_iter().filter(exists).collect()
     }
@@ -356,6 +450,6 @@ impl Setting {
 
     /// Returns `true` if sbd runs on `node`.
     pub fn has_sbd(&self, node: NodeId) -> bool {
-        self.fencing.has_sbd() && self.arbitrator != Some(node) && node != GUEST
+        self.fencing.has_sbd() && self.arbitrator != Some(node) && !remotes::is_guest(node)
     }
 }

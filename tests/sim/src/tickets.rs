@@ -7,7 +7,7 @@ use node::core::message::Outcome;
 use crate::client::AdminRequest;
 use crate::invariants::convergence;
 use crate::invariants::tickets;
-use crate::state::ticket::{Loss, TicketChange};
+use crate::state::ticket::{Loss, TICKET_RESOURCE, TicketChange};
 use crate::world::World;
 
 /// The time for which the cluster is idle before a lost ticket is granted again.
@@ -54,6 +54,9 @@ impl World {
             && !self.ticket.has_overlap
             && !self.may_be_superseded(node)
         {
+            let is_remote =
+                self.remote_hosts.values().any(|host| host.active.contains(TICKET_RESOURCE));
+            self.counts.remote_ticket_losses += u64::from(is_remote);
             self.counts.ticket_losses += 1;
             self.ticket.loss = Some(loss);
         }

@@ -24,12 +24,13 @@ use crate::network::{Directions, PeerConnection};
 use crate::protection::Protection;
 use crate::random::Random;
 use crate::setting::{Fencing, Setting};
+use crate::state::cluster_restart::ClusterRestart;
 use crate::state::device::{DeviceEvent, DeviceHost};
 use crate::state::dlm::{DlmEvent, LockspaceHistory};
 use crate::state::interruption::{Interruption, Mishap};
 use crate::state::partitions::Leaderless;
 use crate::state::recovery::Operator;
-use crate::state::remotes::{GUEST, REMOTE, RemoteEvent, Remotes};
+use crate::state::remotes::{RemoteEvent, Remotes};
 use crate::state::resizing::{LARGEST, Resizing};
 use crate::state::ticket::TicketManager;
 use crate::step::Step;
@@ -260,9 +261,10 @@ pub struct World {
     pub(crate) hosts: BTreeMap<NodeId, Host>,
     /// The hosts that were removed from the cluster. Late events may still refer to them.
     pub(crate) removed_hosts: BTreeMap<NodeId, Host>,
-    /// The hosts of the remote node and the guest node, which are not among `hosts`.
+    /// The hosts of the remote nodes, the guest node and the replicas, which are not among `hosts`.
     pub(crate) remote_hosts: BTreeMap<NodeId, Host>,
     pub(crate) remotes: Remotes,
+    pub(crate) cluster_restart: ClusterRestart,
     pub(crate) wires: BTreeMap<(NodeId, NodeId), PeerConnection>,
     /// The `(sender, receiver)` pairs whose traffic is cut, each with the number of active faults
     /// that cut it.
@@ -317,7 +319,6 @@ impl World {
         let conf = ConfFile::initial(&setting);
         let host = || Host::new(Some(conf.clone()), setting.fencing != Fencing::Storage);
         let ids: Vec<NodeId> = (1..=setting.nodes).map(NodeId).collect();
-        let remotes = [setting.has_remote.then_some(REMOTE), setting.has_guest.then_some(GUEST)];
         let remote_host = |id| (id, Host::new(None, setting.fencing != Fencing::Storage));
         let mut world = Self {
             now: 0,
@@ -328,8 +329,9 @@ impl World {
             numbers: 0,
             hosts: ids.iter().map(|id| (*id, host())).collect(),
             removed_hosts: BTreeMap::new(),
-            remote_hosts: remotes.into_iter().flatten().map(remote_host).collect(),
+            remote_hosts: setting.remote_hosts().into_iter().map(remote_host).collect(),
             remotes: Remotes::default(),
+            cluster_restart: ClusterRestart::default(),
             setting,
             conf,
             resizing: Resizing::default(),
@@ -367,7 +369,7 @@ impl World {
                 world.wires.insert((from, to), PeerConnection::default());
             }
         }
-        for node in ids.into_iter().chain(world.setting.has_remote.then_some(REMOTE)) {
+        for node in ids.into_iter().chain(world.setting.remote_nodes()) {
             let after = world.random.below(1_000);
             world.after(after, SimEvent::PowerOn { node });
         }

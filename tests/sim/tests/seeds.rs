@@ -17,10 +17,15 @@ fn seeds_with(names: &str, count: usize) -> impl Iterator<Item = u64> {
     (31..).filter(move |seed| selectors.iter().all(|one| one.selects(*seed))).take(count)
 }
 
+/// Returns the first seed with the properties `names` whose `count` is not zero.
+fn seed_with_count(names: &str, steps: u64, count: fn(Counts) -> u64) -> u64 {
+    let counts = |seed: &u64| count(run(order(*seed, steps)).counts) > 0;
+    seeds_with(names, 100).find(counts).expect(names)
+}
+
 /// Returns the first seed with the properties `names` in which a node holds for a serving one.
 fn seed_with_hold(names: &str, steps: u64) -> u64 {
-    let holds = |seed: &u64| run(order(*seed, steps)).counts.service_holds > 0;
-    seeds_with(names, 100).find(holds).expect("a hold")
+    seed_with_count(names, steps, |counts| counts.service_holds)
 }
 
 #[test]
@@ -34,7 +39,15 @@ fn random_clusters_stay_safe_under_faults_and_recover() {
         ("lost-hosts,failing,2-nodes", 4),
     ];
     let chosen = chosen.into_iter().flat_map(|(names, n)| seeds_with(names, n));
-    for seed in (1..=30).chain(chosen).chain([seed_with_hold("pcsd-network,power", 400)]) {
+    let rare = [
+        seed_with_hold("pcsd-network,power", 400),
+        seed_with_count("remotes", 400, |counts| counts.faults_among_remotes),
+        seed_with_count("remote-ticket", 400, |counts| counts.remote_ticket_losses),
+        seed_with_count("bundle", 400, |counts| counts.replica_losses),
+        seed_with_count("cluster-restart", 400, |counts| counts.cluster_restarts),
+        seed_with_count("guest,storage", 400, |counts| counts.guest_losses),
+    ];
+    for seed in (1..=30).chain(chosen).chain(rare) {
         let report = run(order(seed, 400));
         assert_eq!(
             report.failure, None,

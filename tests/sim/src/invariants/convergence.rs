@@ -1,7 +1,7 @@
 //! Invariant 6: after the faults end, all nodes agree on the membership, the DC and the CIB, and
 //! all resources run where the scheduler places them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crmd::core::Now;
 use crmd::core::interface::Duty;
@@ -10,7 +10,9 @@ use model::{NodeId, ResourceId};
 use node::core::NodeCore;
 
 use crate::host::Host;
-use crate::setting::RESOURCES;
+use crate::setting::{DB, RESOURCES};
+use crate::state::bundle::REPLICAS;
+use crate::state::remotes;
 use crate::world::World;
 
 /// Returns `true` if all remaining nodes agree on the membership and on the DC, and the DC is idle.
@@ -123,7 +125,7 @@ pub(crate) fn check(
     Ok(())
 }
 
-/// Checks that each resource is active on exactly one node.
+/// Checks that each resource is active on exactly one node, and that the bundle is complete.
 pub(crate) fn check_resources(world: &World) -> Result<(), String> {
     for name in world.setting.resources() {
         let resource = ResourceId::from(name);
@@ -136,6 +138,41 @@ pub(crate) fn check_resources(world: &World) -> Result<(), String> {
             return Err(format!("{name} is active on {} nodes", at.len()));
         }
     }
+    check_bundle(world)
+}
+
+/// Checks that as many replicas serve as there are hosts for them, and that one is promoted.
+fn check_bundle(world: &World) -> Result<(), String> {
+    let Some(bundle) = world.setting.bundle else { return Ok(()) };
+    let places_of = |id: &str| -> Vec<NodeId> {
+        let hosts = world.all_hosts().filter(|(_, host)| host.active.contains(id));
+        hosts.map(|(node, _)| *node).collect()
+    };
+    let serving = places_of(DB);
+    let mut used = BTreeSet::new();
+    for replica in REPLICAS {
+        let places = places_of(replica.container);
+        if places.len() != usize::from(serving.contains(&replica.host)) {
+            return Err(format!(
+                "{} is active on {places:?}, and {DB} on {serving:?}",
+                replica.container
+            ));
+        }
+        if bundle.has_addresses && places_of(replica.address) != places {
+            return Err(format!("{} is not with its container", replica.address));
+        }
+        used.extend(places);
+    }
+    let remaining = world.hosts.iter().filter(|(_, host)| !host.is_gone);
+    let usable = remaining.filter(|(node, _)| world.setting.arbitrator != Some(**node)).count();
+    let wanted = usable.min(REPLICAS.len());
+    if serving.len() != wanted || used.len() != wanted {
+        return Err(format!("{} replicas serve on {} hosts", serving.len(), used.len()));
+    }
+    let promoted = world.remote_hosts.values().filter(|host| host.is_promoted()).count();
+    if promoted != usize::from(bundle.is_promotable) {
+        return Err(format!("{promoted} replicas are promoted"));
+    }
     Ok(())
 }
 
@@ -145,7 +182,7 @@ pub(crate) fn check_remote_nodes(world: &World) -> Result<(), String> {
         let Some(router) = world.router_of(*remote).filter(|_| !host.gateway.is_leaving) else {
             return Err(format!("n{remote} has no router, or is leaving"));
         };
-        let name = format!("n{remote}");
+        let name = remotes::name_of(*remote);
         for (node, host) in &world.hosts {
             let now = world.daemon_clocks(*node);
             let mut waits = host.core.iter().flat_map(|one| one.core.controller().waiting(now));

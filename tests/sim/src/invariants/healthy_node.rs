@@ -65,7 +65,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::NodeId;
 
 use crate::state::partitions::Split;
-use crate::state::remotes::{GUEST, REMOTE};
+use crate::state::remotes::{self, REMOTES};
 
 /// The effect of a fault on its node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -130,6 +130,8 @@ pub(crate) struct Causes {
     spared: Vec<NodeId>,
     /// `true` if some nodes may not have the connection to the remote node.
     restricts_routers: bool,
+    /// The value of `faults` when a restart of the whole cluster began.
+    faults_at_cluster_restart: Option<u64>,
 }
 
 impl Causes {
@@ -173,6 +175,20 @@ impl Causes {
 
     pub(super) fn restricts_routers(&self) -> bool {
         self.restricts_routers
+    }
+
+    /// Returns `true` if the cluster was idle with all resources running, and has had no fault since.
+    pub(crate) fn is_steady(&self) -> bool {
+        self.was_steady && self.faults == 0
+    }
+
+    /// Records that the faults so far are the steps of a restart of the whole cluster.
+    pub(crate) fn note_cluster_restart(&mut self) {
+        self.faults_at_cluster_restart = Some(self.faults);
+    }
+
+    pub(super) fn has_only_cluster_restart(&self) -> bool {
+        self.faults_at_cluster_restart == Some(self.faults)
     }
 
     pub(crate) fn note_split(&mut self, split: Split) {
@@ -225,7 +241,7 @@ impl Causes {
     /// explains it. The member that runs the agent need not be the one that has lost the target.
     pub(crate) fn excuse_across_cut(&mut self, partition: &[NodeId], target: NodeId) {
         let is_separated = partition.iter().any(|node| self.separated.contains(&(*node, target)));
-        if is_separated || target == REMOTE || self.fenced_across_cut.contains(&target) {
+        if is_separated || REMOTES.contains(&target) || self.fenced_across_cut.contains(&target) {
             self.fenced_across_cut.insert(target);
             self.mark_affected(target);
             self.note_failure();
@@ -265,7 +281,7 @@ impl Causes {
         let harmed = self.harms.iter().map(|(node, _)| *node);
         let mut away: BTreeSet<NodeId> = harmed.filter(|node| self.is_affected(*node)).collect();
         away.extend(&self.affected);
-        away.retain(|node| ![REMOTE, GUEST].contains(node));
+        away.retain(|node| !remotes::is_remote_or_guest(*node));
         let lacks_vote = self.harms.iter().any(|(_, harm)| *harm == Harm::NoVote);
         if 2 * away.len() >= nodes || (lacks_vote && !away.is_empty()) {
             self.mark_affected(node);
@@ -285,7 +301,7 @@ impl Causes {
         // The slight fault is one of the failures.
         let may_be_late = self.failures > 1 || self.has_delay || !self.has_settled;
         let keeps_resources = self.has(node, Harm::Slight) && !self.lets_resources_stop();
-        let is_aggravated = may_be_late || keeps_resources || [REMOTE, GUEST].contains(&node);
+        let is_aggravated = may_be_late || keeps_resources || remotes::is_remote_or_guest(node);
         self.affected.contains(&node) || (self.has_slight_and_other_fault(node) && is_aggravated)
     }
 

@@ -3,6 +3,7 @@
 use model::Monotonic;
 
 use crate::setting::{DB, RESOURCES};
+use crate::state::bundle::{self, PART_MONITOR_MS};
 use crate::world::World;
 
 /// Checks the recurring operations in the executors, whatever the status section says of them.
@@ -14,7 +15,9 @@ pub(crate) fn check(world: &World) -> Result<(), String> {
                 .flat_map(|one| one.repetitions(Monotonic(world.now), world.wall(*node), id));
             let intervals: Vec<u64> = monitors.map(|one| one.operation.interval_ms).collect();
             let is_promoted = id == DB && host.is_promoted();
-            if !matches!(intervals[..], [ms] if (ms != world.setting.monitor_ms) == is_promoted) {
+            let usual_ms =
+                if bundle::is_part(id) { PART_MONITOR_MS } else { world.setting.monitor_ms };
+            if !matches!(intervals[..], [ms] if (ms != usual_ms) == is_promoted) {
                 return Err(format!(
                     "invariant 23: {id} on n{node} has monitors of {intervals:?} ms"
                 ));

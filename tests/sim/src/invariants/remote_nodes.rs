@@ -2,7 +2,8 @@
 //!
 //! - A partition without quorum fences no remote node, unless `no-quorum-policy` demands it.
 //! - Nothing starts or stops on a remote node when its connection moves, or when only its router
-//!   fails. The same holds for a guest when a node other than its host fails.
+//!   fails, or another remote node. The same holds for a guest or a replica when a node other than
+//!   its host fails. A replica may then be promoted and notified.
 //!
 //! The second rule is checked while that is the sole fault in a cluster whose resources were all
 //! running, and which keeps its quorum. It covers the resources that depend on no other one.
@@ -21,8 +22,8 @@ use model::{AgentAction, NodeId, Operation, View};
 
 use crate::configuration::DC_DEADTIME_MS;
 use crate::host::DaemonInstance;
-use crate::setting::Fencing;
-use crate::state::remotes::{FAR, GUEST, INNER, REMOTE};
+use crate::setting::{DB, Fencing};
+use crate::state::remotes::{FAR, GUEST, INNER, REMOTES};
 use crate::world::World;
 
 /// Checks an operation that starts on `node`.
@@ -31,8 +32,14 @@ pub(crate) fn check_operation(
     node: NodeId,
     operation: &Operation,
 ) -> Result<(), String> {
-    let is_at_home = [(REMOTE, FAR), (GUEST, INNER)].contains(&(node, operation.resource.as_str()));
-    if is_at_home && operation.action != AgentAction::Monitor && world.causes.spares(node) {
+    let id = operation.resource.as_str();
+    let mut homes = REMOTES.into_iter().zip(FAR).chain([(GUEST, INNER)]);
+    let disturbs = if id == DB {
+        matches!(operation.action, AgentAction::Start | AgentAction::Stop)
+    } else {
+        operation.action != AgentAction::Monitor && homes.any(|home| home == (node, id))
+    };
+    if disturbs && world.causes.spares(node) {
         return Err(format!(
             "invariant 18: n{node} runs {} after one fault of another node, or a move",
             operation.key()
@@ -45,7 +52,10 @@ pub(crate) fn check_operation(
 pub(crate) fn check_fencing(world: &World, by: NodeId, target: NodeId) -> Result<(), String> {
     let daemon = world.hosts.get(&by).and_then(|host| host.core.as_ref());
     let may_fence = matches!(world.setting.no_quorum_policy, "ignore" | "suicide");
-    if target == REMOTE && !may_fence && daemon.is_some_and(|daemon| !daemon.core.view().quorate) {
+    if REMOTES.contains(&target)
+        && !may_fence
+        && daemon.is_some_and(|daemon| !daemon.core.view().quorate)
+    {
         return Err(format!(
             "invariant 18: n{by} has no quorum and fences the remote node n{target}"
         ));
@@ -53,9 +63,15 @@ pub(crate) fn check_fencing(world: &World, by: NodeId, target: NodeId) -> Result
     Ok(())
 }
 
-/// Allows the fencing of the remote node if several faults have kept it from the cluster too long.
+/// Allows the fencing of each remote node that several faults have kept from the cluster too long.
 pub(crate) fn excuse_long_absence(world: &mut World) {
-    let router = world.router_of(REMOTE).and_then(|node| world.hosts.get(&node));
+    for remote in world.setting.remote_nodes() {
+        excuse_if_absent(world, remote);
+    }
+}
+
+fn excuse_if_absent(world: &mut World, remote: NodeId) {
+    let router = world.router_of(remote).and_then(|node| world.hosts.get(&node));
     // A router that is being fenced for a failed stop serves no longer.
     let is_target = |daemon: &DaemonInstance| {
         daemon.core.fencer().targets().any(|one| one.node == Some(daemon.core.settings().me))
@@ -67,17 +83,17 @@ pub(crate) fn excuse_long_absence(world: &mut World) {
         let is_running = daemon.frozen_until.max(daemon.stalled_until) <= world.now;
         is_running && daemon.core.view().quorate && daemon.core.dc().is_some()
     });
-    if is_heard || !world.setting.has_remote {
-        world.remotes.unreached_since = None;
+    if is_heard {
+        world.remotes.unreached_since.remove(&remote);
         return;
     }
-    let since = *world.remotes.unreached_since.get_or_insert(world.now);
+    let since = *world.remotes.unreached_since.entry(remote).or_insert(world.now);
     let mut running = world.hosts.iter().filter(|(_, host)| host.core.is_some());
     let is_hopeless = world.now - since >= DC_DEADTIME_MS
         || world.causes.restricts_routers()
         || running.all(|(node, host)| world.is_muted(*node) || host.cut_off_at.is_some());
     if is_hopeless && world.causes.faults() > 1 {
-        world.causes.mark_affected(REMOTE);
+        world.causes.mark_affected(remote);
     }
 }
 
@@ -89,5 +105,5 @@ pub(crate) fn stranded(world: &World, view: &View) -> Vec<NodeId> {
             && world.remote_hosts.get(node).is_some_and(|host| !host.active.is_empty())
             && world.router_of(*node).is_none_or(|router| !view.members.contains_key(&router))
     };
-    [REMOTE].into_iter().filter(is_stranded).collect()
+    REMOTES.into_iter().filter(is_stranded).collect()
 }

@@ -11,8 +11,9 @@
 //! - A clone is meant to run on several nodes. Invariant 19 checks its promotions.
 //! - A fence device may start at any time, because a second copy of it endangers no data.
 //! - A connection to a remote node may start at any time, because it displaces the former one.
-//! - A node without storage access counts as fenced. It may start resources on itself. After a
-//!   recovery command, it may be cut off without knowing, and start them on other such nodes.
+//! - A node without storage access counts as fenced. It may start resources on itself and in its
+//!   guests. After a recovery command, it may be cut off without knowing, and start them on other such
+//!   nodes.
 //! - With `stonith-enabled=false` or watchdog-only fencing, no device confirms anything, so a node
 //!   counts as stopped once it is off.
 //! - The same applies with a device on the wrong outlet, whose false confirmation cannot be

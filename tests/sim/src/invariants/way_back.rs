@@ -7,7 +7,7 @@
 //!
 //! Exemptions:
 //! - The survivor's log must have the feature level, which tickets and remote nodes need. The
-//!   cluster raises it only when all nodes have met. With a ticket, a remote node or a guest, or
+//!   cluster raises it only when all nodes have met. With a ticket, a remote node, a guest or a bundle, or
 //!   after a recovery command, every host needs it: a promoted log without it would win over the
 //!   survivor's.
 //! - No host is destroyed before the cluster is configured, because there is no service to return

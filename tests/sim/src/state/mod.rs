@@ -1,6 +1,8 @@
 //! The parts of the world's state that belong to one feature. The files that change them use the
 //! world, so they cannot also define its fields.
 
+pub(crate) mod bundle;
+pub(crate) mod cluster_restart;
 pub(crate) mod device;
 pub(crate) mod dlm;
 pub(crate) mod interruption;

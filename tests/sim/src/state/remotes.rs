@@ -1,4 +1,4 @@
-//! The state of the remote node, the guest node and their connections.
+//! The state of the remote nodes, the guests and their connections.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -6,27 +6,67 @@ use lrmd::core::lease::Lease;
 use model::remote::{FromRemote, Greeting, Hello, Session, ToRemote};
 use model::{NodeId, NodeName};
 
-/// The host of the remote node. Like all hosts, it is named after this number.
+use super::bundle::REPLICAS;
+
+/// The host of the first remote node. Like all hosts but replicas, it is named after this number.
 pub(crate) const REMOTE: NodeId = NodeId(11);
+
+/// The hosts of all remote nodes. A cluster has the first few.
+pub(crate) const REMOTES: [NodeId; 3] = [REMOTE, NodeId(13), NodeId(14)];
 
 /// The host of the guest node, which runs inside [`VM`].
 pub(crate) const GUEST: NodeId = NodeId(12);
 
-/// The connection resource of the remote node.
-pub(crate) const CONNECTION: &str = "n11";
-
-/// The resource that prefers the remote node, and has no other constraint.
-pub(crate) const FAR: &str = "far";
-
 /// The resource that contains the guest node.
 pub(crate) const VM: &str = "vm";
+
+/// The guest node and the replicas, each with the resource that contains it.
+pub(crate) const GUESTS: [(NodeId, &str); 3] = [
+    (GUEST, VM),
+    (REPLICAS[0].host, REPLICAS[0].container),
+    (REPLICAS[1].host, REPLICAS[1].container),
+];
+
+/// For each of [`REMOTES`], the resource that prefers it and has no other constraint.
+pub(crate) const FAR: [&str; 3] = ["far", "farther", "farthest"];
 
 /// The resource that prefers the guest node, and has no other constraint.
 pub(crate) const INNER: &str = "inner";
 
-/// Returns the host of the remote node or guest node with this name.
+/// The name of each remote node and guest, which is also the ID of its connection.
+const NAMES: [(NodeId, &str); 6] = [
+    (REMOTES[0], "n11"),
+    (GUEST, "n12"),
+    (REMOTES[1], "n13"),
+    (REMOTES[2], "n14"),
+    (REPLICAS[0].host, REPLICAS[0].name),
+    (REPLICAS[1].host, REPLICAS[1].name),
+];
+
+/// Returns the host of the remote node, guest node or replica with this name.
 pub(crate) fn named(name: &str) -> Option<NodeId> {
-    [REMOTE, GUEST].into_iter().find(|node| name == format!("n{node}"))
+    NAMES.into_iter().find(|(_, known)| *known == name).map(|(node, _)| node)
+}
+
+/// Returns the name of a remote node, guest node or replica.
+pub(crate) fn name_of(node: NodeId) -> &'static str {
+    let found = NAMES.into_iter().find(|(known, _)| *known == node);
+    found.map_or_else(|| unreachable!("n{node} is a cluster node"), |(_, name)| name)
+}
+
+/// Returns the resource that contains the guest node or a replica.
+pub(crate) fn container_of(node: NodeId) -> Option<&'static str> {
+    GUESTS.into_iter().find(|(guest, _)| *guest == node).map(|(_, container)| container)
+}
+
+/// Returns `true` for the guest node and for a replica.
+pub(crate) fn is_guest(node: NodeId) -> bool {
+    container_of(node).is_some()
+}
+
+/// Returns `true` for a remote node, the guest node and a replica.
+pub(crate) fn is_remote_or_guest(node: NodeId) -> bool {
+    REMOTES.contains(&node) || is_guest(node)
 }
 
 /// A scheduled event that concerns remote nodes.
@@ -119,14 +159,14 @@ pub(crate) struct Gateway {
     pub(crate) next_request: u64,
 }
 
-/// The connections to remote nodes, and the place of the guest.
+/// The connections to remote nodes, and the places of the guests.
 #[derive(Debug, Default)]
 pub(crate) struct Remotes {
     pub(crate) connections: BTreeMap<u64, RemoteConnection>,
     /// The agents that wait for their node daemon, by process, each with its host.
     pub(crate) asking: BTreeMap<u64, NodeId>,
-    /// The host on which the guest runs.
-    pub(crate) guest_host: Option<NodeId>,
-    /// The time since which the remote node has had no connection to a node with quorum.
-    pub(crate) unreached_since: Option<u64>,
+    /// The host of each guest that runs.
+    pub(crate) guest_hosts: BTreeMap<NodeId, NodeId>,
+    /// The remote nodes without a connection to a node with quorum, each with the time of its loss.
+    pub(crate) unreached_since: BTreeMap<NodeId, u64>,
 }
