@@ -46,7 +46,8 @@ pub enum Message {
     /// The sender has stopped the lockspace for `change`, and will start no earlier change. The
     /// receiver replies in kind if it has done the same, unless this is a reply.
     Stopped { lockspace: String, change: u64, is_reply: bool },
-    /// An encoded message about POSIX locks. The node daemons pass it on unread.
+    /// An encoded message about POSIX locks or about the [refresh](super::refresh) of a volume. The
+    /// node daemons pass it on unread.
     Plock(String),
 }
 

@@ -8,6 +8,7 @@ pub mod interface;
 pub mod link;
 mod lockspaces;
 pub mod plock;
+pub mod refresh;
 pub mod report;
 pub mod saved;
 pub mod table;
