@@ -1,5 +1,6 @@
 //! Starts, asks and stops the `dlm_controld` of this host. All functions block.
 
+use std::collections::BTreeMap;
 use std::io::{self, ErrorKind, Read as _};
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -9,16 +10,22 @@ use socket2::{Domain, SockAddr, Socket, Type};
 
 use model::Paths;
 
+use crate::core::refresh::{Outcome, Refresh, TIMEOUT_MS, Volume};
 pub use crate::shell::error::ControlError;
 use crate::shell::kernel::Kernel;
 pub use crate::shell::kernel::MAX_CLUSTER_NAME;
+use crate::shell::narration::log_error;
 use crate::shell::process::{self, Role};
+use crate::shell::refresh as refresher;
 pub use crate::shell::settings::SettingsError;
 use crate::shell::settings::{Options, Settings};
 use crate::shell::status::Detail;
 pub use crate::shell::status::Status;
 
 const RETRY_INTERVAL: Duration = Duration::from_millis(10);
+
+/// The time for one attempt at a refresh, and for beginning new ones. udev allows for both.
+const REFRESH_TIMEOUT: Duration = Duration::from_millis(TIMEOUT_MS + 10_000);
 
 /// The interval at which [`stop`] repeats its signal. The daemon logs each one that it ignores.
 const SIGNAL_INTERVAL: Duration = Duration::from_secs(1);
@@ -67,6 +74,54 @@ fn read(path: &Path, timeout: Duration) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     socket.read_to_end(&mut bytes)?;
     Ok(bytes)
+}
+
+/// Refreshes a volume on all nodes that share its group, and returns the outcome on each by name.
+pub fn refresh(paths: &Paths, volume: &Volume) -> Result<BTreeMap<String, Outcome>, ControlError> {
+    request_refresh(paths, &Refresh { volume: volume.clone(), sectors: None })
+}
+
+/// Gives the other nodes the size that a volume has on this node, and returns the outcome on each.
+///
+/// udev discards the output of its programs, so an error also goes to the kernel's log.
+pub fn report_resize(
+    paths: &Paths,
+    volume: &Volume,
+) -> Result<BTreeMap<String, Outcome>, ControlError> {
+    let result = match refresher::sectors(paths, volume) {
+        Ok(None) => Ok(BTreeMap::new()),
+        Ok(sectors) => request_refresh(paths, &Refresh { volume: volume.clone(), sectors }),
+        Err(error) => Err(error.into()),
+    };
+    result.inspect_err(|error| {
+        let text = format!(
+            "volume {volume} may have its old size on other nodes ({error}). Run 'dlm_tool refresh \
+             {volume}' before you grow the file system"
+        );
+        log_error(paths, &text);
+    })
+}
+
+/// Repeats the request if the worker restarts.
+fn request_refresh(
+    paths: &Paths,
+    request: &Refresh,
+) -> Result<BTreeMap<String, Outcome>, ControlError> {
+    let deadline = Instant::now() + REFRESH_TIMEOUT;
+    let failed = |reason: String| {
+        ControlError::Failed(format!("cannot refresh volume {}: {reason}", request.volume))
+    };
+    loop {
+        match refresher::ask(paths, request, REFRESH_TIMEOUT) {
+            Ok(response) => return response.map_err(|rejection| failed(rejection.to_string())),
+            Err(error) if error.kind() == ErrorKind::PermissionDenied => {
+                return Err(ControlError::Denied);
+            }
+            _ if !is_running(paths) => return Err(failed("dlm_controld is not running".into())),
+            _ if Instant::now() >= deadline => return Err(ControlError::Unresponsive),
+            _ => process::sleep(RETRY_INTERVAL),
+        }
+    }
 }
 
 /// Returns `true` if the worker or its keeper runs. Only root can see them.

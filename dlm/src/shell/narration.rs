@@ -1,10 +1,20 @@
 //! The log lines about joins, pauses, starts and leaves.
 
 use std::collections::BTreeMap;
+use std::fs::OpenOptions;
+use std::io::Write as _;
 
 use model::{NodeId, Paths};
 
 use crate::core::report::{LocalLockspace, Pause, Phase, Report};
+
+/// Logs an error, also in the kernel's log and so on the console.
+pub(crate) fn log_error(paths: &Paths, text: &str) {
+    tracing::error!("{text}");
+    let log = OpenOptions::new().write(true).open(paths.at("/dev/kmsg"));
+    let line = format!("<27>dlm_controld: {text}\n");
+    let _unavailable = log.and_then(|mut log| log.write_all(line.as_bytes()));
+}
 
 /// Logs the changes of the lockspaces.
 #[derive(Debug, Default)]
@@ -91,7 +101,8 @@ impl Narration {
         }
     }
 
-    fn list(&self, nodes: &[NodeId]) -> String {
+    /// Returns the names of `nodes`, separated by commas.
+    pub(super) fn list(&self, nodes: &[NodeId]) -> String {
         let name = |node: &NodeId| {
             self.names.get(node).cloned().unwrap_or_else(|| format!("node {}", node.0))
         };

@@ -3,9 +3,11 @@
 mod device;
 mod listing;
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use dlm::control::{self, Status};
+use dlm::core::refresh::{Outcome, Volume};
 use model::{ExitCode, Paths};
 
 use self::listing::Lockspace;
@@ -18,10 +20,11 @@ const TOOL: &str = "dlm_tool";
 /// The time for which the daemon may be silent.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
 
-const SPECS: [Spec; 12] = [
+const SPECS: [Spec; 13] = [
     ('v', "verbose", Takes::Nothing),
     ('n', "nodes", Takes::Nothing),
     (' ', "json", Takes::Nothing),
+    (' ', "resized", Takes::Nothing),
     ('h', "help", Takes::Nothing),
     ('V', "version", Takes::Nothing),
     // The options of commands that end in an error, which names the replacement.
@@ -45,6 +48,7 @@ commands:
   status         show the state of dlm_controld and of the nodes
   plocks NAME    list this node's POSIX locks (fcntl) in a lockspace
   dump_config    show the settings of dlm_controld
+  refresh VG/LV  refresh a shared volume on all nodes, and fail unless each confirms
   join NAME      join an empty lockspace, to test the lock manager
   leave NAME     leave a lockspace that 'join' or an ended program has left behind;
                  this releases the locks that the node still has in it
@@ -53,6 +57,7 @@ options:
   -n             with ls: add a line for each member
   -v             with status: print every value as NAME=VALUE
   --json         with ls, status, plocks or dump_config: print JSON
+  --resized      with refresh, for udev: only where the volume is smaller than here
   -h, --help     show this help
   -V, --version  show the version
 ";
@@ -77,11 +82,11 @@ const REPLACED: [(&[&str], &str); 6] = [
     (&["joinleave"], "run 'dlm_tool join NAME' and then 'dlm_tool leave NAME'"),
     (
         &["run", "run_start", "run_check", "run_cancel", "run_list"],
-        "dlm_controld runs no commands on other nodes; run 'lvchange --refresh' there yourself",
+        "dlm_controld runs no commands on other nodes; for a volume, run 'dlm_tool refresh VG/LV'",
     ),
 ];
 
-const COMMANDS: [&str; 6] = ["ls", "status", "plocks", "dump_config", "join", "leave"];
+const COMMANDS: [&str; 7] = ["ls", "status", "plocks", "dump_config", "refresh", "join", "leave"];
 
 /// Runs `dlm_tool`.
 pub(crate) fn run(arguments: &[String]) -> ExitCode {
@@ -113,6 +118,8 @@ fn answer(paths: &Paths, arguments: &[String]) -> Result<ToolOutput, ToolOutput>
         ("status", []) => status(paths, &options),
         ("dump_config", []) => settings(paths, &options),
         ("plocks", [name]) => plocks(paths, name, &options),
+        ("refresh", [volume]) => refresh(paths, volume, &options),
+        ("refresh", []) => Err(error("'refresh' needs a logical volume, written as VG/LV")),
         ("join", [name]) => device::join(paths, name).map(|()| done("Joined", name)).map_err(error),
         ("leave", [name]) => device::leave(paths, name).map(|()| done("Left", name)).map_err(error),
         ("plocks" | "join" | "leave", []) => {
@@ -210,6 +217,33 @@ fn plocks(paths: &Paths, name: &str, options: &Options) -> Result<ToolOutput, To
     Ok(ToolOutput::text(locks.iter().map(|lock| listing::plock(lock, node)).collect::<String>()))
 }
 
+fn refresh(paths: &Paths, volume: &str, options: &Options) -> Result<ToolOutput, ToolOutput> {
+    let volume = volume.parse::<Volume>().map_err(error)?;
+    if options.has("resized") {
+        return Ok(refreshed(&volume, &control::report_resize(paths, &volume).map_err(error)?));
+    }
+    let outcomes = control::refresh(paths, &volume).map_err(error)?;
+    if outcomes.values().all(|outcome| *outcome == Outcome::Inactive) {
+        return Err(error(format!("no node has an active volume {volume}; 'lvs' lists the names")));
+    }
+    Ok(refreshed(&volume, &outcomes))
+}
+
+/// Prints a line for each node, and fails unless all have confirmed.
+fn refreshed(volume: &Volume, outcomes: &BTreeMap<String, Outcome>) -> ToolOutput {
+    let mut output = ToolOutput::default();
+    for (node, outcome) in outcomes {
+        let line = outcome.describe(volume, node);
+        if outcome.is_confirmed() {
+            output.out.push_str(&format!("{line}\n"));
+        } else {
+            output.err.push_str(&format!("{TOOL}: {line}\n"));
+            output.code = Some(ExitCode::Error);
+        }
+    }
+    output
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -241,6 +275,15 @@ mod tests {
     }
 
     #[test]
+    fn refresh_fails_with_the_node_that_has_not_confirmed() {
+        let outcomes = [("ser1".into(), Outcome::Refreshed), ("ser2".into(), Outcome::Silent)];
+        let output = refreshed(&"shared/data".parse().unwrap(), &BTreeMap::from(outcomes));
+        assert_eq!(output.out, "volume shared/data is refreshed on ser1\n");
+        assert!(output.err.contains("'lvchange --refresh shared/data' on ser2"), "{}", output.err);
+        assert_eq!(output.code, Some(ExitCode::Error));
+    }
+
+    #[test]
     fn each_error_names_the_next_step() {
         let root = tempfile::tempdir().unwrap();
         for (line, expected) in [
@@ -250,6 +293,8 @@ mod tests {
             ("lockdebug -s -w g", "/sys/kernel/debug/dlm"),
             ("statsu", "did you mean 'status'"),
             ("plocks", "needs the name"),
+            ("refresh data", "write it as VG/LV"),
+            ("refresh shared/data", "dlm_controld is not running"),
             ("ls a b", "too many arguments"),
             ("join -f 1 g", "not supported"),
         ] {

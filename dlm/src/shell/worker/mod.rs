@@ -18,6 +18,7 @@ use super::cmap;
 use super::error::ControlError;
 use super::node_link::NodeLink;
 use super::process::Role;
+use super::refresh;
 use super::settings::{Settings, SettingsError};
 use super::signals::{Order, Signals, wait};
 use super::status::{Detail, Status, StatusSocket};
@@ -36,6 +37,7 @@ struct Readable {
     uevents: bool,
     plocks: bool,
     signals: bool,
+    refreshes: bool,
     status: [bool; 2],
     link: bool,
 }
@@ -96,6 +98,7 @@ impl Worker {
                 self.steering.read_plock()?;
             }
             self.steering.tick()?;
+            self.steering.advance_refreshes(readable.refreshes);
             self.respond(readable.status);
             match if readable.signals { self.signals.take()? } else { None } {
                 Some(Order::Stop) if self.steering.try_close()? => break,
@@ -109,6 +112,7 @@ impl Worker {
         for (detail, _) in &self.sockets {
             let _missing = fs::remove_file(detail.socket(&self.paths));
         }
+        refresh::remove_files(&self.paths);
         tracing::info!("dlm_controld has stopped");
         Ok(())
     }
@@ -122,21 +126,30 @@ impl Worker {
             PollTimeout::try_from(left).unwrap_or(PollTimeout::MAX)
         });
         let input = |fd| PollFd::new(fd, PollFlags::POLLIN);
-        let mut fds = Vec::with_capacity(6);
+        let mut fds = Vec::with_capacity(7);
         fds.extend(
             [self.uevents.as_fd(), self.steering.plock_fd(), self.signals.as_fd()].map(input),
         );
+        fds.push(input(self.steering.refresh_fd()));
         fds.extend(self.sockets.iter().map(|(_, socket)| input(socket.as_fd())));
         fds.extend(self.link.iter().map(|link| {
             let output = if link.has_output() { PollFlags::POLLOUT } else { PollFlags::empty() };
             PollFd::new(link.as_fd(), PollFlags::POLLIN | output)
         }));
         wait(&mut fds, timeout)?;
-        let [uevents, plocks, signals, lockspaces, with_plocks, link] = std::array::from_fn(|at| {
-            let events = fds.get(at).and_then(PollFd::revents);
-            events.is_some_and(|events| !events.difference(PollFlags::POLLOUT).is_empty())
-        });
-        Ok(Readable { uevents, plocks, signals, status: [lockspaces, with_plocks], link })
+        let [uevents, plocks, signals, refreshes, lockspaces, with_plocks, link] =
+            std::array::from_fn(|at| {
+                let events = fds.get(at).and_then(PollFd::revents);
+                events.is_some_and(|events| !events.difference(PollFlags::POLLOUT).is_empty())
+            });
+        Ok(Readable {
+            uevents,
+            plocks,
+            signals,
+            refreshes,
+            status: [lockspaces, with_plocks],
+            link,
+        })
     }
 
     /// Handles all queued uevents. Each stays in the socket until its effects are complete, so that

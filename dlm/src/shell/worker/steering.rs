@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
-use std::fs::{File, OpenOptions};
-use std::io::{self, Write as _};
+use std::fs::File;
+use std::io;
 use std::os::fd::{AsFd as _, BorrowedFd};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
@@ -18,18 +18,19 @@ use crate::core::interface::{Effect, Event};
 use crate::core::link::{Cluster, FromNode, Message, Refusal, ToNode};
 use crate::core::plock::Output;
 use crate::core::saved::Saved;
-use crate::core::{Lockspaces, lockspace_id};
+use crate::core::{Lockspaces, lockspace_id, refresh};
 use crate::shell::error::{ControlError, file_error};
 use crate::shell::kernel::{Kernel, MAX_CLUSTER_NAME, usable_name};
 use crate::shell::module::{self, MONITOR_DEVICE, PLOCK_DEVICE};
-use crate::shell::narration::Narration;
+use crate::shell::narration::{Narration, log_error};
 use crate::shell::plocks::Plocks;
+use crate::shell::refresh::Refresher;
 use crate::shell::settings::{Settings, SettingsError};
 use crate::shell::state::StateFile;
 use crate::shell::status::{Detail, Status};
 use crate::shell::uevent::{self, Action, Uevent, Uevents};
 
-/// The abstract socket of the original `dlm_controld`.
+/// The abstract socket of the original `dlm_controld`. A worker later takes it for lvmlockd.
 const ORIGINAL_SOCKET: &str = "\0dlmc_sock";
 
 /// The core with the kernel that it steers.
@@ -40,6 +41,7 @@ pub(super) struct Steering {
     core: Lockspaces,
     kernel: Kernel,
     plocks: Plocks,
+    refresher: Refresher,
     state: StateFile,
     narration: Narration,
     monitor_path: PathBuf,
@@ -89,6 +91,7 @@ impl Steering {
             core: Lockspaces::open(saved.unwrap_or_default(), &mut effects),
             kernel,
             plocks,
+            refresher: Refresher::new(paths)?,
             state,
             narration: Narration::default(),
             monitor_path,
@@ -107,6 +110,7 @@ impl Steering {
             steering.open_monitor()?;
         }
         steering.apply_all(effects)?;
+        steering.refresher.listen();
         Ok(steering)
     }
 
@@ -145,12 +149,28 @@ impl Steering {
         self.plocks.read_device()
     }
 
+    pub(super) fn refresh_fd(&self) -> BorrowedFd<'_> {
+        self.refresher.as_fd()
+    }
+
+    /// Advances the refreshes of volumes if they have inputs or are due.
+    pub(super) fn advance_refreshes(&mut self, is_readable: bool) {
+        if is_readable || self.refresher.next_deadline().is_some_and(|at| Instant::now() >= at) {
+            let me = self.core.cluster().map(|cluster| cluster.me);
+            self.messages.extend(self.refresher.advance(me, self.core.report(), &self.narration));
+        }
+    }
+
     pub(super) fn next_deadline(&self) -> Option<Instant> {
+        self.lockspaces_deadline().into_iter().chain(self.refresher.next_deadline()).min()
+    }
+
+    fn lockspaces_deadline(&self) -> Option<Instant> {
         self.core.next_deadline().map(|at| self.began + Duration::from_millis(at.0))
     }
 
     pub(super) fn tick(&mut self) -> io::Result<()> {
-        if self.next_deadline().is_some_and(|at| Instant::now() >= at) {
+        if self.lockspaces_deadline().is_some_and(|at| Instant::now() >= at) {
             self.handle(Event::Tick)?;
         }
         Ok(())
@@ -176,6 +196,12 @@ impl Steering {
 
     pub(super) fn receive(&mut self, message: FromNode) -> io::Result<()> {
         match message {
+            FromNode::Message { from, message: Message::Plock(text) }
+                if refresh::Message::is_in(&text) =>
+            {
+                self.refresher.receive(from, &text);
+                Ok(())
+            }
             FromNode::Message { from, message: Message::Plock(text) } => {
                 self.plocks.receive(from, &text)
             }
@@ -310,11 +336,7 @@ impl Steering {
 
     /// Logs a refusal, also in the kernel's log, to which mount and other programs refer.
     fn log_refusal(&self, lockspace: &str, reason: &str) {
-        let text = format!("cannot join lockspace {lockspace}: {reason}");
-        tracing::error!("{text}");
-        let log = OpenOptions::new().write(true).open(self.paths.at("/dev/kmsg"));
-        let line = format!("<27>dlm_controld: {text}\n");
-        let _unavailable = log.and_then(|mut log| log.write_all(line.as_bytes()));
+        log_error(&self.paths, &format!("cannot join lockspace {lockspace}: {reason}"));
     }
 
     /// Clears the kernel and returns `true`, unless a lockspace is in use.

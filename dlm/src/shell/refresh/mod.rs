@@ -1,0 +1,177 @@
+//! Connects [`Refreshes`] to its clients, to other nodes and to LVM.
+//!
+//! Each client and each run of LVM has a thread of its own, so the worker's loop never waits.
+
+mod clients;
+mod inbox;
+mod lvm;
+mod lvmlockd;
+#[cfg(test)]
+mod tests;
+mod udev;
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::io;
+use std::os::fd::{AsFd, BorrowedFd};
+use std::sync::mpsc::Sender;
+use std::thread;
+use std::time::{Duration, Instant};
+
+use model::{Monotonic, NodeId, Paths};
+
+use super::narration::{Narration, log_error};
+use crate::core::link::{self, ToNode};
+use crate::core::refresh::{
+    Effect, Event, Message, Outcome, Refresh, Refreshes, RequestId, Volume,
+};
+use crate::core::report::Report;
+pub(crate) use clients::ask;
+use inbox::{Inbox, Input, Poster, Response};
+pub(crate) use lvm::sectors;
+
+const ROOT: u32 = 0;
+
+/// The refreshes of volumes with their clients.
+#[derive(Debug)]
+pub(super) struct Refresher {
+    paths: Paths,
+    core: Refreshes,
+    inbox: Inbox,
+    poster: Poster,
+    /// The clients that wait for the end of their request.
+    clients: BTreeMap<RequestId, Sender<Response>>,
+    began: Instant,
+}
+
+impl Refresher {
+    pub(super) fn new(paths: &Paths) -> io::Result<Self> {
+        let (inbox, poster) = Inbox::open()?;
+        let (paths, core, began) = (paths.clone(), Refreshes::default(), Instant::now());
+        Ok(Self { paths, core, inbox, poster, clients: BTreeMap::new(), began })
+    }
+
+    /// Opens the sockets and installs the udev rule. A failure must not keep locking paused, so it
+    /// is only logged.
+    pub(super) fn listen(&self) {
+        let install = || udev::install(&self.paths, &exec::own_program()?);
+        for (action, result) in [
+            ("listen on refresh.sock", clients::listen(&self.paths, ROOT, self.poster.clone())),
+            ("listen on the socket dlmc_sock", lvmlockd::listen(ROOT, self.poster.clone())),
+            ("install a udev rule", install()),
+        ] {
+            if let Err(error) = result {
+                tracing::warn!(
+                    "cannot {action} ({error}), so lvextend on this node may not reach the other \
+                     nodes; run 'lvchange --refresh' there before you grow a file system"
+                );
+            }
+        }
+    }
+
+    /// Queues a message of another node for the next [`Self::advance`].
+    pub(super) fn receive(&self, from: NodeId, text: &str) {
+        match Message::decode(text) {
+            Some(message) => self.poster.post(Input::Event(Event::Received(from, message))),
+            None => tracing::error!(
+                "ignoring an unknown message about a volume from node {from}; upgrade this node"
+            ),
+        }
+    }
+
+    pub(super) fn next_deadline(&self) -> Option<Instant> {
+        self.core.next_deadline().map(|at| self.began + Duration::from_millis(at.0))
+    }
+
+    /// Handles all inputs, and returns the messages for the node daemon. Call this when the
+    /// descriptor is readable or the deadline has come.
+    pub(super) fn advance(
+        &mut self,
+        me: Option<NodeId>,
+        report: Report,
+        narration: &Narration,
+    ) -> Vec<ToNode> {
+        let now = Monotonic(u64::try_from(self.began.elapsed().as_millis()).unwrap_or(u64::MAX));
+        let mut effects = Vec::new();
+        self.core.handle(now, Event::Lockspaces { me, report }, &mut effects);
+        for input in self.inbox.take() {
+            let event = match input {
+                Input::Request(id, refresh, client) => {
+                    self.clients.insert(id, client);
+                    Event::Requested(id, refresh)
+                }
+                Input::Event(event) => event,
+            };
+            self.core.handle(now, event, &mut effects);
+        }
+        let mut messages = Vec::new();
+        for effect in effects {
+            match effect {
+                Effect::Send(to, message) => {
+                    let message = link::Message::Plock(message.encode());
+                    messages.push(ToNode::Send { to, message });
+                }
+                Effect::Run(refresh) => self.run(refresh),
+                Effect::Detach(id) => self.respond(id, Ok(BTreeMap::new())),
+                Effect::Finish { id, volume, result } => {
+                    let name =
+                        |(node, outcome): (NodeId, Outcome)| (narration.list(&[node]), outcome);
+                    let response: Response = result.map(|all| all.into_iter().map(name).collect());
+                    self.log(&volume, &response);
+                    self.respond(id, response);
+                }
+            }
+        }
+        messages
+    }
+
+    fn run(&self, refresh: Refresh) {
+        let (paths, poster) = (self.paths.clone(), self.poster.clone());
+        let volume = refresh.volume.clone();
+        let spawned = thread::Builder::new().spawn(move || {
+            let outcome = lvm::run(&paths, &refresh);
+            poster.post(Input::Event(Event::Ran(refresh.volume, outcome)));
+        });
+        if let Err(error) = spawned {
+            let outcome = Outcome::Failed(format!("cannot start a thread: {error}"));
+            self.poster.post(Input::Event(Event::Ran(volume, outcome)));
+        }
+    }
+
+    fn respond(&mut self, id: RequestId, response: Response) {
+        if let Some(client) = self.clients.remove(&id) {
+            let _client_is_gone = client.send(response);
+        }
+    }
+
+    fn log(&self, volume: &Volume, response: &Response) {
+        match response {
+            Ok(outcomes) => {
+                for (node, outcome) in outcomes {
+                    let line = outcome.describe(volume, node);
+                    if outcome.is_confirmed() {
+                        tracing::info!("{line}");
+                    } else {
+                        log_error(&self.paths, &line);
+                    }
+                }
+            }
+            Err(rejection) => {
+                log_error(&self.paths, &format!("cannot refresh volume {volume}: {rejection}"));
+            }
+        }
+    }
+}
+
+impl AsFd for Refresher {
+    fn as_fd(&self) -> BorrowedFd<'_> {
+        self.inbox.as_fd()
+    }
+}
+
+/// Removes the socket and the udev rule when the daemon stops for good.
+pub(super) fn remove_files(paths: &Paths) {
+    for file in [clients::socket(paths), udev::rule_file(paths)] {
+        let _missing = fs::remove_file(file);
+    }
+}
