@@ -85,6 +85,11 @@ impl Paths {
         self.run.join(AUTHORITY_FILE)
     }
 
+    /// Returns the file that stores the grants of the tickets.
+    pub fn grants(&self) -> PathBuf {
+        self.run.join("grants.json")
+    }
+
     /// Returns the directory that has one subdirectory for each operation supervised by a
     /// `systole op-runner` process.
     pub fn operations(&self) -> PathBuf {

@@ -17,7 +17,7 @@ use crate::launcher::{self, Launcher};
 use crate::load::Load;
 use crate::paths::Paths;
 use crate::server;
-use crate::state_files::{self, monotonic_ms};
+use crate::state_files::{self, monotonic_ms, uptime};
 
 /// The capacity of the event channels. Each running process sends at most two events, so a channel
 /// is never full for long.
@@ -28,6 +28,9 @@ const EVENTS_MAX: usize = 256;
 /// If the channel fills up, the node daemon is disconnected. The results are resent when it
 /// reconnects.
 const REPORTS_MAX: usize = 20_000;
+
+/// The longest sleep of an executor that has grants. Timers stand still while a host is suspended.
+const GRANT_CHECK_MS: u64 = 1_000;
 
 /// The configuration of the executor process.
 #[derive(Clone, Debug)]
@@ -149,7 +152,8 @@ impl Process {
     pub(crate) async fn run<T>(mut self, end: impl Future<Output = T>) -> T {
         let mut end = std::pin::pin!(end);
         let result = loop {
-            let wake = self.shell.executor.next_wake();
+            let check = self.shell.executor.has_grants().then(|| uptime() + GRANT_CHECK_MS);
+            let wake = self.shell.executor.next_wake().into_iter().chain(check).min();
             tokio::select! {
                 biased;
                 result = &mut end => break result,
@@ -219,7 +223,7 @@ pub(crate) fn listen(path: &Path) -> Result<UnixListener, LrmdError> {
 async fn sleep_until(wake: Option<Monotonic>) {
     match wake {
         Some(at) => {
-            tokio::time::sleep(Duration::from_millis(at.since(Monotonic(monotonic_ms())))).await;
+            tokio::time::sleep(Duration::from_millis(at.since(uptime()))).await;
         }
         None => std::future::pending().await,
     }
@@ -252,10 +256,15 @@ struct Shell {
 }
 
 impl Shell {
-    /// Recovers the start parameters and operations left by a previous executor.
+    /// Recovers the start parameters, grants and operations left by a previous executor.
     fn resume(&mut self) -> Result<(), LrmdError> {
         for (resource, started) in state_files::stored_start_parameters(&self.paths) {
             self.event(Event::Remembered { resource, started });
+        }
+        match state_files::stored_grants(&self.paths) {
+            Ok(Some(grants)) => self.event(Event::StoredGrants(grants)),
+            Ok(None) => {}
+            Err(error) => tracing::warn!("cannot read when the tickets expire: {error}"),
         }
         let directory = self.paths.operations();
         for (call_id, call) in
@@ -321,7 +330,7 @@ impl Shell {
                 let _told = answer.send(self.executor.has_active_resources());
             }
             Input::RepetitionsQuery { resource, answer } => {
-                let (now, wall) = (Monotonic(monotonic_ms()), wall_time());
+                let (now, wall) = (uptime(), wall_time());
                 // Ignore a send error, because the client may have disconnected.
                 let _told = answer.send(self.executor.repetitions(now, wall, &resource));
             }
@@ -341,7 +350,7 @@ impl Shell {
             _ => None,
         };
         let mut effects = Vec::new();
-        let (now, wall) = (Monotonic(monotonic_ms()), wall_time());
+        let (now, wall) = (uptime(), wall_time());
         if let Some(percent) = self.load.read(now) {
             self.executor.handle(now, wall, Event::Load { percent }, &mut effects);
         }
@@ -374,6 +383,13 @@ impl Shell {
                 Effect::StoreAuthority(authority) => {
                     if let Err(error) = state_files::store_authority(&self.paths, authority) {
                         tracing::warn!("cannot save which DC the executor obeys: {error}");
+                    }
+                }
+                Effect::StoreGrants(grants) => {
+                    if let Err(error) = state_files::store_grants(&self.paths, &grants) {
+                        tracing::warn!(
+                            "cannot save the tickets for a restart of the executor: {error}"
+                        );
                     }
                 }
                 Effect::Log { level, resource, text } => log(level, resource.as_ref(), &text),

@@ -1,5 +1,5 @@
 //! Executor state in `/run/systole` that survives a restart: operations in progress, the parameters
-//! that resources were started with, and the newest DC election term seen.
+//! that resources were started with, the grants of tickets, and the newest DC election term seen.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -10,10 +10,11 @@ use std::path::{Path, PathBuf};
 use exec::files::{self, FileOptions};
 use exec::{Finished, Program};
 use model::AgentAction::{MigrateFrom, Start};
-use model::{Authority, Operation, ResourceId};
+use model::{Authority, Monotonic, Operation, ResourceId};
+use nix::time::ClockId;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
-use crate::core::Started;
+use crate::core::{SavedGrants, Started};
 use crate::paths::Paths;
 
 /// An operation handed to a runner, the separate process that supervises one agent run.
@@ -223,6 +224,17 @@ pub(crate) fn stored_authority(paths: &Paths) -> io::Result<Option<Authority>> {
     read_json(&paths.authority())
 }
 
+/// Stores the grants of the tickets. After an error there are none, because outdated grants could
+/// end before their renewal does.
+pub(crate) fn store_grants(paths: &Paths, grants: &SavedGrants) -> io::Result<()> {
+    write_json(&paths.grants(), grants).inspect_err(|_| drop(fs::remove_file(paths.grants())))
+}
+
+/// Returns the grants that an earlier executor has stored, if any.
+pub(crate) fn stored_grants(paths: &Paths) -> io::Result<Option<SavedGrants>> {
+    read_json(&paths.grants())
+}
+
 /// Returns a safe file name for a resource. IDs come from the CIB, so unusual characters are
 /// percent-encoded.
 fn file_name(resource: &ResourceId) -> String {
@@ -251,9 +263,16 @@ fn read_json<T: DeserializeOwned>(path: &Path) -> io::Result<Option<T>> {
 
 /// Returns the system-wide monotonic clock in milliseconds.
 pub(crate) fn monotonic_ms() -> u64 {
-    let now = nix::time::clock_gettime(nix::time::ClockId::CLOCK_MONOTONIC)
-        .map(std::time::Duration::from)
-        .unwrap_or_default();
+    clock_ms(ClockId::CLOCK_MONOTONIC)
+}
+
+/// Returns the time for the state machine. It includes suspensions, in which a grant runs out too.
+pub(crate) fn uptime() -> Monotonic {
+    Monotonic(clock_ms(ClockId::CLOCK_BOOTTIME))
+}
+
+fn clock_ms(clock: ClockId) -> u64 {
+    let now = nix::time::clock_gettime(clock).map(std::time::Duration::from).unwrap_or_default();
     u64::try_from(now.as_millis()).unwrap_or(u64::MAX)
 }
 

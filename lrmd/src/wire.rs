@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use model::operation::RequestDetails;
 use model::{
     AgentSpec, Authority, BootId, ExecStatus, ExecutorCommand, ExecutorId, ExecutorPolicy,
-    ExecutorReport, Generation, OpRecord, Operation, OperationName, Term, WallTime,
+    ExecutorReport, Generation, Monotonic, OpRecord, Operation, OperationName, Term, WallTime,
 };
 use wire::hands as proto;
 
@@ -62,7 +62,12 @@ pub fn from_command(command: ExecutorCommand) -> proto::Command {
             stop_without_daemon_ms: policy.stop_without_daemon_ms.unwrap_or(0),
             jobs_max: policy.jobs_max.map_or(0, |jobs| u32::try_from(jobs).unwrap_or(u32::MAX)),
             load_threshold: policy.load_threshold.unwrap_or(0),
+            has_grants: policy.has_grants,
         }),
+        // Serializing strings, numbers and lists cannot fail.
+        ExecutorCommand::Grants(grants) => {
+            Kind::Grants(serde_json::to_vec(&grants).unwrap_or_default())
+        }
     };
     proto::Command { kind: Some(kind) }
 }
@@ -113,7 +118,11 @@ pub fn to_command(command: proto::Command) -> Result<ExecutorCommand, MissingFie
             stop_without_daemon_ms: Some(policy.stop_without_daemon_ms).filter(|ms| *ms > 0),
             jobs_max: Some(policy.jobs_max as usize).filter(|jobs| *jobs > 0),
             load_threshold: Some(policy.load_threshold).filter(|percent| *percent > 0),
+            has_grants: policy.has_grants,
         }),
+        Kind::Grants(json) => ExecutorCommand::Grants(
+            serde_json::from_slice(&json).map_err(|_| MissingField("grants"))?,
+        ),
     })
 }
 
@@ -139,6 +148,7 @@ pub fn from_report(report: ExecutorReport) -> proto::Report {
                 transition_key,
             })
         }
+        ExecutorReport::Clock(now) => Kind::ClockMs(now.0),
     };
     proto::Report { kind: Some(kind) }
 }
@@ -162,6 +172,7 @@ pub fn to_report(report: proto::Report) -> Result<ExecutorReport, MissingField> 
             highest: to_authority(refused.highest)?,
             transition_key: refused.transition_key,
         },
+        Kind::ClockMs(ms) => ExecutorReport::Clock(Monotonic(ms)),
     })
 }
 
@@ -340,6 +351,11 @@ mod tests {
                 stop_without_daemon_ms: Some(3_000),
                 jobs_max: Some(7),
                 load_threshold: Some(80),
+                has_grants: true,
+            }),
+            ExecutorCommand::Grants(model::grant::Grants {
+                ends: BTreeMap::from([("T".to_owned(), model::grant::GrantEnd::At(Monotonic(7)))]),
+                steps: Vec::new(),
             }),
         ] {
             assert_eq!(to_command(from_command(command.clone())), Ok(command));
@@ -380,6 +396,7 @@ mod tests {
                 records: vec![record.clone()],
             },
             ExecutorReport::Result { report: 4, record },
+            ExecutorReport::Clock(Monotonic(7)),
             ExecutorReport::Refused {
                 authority: authority(),
                 highest: authority(),

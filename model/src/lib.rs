@@ -12,6 +12,7 @@ pub mod calendar;
 mod causes;
 pub mod codes;
 pub mod fence_agent;
+pub mod grant;
 pub mod group;
 pub mod identity;
 pub mod interval;

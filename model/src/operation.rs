@@ -6,9 +6,10 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use crate::grant::Grants;
 use crate::{
-    AgentAction, Authority, BootId, ExecStatus, ExecutorId, OcfCode, OperationName, ResourceId,
-    WallTime,
+    AgentAction, Authority, BootId, ExecStatus, ExecutorId, Monotonic, OcfCode, OperationName,
+    ResourceId, WallTime,
 };
 
 /// The name of a resource agent, such as `ocf:heartbeat:IPaddr2`, `lsb:web` or `systemd:httpd`.
@@ -262,6 +263,10 @@ pub struct ExecutorPolicy {
     /// The load, in percent of all cores, above which fewer agents run concurrently
     /// (`load-threshold`). If `None`, the load is ignored.
     pub load_threshold: Option<u32>,
+    /// `true` if resources need tickets, and the sender responds to [`ExecutorReport::Clock`] with
+    /// the grants. Otherwise the executor forgets its grants. An earlier version never sets this.
+    #[serde(default)]
+    pub has_grants: bool,
 }
 
 /// A command from a node daemon to its local executor.
@@ -306,6 +311,8 @@ pub enum ExecutorCommand {
     ///
     /// If `only` is set, only those resources stop. An older executor ignores `only`.
     GiveWay { keeps_authority: bool, only: Option<Vec<ResourceId>> },
+    /// Replaces the grants of the tickets. Only an executor that has reported its clock gets this.
+    Grants(Grants),
 }
 
 /// A message from an executor to its local node daemon.
@@ -320,6 +327,9 @@ pub enum ExecutorReport {
     /// A command was rejected as outdated, because its `authority` is lower than the highest that
     /// the executor has seen.
     Refused { authority: Authority, highest: Authority, transition_key: String },
+    /// The time on the executor's clock. It is sent while [`ExecutorPolicy::has_grants`] is set, and
+    /// is not passed on to the DC.
+    Clock(Monotonic),
 }
 
 #[cfg(test)]

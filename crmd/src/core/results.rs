@@ -70,6 +70,7 @@ impl Controller {
             ExecutorReport::Refused { authority, highest, transition_key } => {
                 self.refused(now, node, authority, highest, &transition_key, out);
             }
+            ExecutorReport::Clock(_) => {}
         }
     }
 
@@ -242,9 +243,9 @@ impl Controller {
             && self.last_failure(key.node, &record.resource).is_some_and(|one| !is_good_probe(one));
         if was_tracked && (!is_expected || revives_failure) {
             self.transitions.note_stray_result(base_id(record.resource.as_str()));
-        } else if !was_tracked && record.action == AgentAction::Stop {
-            // Replan, because no plan requested this stop. The executor stopped the resource on its
-            // own, for example because its operation log was invalid.
+        } else if !was_tracked && matches!(record.action, AgentAction::Stop | AgentAction::Demote) {
+            // Replan, because no plan requested this. The executor has acted on its own, for
+            // example because a ticket has expired.
             self.want_plan(now, Urgency::Soon, format!("{what} was not planned"));
         }
     }
@@ -333,7 +334,7 @@ impl Controller {
             return; // an older command of this node's, from before
         }
         // Check whether the executor refused the command because it has already seen a higher
-        // sequence number. Otherwise it refused because it believes that there is no quorum.
+        // sequence number. Otherwise it lacks quorum or a ticket, or has stopped the resource.
         let used_up = (highest.generation, highest.term) == ours && highest > authority;
         self.mandate.advance_past(highest.sequence);
         let key = self

@@ -247,6 +247,7 @@ impl World {
                 | ExecutorCommand::Acknowledge { .. }
                 | ExecutorCommand::Quorate { .. }
                 | ExecutorCommand::GiveWay { .. }
+                | ExecutorCommand::Grants(_)
                 | ExecutorCommand::Policy(_) => None,
             })
             .collect()

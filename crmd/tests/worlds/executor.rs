@@ -96,6 +96,7 @@ impl Executor {
             }
             ExecutorCommand::Quorate { .. }
             | ExecutorCommand::Policy(_)
+            | ExecutorCommand::Grants(_)
             | ExecutorCommand::GiveWay { .. } => {
                 unreachable!("not the controller's, at {now}")
             }

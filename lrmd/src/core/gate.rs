@@ -12,6 +12,10 @@ pub(crate) enum Refusal {
     StaleAuthority,
     /// The command could activate a resource, and this node's partition has no quorum.
     Inquorate,
+    /// The command would start or promote a resource whose grant has ended.
+    NoTicket,
+    /// The command presumes a state that the executor has ended by itself.
+    StateChanged,
 }
 
 /// The checks that every command from a DC must pass: it is not older than one already seen, and it

@@ -8,6 +8,7 @@ use model::{
 };
 
 use super::digests::AgentTraits;
+use super::grants::SavedGrants;
 use super::lane::Started;
 
 /// The executor's identity and limits.
@@ -94,6 +95,9 @@ pub enum Event {
     /// The DC election term that a previous executor process saved with [`Effect::StoreAuthority`]
     /// since the host booted. Sent before the first command.
     StoredAuthority(Authority),
+    /// The last [`Effect::StoreGrants`] of a previous executor process in this boot. Sent after
+    /// [`Event::Remembered`] and before [`Event::Recovered`].
+    StoredGrants(SavedGrants),
     /// The current load of this node.
     Load {
         /// The number of running or runnable processes, as a percentage of the number of cores.
@@ -134,6 +138,8 @@ pub enum Effect {
     /// Store the current DC's election term, so that a restarted executor still refuses commands
     /// from older DCs. Emitted once per term, not for each command.
     StoreAuthority(Authority),
+    /// Store the grants of the tickets, so that a restarted executor still enforces them.
+    StoreGrants(SavedGrants),
     /// Write a line to the log.
     Log { level: Level, resource: Option<ResourceId>, text: String },
 }

@@ -10,10 +10,12 @@
 mod capacity;
 mod digests;
 mod gate;
+mod grants;
 mod history;
 mod interface;
 mod lane;
 pub mod lease;
+mod lost_tickets;
 mod outbox;
 mod repetitions;
 mod results;
@@ -24,12 +26,14 @@ mod without_daemon;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use model::grant::Release;
 use model::{
     AgentSpec, Authority, ExecStatus, ExecutorCommand, ExecutorReport, Monotonic, OcfCode,
     OpRecord, Operation, OperationName, ResourceId, Safeguard, WallTime,
 };
 
 pub use digests::{AgentTraits, ParameterTraits, Reload};
+pub use grants::SavedGrants;
 pub use interface::{Effect, Event, Level, Outcome, Settings, Token};
 pub use lane::Started;
 pub use results::timed_out;
@@ -37,6 +41,7 @@ pub use run_stats::Repetition;
 
 use capacity::Capacity;
 use gate::{Gate, Refusal};
+use grants::GrantWatch;
 use lane::{Job, Lane, NextRun, QUEUE_MAX, Recurring, Turn};
 use outbox::Outbox;
 use results::STUCK_MS;
@@ -55,6 +60,8 @@ enum KillReason {
     /// The operation was cancelled. Holds the transition key of the cancel request, if there was
     /// one.
     Cancelled(Option<String>),
+    /// A start or promotion has lost its ticket. Holds the action that undoes it, and its timeout.
+    TicketLost(Release, u64),
 }
 
 /// A running operation.
@@ -90,6 +97,9 @@ pub struct Executor {
     repeats: BTreeSet<(Monotonic, u64, ResourceId)>,
     traits: BTreeMap<AgentSpec, Arc<AgentTraits>>,
     without_daemon: WithoutDaemon,
+    grants: GrantWatch,
+    /// The operations that were killed for a lost ticket, and count as pending until they are undone.
+    aborted: Vec<Running>,
     capacity: Capacity,
     last_token: u64,
     next_call: i64,
@@ -112,6 +122,8 @@ impl Executor {
             repeats: BTreeSet::new(),
             traits: BTreeMap::new(),
             without_daemon: WithoutDaemon::default(),
+            grants: GrantWatch::default(),
+            aborted: Vec::new(),
             capacity,
             last_token: 0,
             next_call,
@@ -126,11 +138,13 @@ impl Executor {
             Event::Connected => {
                 self.gate.set_quorate(false);
                 self.without_daemon.connected();
+                self.grants.set_connected(true);
                 out.extend(self.outbox.unacknowledged().map(Effect::Report));
             }
             Event::Disconnected => {
                 self.gate.set_quorate(false);
                 self.without_daemon.disconnected(now.at);
+                self.grants.set_connected(false);
             }
             Event::Command(command) => {
                 let (before, position) = (self.gate.highest(), out.len());
@@ -148,6 +162,7 @@ impl Executor {
                     self.gate.restore(authority);
                 }
             }
+            Event::StoredGrants(saved) => self.restore_grants(now, saved),
             Event::Exited { token, outcome } => self.exited(now, token, outcome, out),
             Event::Described { agent, traits } => {
                 self.traits.insert(agent, traits);
@@ -160,9 +175,10 @@ impl Executor {
                 (lane.started, lane.is_in_doubt) = (Some(started), true);
             }
             Event::Load { percent } => self.capacity.set_load(percent),
-            Event::Tick => {}
+            Event::Tick => self.report_clock(now, out),
         }
         self.expire(now, out);
+        self.enforce_grants(now, out);
         self.stop_without_daemon(now, out);
         self.dispatch(now, out);
         self.respond_to_deferred_join(out);
@@ -182,6 +198,7 @@ impl Executor {
             .map(|(at, _, _)| *at)
             .chain(ends)
             .chain(self.without_daemon.due())
+            .chain(self.grants.due())
             .min()
     }
 
@@ -202,7 +219,7 @@ impl Executor {
                 Ok(()) if self.without_daemon.gives_way() => {
                     self.without_daemon.defer_join(authority);
                 }
-                Ok(()) => out.push(Effect::Report(self.history_report(authority))),
+                Ok(()) => self.report_history(authority, out),
                 Err(refusal) => self.refuse(
                     refusal,
                     authority,
@@ -212,7 +229,8 @@ impl Executor {
                 ),
             },
             ExecutorCommand::Execute { authority, operation } => {
-                match self.gate.execute(authority, &operation.name()) {
+                let admitted = self.grants.admit(now.at, &operation);
+                match admitted.and_then(|()| self.gate.execute(authority, &operation.name())) {
                     Ok(()) => self.execute(now, Arc::new(operation), out),
                     Err(refusal) => {
                         let what = operation.label();
@@ -255,7 +273,9 @@ impl Executor {
             ExecutorCommand::Policy(policy) => {
                 self.without_daemon.set_policy(policy.stop_without_daemon_ms);
                 self.capacity.set_policy(&policy);
+                self.expect_grants(now, policy.has_grants, out);
             }
+            ExecutorCommand::Grants(grants) => self.set_grants(now, grants, out),
         }
     }
 
@@ -275,21 +295,26 @@ impl Executor {
             Refusal::Inquorate => {
                 format!("{what} was not run: this node has no quorum")
             }
+            Refusal::NoTicket => format!("{what} was not run: its ticket is not granted"),
+            Refusal::StateChanged => {
+                format!("{what} was not run: this node has stopped or demoted it meanwhile")
+            }
         };
         out.push(Effect::Log { level: Level::Warn, resource: None, text });
         let transition_key = transition_key.to_owned();
         out.push(Effect::Report(ExecutorReport::Refused { authority, highest, transition_key }));
     }
 
-    /// Builds the history report for a new DC. Unfinished operations follow each resource's
-    /// results, marked as pending.
-    fn history_report(&self, authority: Authority) -> ExecutorReport {
+    /// Sends the history to a new DC. Unfinished operations follow each resource's results, marked
+    /// as pending.
+    fn report_history(&mut self, authority: Authority, out: &mut Vec<Effect>) {
+        self.grants.note_join();
         let mut records = Vec::new();
         for lane in self.lanes.values() {
             records.extend(lane.history.records());
             let running = lane.active.and_then(|token| self.running.get(&token));
             if let Some(running) = running
-                && matches!(running.ending, None | Some(KillReason::TimedOut))
+                && !matches!(running.ending, Some(KillReason::Cancelled(_)))
                 && self.should_report_pending(lane, &running.job, running.repeat)
             {
                 records.push(self.pending(&running.job, running.started_wall));
@@ -303,8 +328,9 @@ impl Executor {
                 records.push(self.pending(job, WallTime(0)));
             }
         }
+        records.extend(self.aborted.iter().map(|one| self.pending(&one.job, one.started_wall)));
         let (boot, executor) = (self.settings.boot, self.settings.executor);
-        ExecutorReport::History { authority, boot, executor, records }
+        out.push(Effect::Report(ExecutorReport::History { authority, boot, executor, records }));
     }
 
     /// Returns `true` if a running operation should be reported to a new DC as pending. A repeated

@@ -36,7 +36,12 @@ impl Executor {
         {
             lane.active = None;
         }
+        let may_change_role = !running.repeat;
+        let has_succeeded = outcome.status == ExecStatus::Done && outcome.rc == OcfCode::Ok.code();
         match running.ending.clone() {
+            Some(KillReason::TicketLost(release, timeout_ms)) if !has_succeeded => {
+                self.undo_aborted(now, running, (release, timeout_ms), out);
+            }
             Some(KillReason::Cancelled(Some(key))) => {
                 self.report_cancelled(now, &running.job, key, out)
             }
@@ -47,11 +52,14 @@ impl Executor {
                 let late = Outcome { last_output: outcome.last_output, ..late };
                 self.finish(now, running, with_output(late), out);
             }
-            Some(KillReason::TimedOut) | None => {
+            Some(KillReason::TimedOut | KillReason::TicketLost(..)) | None => {
                 self.finish(now, running, with_output(outcome), out);
             }
         }
         self.reindex(&resource);
+        if may_change_role {
+            self.save_grants(out);
+        }
     }
 
     /// Records a result and reports it to the node daemon, unless it only repeats a recurring

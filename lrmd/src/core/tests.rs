@@ -10,6 +10,7 @@ use super::*;
 
 mod activity;
 mod authority;
+mod grants;
 mod outages;
 mod parameters;
 mod queue;

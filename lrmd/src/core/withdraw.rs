@@ -20,8 +20,8 @@ impl Executor {
         let mut waiting = None;
         if let Some(lane) = self.lanes.get_mut(resource) {
             let running = lane.active.and_then(|token| self.running.get(&token));
-            let has_begun = running
-                .is_some_and(|running| running.job.operation.transition_key == transition_key);
+            let mut begun = running.into_iter().chain(&self.aborted);
+            let has_begun = begun.any(|one| one.job.operation.transition_key == transition_key);
             if has_begun || lane.history.result_for(&transition_key).is_some() {
                 return;
             }

@@ -110,7 +110,7 @@ impl Executor {
         if let Some(authority) = self.without_daemon.waiting.take() {
             self.without_daemon.gives_way = false;
             self.without_daemon.stopping = None;
-            out.push(Effect::Report(self.history_report(authority)));
+            self.report_history(authority, out);
         }
     }
 

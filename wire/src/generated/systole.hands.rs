@@ -136,7 +136,7 @@ pub struct OpRecord {
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct Command {
-    #[prost(oneof = "command::Kind", tags = "1, 2, 3, 4, 5, 6, 7, 8")]
+    #[prost(oneof = "command::Kind", tags = "1, 2, 3, 4, 5, 6, 7, 8, 9")]
     pub kind: ::core::option::Option<command::Kind>,
 }
 /// Nested message and enum types in `Command`.
@@ -198,6 +198,9 @@ pub mod command {
         /// The load threshold in percent. 0 ignores the load.
         #[prost(uint32, tag = "3")]
         pub load_threshold: u32,
+        /// If set, the executor reports its clock and then gets `grants`. Otherwise it forgets them.
+        #[prost(bool, tag = "4")]
+        pub has_grants: bool,
     }
     /// Tells the executor to stop all resources and to start afresh with the next DC that contacts it.
     #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -228,11 +231,14 @@ pub mod command {
         Policy(Policy),
         #[prost(message, tag = "8")]
         GiveWay(GiveWay),
+        /// A `model::grant::Grants` as JSON.
+        #[prost(bytes, tag = "9")]
+        Grants(::prost::alloc::vec::Vec<u8>),
     }
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct Report {
-    #[prost(oneof = "report::Kind", tags = "1, 2, 3")]
+    #[prost(oneof = "report::Kind", tags = "1, 2, 3, 4")]
     pub kind: ::core::option::Option<report::Kind>,
 }
 /// Nested message and enum types in `Report`.
@@ -272,6 +278,9 @@ pub mod report {
         Result(Result),
         #[prost(message, tag = "3")]
         Refused(Refused),
+        /// The time on the executor's clock, in milliseconds.
+        #[prost(uint64, tag = "4")]
+        ClockMs(u64),
     }
 }
 /// Generated client implementations.
