@@ -346,16 +346,16 @@ fn with_booth(policy: &str, tickets: &str) -> Facts {
 #[test]
 fn a_ticket_must_exist_in_booth_and_leave_time_for_the_stops() {
     let found = |policy, tickets| texts(&with_booth(policy, tickets)).join("\n");
-    assert_eq!(found("stop", "ticket = T\nacquire-after = 40"), "");
+    assert_eq!(found("stop", "ticket = T\nacquire-after = 25"), "");
     assert_eq!(found("stop", "ticket = T\nmode = manual"), "");
     for (policy, tickets, expected) in [
         (
             "stop",
-            "ticket = T\nacquire-after = 39",
-            "may need 40s to stop (a running start of web 20s, then web 20s), but another site \
-             waits only 39s",
+            "ticket = T\nacquire-after = 24",
+            "may need 25s to stop (a grace period of 5s, then web 20s), but another site \
+             waits only 24s",
         ),
-        ("stop", "ticket = T", "set 'acquire-after = 40'"),
+        ("stop", "ticket = T", "set 'acquire-after = 25'"),
         ("fence", "ticket = T\nacquire-after = 20", "may need 1m to stop (stonith-timeout)"),
         ("freeze", "ticket = T\nacquire-after = 20", "k has loss-policy=freeze"),
         ("stop", "ticket = U", "need ticket T, which booth does not have"),

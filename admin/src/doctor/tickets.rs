@@ -5,11 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use cib::Element;
+use model::grant::GRACE_MS;
 use pcs::booth::{Config, site_resources};
 use pcs::cluster::protocol::BoothFacts;
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 use status::summary_text::interval;
-use status::tickets::dependents::{DependencyGraph, constraints};
+use status::tickets::dependents::{DependencyGraph, constraints, longest_path};
 
 use super::facts::{BoothInstance, Facts};
 use crate::booth::settings::{command, edit_advice};
@@ -142,13 +143,15 @@ fn overlap(
         0 => "0s".to_owned(),
         ms => interval(ms),
     };
-    let path = graph.stop_path(&graph.dependents(ticket));
-    let busy = path.in_progress.zip(path.steps.first());
-    let busy =
-        busy.map(|((action, time), (id, _))| format!("a running {action} of {id} {}", text(time)));
-    let stops = path.steps.iter().map(|(id, time)| format!("{id} {}", text(*time)));
-    let steps: Vec<String> = busy.into_iter().chain(stops).collect();
-    let mut needed = (path.time, steps.join(", then "));
+    let steps = graph.steps(&[ticket], &BTreeSet::new(), facts.now);
+    let mut path = longest_path(&steps);
+    if !path.is_empty() {
+        path.insert(0, ("a grace period of", GRACE_MS));
+    }
+    let parts: Vec<String> =
+        path.iter().map(|(name, ms)| format!("{name} {}", interval(*ms))).collect();
+    let total_ms = path.iter().map(|(_, ms)| *ms).fold(0, u64::saturating_add);
+    let mut needed = (Duration::from_millis(total_ms), parts.join(", then "));
     let fences = facts.property("stonith-enabled").is_none_or(|value| model::is_true(&value));
     if fences && with_policy(facts, ticket, "fence").is_some() {
         let timeout = facts.property("stonith-timeout").and_then(|text| text.parse().ok());

@@ -1,12 +1,15 @@
 //! Finds the resources that need a ticket, and the time that they may take to give it up.
 
+mod steps;
+
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
 use cib::Element;
 use model::Score;
 
 use crate::effective;
+
+pub use steps::longest_path;
 
 /// The resources that a ticket's constraints affect, directly or through other constraints.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -15,18 +18,6 @@ pub struct Dependents<'a> {
     pub stopped: BTreeSet<&'a str>,
     /// The primitives that run without the ticket, but only unpromoted.
     pub demoted: BTreeSet<&'a str>,
-}
-
-/// The longest sequence of operations that follows the loss of a ticket.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct StopPath<'a> {
-    /// The sum of the timeouts.
-    pub time: Duration,
-    /// The start or promotion of the first primitive that its stop may have to wait for, with its
-    /// timeout.
-    pub in_progress: Option<(&'static str, Duration)>,
-    /// Each primitive with its timeouts, in the order in which they stop.
-    pub steps: Vec<(&'a str, Duration)>,
 }
 
 /// The dependency of the primitive `then` on another one.
@@ -49,7 +40,10 @@ pub struct DependencyGraph<'a> {
     cib: &'a Element,
     /// The primitives for which the id of a resource, a template or a tag stands.
     members: BTreeMap<&'a str, Vec<&'a str>>,
+    /// The primitives and the bundles. A bundle stands for its containers and addresses.
     primitives: BTreeMap<&'a str, &'a Element>,
+    /// The group, clone or bundle around each resource.
+    parents: BTreeMap<&'a str, &'a Element>,
     promotable: BTreeSet<&'a str>,
     edges: BTreeMap<&'a str, Vec<Edge<'a>>>,
 }
@@ -60,26 +54,57 @@ pub fn constraints<'a>(cib: &'a Element, kind: &'a str) -> impl Iterator<Item = 
     section.flat_map(move |all| all.children_named(kind))
 }
 
-fn is_promoted(role_or_action: Option<&str>) -> bool {
-    let names = ["Promoted", "Master", "promote"];
-    role_or_action.is_some_and(|text| names.iter().any(|name| name.eq_ignore_ascii_case(text)))
+fn is_one_of(text: Option<&str>, names: &[&str]) -> bool {
+    text.is_some_and(|text| names.iter().any(|name| name.eq_ignore_ascii_case(text)))
 }
 
-/// Resources that a constraint names, and whether it names their promoted role.
-type Side<'a> = (Vec<&'a str>, bool);
+/// Returns `true` for the promoted role, and for the actions that begin and end it.
+fn is_promoted(role_or_action: Option<&str>) -> bool {
+    is_one_of(role_or_action, &["Promoted", "Master", "promote", "demote"])
+}
+
+fn flag(element: &Element, name: &str) -> Option<bool> {
+    element.get(name).and_then(model::read_boolean)
+}
+
+fn score(element: &Element) -> Option<Score> {
+    element.get("score")?.parse().ok()
+}
+
+/// Returns whether an order or one of its sets is mandatory, if it says so itself.
+fn is_mandatory(order: &Element) -> Option<bool> {
+    let by_kind = order.get("kind").map(|kind| kind.eq_ignore_ascii_case("Mandatory"));
+    by_kind.or_else(|| Some(score(order)? != Score::ZERO))
+}
+
+/// Resources that a constraint names, and their role or action.
+type Side<'a> = (Vec<&'a str>, Option<&'a str>);
+
+/// Returns the resource sets of a constraint, including those that it refers to.
+fn sets<'a>(cib: &'a Element, constraint: &'a Element) -> Vec<&'a Element> {
+    let all = constraint.children_named("resource_set");
+    all.filter_map(|set| set.get("id-ref").map_or(Some(set), |id| cib.find_id(id))).collect()
+}
 
 fn set_side<'a>(set: &'a Element, role: &str) -> Side<'a> {
     let ids = set.children_named("resource_ref").filter_map(Element::id);
-    (ids.collect(), is_promoted(set.get(role)))
+    (ids.collect(), set.get(role))
 }
 
 fn side<'a>(constraint: &'a Element, id: &str, role: &str) -> Side<'a> {
-    (Vec::from_iter(constraint.get(id)), is_promoted(constraint.get(role)))
+    (Vec::from_iter(constraint.get(id)), constraint.get(role))
 }
 
-fn ticket_sides(constraint: &Element) -> impl Iterator<Item = Side<'_>> {
-    let sets = constraint.children_named("resource_set").map(|set| set_side(set, "role"));
-    sets.chain([side(constraint, "rsc", "rsc-role")])
+/// Returns each member of a sequential set with the next one.
+fn neighbours<'a>(set: &'a Element, role: &str) -> Vec<(Side<'a>, Side<'a>)> {
+    let (ids, role) = set_side(set, role);
+    let pairs = ids.windows(2).filter(|_| flag(set, "sequential") != Some(false));
+    pairs.map(|pair| ((vec![pair[0]], role), (vec![pair[1]], role))).collect()
+}
+
+fn ticket_sides<'a>(cib: &'a Element, constraint: &'a Element) -> Vec<Side<'a>> {
+    let sets = sets(cib, constraint).into_iter().map(|set| set_side(set, "role"));
+    sets.chain([side(constraint, "rsc", "rsc-role")]).collect()
 }
 
 impl<'a> DependencyGraph<'a> {
@@ -88,6 +113,7 @@ impl<'a> DependencyGraph<'a> {
             cib,
             members: BTreeMap::new(),
             primitives: BTreeMap::new(),
+            parents: BTreeMap::new(),
             promotable: BTreeSet::new(),
             edges: BTreeMap::new(),
         };
@@ -119,74 +145,107 @@ impl<'a> DependencyGraph<'a> {
             }
         }
         for member in cib::resources::members(resource) {
+            self.parents.insert(member.id().unwrap_or_default(), resource);
             primitives.extend(self.add_resource(member));
         }
-        let flag = |name| effective::own(resource, "meta_attributes", name).map(model::is_true);
-        if resource.name() == "master" || flag("promotable") == Some(true) {
+        let meta = |name| effective::own(resource, "meta_attributes", name).map(model::is_true);
+        let promotes = |launcher: &Element| {
+            let count = launcher.get("promoted-max").or(launcher.get("masters"));
+            count.is_some_and(|count| count != "0")
+        };
+        if resource.name() == "master"
+            || meta("promotable") == Some(true)
+            || (resource.name() == "bundle" && resource.children().any(promotes))
+        {
             self.promotable.extend(&primitives);
         }
         if resource.name() == "group" {
-            let is_ordered = flag("ordered") != Some(false);
+            let is_ordered = meta("ordered") != Some(false);
+            let is_mandatory = is_ordered || meta("collocated") != Some(false);
             for pair in primitives.windows(2) {
-                self.connect(&(vec![pair[0]], false), &(vec![pair[1]], false), is_ordered, true);
+                for role in [None, Some("Promoted")] {
+                    let (first, then) = ((vec![pair[0]], role), (vec![pair[1]], role));
+                    self.connect(&first, &then, is_ordered, is_mandatory && role.is_none());
+                }
             }
+        }
+        if resource.name() == "bundle" {
+            self.primitives.insert(id, resource);
+            self.members.insert(id, vec![id]);
+            self.connect(&(vec![id], None), &(primitives.clone(), None), true, true);
+            primitives.push(id);
         }
         self.members.insert(id, primitives.clone());
         primitives
     }
 
     fn add_order(&mut self, order: &'a Element) {
-        let is_mandatory = match order.get("kind") {
-            Some(kind) => kind == "Mandatory",
-            None => order.get("score") != Some("0"),
-        };
-        if order.get("symmetrical").and_then(model::read_boolean) == Some(false) {
+        let mandatory = is_mandatory(order).unwrap_or(true);
+        let symmetrical = flag(order, "symmetrical").unwrap_or(true);
+        let sets = sets(self.cib, order);
+        for set in sets.iter().copied() {
+            let mandatory = is_mandatory(set).unwrap_or(mandatory);
+            if flag(set, "symmetrical").unwrap_or(symmetrical) {
+                for (first, then) in neighbours(set, "action") {
+                    self.connect_actions(&first, &then, mandatory);
+                }
+            }
+        }
+        if !symmetrical {
             return;
         }
-        let first = side(order, "first", "first-action");
-        let then = match order.get("then-action") {
-            Some(_) => side(order, "then", "then-action"),
-            None => side(order, "then", "first-action"),
-        };
-        self.connect(&first, &then, true, is_mandatory);
-        let sets = self.add_sequences(order, "action", true, is_mandatory);
-        sets.windows(2).for_each(|pair| self.connect(&pair[0], &pair[1], true, is_mandatory));
+        let then_action = order.get("then-action").or(order.get("first-action"));
+        let then = (Vec::from_iter(order.get("then")), then_action);
+        self.connect_actions(&side(order, "first", "first-action"), &then, mandatory);
+        for pair in sets.windows(2) {
+            let (first, then) = (set_side(pair[0], "action"), set_side(pair[1], "action"));
+            let needs_all = flag(pair[0], "require-all") != Some(false) || first.0.len() == 1;
+            self.connect_actions(&first, &then, mandatory && needs_all);
+        }
+    }
+
+    /// Connects the sides of a symmetrical order. An order of two stops is the reverse one of the
+    /// starts, and one of a stop and a start makes no resource need the other.
+    fn connect_actions(&mut self, first: &Side<'a>, then: &Side<'a>, is_mandatory: bool) {
+        match [first.1, then.1].map(|action| is_one_of(action, &["stop", "demote"])) {
+            [false, false] => self.connect(first, then, true, is_mandatory),
+            [true, true] => self.connect(then, first, true, is_mandatory),
+            [true, false] | [false, true] => {}
+        }
     }
 
     fn add_colocation(&mut self, colocation: &'a Element) {
-        if colocation.get("score").and_then(|text| text.parse().ok()) != Some(Score::INFINITY) {
+        let sets = sets(self.cib, colocation);
+        for set in sets.iter().copied() {
+            let is_listed = is_one_of(set.get("ordering"), &["listed"]);
+            if score(set).or(score(colocation)) == Some(Score::INFINITY) {
+                for (one, next) in neighbours(set, "role") {
+                    let (primary, dependent) = if is_listed { (next, one) } else { (one, next) };
+                    self.connect(&primary, &dependent, false, true);
+                }
+            }
+        }
+        if score(colocation) != Some(Score::INFINITY) {
             return;
         }
         let primary = side(colocation, "with-rsc", "with-rsc-role");
         self.connect(&primary, &side(colocation, "rsc", "rsc-role"), false, true);
-        let sets = self.add_sequences(colocation, "role", false, true);
-        sets.windows(2).for_each(|pair| self.connect(&pair[1], &pair[0], false, true));
-    }
-
-    /// Connects the members of each sequential set of a constraint, and returns all sets.
-    fn add_sequences(
-        &mut self,
-        constraint: &'a Element,
-        role: &str,
-        is_ordered: bool,
-        is_mandatory: bool,
-    ) -> Vec<Side<'a>> {
-        let mut sets = Vec::new();
-        for set in constraint.children_named("resource_set") {
-            let (ids, promoted) = set_side(set, role);
-            if set.get("sequential").is_none_or(model::is_true) {
-                for pair in ids.windows(2) {
-                    let (first, then) = ((vec![pair[0]], promoted), (vec![pair[1]], promoted));
-                    self.connect(&first, &then, is_ordered, is_mandatory);
-                }
+        for pair in sets.windows(2) {
+            // A sequential set follows with its first member, and is followed by its last one.
+            let (mut dependents, mut primaries) =
+                (set_side(pair[0], "role"), set_side(pair[1], "role"));
+            if flag(pair[0], "sequential") != Some(false) {
+                dependents.0.truncate(1);
             }
-            sets.push((ids, promoted));
+            if flag(pair[1], "sequential") != Some(false) {
+                primaries.0 = Vec::from_iter(primaries.0.pop());
+            }
+            self.connect(&primaries, &dependents, false, true);
         }
-        sets
     }
 
     fn connect(&mut self, first: &Side<'a>, then: &Side<'a>, is_ordered: bool, is_mandatory: bool) {
-        let (needs_promoted, only_promoted) = (first.1, then.1);
+        let (needs_promoted, only_promoted) = (is_promoted(first.1), is_promoted(then.1));
         let edge = |then| Edge { then, is_ordered, is_mandatory, needs_promoted, only_promoted };
         let edges: Vec<Edge<'a>> = self.primitives_of(&then.0).into_iter().map(edge).collect();
         for first in self.primitives_of(&first.0) {
@@ -200,20 +259,38 @@ impl<'a> DependencyGraph<'a> {
 
     /// Returns the resources that need `ticket`.
     pub fn dependents(&self, ticket: &str) -> Dependents<'a> {
+        let mut found = self.reach(ticket, |_| true, |_| true);
+        found.stopped.retain(|id| self.is_primitive(id));
+        found.demoted.retain(|id| self.is_primitive(id));
+        found
+    }
+
+    fn is_primitive(&self, id: &str) -> bool {
+        self.primitives.get(id).is_some_and(|one| one.name() == "primitive")
+    }
+
+    /// Returns the primitives and bundles that need `ticket` by a constraint that `counts`, or that
+    /// depend on such a resource for which `passes_on` is `true`.
+    fn reach(
+        &self,
+        ticket: &str,
+        counts: impl Fn(&Element) -> bool,
+        passes_on: impl Fn(&str) -> bool,
+    ) -> Dependents<'a> {
         let mut open: Vec<(&str, bool)> = Vec::new();
         for one in constraints(self.cib, "rsc_ticket") {
-            if one.get("ticket") != Some(ticket) {
+            if one.get("ticket") != Some(ticket) || !counts(one) {
                 continue;
             }
-            for (ids, promoted) in ticket_sides(one) {
-                let only_demotes = promoted && one.get("loss-policy") != Some("stop");
+            for (ids, role) in ticket_sides(self.cib, one) {
+                let only_demotes = is_promoted(role) && one.get("loss-policy") != Some("stop");
                 open.extend(self.primitives_of(&ids).into_iter().map(|id| (id, only_demotes)));
             }
         }
         let mut found = Dependents::default();
         while let Some((id, only_demotes)) = open.pop() {
             let set = if only_demotes { &mut found.demoted } else { &mut found.stopped };
-            if set.insert(id) {
+            if set.insert(id) && passes_on(id) {
                 let edges = self.edges.get(id).into_iter().flatten();
                 let follows = |e: &&Edge<'_>| e.is_mandatory && (!only_demotes || e.needs_promoted);
                 open.extend(edges.filter(follows).map(|edge| (edge.then, edge.only_promoted)));
@@ -223,83 +300,22 @@ impl<'a> DependencyGraph<'a> {
         found
     }
 
-    /// Returns the longest sequence of stops and demotions of `dependents`, by their timeouts. It
-    /// begins with a start or promotion that is in progress.
-    pub fn stop_path(&self, dependents: &Dependents<'a>) -> StopPath<'a> {
-        let all = || dependents.stopped.iter().chain(&dependents.demoted).copied();
-        let mut awaited: BTreeMap<&str, usize> = all().map(|id| (id, 0)).collect();
-        let mut waiters: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
-        for id in all() {
-            for edge in self.edges.get(id).into_iter().flatten() {
-                if edge.is_ordered && edge.then != id && awaited.contains_key(edge.then) {
-                    *awaited.entry(id).or_default() += 1;
-                    waiters.entry(edge.then).or_default().push(id);
-                }
-            }
-        }
-        // Members of an order cycle never become ready. They never start either.
-        let mut ready: Vec<&str> = all().filter(|id| awaited.get(id) == Some(&0)).collect();
-        let mut before: BTreeMap<&str, StopPath<'a>> = BTreeMap::new();
-        let mut longest = StopPath::default();
-        while let Some(id) = ready.pop() {
-            let mut path = before.remove(id).unwrap_or_default();
-            let stops = dependents.stopped.contains(id);
-            // The primitives that stop earlier do not wait for an operation of this one.
-            if let Some(busy) = self.longest_start(id, stops).filter(|busy| busy.1 > path.time) {
-                path = StopPath { time: busy.1, in_progress: Some(busy), steps: Vec::new() };
-            }
-            let time = self.timeouts(id, stops);
-            path.time = path.time.saturating_add(time);
-            path.steps.push((id, time));
-            for waiter in waiters.remove(id).unwrap_or_default() {
-                if before.get(waiter).is_none_or(|known| known.time < path.time) {
-                    before.insert(waiter, path.clone());
-                }
-                let count = awaited.entry(waiter).or_insert(1);
-                *count -= 1;
-                ready.extend((*count == 0).then_some(waiter));
-            }
-            if path.time > longest.time {
-                longest = path;
-            }
-        }
-        longest
-    }
-
-    /// Returns the longest operation that a primitive must finish before it gives up the ticket.
-    fn longest_start(&self, id: &str, stops: bool) -> Option<(&'static str, Duration)> {
-        let primitive = effective::expanded(self.cib, self.primitives.get(id)?);
-        [("promote", self.promotable.contains(id)), ("start", stops)]
-            .into_iter()
-            .filter(|(_, matters)| *matters)
-            .map(|(action, _)| (action, effective::operation_timeout(self.cib, &primitive, action)))
-            .max_by_key(|(_, timeout)| *timeout)
-    }
-
     /// Returns `true` if a constraint freezes `primitive` in its present role when `ticket` is lost.
     pub(crate) fn freezes(&self, ticket: &str, primitive: &str, role: &str) -> bool {
         let all = constraints(self.cib, "rsc_ticket").filter(|one| {
             one.get("ticket") == Some(ticket) && one.get("loss-policy") == Some("freeze")
         });
-        all.flat_map(ticket_sides).any(|(ids, promoted)| {
-            (!promoted || is_promoted(Some(role))) && self.primitives_of(&ids).contains(&primitive)
+        all.flat_map(|one| ticket_sides(self.cib, one)).any(|(ids, frozen)| {
+            (!is_promoted(frozen) || is_promoted(Some(role)))
+                && self.primitives_of(&ids).contains(&primitive)
         })
-    }
-
-    /// Returns the time that a primitive may take to be demoted and, if `stops`, to stop.
-    fn timeouts(&self, id: &str, stops: bool) -> Duration {
-        let Some(primitive) = self.primitives.get(id) else { return Duration::ZERO };
-        let primitive = effective::expanded(self.cib, primitive);
-        [("demote", self.promotable.contains(id)), ("stop", stops)]
-            .into_iter()
-            .filter(|(_, happens)| *happens)
-            .map(|(action, _)| effective::operation_timeout(self.cib, &primitive, action))
-            .fold(Duration::ZERO, Duration::saturating_add)
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use model::WallTime;
+
     use super::*;
 
     fn document(constraints: &str) -> Element {
@@ -327,11 +343,11 @@ mod tests {
         let cib = document(constraints);
         let graph = DependencyGraph::of(&cib);
         let found = graph.dependents("T");
-        let path = graph.stop_path(&found);
-        let steps: Vec<&str> = path.steps.iter().map(|(id, _)| *id).collect();
+        let steps = graph.steps(&["T"], &BTreeSet::new(), WallTime(0));
+        let (names, times): (Vec<&str>, Vec<u64>) = longest_path(&steps).into_iter().unzip();
         let [stopped, demoted] =
             [found.stopped, found.demoted].map(|s| Vec::from_iter(s).join(" "));
-        format!("{stopped}|{demoted}|{}|{}", steps.join(" "), path.time.as_secs())
+        format!("{stopped}|{demoted}|{}|{}", names.join(" "), times.iter().sum::<u64>() / 1_000)
     }
 
     const ON_A: &str = r#"<rsc_ticket id="t" ticket="T" rsc="a"/>"#;
@@ -365,29 +381,71 @@ mod tests {
     }
 
     #[test]
-    fn a_start_or_promotion_in_progress_delays_the_stops_that_follow_it() {
-        let promoted = r#"<rsc_ticket id="t" ticket="T" rsc="db-clone" rsc-role="Promoted"/>"#;
-        for (constraint, operation, timeout, expected) in [
-            (ON_A, "b-b", "30s", ("start", "b", 33)),
-            (ON_A, "a-b", "30s", ("start", "a", 31)),
-            (ON_A, "a-b", "1s", ("start", "b", 3)),
-            (promoted, "db-p", "30s", ("promote", "db", 50)),
-            (promoted, "db-b", "30s", ("promote", "db", 20)),
+    fn a_constraint_that_stops_nothing_makes_no_dependent() {
+        let on_c = r#"<rsc_ticket id="t" ticket="T" rsc="c"/>"#;
+        let set = |attributes: &str, ids: &[&str]| {
+            let refs = ids.iter().map(|id| format!(r#"<resource_ref id="{id}"/>"#));
+            format!("<resource_set {attributes}>{}</resource_set>", refs.collect::<String>())
+        };
+        let either =
+            set(r#"sequential="false" require-all="false""#, &["c", "a"]) + &set("", &["d"]);
+        let colocation =
+            |sets| format!(r#"<rsc_colocation score="INFINITY">{sets}</rsc_colocation>"#);
+        for other in [
+            r#"<rsc_order first="c" first-action="stop" then="d" then-action="start"/>"#.to_owned(),
+            r#"<rsc_order first="c" first-action="stop" then="d"/>"#.to_owned(),
+            format!("<rsc_order>{either}</rsc_order>"),
+            format!("<rsc_order>{}</rsc_order>", set(r#"kind="Optional""#, &["c", "d"])),
+            colocation(set(r#"ordering="listed""#, &["c", "d"])),
+            colocation(set(r#"score="5""#, &["c", "d"])),
         ] {
-            let text = document(constraint).to_xml();
-            let line = text.lines().find(|line| line.contains(&format!(r#"id="{operation}""#)));
-            let line = line.unwrap();
-            let cib = cib::parse(&text.replace(line, &line.replace("1ms", timeout))).unwrap();
-            let graph = DependencyGraph::of(&cib);
-            let path = graph.stop_path(&graph.dependents("T"));
-            let found = (path.in_progress.unwrap().0, path.steps[0].0, path.time.as_secs());
-            assert_eq!(found, expected, "{operation} {timeout}");
+            assert_eq!(effect(&format!("{on_c}{other}")), "c||c|4", "{other}");
         }
+    }
+
+    /// Returns each step with its resources and the positions of those before it.
+    fn listed(cib: &Element, kept: &[&str]) -> Vec<String> {
+        let kept = kept.iter().map(|id| (*id).to_owned()).collect();
+        let steps = DependencyGraph::of(cib).steps(&["T"], &kept, WallTime(0));
+        let text = |step: &model::grant::Step| {
+            let ids: Vec<&str> = step.resources.iter().map(|id| id.as_str()).collect();
+            format!("{:?} {} {:?}", step.release, ids.join(" "), step.after)
+        };
+        steps.iter().map(text).collect()
+    }
+
+    #[test]
+    fn a_resource_that_keeps_running_keeps_its_dependents_running() {
+        let mut cib = document(ON_A);
+        assert_eq!(listed(&cib, &[]), ["Stop b []", "Stop a [0]"]);
+        assert_eq!(listed(&cib, &["a"]), ["Stop a []"]);
+        let frozen = ON_A.replace("/>", r#" loss-policy="freeze"/>"#);
+        assert_eq!(listed(&document(&frozen), &[]), [""; 0]);
+        let meta =
+            r#"<meta_attributes><nvpair name="is-managed" value="false"/></meta_attributes>"#;
+        cib.find_id_mut("g").unwrap().push(cib::parse(meta).unwrap());
+        assert_eq!(listed(&cib, &[]), [""; 0]);
+    }
+
+    #[test]
+    fn a_container_stops_after_what_runs_in_it() {
+        let cib = cib::parse(
+            r#"<cib><configuration><resources><bundle id="pod"><podman image="i" promoted-max="1"/>
+            <network control-port="9"/><primitive id="db"/></bundle><primitive id="vm">
+            <meta_attributes><nvpair name="remote-node" value="inner"/></meta_attributes></primitive>
+            </resources><constraints><rsc_ticket id="t" ticket="T" rsc="pod"/>
+            <rsc_ticket id="u" ticket="U" rsc="vm"/></constraints></configuration></cib>"#,
+        )
+        .unwrap();
+        let expected = ["Demote db []", "Stop db [0]", "Stop pod-podman-0 pod-0 [1]"];
+        assert_eq!(listed(&cib, &[]), expected);
+        let steps = DependencyGraph::of(&cib).steps(&["U"], &BTreeSet::new(), WallTime(0));
+        assert_eq!(longest_path(&steps), [("vm", 40_000)]);
     }
 
     #[test]
     fn an_order_cycle_ends_the_search() {
         let cycle = r#"<rsc_order id="o" first="b" then="a"/>"#;
-        assert_eq!(effect(&format!("{ON_A}{cycle}")), "a b|||0");
+        assert_eq!(effect(&format!("{ON_A}{cycle}")), "a b||a b|3");
     }
 }

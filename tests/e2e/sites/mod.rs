@@ -83,9 +83,9 @@ fn show_tickets(world: &mut World) -> TestResult {
     ensure(!status.stdout.contains("shop has expired"), || status.combined())?;
     let why = ["site 172.25.0.101 holds its ticket shop", "normal on a passive site"];
     world.expect_output(2, "pcs resource explain web", &why)?;
-    // `acquire-after` covers the stops, but not a start before them. Nothing else is wrong.
+    // `acquire-after` covers the stops, but not the grace period before them. Nothing else is wrong.
     let doctor = world.run(0, "pcs cluster doctor")?.combined();
-    ensure(doctor.contains("(a running start of web"), || doctor.clone())?;
+    ensure(doctor.contains("(a grace period of 5s, then "), || doctor.clone())?;
     let mut others = doctor.lines().filter(|line| !line.contains("acquire-after"));
     ensure(!others.any(|line| line.contains("booth's") || line.contains("ticket")), || {
         doctor.clone()
