@@ -1,5 +1,6 @@
 //! Tests of tickets in one running cluster, without booth.
 
+use crate::remote_nodes::with_remote_node;
 use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
@@ -11,6 +12,9 @@ pub(crate) const TESTS: &[Scenario] = &[
     scenario("a_ticket_expires_with_and_without_quorum", || World::with_cluster(3, 1, expiry)),
     scenario("a_ticket_survives_restarts_but_not_a_stop_of_all_nodes", || {
         World::with_cluster(2, 1, restarts)
+    }),
+    scenario("a_ticket_expires_on_a_remote_node_that_has_lost_the_cluster", || {
+        with_remote_node(expiry_on_remote_node)
     }),
 ];
 
@@ -143,6 +147,16 @@ fn expiry(world: &mut World) -> TestResult {
     world.until_idle(home)?;
     (0..3).try_for_each(|node| world.until_output(node, "crm_ticket -l", &["revoked"]))?;
     expect_starts(world, "web", 3)
+}
+
+fn expiry_on_remote_node(world: &mut World) -> TestResult {
+    world.run_ok(0, &booth_grants(600))?;
+    world.run_ok(0, "pcs constraint ticket add T one loss-policy=stop")?;
+    world.until_idle(0)?;
+    world.run_ok(0, &booth_grants(8))?;
+    world.until_idle(0)?;
+    (0..3).try_for_each(|node| world.crash(node))?;
+    wait_stops(world, "one", 1)
 }
 
 fn restarts(world: &mut World) -> TestResult {

@@ -7,13 +7,14 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use cib::Element;
-use model::Monotonic;
 use model::ticket::TicketAttributes;
+use model::{Monotonic, NodeId};
 use pengine::relations::constrained_by;
 
 use super::controller::Controller;
 use super::interface::{Duty, Now};
-use super::scheduler_input::may_be_active;
+use super::journal::base_id;
+use super::scheduler_input::{may_be_active, shows_activity};
 use super::state::Urgency;
 
 /// Returns the state of `ticket` in a `<tickets>` element, which is empty for an unknown ticket.
@@ -115,6 +116,13 @@ impl Controller {
             && self.first_plan_at().is_none_or(|until| now >= until)
     }
 
+    /// Returns the resources that the history of a node does not show as stopped, without their
+    /// instance numbers.
+    pub fn unstopped_on(&self, node: NodeId) -> impl Iterator<Item = &str> {
+        let active = self.histories_on(node).filter(|history| shows_activity(history));
+        active.filter_map(Element::id).map(base_id)
+    }
+
     /// Returns `true` if a resource in this partition must stop because its ticket is not granted.
     pub(super) fn has_lost_ticket(&self) -> bool {
         let histories: Vec<Arc<Element>> =
@@ -183,6 +191,31 @@ mod tests {
             let histories = [Arc::new(cib::parse(&lrm).unwrap())];
             let found = needs_stop(&document, Some(&tickets), &histories);
             assert_eq!(found, expected, "{state} {operation} {resource}");
+        }
+    }
+
+    #[test]
+    fn what_an_executor_does_for_a_lost_ticket_causes_a_plan_and_is_no_failure() {
+        use crate::core::interface::Event;
+        use crate::core::testing::{World, graph, operation};
+        for (aborted, own) in [("start", "stop"), ("promote", "demote")] {
+            let mut world = World::formed();
+            world.graphs.push_back(graph(&operation(1, aborted, 1, 0, &[])));
+            world.handle(Event::Replan { reason: "test".into() });
+            world.advance(10);
+            let sent = world.one();
+            let cancelled = world.record_of(&sent, 0);
+            let transition_key = model::operation::UNPLANNED_TRANSITION_KEY.to_owned();
+            let undoing = model::Operation { action: own.into(), transition_key, ..sent.clone() };
+            let plans = world.plan_requests.len();
+            world.ends(&undoing, 0);
+            let status = model::ExecStatus::Cancelled;
+            world.report(1, model::OpRecord { status, ..cancelled });
+            world.advance(1_000);
+            assert!(world.plan_requests.len() > plans && world.controller.is_idle(), "{own}");
+            let last = world.entry(&format!("{}_last_0", sent.resource));
+            assert_eq!(last.and_then(|entry| entry.get("operation")), Some(own));
+            assert!(world.entry(&format!("{}_last_failure_0", sent.resource)).is_none());
         }
     }
 }

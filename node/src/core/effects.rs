@@ -269,6 +269,7 @@ impl NodeCore {
         );
         let options = crmd::core::options::Options::read(&config, now.wall);
         let before = std::mem::replace(&mut self.policy, Policy::from(&options));
+        self.policy.executor_limits.has_grants = super::tickets::needs_tickets(&config);
         if !before.has_fence_device && !self.doubted_nodes().is_empty() {
             // The first device makes old doubts count. The nodes' pcsd may clear them.
             self.await_absent_nodes(now, self.policy.dc_deadtime_ms);

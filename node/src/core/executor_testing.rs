@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::grant::Grants;
 use model::{
     AgentAction, Authority, BootId, ExecStatus, ExecutorCommand, ExecutorId, ExecutorReport,
-    OpRecord, Operation, OperationName, ResourceId, WallTime,
+    Monotonic, OpRecord, Operation, OperationName, ResourceId, WallTime,
 };
 
 /// A fake executor that completes every operation immediately.
@@ -23,6 +24,8 @@ pub(super) struct Executor {
     pub(super) unstoppable: BTreeSet<ResourceId>,
     /// The executed operations, such as `start a`.
     pub(super) done: Vec<String>,
+    /// The last grants. This executor does not enforce them, and its clock is the wall clock.
+    pub(super) grants: Grants,
 }
 
 impl Executor {
@@ -38,6 +41,7 @@ impl Executor {
             unresponsive: false,
             unstoppable: BTreeSet::new(),
             done: Vec::new(),
+            grants: Grants::default(),
         }
     }
 
@@ -103,7 +107,18 @@ impl Executor {
                     active.map(|record| (record.resource.clone(), own_stop(record))).collect();
                 stops.values().map(|stop| self.execute(now, stop)).collect()
             }
-            ExecutorCommand::Acknowledge { .. } | ExecutorCommand::Policy(_) => Vec::new(),
+            ExecutorCommand::Policy(policy) if policy.has_grants => {
+                vec![ExecutorReport::Clock(Monotonic(now.0.cast_unsigned()))]
+            }
+            ExecutorCommand::Policy(_) => {
+                self.grants = Grants::default();
+                Vec::new()
+            }
+            ExecutorCommand::Grants(grants) => {
+                self.grants = grants;
+                Vec::new()
+            }
+            ExecutorCommand::Acknowledge { .. } => Vec::new(),
         }
     }
 

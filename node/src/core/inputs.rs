@@ -12,6 +12,7 @@ use super::alerts::AlertEvent;
 use super::interface::Output;
 use super::message::{PING_ID, PeerMessage, ReunionMessage};
 use super::node_core::NodeCore;
+use super::tickets::Receiver;
 use super::work::StoreOperation;
 
 impl NodeCore {
@@ -162,7 +163,7 @@ impl NodeCore {
             PeerMessage::TicketLeases(leases) if leases.is_empty() => {
                 self.send_leases(now, from, out);
             }
-            PeerMessage::TicketLeases(leases) => self.merge_leases(now, leases, out),
+            PeerMessage::TicketLeases(leases) => self.receive_leases(now, from, leases, out),
             PeerMessage::Lockspaces(message) => {
                 self.handle_lockspace_message(now, from, message, out);
             }
@@ -390,6 +391,9 @@ impl NodeCore {
         out: &mut Vec<Output>,
     ) {
         self.pings.executor_responded();
+        if let ExecutorReport::Clock(time) = report {
+            return self.note_executor_clock(now, Receiver::Own, time);
+        }
         let log = (self.leadership.generation, self.leadership.term);
         if let ExecutorReport::Refused { authority, highest, .. } = &report
             && (authority.generation, authority.term) == log

@@ -134,6 +134,7 @@ impl NodeCore {
         self.pings.peer_responded(from);
         self.cancel_needless_withdrawal(out);
         self.peer_reports.note(from, outcome);
+        self.note_peer_clock(now, from);
         self.remote_links.links.values_mut().for_each(|link| link.note_witness(from));
         if outcome.code == ExitCode::Unavailable {
             self.report_fault(now, from, Fault::Executor);

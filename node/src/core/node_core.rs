@@ -401,6 +401,7 @@ impl NodeCore {
             self.update_lockspaces(now, out);
             self.watch_lockspaces(now, out);
             self.update_remote_links(now, out);
+            self.update_grants(now, out);
             self.publish_remote_boots(now);
             self.publish_guarded_remotes(now);
             self.watch_unjoined_boots(now);

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use model::NodeId;
 
 use super::message::Outcome;
+use super::tickets::Stamp;
 
 /// One node's facts. An earlier version sends none, which reads as the default.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -33,6 +34,8 @@ pub(super) struct PeerReport {
     pub(super) is_held: bool,
     /// The member with the lowest ID that does not respond to the node.
     pub(super) first_silent: Option<NodeId>,
+    /// The time of the response, by which the delay of a ticket's lease is measured.
+    pub(super) clock: Option<Stamp>,
 }
 
 /// The age of a node's configuration, in one view without quorum.

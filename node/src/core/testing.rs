@@ -77,7 +77,7 @@ pub(super) struct Host {
     pub(super) attributes: String,
     met: String,
     /// The saved ticket state, and the time at which its leases were saved.
-    tickets: (SavedTickets, u64),
+    pub(super) tickets: (SavedTickets, u64),
     /// The error of this host's wall clock in milliseconds.
     pub(super) clock_error_ms: i64,
     /// `true` if all disk writes fail.

@@ -217,7 +217,7 @@ impl Daemon {
     fn step(&mut self, input: Input) {
         let mut out = Vec::new();
         let now = self.clock.now();
-        let since_start = Duration::from_millis(now.monotonic.0);
+        let since_start = self.clock.elapsed();
         self.ticks.record_input(since_start, &input);
         self.core.handle(now, input, &mut out);
         self.ticks.record_outputs(since_start, &out);

@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 
 use exec::files::{self, FileOptions};
 use model::Paths;
-use rustix::time::{ClockId, clock_gettime};
 
+use super::clock::uptime_ms;
 use crate::core::tickets::SavedTickets;
 
 /// The name of the file with the revocations that are not in the replicated log yet.
@@ -18,12 +18,6 @@ pub(super) struct TicketFiles {
     /// The leases, after a line with the host's uptime in milliseconds. The file is in `/run`.
     leases: PathBuf,
     revocations: PathBuf,
-}
-
-/// Returns the time since the host booted, which no change of the wall clock affects.
-fn uptime_ms() -> u64 {
-    let time = std::time::Duration::try_from(clock_gettime(ClockId::Boottime)).unwrap_or_default();
-    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
 }
 
 impl TicketFiles {

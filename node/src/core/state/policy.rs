@@ -19,7 +19,7 @@ pub(in crate::core) struct Policy {
     pub(in crate::core) unfencing: bool,
     pub(in crate::core) startup_fencing: bool,
     pub(in crate::core) dc_deadtime_ms: u64,
-    /// The limits on concurrently running agents.
+    /// The limits on concurrently running agents, and whether resources need tickets.
     pub(in crate::core) executor_limits: ExecutorPolicy,
     /// `true` if a partition without quorum acts as if it had quorum.
     pub(in crate::core) ignores_quorum: bool,

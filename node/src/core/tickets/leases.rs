@@ -1,7 +1,7 @@
 //! The leases that this node knows, and their merging with those of other nodes.
 //!
-//! Nodes exchange the remaining time of a lease, never a point in time, so their clocks need not
-//! agree. A merge can only shorten or end a lease.
+//! Nodes exchange the remaining time of a lease, so their clocks need not agree. The receiver takes
+//! the delay of the message off. A merge can only shorten or end a lease.
 
 use std::collections::BTreeMap;
 
@@ -9,8 +9,10 @@ use serde::{Deserialize, Serialize};
 
 use crmd::core::ticket_entry::{LeaseEnd, LeaseId};
 use model::Monotonic;
+use model::grant::GrantEnd;
 use model::ticket::TicketEdit;
 
+use super::clocks::Stamp;
 use super::table::{TicketRecord, TicketTable};
 
 /// The time for which a node with a working log keeps a lease that no record refers to. The entry
@@ -25,6 +27,21 @@ pub struct LeaseReport {
     /// The time until the lease expires, or `None` if it never does.
     pub(super) remaining_ms: Option<u64>,
     pub(super) end: Option<LeaseEnd>,
+    /// `true` if the change for which the lease was made neither grants nor renews the ticket. An
+    /// earlier version does not say so.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) grants_nothing: bool,
+    /// The time from which `remaining_ms` counts, if another node has sent the report.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) sent: Option<Stamp>,
+}
+
+impl LeaseReport {
+    /// Creates the report of a lease that has not ended.
+    pub(super) fn new(id: LeaseId, ticket: &str, remaining_ms: Option<u64>) -> Self {
+        let ticket = ticket.to_owned();
+        Self { id, ticket, remaining_ms, end: None, grants_nothing: false, sent: None }
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -34,12 +51,16 @@ struct Lease {
     end: Option<LeaseEnd>,
     /// The last time at which the lease was, or may have been, in use.
     used_at: Monotonic,
+    grants_nothing: bool,
+    /// The position of the lease in the order in which this node has learned of them.
+    rank: u64,
 }
 
 impl Lease {
     fn report(&self, id: LeaseId, now: Monotonic) -> LeaseReport {
         let remaining_ms = self.deadline.map(|deadline| deadline.since(now));
-        LeaseReport { id, ticket: self.ticket.clone(), remaining_ms, end: self.end.clone() }
+        let (end, grants_nothing) = (self.end.clone(), self.grants_nothing);
+        LeaseReport { end, grants_nothing, ..LeaseReport::new(id, &self.ticket, remaining_ms) }
     }
 
     fn is_revoked(&self) -> bool {
@@ -88,6 +109,28 @@ impl Leases {
         end.filter(|_| record.attributes.is_granted())
     }
 
+    /// Returns the time until which the resources of a ticket may run. `record` is its logged state.
+    ///
+    /// A lease arrives before its entry of the log, and also reaches a node whose log lags. So each
+    /// grant or renewal that is newer than the lease of `record` counts, too.
+    pub(super) fn grant_end(&self, ticket: &str, record: Option<&TicketRecord>) -> GrantEnd {
+        let logged = record.and_then(|record| self.0.get(&record.lease));
+        let is_granted = record.is_some_and(|record| record.attributes.is_granted());
+        let newer = self.0.values().filter(|lease| {
+            lease.ticket == ticket
+                && !lease.grants_nothing
+                && logged.is_none_or(|logged| lease.rank > logged.rank)
+        });
+        let all = newer.chain(logged.filter(|_| is_granted));
+        let running = all.filter(|lease| lease.end.is_none()).map(|lease| lease.deadline);
+        match running.max_by_key(|deadline| (deadline.is_none(), *deadline)) {
+            Some(Some(deadline)) => GrantEnd::At(deadline),
+            Some(None) => GrantEnd::Never,
+            None if is_granted && logged.is_none() => GrantEnd::Unknown,
+            None => GrantEnd::At(Monotonic(0)),
+        }
+    }
+
     /// Merges reports that are `age_ms` old. Returns the leases that are new or have newly ended.
     pub(super) fn merge(
         &mut self,
@@ -96,11 +139,14 @@ impl Leases {
         age_ms: u64,
     ) -> Vec<LeaseReport> {
         let mut news = Vec::new();
-        for LeaseReport { id, ticket, remaining_ms, end } in reports {
+        let last = self.0.values().map(|lease| lease.rank).max().unwrap_or(0);
+        for (rank, report) in (last + 1..).zip(reports) {
+            let LeaseReport { id, ticket, remaining_ms, end, grants_nothing, sent: _ } = report;
             let deadline = remaining_ms.map(|remaining| now + remaining.saturating_sub(age_ms));
             let is_new = !self.knows(id);
-            let lease =
-                self.0.entry(id).or_insert(Lease { ticket, deadline, end: None, used_at: now });
+            let new = Lease { ticket, deadline, end: None, used_at: now, grants_nothing, rank };
+            let lease = self.0.entry(id).or_insert(new);
+            lease.grants_nothing |= grants_nothing;
             lease.deadline = lease.deadline.into_iter().chain(deadline).min();
             if end.is_some_and(|end| lease.finish(end)) || is_new {
                 news.push(lease.report(id, now));
@@ -120,12 +166,8 @@ impl Leases {
     ) -> Vec<LeaseReport> {
         let leases = self.0.iter().filter(|(_, lease)| lease.ticket == edit.ticket);
         let known = leases.map(|(id, lease)| lease.report(*id, now));
-        let unknown = logged.filter(|id| !self.knows(*id)).map(|id| LeaseReport {
-            id,
-            ticket: edit.ticket.clone(),
-            remaining_ms: None,
-            end: None,
-        });
+        let unknown = logged.filter(|id| !self.knows(*id));
+        let unknown = unknown.map(|id| LeaseReport::new(id, &edit.ticket, None));
         let end = Some(LeaseEnd::Revoked(edit.clone()));
         known.chain(unknown).map(|report| LeaseReport { end: end.clone(), ..report }).collect()
     }
@@ -137,8 +179,11 @@ impl Leases {
         self.0.len() != before
     }
 
+    /// Returns all leases, oldest first.
     pub(super) fn reports(&self, now: Monotonic) -> Vec<LeaseReport> {
-        self.0.iter().map(|(id, lease)| lease.report(*id, now)).collect()
+        let mut all: Vec<(&LeaseId, &Lease)> = self.0.iter().collect();
+        all.sort_by_key(|(_, lease)| lease.rank);
+        all.into_iter().map(|(id, lease)| lease.report(*id, now)).collect()
     }
 
     /// Returns the revocations that the log may still lack.

@@ -18,8 +18,12 @@
 //!
 //! The DC writes the end of a lease to the log as soon as it can. [`requests`] handles changes, and
 //! [`upkeep`] does everything that follows from time and from other nodes. [`stand_in`] covers a
-//! partition that has quorum but no DC.
+//! partition that has quorum but no DC. [`executors`] tells the executors when each grant ends, so
+//! that they stop its resources even without any node daemon.
 
+mod clocks;
+mod executors;
+mod feed;
 mod leases;
 mod requests;
 mod stand_in;
@@ -29,6 +33,9 @@ mod table;
 mod tests;
 mod upkeep;
 
+pub(super) use clocks::Stamp;
+pub(super) use executors::needs_tickets;
+pub(super) use feed::Receiver;
 pub use leases::LeaseReport;
 pub use requests::ticket_change;
 pub(super) use state::Tickets;

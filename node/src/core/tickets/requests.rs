@@ -121,12 +121,11 @@ impl NodeCore {
         }
         let remaining_ms = self.lease_time(now, &mut edit);
         let lease = self.tickets.new_lease_id(self.settings.salt);
-        let ticket = edit.ticket.clone();
-        self.merge_leases(
-            now,
-            vec![LeaseReport { id: lease, ticket, remaining_ms, end: None }],
-            out,
-        );
+        let state = self.tickets.state_of(self.store.tickets(), &edit.ticket, now.monotonic);
+        let renews = edit.touches(EXPIRES) && state.is_some_and(|state| state.is_granted());
+        let grants_nothing = edit.revokes() || !(edit.grants() || renews);
+        let report = LeaseReport::new(lease, &edit.ticket, remaining_ms);
+        self.merge_leases(now, vec![LeaseReport { grants_nothing, ..report }], out);
         let xml = serde_json::to_string(&Prepared { edit, lease }).unwrap_or_default();
         Ok(Change { xml, ..change })
     }

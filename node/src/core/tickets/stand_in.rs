@@ -28,6 +28,7 @@ impl NodeCore {
             may_serve: self.may_serve_without_log(self.settings.me),
             is_held: self.serving_node().is_some(),
             first_silent: self.pings.silent_peers().next(),
+            clock: Some(self.tickets.stamp(self.settings.incarnation)),
         }
     }
 

@@ -9,8 +9,10 @@ use cib::Element;
 use crmd::core::Now;
 use crmd::core::ticket_entry::LeaseId;
 use model::ticket::{TicketAttributes, VALID_UNTIL};
-use model::{BootId, Monotonic};
+use model::{BootId, Incarnation, Monotonic, NodeId};
 
+use super::clocks::{PeerClocks, Stamp};
+use super::feed::GrantFeed;
 use super::leases::{LeaseReport, Leases};
 use super::table::TicketTable;
 
@@ -83,11 +85,38 @@ pub(in crate::core) struct Tickets {
     /// The time since which the partition has had quorum but no DC.
     leaderless_since: Option<Monotonic>,
     is_at_standstill: bool,
+    /// The time of the input that is being handled.
+    now: Monotonic,
+    clocks: PeerClocks,
+    feed: GrantFeed,
 }
 
 impl Tickets {
     pub(super) fn leases(&self) -> &Leases {
         &self.leases
+    }
+
+    pub(super) fn feed(&self) -> &GrantFeed {
+        &self.feed
+    }
+
+    pub(super) fn feed_mut(&mut self) -> &mut GrantFeed {
+        &mut self.feed
+    }
+
+    /// Records the time of the input that is being handled.
+    pub(super) fn note_time(&mut self, now: Monotonic) {
+        self.now = now;
+    }
+
+    /// Returns the current time of `daemon`, which is this one, for a message to another node.
+    pub(super) fn stamp(&self, daemon: Incarnation) -> Stamp {
+        Stamp { daemon, at: self.now }
+    }
+
+    /// Records the stamp on a message from `node`. Returns the known delay of that message.
+    pub(super) fn note_stamp(&mut self, now: Monotonic, node: NodeId, stamp: Option<Stamp>) -> u64 {
+        stamp.map_or(0, |stamp| self.clocks.note(now, node, stamp))
     }
 
     /// Returns the `<tickets>` element, or `None` if no ticket has a state.

@@ -1,5 +1,7 @@
 //! Scenario tests of tickets in whole clusters.
 
+mod executors;
+
 use model::ticket::{EXPIRES, GRANTED, STANDBY, TicketAttributes, TicketEdit, VALID_UNTIL};
 use model::{ExitCode, NodeId};
 use status::problem::ProblemKind;

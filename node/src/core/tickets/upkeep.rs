@@ -37,8 +37,35 @@ impl NodeCore {
             leases.retain(|lease| lease.end.is_some());
         }
         if !leases.is_empty() {
-            self.send(to, PeerMessage::TicketLeases(leases), out);
+            self.send_reports(to, leases, out);
         }
+    }
+
+    fn send_reports(&self, to: NodeId, mut reports: Vec<LeaseReport>, out: &mut Vec<Output>) {
+        let stamp = self.tickets.stamp(self.settings.incarnation);
+        reports.iter_mut().for_each(|report| report.sent = Some(stamp));
+        self.send(to, PeerMessage::TicketLeases(reports), out);
+    }
+
+    /// Merges the leases that the node `from` has sent, less the time that they were delayed.
+    pub(in crate::core) fn receive_leases(
+        &mut self,
+        now: Now,
+        from: NodeId,
+        mut reports: Vec<LeaseReport>,
+        out: &mut Vec<Output>,
+    ) {
+        for report in &mut reports {
+            let delay_ms = self.tickets.note_stamp(now.monotonic, from, report.sent);
+            report.remaining_ms = report.remaining_ms.map(|ms| ms.saturating_sub(delay_ms));
+        }
+        self.merge_leases(now, reports, out);
+    }
+
+    /// Records the time in the last response of `node` to a ping.
+    pub(in crate::core) fn note_peer_clock(&mut self, now: Now, node: NodeId) {
+        let stamp = self.peer_reports.get(node).and_then(|report| report.clock);
+        self.tickets.note_stamp(now.monotonic, node, stamp);
     }
 
     /// Makes an arbitrator drop its running leases if no ordinary node's daemon stays a member in
@@ -77,13 +104,14 @@ impl NodeCore {
     fn share_leases(&mut self, now: Now, reports: Vec<LeaseReport>, out: &mut Vec<Output>) {
         let news = self.tickets.merge(now.monotonic, reports, 0);
         for node in self.others().into_iter().filter(|_| !news.is_empty()) {
-            self.send(node, PeerMessage::TicketLeases(news.clone()), out);
+            self.send_reports(node, news.clone(), out);
         }
     }
 
     /// Derives the states of the tickets anew if they may have changed, and acts on them. This runs
     /// before each input, so that no input is handled with a grant whose time has passed.
     pub(in crate::core) fn update_tickets(&mut self, now: Now, out: &mut Vec<Output>) {
+        self.tickets.note_time(now.monotonic);
         let table = Arc::clone(self.store.tickets());
         if self.is_opening || !self.tickets.is_due(now.monotonic, &table) {
             return;
@@ -121,13 +149,13 @@ impl NodeCore {
         let client = format!("{}/controller", self.name_of(self.settings.me));
         if end == LeaseEnd::Expired && !self.tickets.leases().has_ended(lease) {
             let report = |remaining_ms, end| {
-                vec![LeaseReport { id: lease, ticket: ticket.to_owned(), remaining_ms, end }]
+                vec![LeaseReport { end, ..LeaseReport::new(lease, ticket, remaining_ms) }]
             };
             if self.duty() != Duty::Member {
                 self.share_leases(now, report(None, Some(LeaseEnd::Expired)), out);
                 self.record_ticket_event(now, ticket, TicketEvent::Expired, ("", &client), out);
             } else if let Some(dc) = self.dc() {
-                // A node that has read the lease late also counts its time from too late.
+                // The DC may not have known by how much the lease was delayed.
                 self.send(dc, PeerMessage::TicketLeases(report(Some(0), None)), out);
             }
         }
