@@ -3,6 +3,7 @@
 
 use pengine::status::{ResourceKind, ResourceStatus, Status};
 
+use crate::remote_nodes::{UNKNOWN_ROLE, is_remote};
 use crate::scope::Scope;
 use crate::status_text::{collective_flags, flags, nest, resource_lines};
 
@@ -116,12 +117,17 @@ fn inactive(resource: &ResourceStatus, status: &Status, scope: Scope<'_>, lines:
     let instance = resource.children.first();
     let target_role = resource.target_role.as_ref().or_else(|| instance?.target_role.as_ref());
     let disabled = target_role.is_some_and(|role| role == "Stopped");
+    let has_unknown = any(resource, &|part| part.role == UNKNOWN_ROLE);
     let mut lists: Vec<(&str, Vec<&str>)> = Vec::new();
     let idle = resource.candidates.iter().filter(|name| !resource.nodes.contains(name));
     for name in idle.filter(|name| scope.has_node(name)) {
         let missing =
             status.not_installed.iter().any(|(rsc, on)| on == name && matches_name(resource, rsc));
-        let state = if missing {
+        let is_unreachable =
+            status.nodes.iter().any(|node| node.name == *name && is_remote(node) && !node.online);
+        let state = if has_unknown && is_unreachable {
+            UNKNOWN_ROLE
+        } else if missing {
             "Stopped (Not installed)"
         } else if disabled {
             "Stopped (disabled)"

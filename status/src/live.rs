@@ -269,6 +269,9 @@ pub struct LiveRemoteNode {
     pub failure: Option<String>,
     /// The node's departure, if it is not connected and its departure was recorded.
     pub away: Option<Departure>,
+    /// `true` if the node has no connection, and may run resources that the CIB does not show.
+    #[serde(default)]
+    pub may_hide_resources: bool,
 }
 
 /// The replicated log, as one node sees it.

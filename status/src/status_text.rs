@@ -4,6 +4,7 @@ use pengine::status::{NodeStatus, ResourceKind, ResourceStatus, Status};
 
 use crate::brief_text;
 use crate::node_text::node_lines;
+use crate::remote_nodes::UNKNOWN_ROLE;
 use crate::scope::Scope;
 
 /// Returns the node and resource lists, indented as in `crm_simulate`.
@@ -233,6 +234,9 @@ fn primitive(name: &str, resource: &ResourceStatus, status: &Status, placed: boo
     let mut words = Vec::new();
     if resource.unclean && placed {
         words.push("UNCLEAN".to_owned());
+    }
+    if resource.role == UNKNOWN_ROLE {
+        words.push("may run on an unreachable remote node".to_owned());
     }
     if resource.locked_to.is_some() {
         words.push("LOCKED".to_owned());

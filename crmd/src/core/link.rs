@@ -58,4 +58,6 @@ pub struct RemoteNode {
     pub is_connected: bool,
     /// The reason why the connection has failed.
     pub failure: Option<String>,
+    /// `true` if the node has no connection and may run resources, and no history rules that out.
+    pub may_hide_resources: bool,
 }

@@ -97,6 +97,7 @@ fn remote_nodes(core: &NodeCore) -> Vec<LiveRemoteNode> {
         router: node.router.map(|router| core.name_of(router)),
         is_connected: node.is_connected,
         away: core.away(&node.name).filter(|_| !node.is_connected),
+        may_hide_resources: core.may_hide_resources(&node),
         failure: node.failure,
     });
     let mut nodes: Vec<LiveRemoteNode> = nodes.collect();

@@ -9,6 +9,7 @@ use super::nodes::{explains_absence, open_own_port};
 use crate::live::{LiveInfo, LiveNode, ObstacleKind, WayBack};
 use crate::names::{abridged, joined};
 use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use crate::remote_nodes::UNKNOWN_ROLE;
 use crate::summary::property;
 use crate::time::Time;
 use crate::way_back::SignOfLife;
@@ -42,7 +43,8 @@ pub(super) fn problems(cib: &Element, status: &Status, info: &LiveInfo, now: Tim
 /// not count.
 fn is_held_back(resource: &ResourceStatus) -> bool {
     let is_wanted = resource.managed && resource.target_role.as_deref() != Some("Stopped");
-    is_wanted && !resource.active && !resource.orphaned && !resource.agent.starts_with("stonith:")
+    let is_stopped = !resource.active && resource.role != UNKNOWN_ROLE;
+    is_wanted && is_stopped && !resource.orphaned && !resource.agent.starts_with("stonith:")
 }
 
 fn no_quorum(info: &LiveInfo, now: Time) -> Option<Problem> {

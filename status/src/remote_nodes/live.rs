@@ -12,6 +12,9 @@ use crate::fencings::Outcome;
 use crate::live::{LiveInfo, Wait};
 use crate::problem::{ProblemKind, Subject};
 
+/// The role of a resource that is active nowhere in this partition, but may run on a remote node.
+pub const UNKNOWN_ROLE: &str = "Unknown";
+
 impl LiveInfo {
     /// Returns `true` if the cluster is fencing the remote node `name`, or has failed to.
     pub fn awaits_fencing(&self, name: &str) -> bool {
@@ -46,6 +49,7 @@ pub fn merge_live(status: &mut Status, info: &LiveInfo) {
     }
     // The nodes on which the state of the resources is only the last known one.
     let mut unknown = BTreeSet::new();
+    let mut has_hidden = false;
     for link in &info.remote_nodes {
         let awaits_operator = info.awaits_operator(&link.name);
         if awaits_operator && status.nodes.iter().all(|node| node.name != link.name) {
@@ -55,6 +59,8 @@ pub fn merge_live(status: &mut Status, info: &LiveInfo) {
         let Some(node) = status.nodes.iter_mut().find(is_own) else { continue };
         node.unclean |=
             awaits_operator || (node.kind == NodeKind::Remote && info.awaits_fencing(&link.name));
+        has_hidden |=
+            link.may_hide_resources && node.kind == NodeKind::Remote && node.running.is_empty();
         if !link.is_connected && (std::mem::take(&mut node.online) || node.unclean) {
             unknown.insert(link.name.as_str());
         }
@@ -62,6 +68,9 @@ pub fn merge_live(status: &mut Status, info: &LiveInfo) {
     let Status { nodes, resources, .. } = status;
     let mut open: Vec<&mut ResourceStatus> = resources.iter_mut().collect();
     while let Some(resource) = open.pop() {
+        if has_hidden && resource.role == "Stopped" && can_run_remotely(resource) {
+            UNKNOWN_ROLE.clone_into(&mut resource.role);
+        }
         if resource.children.is_empty() {
             forget_lost_routers(resource, nodes, info);
             resource.unclean |=
@@ -69,6 +78,11 @@ pub fn merge_live(status: &mut Status, info: &LiveInfo) {
         }
         open.extend(&mut resource.children);
     }
+}
+
+/// Returns `false` for fence devices and connections, which run only on cluster nodes.
+fn can_run_remotely(resource: &ResourceStatus) -> bool {
+    !resource.agent.starts_with("stonith:") && resource.agent != "ocf:pacemaker:remote"
 }
 
 /// Returns the status of a remote node that is no longer configured.

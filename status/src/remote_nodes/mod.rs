@@ -15,7 +15,7 @@ use pengine::status::{
 use schemars::JsonSchema;
 use serde::Serialize;
 
-pub use live::merge_live;
+pub use live::{UNKNOWN_ROLE, merge_live};
 pub use text::lines;
 
 use crate::effective::effective_below;

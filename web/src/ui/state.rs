@@ -4,6 +4,7 @@ use maud::{Markup, html};
 use pengine::status::{NodeStatus, ResourceStatus};
 use status::live::LiveInfo;
 use status::problem::Severity;
+use status::remote_nodes::UNKNOWN_ROLE;
 
 /// The state of a node, a resource or a server, from the most urgent to the least.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -72,6 +73,7 @@ impl State {
                 (Self::Failed, "failed, blocked")
             }
             (ResourceStatus { failed: true, .. }, _) => (Self::Failed, "failed"),
+            _ if resource.role == UNKNOWN_ROLE => (Self::Unknown, "unknown"),
             _ if resource.nodes.is_empty() && is_disabled => (Self::Stopped, "disabled"),
             _ if resource.nodes.is_empty() && resource.missing_ticket.is_some() => {
                 (Self::Stopped, "waits for ticket")

@@ -25,6 +25,8 @@ impl Controller {
             router: remote.route.as_ref().map(|route| route.router),
             is_connected: self.view.members.contains_key(&id),
             failure: self.link_failure(id, remote),
+            may_hide_resources: self.hides_resources(id)
+                && (self.histories_on(id).next().is_none() || self.has_active_history(id)),
         })
     }
 

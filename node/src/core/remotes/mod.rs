@@ -7,7 +7,8 @@ mod leases;
 
 use std::collections::BTreeSet;
 
-use crmd::core::link::Links;
+use crmd::core::entry::Entry;
+use crmd::core::link::{Links, RemoteNode};
 use crmd::core::{self as controller, Now, attributes};
 use model::remote::{
     Dial, Endpoint, FromRemote, Hello, LinkError, Request, Response, ToRemote, WatchdogCommand,
@@ -22,6 +23,8 @@ use super::message::{PeerMessage, RemoteMessage};
 use super::node_core::NodeCore;
 use super::remote_io::{LinkEvent, RemoteInput, RemoteOutput};
 use super::state::{RemoteLink, Standing};
+use super::store;
+use super::tickets::Receiver;
 
 /// The settings that a router sends to each of its remote nodes whenever they change.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -212,6 +215,9 @@ impl NodeCore {
                 }
             }
             ExecutorReport::Result { .. } | ExecutorReport::History { .. } => {}
+            ExecutorReport::Clock(time) => {
+                return self.note_executor_clock(now, Receiver::Remote(name), *time);
+            }
         }
         // A report that reaches no DC is part of the history that the next one asks for.
         for to in receivers {
@@ -282,6 +288,18 @@ impl NodeCore {
         if link.is_up() {
             send_to_remote(name, message, out);
         }
+    }
+
+    /// Returns `true` if resources may run on a remote node that has no connection.
+    pub fn may_hide_resources(&self, remote: &RemoteNode) -> bool {
+        // After a boot, a node without quorum does not know whether its last entries are committed.
+        let allows_resources = |data: &[u8]| {
+            matches!(store::decode(data), Ok(Entry::Node(record))
+                if record.may_run() && record.name.as_ref() == Some(&remote.name))
+        };
+        let is_in_doubt = !self.view.quorate && !remote.is_connected;
+        remote.may_hide_resources
+            || (is_in_doubt && self.consensus.unapplied().any(allows_resources))
     }
 
     pub(super) fn is_remote(&self, node: NodeId) -> bool {

@@ -179,3 +179,14 @@ fn a_partition_without_quorum_does_not_blame_the_remote_node() {
     info.remote_nodes[0].away = Some(Departure { since: 900, orderly: true });
     check(&shown([Start::None; 3], &info), &[message], &["pacemaker_remote.service"]);
 }
+
+#[test]
+fn a_resource_that_may_run_on_an_unreachable_node_is_not_listed_as_stopped() {
+    let mut info = LiveInfo { quorate: false, ..unconnected() };
+    let stopped = ["Dummy):\t Stopped"];
+    check(&shown([Start::None; 3], &info), &stopped, &["Unknown"]);
+    info.remote_nodes[0].may_hide_resources = true;
+    let present =
+        ["Dummy):\t Unknown (may run on an unreachable remote node)", "there is no quorum: far\n"];
+    check(&shown([Start::None; 3], &info), &present, &stopped);
+}
