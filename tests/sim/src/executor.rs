@@ -15,7 +15,7 @@ use crate::connection_agent::asks_daemon;
 use crate::host::{Call, ExecutorInstance, Hang, Process};
 use crate::invariants::{
     arbitrator, containers, maintenance, migrations, one_dc, one_place, orders, remote_nodes,
-    restarts,
+    restarts, tickets,
 };
 use crate::protection::Protection;
 use crate::setting::{DB, SLOW_RESOURCE, is_clone};
@@ -81,6 +81,9 @@ impl World {
         }
         for (resource, started) in started {
             self.executor_event(node, Event::Remembered { resource, started });
+        }
+        if let Some(saved) = self.host(node).stored_grants.clone() {
+            self.executor_event(node, Event::StoredGrants(saved));
         }
         for event in took_up {
             if !forgets {
@@ -232,6 +235,7 @@ impl World {
                 Effect::StoreAuthority(authority) => {
                     self.host(node).stored_authority = Some(authority)
                 }
+                Effect::StoreGrants(saved) => self.host(node).stored_grants = Some(saved),
                 Effect::Log { text, .. } => self.note(|| format!("n{node} executor: {text}")),
             }
         }
@@ -281,7 +285,7 @@ impl World {
         let outcome = remote_nodes::check_operation(self, node, &operation);
         self.record_check(outcome);
         self.record_exclusion(migrations::check_operation(self, node, &operation));
-        for check in [orders::check, maintenance::check, containers::check] {
+        for check in [orders::check, maintenance::check, containers::check, tickets::check_operation] {
             self.record_check(check(self, node, &operation));
         }
         // The agent of a connection fails only if it cannot connect.
@@ -476,6 +480,7 @@ pub(crate) fn describe(report: &ExecutorReport) -> String {
         ExecutorReport::Refused { authority, .. } => {
             format!("executor refused what came under {authority}")
         }
+        ExecutorReport::Clock(now) => format!("executor tells the time {}", now.0),
     }
 }
 
@@ -490,6 +495,7 @@ fn set_authority(command: &mut ExecutorCommand, to: Authority) {
         ExecutorCommand::Acknowledge { .. }
         | ExecutorCommand::Quorate { .. }
         | ExecutorCommand::GiveWay { .. }
+        | ExecutorCommand::Grants(_)
         | ExecutorCommand::Policy(_) => {}
     }
 }

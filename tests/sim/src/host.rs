@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use lrmd::core::{Executor, Outcome, Started, Token};
+use lrmd::core::{Executor, Outcome, SavedGrants, Started, Token};
 use membership::core::Group;
 use model::remote::Connection;
 use model::{AgentAction, Authority, BootId, Incarnation, NodeId, NodeName, Operation, ResourceId};
@@ -77,6 +77,8 @@ pub(crate) struct Host {
     /// The `Authority` (the number that orders the commands of successive DCs) that the executor
     /// has saved, so that it still rejects outdated commands after a restart. A reboot clears it.
     pub(crate) stored_authority: Option<Authority>,
+    /// The grants of tickets that the executor has saved. A reboot clears them.
+    pub(crate) stored_grants: Option<SavedGrants>,
     pub(crate) boot: BootId,
     /// The number of times that this host has booted. It is used to discard events that were meant
     /// for an earlier boot.
@@ -302,6 +304,7 @@ impl Host {
             changed_at: 0,
             highest: Authority::default(),
             stored_authority: None,
+            stored_grants: None,
             boot: BootId(0),
             boots: 0,
             disk: Disk::default(),

@@ -120,6 +120,7 @@ impl World {
         host.failed_stops.clear();
         host.highest = Authority::default();
         host.stored_authority = None;
+        host.stored_grants = None;
         host.sbd.power_off();
         host.disk.power_lost(&mut chance);
         if let Some((Hang::Messages, _)) = host.hang.take() {

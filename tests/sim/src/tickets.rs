@@ -22,6 +22,7 @@ impl World {
             let wall = self.wall(node).0;
             let expires = wall / 1_000 + self.random.between(1, 6).cast_signed();
             let at = self.record_fault_duration((expires * 1_000).abs_diff(wall));
+            self.ticket.expires = expires;
             TicketChange::GrantUntil { at, expires }
         };
         self.change_ticket(node, change);
@@ -68,6 +69,8 @@ impl World {
         if !self.setting.has_ticket {
             return;
         }
+        self.ticket.contacts = tickets::contacts(self);
+        self.record_check(tickets::check_stopped(self));
         let has_applied_log = |daemon: &crate::host::DaemonInstance| {
             daemon.core.consensus().unapplied().next().is_none()
         };

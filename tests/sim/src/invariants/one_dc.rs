@@ -54,6 +54,7 @@ pub(crate) fn authority(command: &ExecutorCommand) -> Option<Authority> {
         ExecutorCommand::Acknowledge { .. }
         | ExecutorCommand::Quorate { .. }
         | ExecutorCommand::GiveWay { .. }
+        | ExecutorCommand::Grants(_)
         | ExecutorCommand::Policy(_) => None,
     }
 }

@@ -1,5 +1,8 @@
 //! The ticket of the simulated site, and what its manager knows about it.
 
+use std::collections::BTreeMap;
+
+use model::NodeId;
 use model::ticket::{EXPIRES, GRANTED, TicketEdit};
 
 /// The ID of the ticket.
@@ -47,6 +50,19 @@ pub(crate) struct TicketManager {
     /// `true` if these requests overlap, so that their responses do not show their order.
     pub(crate) has_overlap: bool,
     pub(crate) idle_since: Option<u64>,
+    /// The `expires` of the last limited grant.
+    pub(crate) expires: i64,
+    /// The hosts whose executor has had a node daemon that knows of that grant.
+    pub(crate) contacts: BTreeMap<NodeId, Contact>,
+}
+
+/// The connection of an executor to a node daemon that knows when the grant expires.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Contact {
+    pub(crate) link: u64,
+    pub(crate) since: u64,
+    /// `true` if the connection has worked for so long that the executor must know it, too.
+    pub(crate) has_lasted: bool,
 }
 
 /// The acknowledged end of a grant.
