@@ -285,7 +285,9 @@ impl World {
         let outcome = remote_nodes::check_operation(self, node, &operation);
         self.record_check(outcome);
         self.record_exclusion(migrations::check_operation(self, node, &operation));
-        for check in [orders::check, maintenance::check, containers::check, tickets::check_operation] {
+        for check in
+            [orders::check, maintenance::check, containers::check, tickets::check_operation]
+        {
             self.record_check(check(self, node, &operation));
         }
         // The agent of a connection fails only if it cannot connect.
