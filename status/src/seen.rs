@@ -23,6 +23,8 @@ pub struct ClusterSnapshot {
     pub fencings: Vec<Fencing>,
     /// The absent nodes that have a [`LiveInfo::failed_repetition`].
     pub possibly_restarted: Vec<String>,
+    /// The remote nodes that are fenced unless a cluster node connects to them.
+    awaited_remotes: Vec<String>,
     /// `true` if the state is that of a running cluster.
     pub is_live: bool,
 }
@@ -41,6 +43,7 @@ impl ClusterSnapshot {
             tickets,
             fencings: Vec::new(),
             possibly_restarted: Vec::new(),
+            awaited_remotes: Vec::new(),
             is_live: false,
         }
     }
@@ -71,6 +74,7 @@ impl ClusterSnapshot {
         self.fencings.clone_from(&info.fencings);
         self.possibly_restarted = info.missing_nodes();
         self.possibly_restarted.retain(|name| info.failed_repetition(name).is_some());
+        self.awaited_remotes = info.awaited_remotes();
         self.status.nodes.sort_by(|a, b| a.name.cmp(&b.name));
         self.summary.quorate = info.quorate;
         self.summary.dc = info.dc.as_ref().map(|name| {
@@ -110,6 +114,7 @@ impl Resolution {
             // healthy.
             _ if failed.action == "on" => None,
             _ if snapshot.possibly_restarted.contains(&failed.target) => None,
+            _ if snapshot.awaited_remotes.contains(&failed.target) => None,
             (Some(node), _) if node.unclean => None,
             (Some(node), _) if node.online => Some(Self::Member),
             (_, Some(proof)) if proof.is_confirmation() => Some(Self::Confirmed),

@@ -36,6 +36,16 @@ impl LiveInfo {
             })
     }
 
+    /// Returns the remote nodes for whose connection the DC waits, whether or not the status section
+    /// shows a resource there.
+    pub(crate) fn awaited_remotes(&self) -> Vec<String> {
+        let is_awaited = |name: &&String| {
+            self.waits_about(name).any(|wait| wait.problem.kind == ProblemKind::NodeUnresponsive)
+        };
+        let absent = self.remote_nodes.iter().filter(|link| !link.is_connected);
+        absent.map(|link| &link.name).filter(is_awaited).cloned().collect()
+    }
+
     fn waits_about(&self, name: &str) -> impl Iterator<Item = &Wait> {
         let is_own = move |wait: &&Wait| matches!(&wait.problem.subject, Subject::Node(node) if node == name);
         self.waits.iter().filter(is_own)

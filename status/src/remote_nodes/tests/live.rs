@@ -124,6 +124,8 @@ fn an_awaited_node_is_offline_and_its_failed_fencing_is_not_over() {
     let text = shown([Start::Done, Start::None, Start::Done], &info);
     let present = ["RemoteOFFLINE: [ far ]", "awaited: far", "Started far (UNCLEAN)"];
     check(&text, &present, &["this is over", "waits for its fencing"]);
+    // A new DC may have no history of the node.
+    check(&shown([Start::None; 3], &info), &present[..2], &["this is over"]);
 }
 
 #[test]
