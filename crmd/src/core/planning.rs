@@ -215,6 +215,7 @@ impl Controller {
         self.free_connections(&mut graph);
         self.order_serial_fencings(&mut graph);
         self.spare_own_remotes(&mut graph);
+        self.keep_failed_links(&mut graph);
         self.order_guest_ends(&mut graph);
         self.stop_targets_first(&mut graph);
         let (document, wall) = (Arc::clone(&asked.document), asked.wall);

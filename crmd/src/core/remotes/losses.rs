@@ -12,6 +12,7 @@ use model::{
     AgentAction, BootId, ExecStatus, Monotonic, NodeId, OcfCode, OpRecord, ResourceId, Safeguard,
 };
 
+use super::returns::lost_link_prefix;
 use crate::core::controller::Controller;
 use crate::core::entry::{NodeRecord, RecordState};
 use crate::core::graph::{ActionId, GraphAction, TransitionGraph};
@@ -53,6 +54,7 @@ impl Controller {
         let may_judge = self.duty() == Duty::Dc || self.ignores_missing_quorum();
         for node in self.remotes.listed().map(|(node, _)| node).collect::<Vec<_>>() {
             if self.members.is_responsive(node) {
+                self.withdraw_link_failure(now, node, out);
                 self.end_closing(node);
                 self.close_abandoned_move(now, node, out);
                 self.clear_former_routers(now, node, out);
@@ -109,7 +111,7 @@ impl Controller {
             return;
         }
         let Some(mut record) = self.reported_failure(now, router, &resource) else { return };
-        record.exit_reason = format!("lost the connection to {resource}: {reason}");
+        record.exit_reason = lost_link_prefix(&resource) + &reason;
         let entries =
             || self.resource_history(router, &resource).into_iter().flat_map(Element::children);
         let number = |entry: &Element, name: &str| entry.get(name)?.parse::<i64>().ok();

@@ -8,6 +8,7 @@
 //! [`watchdogs`] arms and disarms their watchdogs, and [`ordering`] corrects the order of plans.
 //! [`migration`] handles the live migration of guests, and [`cleared`] cleanups that no probe follows.
 //! [`moves`] handles interrupted migrations of connections, and [`removed`] deleted nodes.
+//! [`returns`] cancels the fencing of a node that is back.
 
 mod cleared;
 mod events;
@@ -17,5 +18,6 @@ mod migration;
 mod moves;
 mod ordering;
 mod removed;
+mod returns;
 mod routes;
 mod watchdogs;

@@ -1,0 +1,85 @@
+//! Cancels the fencing of a lost remote node that has returned.
+//!
+//! The scheduler fences a remote node for as long as the failure of its connection is recorded. The
+//! router keeps dialing meanwhile, and the failure is withdrawn once the node has joined again.
+
+use model::{AgentAction, NodeId, ResourceId};
+
+use crate::core::controller::Controller;
+use crate::core::entry::RecordState;
+use crate::core::graph::{ActionId, TransitionGraph};
+use crate::core::in_flight::executing_node;
+use crate::core::interface::{Effect, Now};
+use crate::core::link::LinkState;
+use crate::core::scheduler_input::is_active;
+use crate::core::state::Urgency;
+
+/// Returns the beginning of the exit reason with which a DC records a failed link.
+pub(super) fn lost_link_prefix(connection: &ResourceId) -> String {
+    format!("lost the connection to {connection}: ")
+}
+
+impl Controller {
+    /// Withdraws the failure that was recorded for the link to a responsive remote node. The fail
+    /// count stays, and the result of a fence agent that runs already still counts.
+    pub(super) fn withdraw_link_failure(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
+        // The recovery of a guest does not wait for a device.
+        let Some(remote) = self.remotes.get(node).filter(|one| one.container.is_none()) else {
+            return;
+        };
+        let Some(route) = remote.route.as_ref().filter(|one| one.link.state == LinkState::Alive)
+        else {
+            return;
+        };
+        let (router, connection) = (route.router, ResourceId::from(remote.name.as_str()));
+        let reason = self.last_failure(router, &connection).and_then(|one| one.get("exit-reason"));
+        let record = self.records.proposed(node).or_else(|| self.records.get(node));
+        let has_returned = reason
+            .is_some_and(|one| one.starts_with(&lost_link_prefix(&connection)))
+            && self.config.options().fencing
+            && record.is_some_and(|one| {
+                one.state == RecordState::Active && self.view.has_boot(node, one.boot)
+            })
+            && self.members.is_responsive(router)
+            && is_active(self.status(), router, connection.as_str())
+            && !self.is_moving(remote);
+        if has_returned {
+            self.forget_last_failure(router, &connection, out);
+            self.planning.discard_pending_plan();
+            self.want_plan(now, Urgency::Now, format!("{connection} has returned"));
+        }
+    }
+
+    /// Makes the restart of a failed connection wait for the fencing of its node, so that the router
+    /// notices a return. The scheduler orders it so only if resources are active there.
+    pub(in crate::core) fn keep_failed_links(&self, graph: &mut TransitionGraph) {
+        let fencings = graph.actions.values().filter(|one| one.is_fencing());
+        let orders: Vec<(ActionId, ActionId)> = fencings
+            .filter_map(|one| Some((self.stop_for_restart(graph, executing_node(one)?)?, one.id)))
+            .collect();
+        for (stop, fencing) in orders {
+            if !graph.with_inputs(vec![stop]).contains(&fencing)
+                && !graph.with_inputs(vec![fencing]).contains(&stop)
+            {
+                graph.reverse_order(stop, fencing);
+            }
+        }
+    }
+
+    /// Returns the stop of a remote node's failed connection, if the plan starts the connection again
+    /// and its router stays.
+    fn stop_for_restart(&self, graph: &TransitionGraph, node: NodeId) -> Option<ActionId> {
+        let remote = self.remotes.get(node).filter(|one| one.container.is_none())?;
+        let route = remote.route.as_ref().filter(|one| {
+            matches!(one.link.state, LinkState::Failed(_)) && !self.members.is_leaving(one.router)
+        })?;
+        let planned = |action: AgentAction| {
+            graph
+                .actions
+                .values()
+                .find(|one| one.runs(&action) && one.base_id() == Some(remote.name.as_str()))
+        };
+        let stop = planned(AgentAction::Start).and(planned(AgentAction::Stop))?;
+        (executing_node(stop) == Some(route.router)).then_some(stop.id)
+    }
+}
