@@ -5,15 +5,26 @@ use std::fs;
 use nix::sys::mman::{MlockAllFlags, mlockall};
 use nix::sys::resource::{RLIM_INFINITY, Resource, getrlimit};
 use thread_priority::{
-    RealtimeThreadSchedulePolicy, ThreadPriority, ThreadSchedulePolicy,
+    RealtimeThreadSchedulePolicy, ThreadPriority, ThreadPriorityValue, ThreadSchedulePolicy,
     set_thread_priority_and_policy, thread_native_id,
 };
 
 /// Enables real-time scheduling for the calling thread, and returns `true` on success. Other
 /// threads are unaffected, because child processes must not inherit the policy.
 pub fn make_real_time() -> bool {
+    set_priority(ThreadPriority::Max)
+}
+
+/// Like [`make_real_time`], but the threads that have called that function preempt this one.
+pub fn make_second_in_real_time() -> bool {
+    const SECOND_HIGHEST: u8 = 98;
+    ThreadPriorityValue::try_from(SECOND_HIGHEST)
+        .is_ok_and(|value| set_priority(ThreadPriority::Crossplatform(value)))
+}
+
+fn set_priority(priority: ThreadPriority) -> bool {
     let policy = ThreadSchedulePolicy::Realtime(RealtimeThreadSchedulePolicy::RoundRobin);
-    set_thread_priority_and_policy(thread_native_id(), ThreadPriority::Max, policy).is_ok()
+    set_thread_priority_and_policy(thread_native_id(), priority, policy).is_ok()
 }
 
 /// Locks this process's pages in memory as they are touched, and returns `true` on success. Does

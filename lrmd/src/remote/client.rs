@@ -15,7 +15,7 @@ use tokio_rustls::client::TlsStream;
 use model::remote::{Endpoint, FromRemote, Greeting, Hello, LinkError, ToRemote};
 
 use super::frames::{self, Frame, Opening, Slot, TOOLS_MAX, Welcome};
-use super::tls;
+use super::{link_thread, tls};
 
 /// The time limit of one attempt to connect.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(10);
@@ -99,7 +99,7 @@ async fn run(
     events(Event::Up(greeting, endpoint.clone()));
     // Dropping the set ends the tools' connections together with this one.
     let mut tools = JoinSet::new();
-    frames::exchange(stream, token, outgoing, |frame, slot| match frame {
+    link_thread::exchange(stream.into(), token, outgoing, |frame, slot| match frame {
         Frame::Message(message) => events(Event::Message(message, slot)),
         Frame::Tool { id, uid } => {
             while tools.try_join_next().is_some() {}

@@ -15,6 +15,8 @@ use model::remote::{Greeting, Hello, LinkError};
 /// The size limit of a frame, which holds the history of tens of thousands of resources.
 const FRAME_MAX: usize = 64 << 20;
 const HEARTBEATS_PER_TOKEN: u32 = 5;
+/// The time for reading what has arrived, before a silence counts.
+const LAST_READ: Duration = Duration::from_millis(5);
 /// The most bytes of a connection's frames that wait to be processed. A larger frame waits alone.
 const BACKLOG_MAX: u32 = 256 << 10;
 /// The least size with which a frame counts towards [`BACKLOG_MAX`].
@@ -114,10 +116,10 @@ pub(super) async fn exchange<In: DeserializeOwned, Out: Serialize>(
                 hearing.send_modify(|hearing| hearing.token = token_of(token_ms));
             }
             match frame {
-                Frame::Heartbeat => {}
                 Frame::Displaced => return Err(LinkError::Displaced),
                 Frame::Bye => return Ok(()),
-                Frame::Message(_) | Frame::Tool { .. } | Frame::Token(_) => {
+                // A heartbeat takes a slot, too, which limits the rate of any kind of frame.
+                Frame::Heartbeat | Frame::Message(_) | Frame::Tool { .. } | Frame::Token(_) => {
                     hearing.send_modify(|hearing| hearing.at = None);
                     let size = size.clamp(SLOT_MIN, BACKLOG_MAX);
                     let permit = Arc::clone(&backlog).acquire_many_owned(size).await;
@@ -167,19 +169,25 @@ struct Hearing {
 }
 
 /// Returns once nothing was heard for a token. The time starts again after a pause of this process.
+///
+/// Even a short pause lets the timer fire before the socket is polled. So the runtime gets another
+/// turn at the deadline.
 async fn silence(heard: &watch::Receiver<Hearing>) {
     let mut awake_since = Instant::now();
+    let (mut wake, mut was_due) = (awake_since, false);
     loop {
         let (now, Hearing { at, token }) = (Instant::now(), *heard.borrow());
+        if now.saturating_duration_since(wake) > (token / 4).max(LAST_READ) {
+            awake_since = now;
+        }
         let deadline = awake_since.max(at.unwrap_or(now)) + token;
-        if now >= deadline {
+        let is_due = now >= deadline;
+        if is_due && was_due {
             return;
         }
-        let wake = deadline.min(now + token / 2);
+        was_due = is_due;
+        wake = if is_due { now + LAST_READ } else { deadline.min(now + token / 2) };
         sleep_until(wake).await;
-        if wake.elapsed() > token / 4 {
-            awake_since = Instant::now();
-        }
     }
 }
 
@@ -237,6 +245,17 @@ mod tests {
         for _ in 0..4 * HEARTBEATS_PER_TOKEN {
             let frame = timeout(token / 10, read::<Frame<()>>(&mut far)).await;
             frame.unwrap().unwrap();
+        }
+    }
+
+    #[tokio::test]
+    async fn the_socket_is_polled_once_more_before_a_silence_counts() {
+        let at = Instant::now() + TOKEN;
+        let (_hearing, heard) = watch::channel(Hearing { at: Some(at), token: TOKEN });
+        tokio::select! {
+            biased;
+            () = silence(&heard) => panic!("the silence has counted at its deadline"),
+            () = sleep_until(at + TOKEN) => {}
         }
     }
 

@@ -21,7 +21,7 @@ use model::{BootId, ExecutorCommand, Paths};
 
 use super::frames::{self, Frame, Opening, TOOLS_MAX, Welcome};
 use super::watchdog::{self, Watchdog};
-use super::{refusal, tls};
+use super::{link_thread, refusal, tls};
 use crate::shell::{Input, reports_max, wall_time};
 
 /// The most handshakes at a time. The oldest one gives way, so that silent clients block nobody.
@@ -362,7 +362,7 @@ impl Gateway {
                 Frame::Token(token_ms) => drop(events.send(Event::Token { number, token_ms })),
                 Frame::Heartbeat | Frame::Tool { .. } | Frame::Displaced | Frame::Bye => {}
             };
-            let result = frames::exchange(stream, token, queued, received).await;
+            let result = link_thread::exchange(stream.into(), token, queued, received).await;
             drop(events.send(Event::Ended { number, result }));
         });
         let (reports, mut reported) = mpsc::channel(reports_max());

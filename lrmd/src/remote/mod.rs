@@ -1,7 +1,8 @@
 //! The executor of a remote node (`pacemaker-remoted`), and the protocol by which a router reaches it.
 //!
 //! [`client`] is the router's end of a connection and [`gateway`] the remote node's. Both use
-//! [`frames`] over [`tls`]. [`program`] is the process, and [`init`] its duties in a container.
+//! [`frames`] over [`tls`], on the real-time [`link_thread`]. [`program`] is the process, and [`init`]
+//! its duties in a container.
 //! [`watchdog`] connects it to sbd, [`hang`] watches its executor, and [`refusal`] turns tools away.
 
 pub mod client;
@@ -9,6 +10,7 @@ mod frames;
 mod gateway;
 mod hang;
 mod init;
+mod link_thread;
 pub mod program;
 mod refusal;
 #[cfg(test)]

@@ -68,6 +68,8 @@ pub fn run(arguments: &[String]) -> i32 {
         ..crate::Config::default()
     };
     crate::use_agents_umask();
+    // Heartbeats must not wait for swap. Child processes do not inherit the lock.
+    exec::realtime::lock_memory();
     let served = new_runtime().and_then(|runtime| runtime.block_on(serve(&options, paths, config)));
     let Err(error) = served else { return 0 };
     let text = model::with_causes(&error);

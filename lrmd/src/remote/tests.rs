@@ -21,6 +21,10 @@ struct Remote {
 
 type Events = mpsc::UnboundedReceiver<Event>;
 
+fn hello(dial: Dial, token_ms: u64) -> Hello {
+    Hello { name: "far".into(), router: "near".into(), dial, token_ms }
+}
+
 impl Remote {
     async fn start(shutdown: impl Future<Output = ()> + Send + 'static) -> Self {
         Self::start_as(false, shutdown).await
@@ -56,7 +60,7 @@ impl Remote {
 
     async fn dial(&self, key: &str, dial: Dial) -> (Link, Events, Result<Session, LinkError>) {
         let (sender, mut events) = mpsc::unbounded_channel();
-        let hello = Hello { name: "far".into(), router: "near".into(), dial, token_ms: 60_000 };
+        let hello = hello(dial, 60_000);
         let key_file = self.directory.path().join(key);
         let link =
             Link::dial(key_file, self.endpoint.clone(), hello, move |one| drop(sender.send(one)));
@@ -199,8 +203,7 @@ async fn a_remote_node_confirms_a_new_token_on_the_open_connection() {
     let connector = tls::connector(&remote.directory.path().join("key")).unwrap();
     let stream = TcpStream::connect(address).await.unwrap();
     let mut stream = connector.connect(tls::NAME.try_into().unwrap(), stream).await.unwrap();
-    let hello =
-        Hello { name: "far".into(), router: "near".into(), dial: Dial::Claim, token_ms: 300_000 };
+    let hello = hello(Dial::Claim, 300_000);
     frames::write(&mut stream, &Opening::Link(hello)).await.unwrap();
     let _greeting: Greeting = frames::read(&mut stream).await.unwrap();
     frames::write(&mut stream, &Frame::<ToRemote>::Token(200_000)).await.unwrap();
@@ -212,10 +215,39 @@ async fn a_remote_node_confirms_a_new_token_on_the_open_connection() {
 async fn a_connection_tells_the_address_to_which_the_name_has_resolved() {
     let remote = Remote::start(std::future::pending()).await;
     let (sender, mut events) = mpsc::unbounded_channel();
-    let hello =
-        Hello { name: "far".into(), router: "near".into(), dial: Dial::Claim, token_ms: 60_000 };
+    let hello = hello(Dial::Claim, 60_000);
     let named = Endpoint { host: "localhost".to_owned(), ..remote.endpoint.clone() };
     let key_file = remote.directory.path().join("key");
     let _link = Link::dial(key_file, named, hello, move |one| drop(sender.send(one)));
     assert!(matches!(events.recv().await, Some(Event::Up(_, found)) if found == remote.endpoint));
+}
+
+#[tokio::test]
+async fn heartbeats_go_on_while_the_thread_of_the_gateway_gets_no_time() {
+    const TIMEOUT: std::time::Duration = std::time::Duration::from_secs(30);
+    let remote = Remote::start(std::future::pending()).await;
+    let (key_file, endpoint) = (remote.directory.path().join("key"), remote.endpoint.clone());
+    let (connected, connection) = tokio::sync::oneshot::channel();
+    let route = async move {
+        let stream = TcpStream::connect((endpoint.host.as_str(), endpoint.port)).await.unwrap();
+        let connector = tls::connector(&key_file).unwrap();
+        let mut stream = connector.connect(tls::NAME.try_into().unwrap(), stream).await.unwrap();
+        frames::write(&mut stream, &Opening::Link(hello(Dial::Claim, 1_000))).await.unwrap();
+        let _greeting: Greeting = frames::read(&mut stream).await.unwrap();
+        let mut connected = Some(connected);
+        for _ in 0..8 {
+            let frame = tokio::time::timeout(TIMEOUT, frames::read(&mut stream)).await;
+            assert!(matches!(frame.unwrap().unwrap(), Frame::<FromRemote>::Heartbeat));
+            frames::write(&mut stream, &Frame::<ToRemote>::Heartbeat).await.unwrap();
+            if let Some(connected) = connected.take() {
+                connected.send(()).unwrap();
+            }
+        }
+    };
+    let router = std::thread::spawn(move || {
+        tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap().block_on(route);
+    });
+    connection.await.unwrap();
+    // This blocks the only thread of the gateway.
+    router.join().unwrap();
 }

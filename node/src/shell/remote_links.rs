@@ -1,6 +1,6 @@
 //! The connections to remote nodes, and the socket on which their agent asks for them.
 //!
-//! The connections have their own thread, so that a busy event loop delays no heartbeat. Each
+//! The connections have their own thread, so that a busy event loop delays no handshake or tool. Each
 //! queued message holds a [`Slot`] of its connection, which bounds the queue.
 
 use std::collections::BTreeMap;
