@@ -24,6 +24,7 @@ pub mod paths;
 pub mod quorum_device;
 pub mod real_server;
 pub mod remote;
+pub mod remote_token;
 pub mod safeguard;
 pub mod score;
 pub mod secret;

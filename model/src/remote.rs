@@ -7,6 +7,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use crate::remote_token::Timing;
 use crate::{AgentSpec, Authority, BootId, ExecutorCommand, ExecutorReport, Monotonic, NodeName};
 
 /// The default TCP port of a remote node.
@@ -64,8 +65,17 @@ pub struct Hello {
     pub name: NodeName,
     pub router: NodeName,
     pub dial: Dial,
-    /// The time of silence after which either end closes the connection.
+    /// The cluster's token.
     pub token_ms: u64,
+    /// The times of a node with its own `remote-token`. Earlier versions ignore them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub custom_timing: Option<Timing>,
+}
+
+impl Hello {
+    pub fn timing(&self) -> Timing {
+        self.custom_timing.unwrap_or(Timing::of_token(self.token_ms))
+    }
 }
 
 /// The response of a remote node that accepts a router.
@@ -124,7 +134,7 @@ pub enum FromRemote {
 /// The reason why a connection has ended or was not made.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum LinkError {
-    /// The remote node was silent for a token timeout, in which this node was not paused.
+    /// The remote node was silent for [`Timing::connection_ms`], in which this node was not paused.
     #[error("its heartbeats have stopped")]
     Silent,
     /// The connection broke or could not be made. Another attempt may succeed.

@@ -357,6 +357,14 @@ const PRIMITIVE: &[Row] = &[
         "How long connecting to the guest may take",
     ),
     ("remote-allow-migrate", "boolean", "true", "", false, "Whether the guest can migrate live"),
+    (
+        "remote-token",
+        "duration",
+        "",
+        "",
+        false,
+        "How long a remote, guest or bundle node may be silent; the default is the token",
+    ),
 ];
 
 const FENCING: &[Row] = &[

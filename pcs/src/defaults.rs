@@ -99,6 +99,8 @@ pub fn update(env: &mut Environment<'_>, kind: Kind, pairs: &Pairs) -> Outcome {
     }
     if kind == Kind::Resources {
         warn_meta(env, pairs, None);
+        env.check_remote_token(pairs);
+        env.checked()?;
     }
     let set = match meta.first() {
         Some(set) => set.id.clone(),
@@ -147,6 +149,7 @@ pub fn create(env: &mut Environment<'_>, kind: Kind, new: &NewSet, force: bool) 
     let expression = new.rule.as_ref().and_then(|text| parse_rule(env, text, kind));
     if kind == Kind::Resources {
         warn_meta(env, &new.meta, expression.as_ref());
+        env.check_remote_token(&new.meta);
     }
     env.checked()?;
     env.warn(Message::DefaultsMayBeOverridden);
@@ -242,6 +245,8 @@ pub fn update_set(env: &mut Environment<'_>, kind: Kind, id: &str, meta: &Pairs)
     check_sets_exist(env, kind, &[id.to_owned()])?;
     if kind == Kind::Resources {
         warn_meta(env, meta, None);
+        env.check_remote_token(meta);
+        env.checked()?;
     }
     env.warn(Message::DefaultsMayBeOverridden);
     nvset::update_set(&mut env.cib, id, meta, usize::MAX);

@@ -113,6 +113,15 @@ impl Environment<'_> {
         });
     }
 
+    /// Reports an invalid `remote-token` among meta attributes. An empty value removes it.
+    pub(crate) fn check_remote_token(&mut self, meta: &[(String, String)]) {
+        use model::remote_token::{ATTRIBUTE, VALID_VALUES, parse};
+        for (name, value) in meta.iter().filter(|(name, _)| name == ATTRIBUTE) {
+            let good = value.is_empty() || parse(value).is_some();
+            self.check_value(name, value, good, ValidValues::Words(VALID_VALUES));
+        }
+    }
+
     /// Reports an invalid value unless `good` is `true`.
     pub fn check_value(&mut self, name: &str, value: &str, good: bool, wanted: ValidValues<'_>) {
         if !good {

@@ -1,6 +1,7 @@
 //! Adds and removes remote nodes and guest nodes.
 
 use cib::Element;
+use model::remote_token;
 
 use crate::environment::Environment;
 use crate::ids;
@@ -143,7 +144,10 @@ pub fn add_guest(
     typed: &Pairs,
 ) -> Outcome {
     let (name, address) = (node.name, begin(env, node, nvset::get(typed, "remote-addr")));
-    env.check_names(typed.iter().map(|(n, _)| n.as_str()), &GUEST_OPTIONS, "guest", None);
+    // The list in the error message is that of the original pcs, which lacks `remote-token`.
+    let names = typed.iter().map(|(n, _)| n.as_str()).filter(|n| *n != remote_token::ATTRIBUTE);
+    env.check_names(names, &GUEST_OPTIONS, "guest", None);
+    env.check_remote_token(typed);
     if let Some(timeout) = nvset::get(typed, "remote-connect-timeout") {
         let wanted = ValidValues::Words("time interval (e.g. 1, 2s, 3m, 4h, ...)");
         env.check_value("remote-connect-timeout", timeout, options::is_timeout(timeout), wanted);
@@ -273,7 +277,7 @@ pub fn remove_guest(env: &mut Environment<'_>, text: &str, force: bool) -> Outco
     report_manual_steps(env, &names, false);
     let gone: Pairs = GUEST_OPTIONS
         .iter()
-        .chain(&["remote-node"])
+        .chain(&["remote-node", remote_token::ATTRIBUTE])
         .map(|name| ((*name).to_owned(), String::new()))
         .collect();
     for id in &resources {
@@ -281,4 +285,57 @@ pub fn remove_guest(env: &mut Environment<'_>, text: &str, force: bool) -> Outco
     }
     purge(env, &names);
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::agent::AgentName;
+    use crate::defaults::{self, Kind};
+    use crate::metadata::{AgentMetadata, AgentSource, NoMetadata, Validation};
+    use crate::resource::{bundle, update};
+
+    #[derive(Debug)]
+    struct Agents;
+
+    impl AgentSource for Agents {
+        fn metadata(&self, _: &AgentName) -> Result<AgentMetadata, NoMetadata> {
+            Ok(AgentMetadata::default())
+        }
+        fn validate(&self, _: &AgentName, _: &[(String, String)]) -> Option<Validation> {
+            None
+        }
+    }
+
+    const DOCUMENT: &str = "<cib><configuration><resources>\
+        <primitive id='vm' class='ocf' provider='test' type='Dummy'/>\
+        <bundle id='b'><podman image='i'/></bundle></resources></configuration></cib>";
+    const NODE: NewRemote<'static> = NewRemote { name: "far", default_address: "far" };
+
+    #[test]
+    fn each_command_that_sets_a_remote_token_checks_it() {
+        let commands: [fn(&mut Environment<'_>, Pairs) -> Outcome; 6] = [
+            |env, meta| add_remote(env, NODE, None, &Request { meta, ..Request::default() }),
+            |env, meta| add_guest(env, NODE, "vm", &meta),
+            |env, meta| update::meta(env, "vm", &meta, false),
+            |env, meta| {
+                update::update(
+                    env,
+                    &update::Request { id: "vm".into(), meta, ..Default::default() },
+                )
+            },
+            |env, meta| {
+                bundle::update(env, "b", &bundle::Request { meta, ..Default::default() }, false)
+            },
+            |env, meta| defaults::update(env, Kind::Resources, &meta),
+        ];
+        for (number, command) in commands.into_iter().enumerate() {
+            for (value, is_valid) in [("30s", true), ("30000", false)] {
+                let mut env = Environment::new(cib::parse(DOCUMENT).unwrap(), &Agents, true);
+                let meta = vec![("remote-token".to_owned(), value.to_owned())];
+                let outcome = command(&mut env, meta);
+                assert_eq!(outcome.is_ok(), is_valid, "{number}: {:?}", env.reports);
+            }
+        }
+    }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::{Interval, nearest, read_boolean};
+use model::{Interval, nearest, read_boolean, remote_token};
 
 use crate::tree::Element;
 
@@ -15,6 +15,7 @@ pub fn sense(document: &Element) -> Vec<Finding> {
     sense.fencing();
     sense.options();
     sense.resources();
+    sense.remote_tokens();
     sense.constraints();
     sense.findings.sort_by_key(|finding| finding.line);
     sense.findings
@@ -163,6 +164,21 @@ impl<'a> SemanticChecker<'a> {
                          promotable clones"
                     ),
                 );
+            }
+        }
+    }
+
+    fn remote_tokens(&mut self) {
+        use remote_token::{ATTRIBUTE, VALID_VALUES, parse};
+        for holder in self.all_resources().chain(self.configuration.child("rsc_defaults")) {
+            if let Some((pair, value)) = value_of(holder, "meta_attributes", ATTRIBUTE)
+                && parse(value).is_none()
+            {
+                let text = format!(
+                    "`{ATTRIBUTE}` of {} is `{value}`, but must be {VALID_VALUES}; the token applies",
+                    describe(holder)
+                );
+                self.report(Level::Warning, pair, text);
             }
         }
     }
@@ -320,6 +336,15 @@ mod tests {
         let text = "the cluster option `no-quorum-policy` is `ignored`, but must be one of \
                     ignore, freeze, stop, demote, suicide, fence";
         check(&policy("ignored"), "", "", &[(Level::Error, text)]);
+    }
+
+    #[test]
+    fn an_invalid_remote_token_is_a_warning() {
+        let far = "<primitive id='far'><meta_attributes id='m'>\
+                   <nvpair id='t' name='remote-token' value='0'/></meta_attributes></primitive>";
+        let text = "`remote-token` of <primitive id=\"far\"> is `0`, but must be a time from 1s to \
+                    10min, such as 30s; the token applies";
+        check(NO_FENCING, far, "", &[(Level::Warning, text)]);
     }
 
     #[test]

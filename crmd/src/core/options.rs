@@ -49,6 +49,8 @@ pub struct Options {
     pub nodes: BTreeMap<NodeId, NodeName>,
     /// The configured remote nodes, each with the resource that contains it if it is a guest.
     pub remotes: BTreeMap<NodeName, Option<ResourceId>>,
+    /// The unchecked `remote-token` of the remote nodes that have one.
+    pub remote_tokens: BTreeMap<NodeName, String>,
 }
 
 impl Options {
@@ -108,6 +110,7 @@ impl Options {
             attributes: pengine::AttributeNames::of(config),
             nodes: nodes_named_once(config),
             remotes: pengine::remote_nodes(config),
+            remote_tokens: pengine::remote_tokens(config, now),
             properties: options.values,
         }
     }

@@ -3,6 +3,8 @@
 use std::io;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use tokio::io::DuplexStream;
@@ -13,6 +15,7 @@ use tokio::time::timeout;
 use tokio_rustls::client::TlsStream;
 
 use model::remote::{Endpoint, FromRemote, Greeting, Hello, LinkError, ToRemote};
+use model::remote_token::Timing;
 
 use super::frames::{self, Frame, Opening, Slot, TOOLS_MAX, Welcome};
 use super::{link_thread, tls};
@@ -43,7 +46,11 @@ pub enum Event {
 
 /// The handle for sending on a connection. Dropping it closes the connection in order.
 #[derive(Debug)]
-pub struct Link(mpsc::UnboundedSender<Frame<ToRemote>>);
+pub struct Link {
+    frames: mpsc::UnboundedSender<Frame<ToRemote>>,
+    /// `true` once the remote node has said that it knows [`Frame::Timing`].
+    takes_timing: Arc<AtomicBool>,
+}
 
 impl Link {
     /// Makes one attempt to connect with the key in `key_file`, in a task of the current runtime.
@@ -54,23 +61,32 @@ impl Link {
         events: impl Fn(Event) + Send + Sync + 'static,
     ) -> Self {
         let (sender, outgoing) = mpsc::unbounded_channel();
+        let takes_timing = Arc::new(AtomicBool::new(false));
+        let link = Self { frames: sender, takes_timing: Arc::clone(&takes_timing) };
         tokio::spawn(async move {
-            let error = run(&key_file, &endpoint, hello, outgoing, &events).await.err();
+            let error =
+                run(&key_file, &endpoint, hello, outgoing, &takes_timing, &events).await.err();
             events(Event::Down(
                 error.unwrap_or_else(|| LinkError::Unreachable("it has left".to_owned())),
             ));
         });
-        Self(sender)
+        link
     }
 
     /// Queues a message. It is lost if the connection ends, which [`Event::Down`] reports.
     pub fn send(&self, message: ToRemote) {
-        let _ended = self.0.send(Frame::Message(message));
+        let _ended = self.frames.send(Frame::Message(message));
     }
 
-    /// Changes the token timeout of both ends.
-    pub fn set_token(&self, token_ms: u64) {
-        let _ended = self.0.send(Frame::Token(token_ms));
+    /// Changes the times of both ends. Call this only after [`Event::Up`].
+    ///
+    /// An earlier version gets only the cluster's token, on which its watchdog depends.
+    pub fn set_timing(&self, timing: Timing) {
+        let frame = match timing.is_custom() && self.takes_timing.load(Ordering::SeqCst) {
+            true => Frame::Timing(timing),
+            false => Frame::Token(timing.token_ms),
+        };
+        let _ended = self.frames.send(frame);
     }
 }
 
@@ -79,9 +95,10 @@ async fn run(
     endpoint: &Endpoint,
     hello: Hello,
     outgoing: mpsc::UnboundedReceiver<Frame<ToRemote>>,
+    takes_timing: &AtomicBool,
     events: &(impl Fn(Event) + Sync),
 ) -> Result<(), LinkError> {
-    let token = Duration::from_millis(hello.token_ms);
+    let timing = hello.timing();
     let attempt = async {
         let mut stream = connect(key_file, endpoint).await?;
         if outgoing.is_closed() {
@@ -94,9 +111,12 @@ async fn run(
         Ok((stream, welcome.ok_or(LinkError::Displaced)?))
     };
     let silent = |_| LinkError::Unreachable(format!("{endpoint} is open, but does not respond"));
-    let (stream, greeting) = timeout(ATTEMPT_TIMEOUT, attempt).await.map_err(silent)??;
+    let (stream, accepted) = timeout(ATTEMPT_TIMEOUT, attempt).await.map_err(silent)??;
+    takes_timing.store(accepted.takes_timing, Ordering::SeqCst);
+    let token_ms = if accepted.takes_timing { timing.connection_ms() } else { timing.token_ms };
+    let token = Duration::from_millis(token_ms);
     let endpoint = resolved(&stream).unwrap_or_else(|| endpoint.clone());
-    events(Event::Up(greeting, endpoint.clone()));
+    events(Event::Up(accepted.greeting, endpoint.clone()));
     // Dropping the set ends the tools' connections together with this one.
     let mut tools = JoinSet::new();
     link_thread::exchange(stream.into(), token, outgoing, |frame, slot| match frame {
@@ -111,7 +131,7 @@ async fn run(
             tools.spawn(carry_tool(key_file.to_owned(), endpoint.clone(), id, near));
             events(Event::Tool { uid, stream: far });
         }
-        Frame::Heartbeat | Frame::Token(_) | Frame::Displaced | Frame::Bye => {}
+        Frame::Heartbeat | Frame::Token(_) | Frame::Timing(_) | Frame::Displaced | Frame::Bye => {}
     })
     .await
 }

@@ -11,6 +11,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, watch};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use model::remote::{Greeting, Hello, LinkError};
+use model::remote_token::Timing;
 
 /// The size limit of a frame, which holds the history of tens of thousands of resources.
 const FRAME_MAX: usize = 64 << 20;
@@ -41,7 +42,17 @@ pub(super) enum Opening {
 }
 
 /// The response to [`Opening::Link`], which is `None` if there is a newer session.
-pub(super) type Welcome = Option<Greeting>;
+pub(super) type Welcome = Option<Acceptance>;
+
+/// A greeting with the abilities of its sender, which earlier versions omit and ignore.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct Acceptance {
+    #[serde(flatten)]
+    pub(super) greeting: Greeting,
+    /// `true` if the remote node applies [`Hello::custom_timing`] and knows [`Frame::Timing`].
+    #[serde(default)]
+    pub(super) takes_timing: bool,
+}
 
 /// A frame after the opening.
 #[derive(Debug, Serialize, Deserialize)]
@@ -56,10 +67,28 @@ pub(super) enum Frame<M> {
     /// A new token timeout in milliseconds, which sets the pace of its sender's heartbeats from here
     /// on. The remote node responds with the same frame.
     Token(u64),
+    /// A router's [`Frame::Token`] for a node with its own `remote-token`. The response has
+    /// [`Timing::connection_ms`].
+    Timing(Timing),
     /// The last frame of a remote node that another router has taken over.
     Displaced,
     /// The last frame of a router whose connection resource stops.
     Bye,
+}
+
+impl<M> Frame<M> {
+    /// Returns the timeout of the connection, if this frame changes it.
+    fn token(&self) -> Option<Duration> {
+        match self {
+            Self::Token(token_ms) => Some(token_of(*token_ms)),
+            Self::Timing(timing) => Some(token_of(timing.connection_ms())),
+            Self::Heartbeat
+            | Self::Message(_)
+            | Self::Tool { .. }
+            | Self::Displaced
+            | Self::Bye => None,
+        }
+    }
 }
 
 pub(super) async fn write<T: Serialize>(
@@ -111,15 +140,19 @@ pub(super) async fn exchange<In: DeserializeOwned, Out: Serialize>(
     };
     let reading = async {
         loop {
-            let (frame, size) = read_sized(&mut reader).await.map_err(broke)?;
-            if let Frame::Token(token_ms) = frame {
-                hearing.send_modify(|hearing| hearing.token = token_of(token_ms));
+            let (frame, size) = read_sized::<Frame<In>>(&mut reader).await.map_err(broke)?;
+            if let Some(token) = frame.token() {
+                hearing.send_modify(|hearing| hearing.token = token);
             }
             match frame {
                 Frame::Displaced => return Err(LinkError::Displaced),
                 Frame::Bye => return Ok(()),
                 // A heartbeat takes a slot, too, which limits the rate of any kind of frame.
-                Frame::Heartbeat | Frame::Message(_) | Frame::Tool { .. } | Frame::Token(_) => {
+                Frame::Heartbeat
+                | Frame::Message(_)
+                | Frame::Tool { .. }
+                | Frame::Token(_)
+                | Frame::Timing(_) => {
                     hearing.send_modify(|hearing| hearing.at = None);
                     let size = size.clamp(SLOT_MIN, BACKLOG_MAX);
                     let permit = Arc::clone(&backlog).acquire_many_owned(size).await;
@@ -135,9 +168,7 @@ pub(super) async fn exchange<In: DeserializeOwned, Out: Serialize>(
         loop {
             let frame = timeout(token / HEARTBEATS_PER_TOKEN, outgoing.recv()).await;
             let frame = frame.unwrap_or(Some(Frame::Heartbeat)).unwrap_or(Frame::Bye);
-            if let Frame::Token(token_ms) = frame {
-                token = token_of(token_ms);
-            }
+            token = frame.token().unwrap_or(token);
             if write(&mut writer, &frame).await.is_err()
                 || matches!(frame, Frame::Bye | Frame::Displaced)
             {

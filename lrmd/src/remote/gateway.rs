@@ -17,9 +17,10 @@ use exec::files::{self, FileOptions};
 use model::remote::{
     Dial, FromRemote, Greeting, Hello, LinkError, Session, ToRemote, WatchdogCommand,
 };
+use model::remote_token::Timing;
 use model::{BootId, ExecutorCommand, Paths};
 
-use super::frames::{self, Frame, Opening, TOOLS_MAX, Welcome};
+use super::frames::{self, Acceptance, Frame, Opening, TOOLS_MAX, Welcome};
 use super::watchdog::{self, Watchdog};
 use super::{link_thread, refusal, tls};
 use crate::shell::{Input, reports_max, wall_time};
@@ -27,7 +28,8 @@ use crate::shell::{Input, reports_max, wall_time};
 /// The most handshakes at a time. The oldest one gives way, so that silent clients block nobody.
 const HANDSHAKES_MAX: usize = 256;
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
-/// The time that a tool, or a shutdown, waits for a router, in addition to two token timeouts.
+/// The time that a tool, or a shutdown, waits for a router, in addition to a token and the
+/// longer one of the token and the node's `remote-token`.
 const ROUTER_TIMEOUT: Duration = Duration::from_secs(5);
 const TICK: Duration = Duration::from_secs(1);
 
@@ -60,7 +62,7 @@ pub(super) struct Setup {
 enum Event {
     Opened(TlsStream<TcpStream>, Opening),
     Message { number: u64, message: ToRemote },
-    Token { number: u64, token_ms: u64 },
+    Token { number: u64, timing: Timing },
     Ended { number: u64, result: Result<(), LinkError> },
 }
 
@@ -254,9 +256,9 @@ impl Gateway {
             | Event::Token { number, .. }
             | Event::Ended { number, .. }
                 if number != daemon => {}
-            Event::Token { token_ms, .. } => {
-                self.set_token(token_ms);
-                self.send(Frame::Token(token_ms));
+            Event::Token { timing, .. } => {
+                self.set_timing(timing);
+                self.send(Frame::Token(timing.connection_ms()));
             }
             Event::Message {
                 message: ToRemote::Command(ExecutorCommand::Quorate { quorate }),
@@ -324,15 +326,17 @@ impl Gateway {
         response.await.unwrap_or(true)
     }
 
-    fn set_token(&mut self, token_ms: u64) {
-        self.patience = ROUTER_TIMEOUT + frames::token_of(token_ms) * 2;
-        self.watchdog.connected(token_ms);
+    fn set_timing(&mut self, timing: Timing) {
+        let longer = frames::token_of(timing.token_ms.max(timing.silence_ms));
+        self.patience = ROUTER_TIMEOUT + frames::token_of(timing.token_ms) + longer;
+        self.watchdog.connected(timing);
     }
 
     /// Makes the sender of `hello` the router, unless a newer one is known.
     async fn connect(&mut self, mut stream: TlsStream<TcpStream>, hello: Hello) {
         let session = admit(self.session, hello.dial, u64::try_from(wall_time().0).unwrap_or(0));
-        let welcome: Welcome = session.map(|session| Greeting { boot: self.setup.boot, session });
+        let greeting = session.map(|session| Greeting { boot: self.setup.boot, session });
+        let welcome: Welcome = greeting.map(|greeting| Acceptance { greeting, takes_timing: true });
         let Some(session) = session else {
             tokio::spawn(async move { frames::write(&mut stream, &welcome).await });
             return;
@@ -348,8 +352,8 @@ impl Gateway {
             }
         }
         tracing::info!("{} has connected to this node as {}", hello.router, hello.name);
-        let token = frames::token_of(hello.token_ms);
-        self.set_token(hello.token_ms);
+        let token = frames::token_of(hello.timing().connection_ms());
+        self.set_timing(hello.timing());
         self.number += 1;
         self.is_quorate = false;
         let (number, events) = (self.number, self.events.clone());
@@ -359,7 +363,10 @@ impl Gateway {
             let _written = frames::write(&mut stream, &welcome).await;
             let received = |frame, _| match frame {
                 Frame::Message(message) => drop(events.send(Event::Message { number, message })),
-                Frame::Token(token_ms) => drop(events.send(Event::Token { number, token_ms })),
+                Frame::Token(token_ms) => {
+                    drop(events.send(Event::Token { number, timing: Timing::of_token(token_ms) }))
+                }
+                Frame::Timing(timing) => drop(events.send(Event::Token { number, timing })),
                 Frame::Heartbeat | Frame::Tool { .. } | Frame::Displaced | Frame::Bye => {}
             };
             let result = link_thread::exchange(stream.into(), token, queued, received).await;

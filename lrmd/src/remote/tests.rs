@@ -6,9 +6,10 @@ use tokio::sync::mpsc;
 
 use model::BootId;
 use model::remote::{Dial, Endpoint, FromRemote, Greeting, Hello, LinkError, Session, ToRemote};
+use model::remote_token::Timing;
 
 use super::client::{Event, Link, TOOL_CONNECTIONS_MAX};
-use super::frames::{self, Frame, Opening, TOOLS_MAX};
+use super::frames::{self, Acceptance, Frame, Opening, TOOLS_MAX};
 use super::gateway::{self, Setup, admit};
 use super::tls;
 
@@ -22,7 +23,7 @@ struct Remote {
 type Events = mpsc::UnboundedReceiver<Event>;
 
 fn hello(dial: Dial, token_ms: u64) -> Hello {
-    Hello { name: "far".into(), router: "near".into(), dial, token_ms }
+    Hello { name: "far".into(), router: "near".into(), dial, token_ms, custom_timing: None }
 }
 
 impl Remote {
@@ -209,6 +210,40 @@ async fn a_remote_node_confirms_a_new_token_on_the_open_connection() {
     frames::write(&mut stream, &Frame::<ToRemote>::Token(200_000)).await.unwrap();
     let response: Frame<FromRemote> = frames::read(&mut stream).await.unwrap();
     assert!(matches!(response, Frame::Token(200_000)), "{response:?}");
+    let timing = Timing { silence_ms: 100_000, ..Timing::of_token(200_000) };
+    frames::write(&mut stream, &Frame::<ToRemote>::Timing(timing)).await.unwrap();
+    let response: Frame<FromRemote> = frames::read(&mut stream).await.unwrap();
+    assert!(matches!(response, Frame::Token(100_000)), "{response:?}");
+}
+
+#[tokio::test]
+async fn an_earlier_version_gets_only_the_token_of_the_cluster() {
+    for takes_timing in [false, true] {
+        let mut remote = Remote::start(std::future::pending()).await;
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        remote.endpoint.port = listener.local_addr().unwrap().port();
+        let acceptor = tls::acceptor(&remote.directory.path().join("key")).unwrap();
+        let accept = async {
+            let mut stream = acceptor.accept(listener.accept().await.unwrap().0).await.unwrap();
+            let _hello: Opening = frames::read(&mut stream).await.unwrap();
+            let greeting = Greeting { boot: BootId(7), session: Session(1) };
+            match takes_timing {
+                true => frames::write(&mut stream, &Acceptance { greeting, takes_timing }).await,
+                false => frames::write(&mut stream, &greeting).await,
+            }
+            .unwrap();
+            stream
+        };
+        let (mut stream, (link, _events, _)) =
+            tokio::join!(accept, remote.dial("key", Dial::Claim));
+        let timing = Timing { silence_ms: 30_000, ..Timing::of_token(60_000) };
+        link.set_timing(timing);
+        match frames::read::<Frame<ToRemote>>(&mut stream).await.unwrap() {
+            Frame::Timing(sent) => assert!(takes_timing && sent == timing),
+            Frame::Token(sent) => assert!(!takes_timing && sent == 60_000),
+            other => panic!("{other:?}"),
+        }
+    }
 }
 
 #[tokio::test]

@@ -5,9 +5,10 @@ use std::time::Duration;
 use tokio::time::{sleep, timeout};
 
 use model::remote::{Armed, WatchdogCommand};
+use model::remote_token::Timing;
 use model::{Authority, Monotonic, Paths};
 use sbd::core::ClusterState;
-use sbd::report::{self, Protection};
+use sbd::report;
 
 use crate::core::lease::{self, Lease};
 
@@ -24,14 +25,14 @@ const POLL_INTERVAL: Duration = Duration::from_millis(5);
 pub(super) struct Watchdog {
     paths: Paths,
     lease: Lease,
-    token_ms: u64,
+    timing: Timing,
     next_request: Monotonic,
 }
 
 impl Watchdog {
     pub(super) fn new(paths: Paths) -> Self {
         let lease = report::guard(&paths).map_or_else(Lease::default, |_| Lease::resumed());
-        Self { paths, lease, token_ms: 0, next_request: Monotonic(0) }
+        Self { paths, lease, timing: Timing::default(), next_request: Monotonic(0) }
     }
 
     pub(super) fn lease(&self) -> &Lease {
@@ -39,8 +40,8 @@ impl Watchdog {
     }
 
     /// Records that a router has connected, which is asked for a lease at once.
-    pub(super) fn connected(&mut self, token_ms: u64) {
-        (self.token_ms, self.next_request) = (token_ms, Monotonic(0));
+    pub(super) fn connected(&mut self, timing: Timing) {
+        (self.timing, self.next_request) = (timing, Monotonic(0));
     }
 
     /// Returns the time for a new request for a lease, if one is due.
@@ -69,9 +70,8 @@ impl Watchdog {
 
     /// Returns what the cluster may rely on, in response to the request `by` to arm.
     pub(super) fn promise(&self, by: Authority) -> Option<Armed> {
-        let protection = report::guard(&self.paths).filter(|_| self.lease.is_armed())?;
-        let (watchdog_ms, ends_after_ms) = protection.times_ms(self.token_ms)?;
-        Some(Armed { by, watchdog_ms, ends_after_ms: self.length_ms() + ends_after_ms })
+        let (watchdog_ms, plain_ms) = self.plain_times_ms().filter(|_| self.lease.is_armed())?;
+        Some(Armed { by, watchdog_ms, ends_after_ms: plain_ms + self.timing.excess_ms() })
     }
 
     /// Tells sbd until when this node was allowed to run. Without reports it resets the host.
@@ -93,8 +93,18 @@ impl Watchdog {
     /// Returns the length of a lease. With shared disks it is zero, because a fencing through a
     /// disk does not wait for it.
     fn length_ms(&self) -> u64 {
-        let times = report::guard(&self.paths).and_then(|one: Protection| one.times_ms(0));
-        times.map_or(0, |(watchdog_ms, _)| lease::length_ms(self.token_ms, watchdog_ms))
+        self.plain_times_ms().map_or(0, |(watchdog_ms, plain_ms)| {
+            lease::length_ms(self.timing.token_ms, watchdog_ms)
+                + lease::extension_ms(self.timing, plain_ms)
+        })
+    }
+
+    /// Returns the watchdog's timeout, and the longest time from the loss of the last connection
+    /// until this host is down, if `remote-token` does not extend the lease.
+    fn plain_times_ms(&self) -> Option<(u64, u64)> {
+        let token_ms = self.timing.token_ms;
+        let (watchdog_ms, ends_after_ms) = report::guard(&self.paths)?.times_ms(token_ms)?;
+        Some((watchdog_ms, lease::length_ms(token_ms, watchdog_ms) + ends_after_ms))
     }
 
     async fn arm(&mut self, authority: Authority) {

@@ -4,6 +4,7 @@ use model::NodeName;
 use model::remote::{
     Connection, Endpoint, FromRemote, Greeting, Hello, LinkError, Request, Response, ToRemote,
 };
+use model::remote_token::Timing;
 
 /// An event on a connection to a remote node, or a request of its agent.
 #[allow(clippy::large_enum_variant, reason = "passed by value once, never kept")]
@@ -37,8 +38,8 @@ pub enum RemoteOutput {
     Dial { attempt: u64, endpoint: Endpoint, hello: Hello },
     /// Send a message, or drop it if there is no connection.
     Send { name: NodeName, message: ToRemote },
-    /// Change the token timeout of an open connection.
-    Token { name: NodeName, token_ms: u64 },
+    /// Change the times of an open connection.
+    Token { name: NodeName, timing: Timing },
     /// Send the queued messages and close the connection, or give up the attempt.
     Close { name: NodeName },
     /// Respond to an agent.

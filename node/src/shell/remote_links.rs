@@ -112,8 +112,8 @@ impl RemoteLinks {
             RemoteOutput::Send { name, message } => {
                 self.links.get(&name).into_iter().for_each(|link| link.send(message.clone()));
             }
-            RemoteOutput::Token { name, token_ms } => {
-                self.links.get(&name).into_iter().for_each(|link| link.set_token(token_ms));
+            RemoteOutput::Token { name, timing } => {
+                self.links.get(&name).into_iter().for_each(|link| link.set_timing(timing));
             }
             RemoteOutput::Close { name } => {
                 self.links.remove(&name);

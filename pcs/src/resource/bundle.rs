@@ -196,7 +196,8 @@ fn check_removed_mappings(
     }
 }
 
-fn warn_meta(env: &mut Environment<'_>, meta: &Pairs) {
+fn check_meta(env: &mut Environment<'_>, meta: &Pairs) {
+    env.check_remote_token(meta);
     if meta.iter().any(|(_, value)| !value.is_empty()) {
         env.warn(Message::MetaNotValidated { kinds: vec!["bundle".into()] });
     }
@@ -216,7 +217,7 @@ pub fn create(env: &mut Environment<'_>, id: &str, request: &Request, force: boo
     }
     check_network(env, &request.network, EditMode::New, force);
     check_mappings(env, id, request, force);
-    warn_meta(env, &request.meta);
+    check_meta(env, &request.meta);
     env.checked()?;
     let mut bundle = Element::new("bundle").with("id", id);
     let meta = all_meta(request);
@@ -337,7 +338,7 @@ pub fn update(env: &mut Environment<'_>, id: &str, request: &Request, force: boo
         "storage-mapping",
         &request.removed_storage,
     );
-    warn_meta(env, &request.meta);
+    check_meta(env, &request.meta);
     env.checked()?;
     let mut changed = bundle;
     if let Some(container) = changed.children_mut().find(|child| CONTAINERS.contains(&child.name()))
@@ -382,7 +383,7 @@ pub fn reset(env: &mut Environment<'_>, id: &str, request: &Request, force: bool
     check_container(env, &request.container, EditMode::New, force);
     check_network(env, &request.network, EditMode::New, force);
     check_mappings(env, id, request, force);
-    warn_meta(env, &request.meta);
+    check_meta(env, &request.meta);
     env.checked()?;
     if let Some(container) = bundle.children_mut().find(|part| CONTAINERS.contains(&part.name())) {
         *container = with_pairs(Element::new(container.name()), &request.container);

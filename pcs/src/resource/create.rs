@@ -112,6 +112,7 @@ pub(crate) fn create_remote(
         }
     }
     warn_unknown_meta(env, &request.meta, "Resource");
+    env.check_remote_token(&request.meta);
     env.checked()?;
     let mut request = request.clone();
     name.clone_into(&mut request.id);
@@ -161,6 +162,7 @@ fn create_primitive(env: &mut Environment<'_>, request: &Request, agent: &AgentN
     }
     let meta = meta_to_check(&request.meta, matches!(request.target, Target::Bundle { .. }));
     warn_unknown_meta(env, &meta, if agent.is_stonith() { "Stonith" } else { "Resource" });
+    env.check_remote_token(&meta);
     env.checked()?;
     let primitive = build(env, request, agent, metadata.as_ref(), &operations);
     place(env, request, primitive)?;

@@ -64,6 +64,7 @@ pub fn update(env: &mut Environment<'_>, request: &Request) -> Outcome {
     check_parameters(env, &element, &agent, request);
     said(env)?;
     check_guest_name(env, &element, &request.meta, request.force);
+    env.check_remote_token(&request.meta);
     env.checked()?;
     if request.meta.iter().any(|(_, value)| !value.is_empty()) {
         env.warn(Message::MetaNotValidatedHere { area: area.into() });
@@ -307,6 +308,7 @@ pub fn meta(env: &mut Environment<'_>, id: &str, pairs: &Pairs, force: bool) -> 
         env.warn(Message::MetaNotValidated { kinds });
     }
     check_guest(env, &element, pairs, force);
+    env.check_remote_token(pairs);
     env.checked()?;
     rename_master(env, id);
     nvset::update(&mut env.cib, id, "meta_attributes", pairs);

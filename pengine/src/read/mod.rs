@@ -11,5 +11,6 @@ pub(crate) mod node_status;
 pub(crate) mod playback;
 pub(crate) mod remote;
 pub(crate) mod remote_names;
+pub(crate) mod remote_tokens;
 pub(crate) mod resource_options;
 pub(crate) mod unpacked;

@@ -18,8 +18,7 @@ pub fn remote_nodes(document: &Element) -> BTreeMap<NodeName, Option<ResourceId>
     let Some(resources) = document.at(&["configuration", "resources"]) else { return nodes };
     for primitive in primitives(document) {
         let Some(id) = primitive.id() else { continue };
-        let agent = ["class", "provider", "type"].map(|name| primitive.get(name));
-        if agent == [Some("ocf"), Some("pacemaker"), Some("remote")] {
+        if is_connection(primitive) {
             let container = meta(document, primitive).get("container").map(|id| id.as_str().into());
             nodes.insert(id.into(), container);
         } else if primitive.child("meta_attributes").is_some()
@@ -37,6 +36,19 @@ pub fn remote_nodes(document: &Element) -> BTreeMap<NodeName, Option<ResourceId>
         }
     }
     nodes
+}
+
+/// Returns `true` if a primitive is the connection to a remote node.
+pub(super) fn is_connection(primitive: &Element) -> bool {
+    let agent = ["class", "provider", "type"].map(|name| primitive.get(name));
+    agent == [Some("ocf"), Some("pacemaker"), Some("remote")]
+}
+
+/// Returns the names of a bundle's nodes.
+pub(super) fn replica_nodes(resources: &Element, bundle: &Element) -> Vec<String> {
+    let Some(recipe) = read_bundle(bundle) else { return Vec::new() };
+    let places = recipe.replica_addresses();
+    places.iter().filter_map(|place| node_name(resources, &recipe, place)).collect()
 }
 
 /// Returns the IDs under which the resource `id` has an operation history. These are its

@@ -116,6 +116,7 @@ const ELSEWHERE: &[(&str, &str)] = &[
     ("container-attribute-target", "tests/e2e/bundles/mod.rs"),
     ("enable-acl", "node/src/core/changes.rs"),
     ("load-threshold node-action-limit", "node/src/core/tests/cluster.rs"),
+    ("remote-token", "node/src/core/tests/remote_links.rs"),
     ("shutdown-escalation", "node/src/core/tests/leaving.rs"),
     (
         "fencing-limit stonith-timeout stonith-watchdog-timeout",

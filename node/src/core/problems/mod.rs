@@ -12,6 +12,7 @@ mod lockspaces;
 mod network;
 mod obstacle;
 mod quorum_device;
+mod remote_tokens;
 mod sharing;
 mod splits;
 mod update;

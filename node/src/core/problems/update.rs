@@ -18,6 +18,7 @@ impl NodeCore {
     pub(in crate::core) fn update_problems(&mut self, now: Now, facts: &HostFacts) {
         let mut of_host = self.host_conditions(facts);
         of_host.extend(self.network_conditions(facts));
+        of_host.extend(self.tolerated_silences(now));
         if let Some(device) = &facts.device {
             of_host.extend(device_conditions(&self.name_of(self.settings.me), device));
         }
@@ -27,6 +28,7 @@ impl NodeCore {
 
         let mut of_partition = self.partition_conditions();
         of_partition.extend(self.conf_mismatch(now, facts));
+        of_partition.extend(self.invalid_remote_tokens());
         self.problems.partition.update(now, of_partition);
         self.update_wait_starts(now);
 

@@ -4,6 +4,7 @@
 //! members how the connections stand. The controller decides what a lost connection means.
 
 mod leases;
+mod timing;
 
 use std::collections::BTreeSet;
 
@@ -115,9 +116,11 @@ impl NodeCore {
 
     fn dial(&mut self, name: NodeName, dial: Dial, out: &mut Vec<Output>) {
         let (attempt, router) = (self.remote_links.next_attempt(), self.name_of(self.settings.me));
+        let timing = self.timing_of(&name);
         let Some(link) = self.remote_links.links.get_mut(&name) else { return };
-        (link.attempt, link.token_ms) = (attempt, self.settings.token_ms);
-        let hello = Hello { name, router: router.into(), dial, token_ms: self.settings.token_ms };
+        (link.attempt, link.timing) = (attempt, timing);
+        let (token_ms, custom_timing) = (timing.token_ms, timing.is_custom().then_some(timing));
+        let hello = Hello { name, router: router.into(), dial, token_ms, custom_timing };
         out.push(Output::Remote(RemoteOutput::Dial {
             attempt,
             endpoint: link.endpoint.clone(),
@@ -159,7 +162,7 @@ impl NodeCore {
                 if is_new {
                     self.remote_links.links.remove(&name);
                 } else {
-                    link.ended(now.monotonic, self.settings.token_ms, &error);
+                    link.ended(now.monotonic, link.timing.connection_ms(), &error);
                 }
                 // Further attempts would delay this node's shutdown.
                 let gives_up = is_new && self.is_leaving();
@@ -344,10 +347,7 @@ impl NodeCore {
                 self.send_terms(name, out);
             }
         }
-        let token_ms = self.settings.token_ms;
-        for name in self.remote_links.change_token(token_ms) {
-            out.push(Output::Remote(RemoteOutput::Token { name, token_ms }));
-        }
+        self.update_link_timings(out);
         let asks_majority = Safeguard::RouterAsksMajority.is_enabled();
         let standing = Standing {
             token_ms: self.settings.token_ms,
@@ -358,8 +358,10 @@ impl NodeCore {
         let broken = self.remote_links.links.iter().filter(|(_, link)| !link.is_up());
         let mut must_ping = false;
         for name in broken.map(|(name, _)| name.clone()).collect::<Vec<_>>() {
+            let silence_ms = self.timing_of(&name).silence_ms;
             let Some(link) = self.remote_links.links.get_mut(&name) else { continue };
-            must_ping |= link.judge(now.monotonic, standing);
+            let is_listening = standing.is_listening || link.silent_ms(now.monotonic) < silence_ms;
+            must_ping |= link.judge(now.monotonic, Standing { is_listening, ..standing });
             if let Some(session) = link.take_redial(now.monotonic) {
                 self.dial(name, Dial::Resume(session), out);
             }

@@ -18,6 +18,7 @@ mod problem_tracker;
 mod problems;
 mod refused_joins;
 mod remote_links;
+mod remote_tokens;
 mod repetitions;
 mod requests;
 mod sightings;

@@ -3,6 +3,8 @@
 use crmd::core::options::Options;
 use model::ExecutorPolicy;
 
+use super::remote_tokens::RemoteTokens;
+
 /// The cluster properties that apply on every node, not only on the DC.
 #[derive(Clone, Debug)]
 pub(in crate::core) struct Policy {
@@ -28,6 +30,7 @@ pub(in crate::core) struct Policy {
     /// `true` if a partition without quorum keeps running resources that the other nodes may also
     /// start.
     pub(in crate::core) serves_without_quorum: bool,
+    pub(in crate::core) remote_tokens: RemoteTokens,
 }
 
 impl Default for Policy {
@@ -45,6 +48,7 @@ impl Default for Policy {
             ignores_quorum: false,
             fences_itself: false,
             serves_without_quorum: false,
+            remote_tokens: RemoteTokens::default(),
         }
     }
 }
@@ -73,6 +77,7 @@ impl From<&Options> for Policy {
             ignores_quorum,
             fences_itself: matches!(options.no_quorum_policy.as_str(), "fence" | "suicide"),
             serves_without_quorum: ignores_quorum || freezes,
+            remote_tokens: RemoteTokens::new(&options.remote_tokens),
         }
     }
 }

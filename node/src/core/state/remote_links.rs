@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crmd::core::link::{Link, LinkState};
 use model::remote::{Armed, Connection, Endpoint, Greeting, LinkError, Session};
-use model::{Authority, Monotonic, NodeId, NodeName};
+use model::remote_token::{self, Timing};
+use model::{Authority, Interval, Monotonic, NodeId, NodeName};
 
 /// The pause between two attempts to resume a connection that has just broken.
 const RESUME_PAUSE_MS: u64 = 50;
@@ -62,7 +63,7 @@ impl Doubt {
 pub(in crate::core) struct Standing {
     pub(in crate::core) token_ms: u64,
     pub(in crate::core) has_quorum: bool,
-    /// `true` if this node was paused recently.
+    /// `true` if this node was paused recently, or the `remote-token` of the link has not passed.
     pub(in crate::core) is_listening: bool,
     /// The number of other members that must respond to show that this node is not isolated.
     pub(in crate::core) witnesses: usize,
@@ -74,8 +75,8 @@ pub(in crate::core) struct RemoteLink {
     pub(in crate::core) endpoint: Endpoint,
     /// The number of the latest attempt to connect. Events of other attempts are stale.
     pub(in crate::core) attempt: u64,
-    /// The token timeout that was last sent to the remote node.
-    pub(in crate::core) token_ms: u64,
+    /// The times that were last sent to the remote node.
+    pub(in crate::core) timing: Timing,
     pub(in crate::core) is_leaving: bool,
     /// The newest join request, and its sender, which gets the reports.
     pub(in crate::core) joined_by: Option<(Authority, NodeId)>,
@@ -92,6 +93,8 @@ pub(in crate::core) struct RemoteLink {
     /// The last greeting, and the number of the connection.
     greeting: Option<(Greeting, u64)>,
     redial_at: Option<Monotonic>,
+    /// The last sign of life before the connection broke.
+    heard_at: Monotonic,
 }
 
 impl RemoteLink {
@@ -99,7 +102,7 @@ impl RemoteLink {
         Self {
             endpoint,
             attempt: 0,
-            token_ms: 0,
+            timing: Timing::default(),
             is_leaving: false,
             joined_by: None,
             commander: None,
@@ -110,6 +113,7 @@ impl RemoteLink {
             session: None,
             greeting: None,
             redial_at: None,
+            heard_at: Monotonic(0),
         }
     }
 
@@ -117,7 +121,7 @@ impl RemoteLink {
     pub(in crate::core) fn restored(now: Monotonic, token_ms: u64, connection: Connection) -> Self {
         let phase = Doubt::phase("it has not responded yet".to_owned(), now + token_ms);
         let (session, redial_at) = (Some(connection.session), Some(now));
-        Self { session, redial_at, ..Self::new(connection.endpoint, phase) }
+        Self { session, redial_at, heard_at: now, ..Self::new(connection.endpoint, phase) }
     }
 
     /// Creates a link for the agent's request `id`. It continues what is known of `former`.
@@ -157,8 +161,12 @@ impl RemoteLink {
         self.redial_at = Some(now + RESUME_PAUSE_MS);
         match (&mut self.phase, error) {
             (_, LinkError::Displaced) => (self.phase, self.redial_at) = (Phase::Displaced, None),
-            (Phase::Up, LinkError::Silent) => self.phase = Doubt::phase(error.to_string(), now),
+            (Phase::Up, LinkError::Silent) => {
+                self.heard_at = now - token_ms;
+                self.phase = Doubt::phase(error.to_string(), now);
+            }
             (Phase::Up | Phase::Claiming(_), _) => {
+                self.heard_at = now;
                 self.phase = Doubt::phase(error.to_string(), now + token_ms);
             }
             (Phase::Resuming(doubt), _) => {
@@ -171,6 +179,16 @@ impl RemoteLink {
                 self.redial_at = Some(now + FAILED_PAUSE_MS)
             }
         }
+    }
+
+    /// Returns the time for which a node without a working connection has been silent.
+    pub(in crate::core) fn silent_ms(&self, now: Monotonic) -> u64 {
+        now.since(self.heard_at)
+    }
+
+    /// Returns `true` if the connection is broken, but does not count as failed yet.
+    pub(in crate::core) fn is_resuming(&self) -> bool {
+        matches!(self.phase, Phase::Resuming(_))
     }
 
     /// Returns the session to resume, if the next attempt is due.
@@ -232,6 +250,10 @@ impl RemoteLink {
     pub(in crate::core) fn report(&self) -> Option<Link> {
         let state = match &self.phase {
             Phase::Claiming(_) | Phase::Up | Phase::Resuming(_) => LinkState::Alive,
+            Phase::Failed(reason) if self.timing.is_custom() => {
+                let (name, value) = (remote_token::ATTRIBUTE, Interval(self.timing.silence_ms));
+                LinkState::Failed(format!("{reason} ({name}={value})"))
+            }
             Phase::Failed(reason) => LinkState::Failed(reason.clone()),
             Phase::Displaced => LinkState::Displaced,
         };
@@ -270,20 +292,18 @@ impl RemoteLinks {
         self.attempts
     }
 
-    /// Gives the working connections a new token, and returns those that had another one.
+    /// Gives a working connection new times.
     ///
-    /// Each gets a new number, so that the DC asks again how soon the watchdog ends the node.
-    pub(in crate::core) fn change_token(&mut self, token_ms: u64) -> Vec<NodeName> {
-        let mut changed = Vec::new();
-        for (name, link) in &mut self.links {
-            if link.is_up() && std::mem::replace(&mut link.token_ms, token_ms) != token_ms {
-                self.attempts += 1;
-                link.greeting = link.greeting.map(|(greeting, _)| (greeting, self.attempts));
-                self.is_stale = true;
-                changed.push(name.clone());
-            }
+    /// With another token it gets a new number, so that the DC asks again how soon the watchdog ends
+    /// the node.
+    pub(in crate::core) fn change_timing(&mut self, name: &NodeName, timing: Timing) {
+        let Some(link) = self.links.get_mut(name) else { return };
+        let former = std::mem::replace(&mut link.timing, timing);
+        if (former.token_ms, former.silence_ms) != (timing.token_ms, timing.silence_ms) {
+            self.attempts += 1;
+            link.greeting = link.greeting.map(|(greeting, _)| (greeting, self.attempts));
+            self.is_stale = true;
         }
-        changed
     }
 
     /// Records that a link may have changed.

@@ -4,7 +4,9 @@ use model::remote::{
     Endpoint, FromRemote, Greeting, LinkError, Request, Response, Session, ToRemote,
     WatchdogCommand,
 };
+use model::remote_token::Timing;
 use model::{BootId, ExecutorId, ExecutorReport, NodeId};
+use status::problem::ProblemKind;
 
 use crate::core::message::Action;
 use crate::core::testing::{Cluster, FENCED, TOKEN_MS};
@@ -56,7 +58,7 @@ fn a_new_token_reaches_a_connection_without_breaking_it_even_while_it_is_being_m
         let [first, second] = inputs;
         cluster.input(ROUTER, first);
         let sent = outputs(&mut cluster, second);
-        let token = RemoteOutput::Token { name, token_ms };
+        let token = RemoteOutput::Token { name, timing: Timing::of_token(token_ms) };
         assert_eq!(sent.iter().filter(|one| **one == token).count(), 1, "{sent:?}");
         assert!(!sent.iter().any(|one| matches!(one, RemoteOutput::Dial { .. })), "{sent:?}");
         // The time after which the watchdog ends the node depends on the token.
@@ -66,6 +68,51 @@ fn a_new_token_reaches_a_connection_without_breaking_it_even_while_it_is_being_m
         };
         assert!(sent.iter().skip_while(|one| **one != token).any(arms), "{sent:?}");
     }
+}
+
+fn set_remote_token(cluster: &mut Cluster, value: &str) {
+    let pair = format!("<nvpair id='far-token' name='remote-token' value='{value}'/>");
+    let meta = format!("<meta_attributes id='far-meta'>{pair}</meta_attributes>");
+    cluster
+        .change(ROUTER, &format!("<resources><primitive id='far'>{meta}</primitive></resources>"));
+    cluster.run(100);
+}
+
+fn failure(cluster: &Cluster) -> Option<String> {
+    cluster.core(ROUTER).controller.remote_nodes().next().unwrap().failure
+}
+
+#[test]
+fn a_remote_token_reaches_the_open_connection_and_postpones_the_loss() {
+    for error in [LinkError::Silent, LinkError::Unreachable("closed".to_owned())] {
+        let mut cluster = connecting();
+        link_event(&mut cluster, LinkEvent::Up(GREETING));
+        cluster.run(TOKEN_MS);
+        set_remote_token(&mut cluster, "20s");
+        let link = &cluster.core(ROUTER).remote_links.links["far"];
+        assert!(link.is_up());
+        assert_eq!(link.timing, Timing { silence_ms: 20_000, ..Timing::of_token(TOKEN_MS) });
+
+        link_event(&mut cluster, LinkEvent::Down(error));
+        cluster.run(18_000);
+        assert_eq!(failure(&cluster), None);
+        assert!(cluster.problem_kinds(ROUTER).contains(&ProblemKind::NodeUnresponsive));
+        cluster.run(3_000);
+        let reason = failure(&cluster);
+        assert!(
+            reason.as_ref().is_some_and(|one| one.ends_with("(remote-token=20s)")),
+            "{reason:?}"
+        );
+    }
+}
+
+#[test]
+fn an_invalid_remote_token_leaves_the_token_and_a_warning() {
+    let mut cluster = connecting();
+    assert!(!cluster.problem_kinds(ROUTER).contains(&ProblemKind::SettingIgnored));
+    set_remote_token(&mut cluster, "0");
+    assert_eq!(cluster.core(ROUTER).timing_of(&"far".into()), Timing::of_token(TOKEN_MS));
+    assert!(cluster.problem_kinds(ROUTER).contains(&ProblemKind::SettingIgnored));
 }
 
 #[test]

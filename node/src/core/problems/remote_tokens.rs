@@ -1,0 +1,45 @@
+//! Derives the problems that concern the `remote-token` of remote nodes.
+
+use crmd::core::Now;
+use model::Interval;
+use model::remote_token::{ATTRIBUTE, VALID_VALUES};
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+
+use super::wording::{list, node_warning};
+use crate::core::node_core::NodeCore;
+use crate::core::state::Condition;
+
+impl NodeCore {
+    pub(super) fn invalid_remote_tokens(&self) -> Vec<Condition> {
+        let problem = |(text, nodes): (&str, Vec<&str>)| {
+            let message = format!(
+                "{ATTRIBUTE}='{text}' of {} is invalid, so the token of {} applies",
+                list(nodes),
+                Interval(self.settings.token_ms)
+            );
+            let advice = format!("Set this meta attribute to {VALID_VALUES}");
+            Problem::new(ProblemKind::SettingIgnored, Severity::Warning, Subject::Cluster, message)
+                .with_remedy(Remedy::manual(advice))
+        };
+        self.policy.remote_tokens.invalid().into_iter().map(problem).map(Condition::from).collect()
+    }
+
+    /// Returns a problem for each remote node of this router that only its `remote-token` keeps from
+    /// being lost.
+    pub(super) fn tolerated_silences(&self, now: Now) -> Vec<Condition> {
+        let broken = self.remote_links.links.iter().filter(|(_, link)| link.is_resuming());
+        let problems = broken.filter_map(|(name, link)| {
+            let timing = self.timing_of(name);
+            (timing.token_ms..timing.silence_ms).contains(&link.silent_ms(now.monotonic)).then(
+                || {
+                    let message = format!(
+                        "{name} does not respond; it counts as lost after its {ATTRIBUTE} of {}",
+                        Interval(timing.silence_ms)
+                    );
+                    node_warning(ProblemKind::NodeUnresponsive, name.as_str(), message)
+                },
+            )
+        });
+        problems.map(Condition::from).collect()
+    }
+}
