@@ -16,6 +16,12 @@ pub(crate) const TESTS: &[Scenario] =
 /// The length of a lease and the watchdog's timeout, with a margin.
 const UNTIL_RESET: Duration = Duration::from_secs(13);
 
+/// Replaces the executor as an upgrade does. Its supervisor pauses for longer than the watchdog's
+/// timeout.
+const SLOW_UPGRADE: &str = "executor=$(cut -d' ' -f1 /run/systole/services/pacemaker_remote); \
+    pcsd=$(ps -o ppid= -p $executor); kill -STOP $pcsd; { sleep 8; kill -CONT $pcsd; } & \
+    pacemaker-remoted --stand-in-for $executor";
+
 fn until_watchdog(world: &World, state: &str) -> TestResult {
     let show = "test -e /run/systole/sbd-guard && echo is on || echo is off";
     world.until_output(REMOTE, show, &[state])
@@ -34,6 +40,9 @@ fn story(world: &mut World) -> TestResult {
     world.wait_started_on(0, "one", REMOTE)?;
     world.run_ok(REMOTE, "attrd_updater -n score -U 5")?;
     until_watchdog(world, "is on")?;
+
+    world.run_ok(REMOTE, SLOW_UPGRADE)?;
+    check_untouched(world, 0, "a slow restart of its executor")?;
 
     let dc = world.dc(0)?;
     let other = (dc + 1) % 3;

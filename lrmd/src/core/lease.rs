@@ -4,6 +4,8 @@
 //! router grants it only while it would feed its own watchdog. A lease counts from the request, so
 //! a delayed response extends nothing. It lasts long enough for another router to connect.
 
+use serde::{Deserialize, Serialize};
+
 use model::remote_token::Timing;
 use model::{Authority, Monotonic};
 
@@ -24,16 +26,16 @@ pub fn extension_ms(timing: Timing, plain_ms: u64) -> u64 {
 }
 
 /// The state of a remote node's watchdog.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Lease {
     armed: Option<Armed>,
     /// The newest request to arm. A request to disarm counts only if it is newer.
     newest: Authority,
 }
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 struct Armed {
-    /// The start of the lease, or `None` after a restart of the executor or a refusal.
+    /// The start of the lease, or `None` if it is unknown or was refused.
     since: Option<Monotonic>,
     /// `true` if a router has granted a lease since the watchdog was armed.
     was_granted: bool,
@@ -42,9 +44,11 @@ struct Armed {
 }
 
 impl Lease {
-    /// Creates the state of an executor that starts while the watchdog is armed.
-    pub fn resumed() -> Self {
-        Self { armed: Some(Armed::default()), ..Self::default() }
+    /// Returns the state of an executor that starts while the watchdog is armed. `self` is that of
+    /// its predecessor, or the default if it is unknown. The lease ends when it would have ended.
+    pub fn resumed(self) -> Self {
+        let armed = Armed { was_granted: false, ..self.armed.unwrap_or_default() };
+        Self { armed: Some(armed), newest: self.newest }
     }
 
     pub fn is_armed(&self) -> bool {
@@ -140,7 +144,7 @@ mod tests {
     #[test]
     fn an_armed_node_starts_nothing_before_a_grant() {
         assert!(Lease::default().allows_starts());
-        for mut lease in [armed(), Lease::resumed()] {
+        for mut lease in [armed(), Lease::default().resumed()] {
             assert!(!lease.allows_starts());
             lease.grant(Monotonic(200));
             assert!(lease.allows_starts());
@@ -149,9 +153,24 @@ mod tests {
 
     #[test]
     fn a_restart_of_the_executor_extends_nothing() {
-        let mut lease = Lease::resumed();
+        let mut lease = Lease::default().resumed();
         lease.arm(Monotonic(100), by(1, 1));
         assert_eq!(lease.last_valid(Monotonic(100), 7_000), None);
+    }
+
+    #[test]
+    fn a_lease_and_its_refusal_survive_a_restart_of_the_executor() {
+        let mut lease = armed();
+        lease.grant(Monotonic(1_000));
+        let mut lease = lease.resumed();
+        lease.arm(Monotonic(5_000), by(1, 2));
+        assert!(!lease.allows_starts());
+        assert_eq!(lease.last_valid(Monotonic(9_000), 7_000), Some(Monotonic(8_000)));
+        lease.refuse();
+        let mut lease = lease.resumed();
+        lease.release();
+        assert!(lease.is_armed());
+        assert_eq!(lease.last_valid(Monotonic(6_000), 7_000), None);
     }
 
     #[test]

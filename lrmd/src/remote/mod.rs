@@ -4,15 +4,18 @@
 //! [`frames`] over [`tls`], on the real-time [`link_thread`]. [`program`] is the process, and [`init`]
 //! its duties in a container.
 //! [`watchdog`] connects it to sbd, [`hang`] watches its executor, and [`refusal`] turns tools away.
+//! [`stand_in`] bridges its replacement, and shares [`host`] with it.
 
 pub mod client;
 mod frames;
 mod gateway;
 mod hang;
+mod host;
 mod init;
 mod link_thread;
 pub mod program;
 mod refusal;
+mod stand_in;
 #[cfg(test)]
 mod tests;
 mod tls;

@@ -1,8 +1,7 @@
 //! The program `pacemaker-remoted`: an executor and its gateway, each on its own thread.
 
 use std::io::{self, Write as _};
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
-use std::os::unix::fs::PermissionsExt as _;
+use std::net::SocketAddr;
 
 use clap::Parser as _;
 use tokio::net::{TcpListener, UnixListener};
@@ -11,7 +10,7 @@ use tokio::sync::oneshot;
 use model::Paths;
 use model::remote::{PORT, PROGRAM};
 
-use super::{gateway, hang, init, tls};
+use super::{gateway, hang, host, init, stand_in, tls};
 use crate::shell;
 
 /// Run resource agents for a cluster on a remote node, in a guest or in a container.
@@ -24,22 +23,13 @@ struct Options {
     /// The TCP port to listen on [default: PCMK_remote_port, or 3121]
     #[arg(short, long)]
     port: Option<u16>,
+    /// Kill the executor with this process ID, and keep its connection and its watchdog's lease until
+    /// the next executor has started
+    #[arg(long, value_name = "PID", value_parser = clap::value_parser!(i32).range(2..))]
+    stand_in_for: Option<i32>,
     /// Marks the process that this program starts when it is process 1.
     #[arg(long, hide = true)]
     child_of_init: bool,
-}
-
-/// Returns a setting from the environment or from `/etc/default/pacemaker`.
-pub(super) fn setting(paths: &Paths, name: &str) -> Option<String> {
-    let from_file = |path| {
-        let text = std::fs::read_to_string(path).ok()?;
-        let found = exec::pacemaker::assignments(&text).filter(|(_, key, _)| *key == name).last();
-        found.map(|(_, _, value)| value.to_owned())
-    };
-    let value = std::env::var(name).ok();
-    value
-        .or_else(|| paths.settings("pacemaker").into_iter().find_map(from_file))
-        .filter(|text| !text.is_empty())
 }
 
 /// Runs `pacemaker-remoted` and returns its exit status.
@@ -70,7 +60,10 @@ pub fn run(arguments: &[String]) -> i32 {
     crate::use_agents_umask();
     // Heartbeats must not wait for swap. Child processes do not inherit the lock.
     exec::realtime::lock_memory();
-    let served = new_runtime().and_then(|runtime| runtime.block_on(serve(&options, paths, config)));
+    let served = new_runtime().and_then(|runtime| match options.stand_in_for {
+        Some(process) => runtime.block_on(stand_in::run(process, options.port, paths)),
+        None => runtime.block_on(serve(&options, paths, config)),
+    });
     let Err(error) = served else { return 0 };
     let text = model::with_causes(&error);
     tracing::error!("{text}");
@@ -87,9 +80,12 @@ async fn serve(options: &Options, paths: Paths, config: crate::Config) -> io::Re
     tls::acceptor(&key_file).map_err(io::Error::other)?;
     sbd::unit::check_started(&paths, sbd::unit::NodeKind::Remote).map_err(io::Error::other)?;
     let (process, executor) = shell::Process::open(config).map_err(io::Error::other)?;
+    let addresses = host::addresses(options.port, &paths)?;
+    // The port and the watchdog are unattended from here until the gateway runs.
+    stand_in::relieve(&paths).await;
     let (routers, tools) =
-        (listen(options, &paths).await?.into_std()?, listen_for_tools(&paths)?.into_std()?);
-    let (boot, session_file) = (process.boot(), paths.run_dir().join("remote-session"));
+        (listen(&addresses).await?.into_std()?, host::listen_for_tools(&paths)?.into_std()?);
+    let (boot, session_file) = (process.boot(), host::session_file(&paths));
     let is_container = options.child_of_init;
     let (ended, end) = oneshot::channel();
     // Heartbeats must not wait while the executor starts agents.
@@ -119,34 +115,11 @@ async fn serve(options: &Options, paths: Paths, config: crate::Config) -> io::Re
     process.run(end).await.map_err(io::Error::other)?
 }
 
-async fn listen(options: &Options, paths: &Paths) -> io::Result<TcpListener> {
-    fn parsed<T: std::str::FromStr>(paths: &Paths, name: &str) -> io::Result<Option<T>> {
-        let invalid = |text: &str| io::Error::other(format!("{name}={text} is not valid"));
-        setting(paths, name).map(|text| text.parse().map_err(|_| invalid(&text))).transpose()
-    }
-    let port = options.port.or(parsed(paths, "PCMK_remote_port")?).unwrap_or(PORT);
-    // The wildcard address of IPv6 also accepts IPv4. The second one is for hosts without IPv6.
-    let addresses: Vec<IpAddr> = match parsed(paths, "PCMK_remote_address")? {
-        Some(address) => vec![address],
-        None => vec![Ipv6Addr::UNSPECIFIED.into(), Ipv4Addr::UNSPECIFIED.into()],
-    };
-    let addresses: Vec<std::net::SocketAddr> =
-        addresses.into_iter().map(|ip| (ip, port).into()).collect();
-    let listener = TcpListener::bind(addresses.as_slice()).await;
+async fn listen(addresses: &[SocketAddr]) -> io::Result<TcpListener> {
+    let port = addresses.first().map_or(PORT, SocketAddr::port);
+    let listener = TcpListener::bind(addresses).await;
     let listener = listener
         .map_err(|error| io::Error::other(format!("cannot listen on TCP port {port}: {error}")))?;
     tracing::info!("the executor has started, and waits for the cluster on TCP port {port}");
-    Ok(listener)
-}
-
-/// Listens in place of a node daemon, for root and the group `haclient`.
-fn listen_for_tools(paths: &Paths) -> io::Result<UnixListener> {
-    let path = paths.node_socket();
-    let listener = shell::listen(&path).map_err(io::Error::other)?;
-    if let Ok(Some(group)) = nix::unistd::Group::from_name("haclient")
-        && nix::unistd::chown(&path, None, Some(group.gid)).is_ok()
-    {
-        std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o660))?;
-    }
     Ok(listener)
 }

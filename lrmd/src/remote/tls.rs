@@ -32,7 +32,7 @@ type Cause = Box<dyn Error + Send + Sync>;
 
 /// Returns the file with the key of remote nodes.
 pub fn key_file(paths: &model::Paths) -> PathBuf {
-    let configured = super::program::setting(paths, "PCMK_authkey_location");
+    let configured = super::host::setting(paths, "PCMK_authkey_location");
     configured.map_or_else(|| paths.pacemaker_authkey(), PathBuf::from)
 }
 

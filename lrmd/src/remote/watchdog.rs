@@ -1,9 +1,15 @@
 //! Tells a remote node's sbd daemon what its [`Lease`] allows.
+//!
+//! The lease is also kept in a file for the next run of this program. Its times are those of the
+//! boot clock, and a reboot removes the file.
 
+use std::path::PathBuf;
 use std::time::Duration;
 
+use serde::{Deserialize, Serialize};
 use tokio::time::{sleep, timeout};
 
+use exec::files::{self, FileOptions};
 use model::remote::{Armed, WatchdogCommand};
 use model::remote_token::Timing;
 use model::{Authority, Monotonic, Paths};
@@ -29,10 +35,37 @@ pub(super) struct Watchdog {
     next_request: Monotonic,
 }
 
+/// The contents of the [`lease_file`].
+#[derive(Default, Serialize, Deserialize)]
+struct Saved {
+    lease: Lease,
+    timing: Timing,
+}
+
+fn lease_file(paths: &Paths) -> PathBuf {
+    paths.run_dir().join("remote-lease")
+}
+
 impl Watchdog {
     pub(super) fn new(paths: Paths) -> Self {
-        let lease = report::guard(&paths).map_or_else(Lease::default, |_| Lease::resumed());
-        Self { paths, lease, timing: Timing::default(), next_request: Monotonic(0) }
+        let read =
+            || serde_json::from_slice::<Saved>(&std::fs::read(lease_file(&paths)).ok()?).ok();
+        let Saved { lease, timing } = read().unwrap_or_default();
+        let lease = report::guard(&paths).map_or_else(Lease::default, |_| lease.resumed());
+        Self { paths, lease, timing, next_request: Monotonic(0) }
+    }
+
+    /// Saves the lease of an armed watchdog. Otherwise, and after a failure, no older one remains.
+    fn save(&self) {
+        let file = lease_file(&self.paths);
+        let write = || {
+            let saved = Saved { lease: self.lease.clone(), timing: self.timing };
+            files::replace(&file, &serde_json::to_vec(&saved)?, FileOptions::RUNTIME)
+        };
+        if !self.lease.is_armed() || write().is_err() {
+            // The next run then waits for a grant. The file may not exist.
+            drop(std::fs::remove_file(&file));
+        }
     }
 
     pub(super) fn lease(&self) -> &Lease {
@@ -42,6 +75,7 @@ impl Watchdog {
     /// Records that a router has connected, which is asked for a lease at once.
     pub(super) fn connected(&mut self, timing: Timing) {
         (self.timing, self.next_request) = (timing, Monotonic(0));
+        self.save();
     }
 
     /// Returns the time for a new request for a lease, if one is due.
@@ -60,12 +94,14 @@ impl Watchdog {
             WatchdogCommand::Grant(asked_at) => self.lease.grant(asked_at),
             WatchdogCommand::Refuse => self.lease.refuse(),
         }
+        self.save();
         self.report();
     }
 
     /// Disarms the watchdog of a node that leaves without any resource.
     pub(super) async fn release(&mut self) {
         self.change(Lease::release).await;
+        self.save();
     }
 
     /// Returns what the cluster may rely on, in response to the request `by` to arm.
@@ -135,5 +171,49 @@ impl Watchdog {
         if was_armed && !self.lease.is_armed() && timeout(SBD_TIMEOUT, disarmed).await.is_err() {
             tracing::warn!("sbd does not respond, so it may reset this host without need");
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The length of a lease with a token of 1 s and a watchdog of 5 s.
+    const PLAIN_LENGTH_MS: u64 = 7_000;
+
+    /// Returns the watchdog of a host whose sbd is relied on.
+    fn guarded(root: &tempfile::TempDir) -> Watchdog {
+        let paths = Paths::under(Some(root.path().into()));
+        std::fs::create_dir_all(paths.run_dir()).unwrap();
+        std::fs::write(paths.run_dir().join("sbd-guard"), "5").unwrap();
+        Watchdog::new(paths)
+    }
+
+    fn end_of_lease(watchdog: &Watchdog) -> Option<Monotonic> {
+        watchdog.lease.last_valid(Monotonic(u64::MAX), watchdog.length_ms())
+    }
+
+    #[tokio::test]
+    async fn the_next_run_continues_the_lease_to_the_same_end() {
+        let root = tempfile::tempdir().unwrap();
+        let mut watchdog = guarded(&root);
+        assert_eq!(end_of_lease(&watchdog), None);
+        watchdog.connected(Timing::of_token(1_000));
+        watchdog.handle(WatchdogCommand::Grant(Monotonic(100))).await;
+        assert_eq!(end_of_lease(&guarded(&root)), Some(Monotonic(100 + PLAIN_LENGTH_MS)));
+        watchdog.handle(WatchdogCommand::Refuse).await;
+        assert_eq!(end_of_lease(&guarded(&root)), None);
+    }
+
+    #[test]
+    fn a_longer_remote_token_is_promised_before_it_extends_the_lease() {
+        let root = tempfile::tempdir().unwrap();
+        let mut watchdog = guarded(&root);
+        let timing = Timing { token_ms: 1_000, silence_ms: 31_000, recorded_ms: Some(16_500) };
+        watchdog.connected(timing);
+        assert_eq!(watchdog.promise(Authority::default()).unwrap().ends_after_ms, 46_500);
+        assert_eq!(watchdog.length_ms(), PLAIN_LENGTH_MS);
+        watchdog.connected(Timing { recorded_ms: Some(46_500), ..timing });
+        assert_eq!(watchdog.length_ms(), PLAIN_LENGTH_MS + 30_000);
     }
 }

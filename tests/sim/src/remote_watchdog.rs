@@ -19,8 +19,10 @@ impl World {
     /// Takes over the watchdog for a program that has just started.
     pub(crate) fn resume_lease(&mut self, node: NodeId, life: u64) {
         let host = self.host(node);
-        host.gateway.lease =
-            if host.sbd.is_relied_on { Lease::resumed() } else { Lease::default() };
+        let former = std::mem::take(&mut host.gateway.lease);
+        if host.sbd.is_relied_on {
+            host.gateway.lease = former.resumed();
+        }
         if self.setting.has_sbd(node) {
             self.tend_lease(node, life);
         }
