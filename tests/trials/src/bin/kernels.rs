@@ -8,7 +8,7 @@ use lab::LabError;
 use lab::console::{own_arguments, report_error, run_in_lab};
 use trials::kernels::{
     balancer, imported_servers, keepalived, make_system, missing, package, power, quorum_device,
-    services, shared, storage, watchdog,
+    remote_upgrade, services, shared, storage, watchdog,
 };
 
 /// Tries on hosts with kernels of their own what namespaces cannot show. Needs root.
@@ -46,6 +46,14 @@ enum KernelTest {
         /// The algorithm of the device
         #[arg(default_value = "ffsplit", value_parser = ["ffsplit", "lms"])]
         algorithm: String,
+    },
+    /// A remote node with sbd goes through three upgrades, and is reset only when it is cut off
+    RemoteUpgrade {
+        #[command(flatten)]
+        hosts: Hosts,
+        /// The package to upgrade to [default: PACKAGE]
+        #[arg(value_parser = existing)]
+        next: Option<PathBuf>,
     },
     /// NFS, iSCSI and systemd units: each recovers from a fault and a lost host
     Services {
@@ -116,6 +124,11 @@ fn run(test: KernelTest) -> Result<(), LabError> {
         KernelTest::QuorumDevice { hosts, algorithm } => {
             quorum_device::run_test(&hosts.directory, &hosts.package, &algorithm)
         }
+        KernelTest::RemoteUpgrade { hosts, next } => remote_upgrade::run_test(
+            &hosts.directory,
+            &hosts.package,
+            next.as_ref().unwrap_or(&hosts.package),
+        ),
         KernelTest::Services { hosts, name } => {
             services::run_test(&hosts.directory, &hosts.package, &name.unwrap_or_default())
         }

@@ -11,6 +11,7 @@ pub mod keepalived;
 pub mod package;
 pub mod power;
 pub mod quorum_device;
+pub mod remote_upgrade;
 pub mod services;
 pub mod shared;
 pub mod storage;
