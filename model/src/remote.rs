@@ -85,6 +85,17 @@ pub struct Greeting {
     pub session: Session,
 }
 
+/// The response of a remote node to a *visit*: a short connection of any member, which proves the
+/// key, takes no session and passes no command.
+///
+/// A later visit may return the stamp, and so grants a watchdog lease that counts from its time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Stamp {
+    pub boot: BootId,
+    /// The time on the remote node's clock.
+    pub at: Monotonic,
+}
+
 /// A message from a router to a remote node.
 #[allow(clippy::large_enum_variant, reason = "commands are most of them")]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

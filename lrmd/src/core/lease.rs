@@ -3,6 +3,8 @@
 //! The DC arms the watchdog. The node then asks its router for a lease once a second, and the
 //! router grants it only while it would feed its own watchdog. A lease counts from the request, so
 //! a delayed response extends nothing. It lasts long enough for another router to connect.
+//!
+//! While half of the cluster has no DC, its coordinator extends the lease by visits.
 
 use serde::{Deserialize, Serialize};
 
@@ -83,6 +85,14 @@ impl Lease {
         }
     }
 
+    /// Handles the grant of a visitor, which counts from `stamped_at`. It neither allows starts nor
+    /// undoes a refusal.
+    pub fn extend(&mut self, stamped_at: Monotonic) {
+        if let Some(armed) = self.armed.as_mut().filter(|armed| !armed.is_refused) {
+            armed.since = armed.since.max(Some(stamped_at));
+        }
+    }
+
     /// Ends the lease at once, because this node is being fenced.
     pub fn refuse(&mut self) {
         if let Some(armed) = &mut self.armed {
@@ -149,6 +159,17 @@ mod tests {
             lease.grant(Monotonic(200));
             assert!(lease.allows_starts());
         }
+    }
+
+    #[test]
+    fn a_visitor_extends_a_lease_unless_it_was_refused_and_allows_no_start() {
+        let mut lease = armed();
+        lease.extend(Monotonic(5_000));
+        assert_eq!(lease.last_valid(Monotonic(20_000), 7_000), Some(Monotonic(12_000)));
+        assert!(!lease.allows_starts());
+        lease.refuse();
+        lease.extend(Monotonic(6_000));
+        assert_eq!(lease.last_valid(Monotonic(6_000), 7_000), None);
     }
 
     #[test]

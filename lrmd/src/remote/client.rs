@@ -14,7 +14,7 @@ use tokio::task::JoinSet;
 use tokio::time::timeout;
 use tokio_rustls::client::TlsStream;
 
-use model::remote::{Endpoint, FromRemote, Greeting, Hello, LinkError, ToRemote};
+use model::remote::{Endpoint, FromRemote, Greeting, Hello, LinkError, Stamp, ToRemote};
 use model::remote_token::Timing;
 
 use super::frames::{self, Frame, Opening, Slot, TOOLS_MAX, Welcome};
@@ -88,6 +88,22 @@ impl Link {
         };
         let _ended = self.frames.send(frame);
     }
+}
+
+/// Visits a remote node, and grants it a lease if `grant` is one of its stamps. Returns its new
+/// stamp, or `None` if it does not respond within `limit`.
+pub async fn visit(
+    key_file: &Path,
+    endpoint: &Endpoint,
+    grant: Option<Stamp>,
+    limit: Duration,
+) -> Option<Stamp> {
+    let attempt = async {
+        let mut stream = connect(key_file, endpoint).await.ok()?;
+        frames::write(&mut stream, &Opening::Visit(grant)).await.ok()?;
+        frames::read::<Stamp>(&mut stream).await.ok()
+    };
+    timeout(limit, attempt).await.ok().flatten()
 }
 
 async fn run(

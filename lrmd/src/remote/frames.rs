@@ -10,7 +10,7 @@ use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, watch};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
-use model::remote::{Greeting, Hello, LinkError};
+use model::remote::{Greeting, Hello, LinkError, Stamp};
 use model::remote_token::Timing;
 
 /// The size limit of a frame, which holds the history of tens of thousands of resources.
@@ -39,6 +39,9 @@ pub(super) enum Opening {
     Link(Hello),
     /// The rest of the connection belongs to the tool that [`Frame::Tool`] has announced.
     Tool(u64),
+    /// A visit, which may grant a lease. The response is a new [`Stamp`], and ends the connection.
+    /// An earlier version closes the connection instead.
+    Visit(Option<Stamp>),
 }
 
 /// The response to [`Opening::Link`], which is `None` if there is a newer session.

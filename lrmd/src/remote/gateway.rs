@@ -15,7 +15,7 @@ use tokio_rustls::server::TlsStream;
 
 use exec::files::{self, FileOptions};
 use model::remote::{
-    Dial, FromRemote, Greeting, Hello, LinkError, Session, ToRemote, WatchdogCommand,
+    Dial, FromRemote, Greeting, Hello, LinkError, Session, Stamp, ToRemote, WatchdogCommand,
 };
 use model::remote_token::Timing;
 use model::{BootId, ExecutorCommand, Paths};
@@ -243,6 +243,7 @@ impl Gateway {
         let daemon = self.number;
         match event {
             Event::Opened(stream, Opening::Link(hello)) => self.connect(stream, hello).await,
+            Event::Opened(stream, Opening::Visit(grant)) => self.receive_visit(stream, grant),
             Event::Opened(mut stream, Opening::Tool(id)) => {
                 if let Some((router, mut tool)) = self.router.as_mut().zip(self.tools.remove(&id)) {
                     router.tools.spawn(async move {
@@ -289,6 +290,16 @@ impl Gateway {
                     Instant::now() + if is_over { Duration::ZERO } else { self.patience };
             }
         }
+    }
+
+    /// Responds to a visit, which leaves the router and its session alone.
+    fn receive_visit(&mut self, mut stream: TlsStream<TcpStream>, grant: Option<Stamp>) {
+        let boot = self.setup.boot;
+        if let Some(grant) = grant.filter(|grant| grant.boot == boot) {
+            self.watchdog.extend(grant.at);
+        }
+        let stamp = Stamp { boot, at: sbd::report::now() };
+        tokio::spawn(async move { frames::write(&mut stream, &stamp).await });
     }
 
     async fn command(&self, command: ExecutorCommand) {

@@ -121,7 +121,7 @@ mod tests {
     use model::remote::{Dial, Endpoint, Hello, Session};
 
     use super::*;
-    use crate::remote::client::{Event, Link};
+    use crate::remote::client::{Event, Link, visit};
 
     #[tokio::test]
     async fn a_stand_in_holds_the_connection_from_the_end_of_one_executor_to_the_next() {
@@ -143,6 +143,8 @@ mod tests {
 
         let (sender, mut events) = mpsc::unbounded_channel();
         let endpoint = Endpoint { host: address.ip().to_string(), port: address.port() };
+        let stamp = visit(&key_file, &endpoint, None, Duration::from_secs(60)).await;
+        assert_eq!(stamp.map(|stamp| stamp.boot), Some(BootId(7)));
         let (name, router, dial) = ("far".into(), "near".into(), Dial::Resume(Session(5)));
         let hello = Hello { name, router, dial, token_ms: 60_000, custom_timing: None };
         let _link = Link::dial(key_file, endpoint, hello, move |one| drop(sender.send(one)));

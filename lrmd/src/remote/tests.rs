@@ -1,5 +1,7 @@
 //! Tests of both ends of a connection on loopback.
 
+use std::time::Duration;
+
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream, UnixListener, UnixStream};
 use tokio::sync::mpsc;
@@ -8,7 +10,7 @@ use model::BootId;
 use model::remote::{Dial, Endpoint, FromRemote, Greeting, Hello, LinkError, Session, ToRemote};
 use model::remote_token::Timing;
 
-use super::client::{Event, Link, TOOL_CONNECTIONS_MAX};
+use super::client::{Event, Link, TOOL_CONNECTIONS_MAX, visit};
 use super::frames::{self, Acceptance, Frame, Opening, TOOLS_MAX};
 use super::gateway::{self, Setup, admit};
 use super::tls;
@@ -93,6 +95,29 @@ async fn a_new_router_displaces_the_old_one_which_cannot_resume() {
 }
 
 #[tokio::test]
+async fn a_visit_needs_the_key_and_displaces_no_router() {
+    let remote = Remote::start(std::future::pending()).await;
+    let (_link, mut events, session) = remote.dial("key", Dial::Claim).await;
+    let [key, other] = ["key", "other"].map(|name| remote.directory.path().join(name));
+    let limit = Duration::from_secs(60);
+    assert_eq!(visit(&other, &remote.endpoint, None, limit).await, None);
+    let first = visit(&key, &remote.endpoint, None, limit).await.unwrap();
+    let second = visit(&key, &remote.endpoint, Some(first), limit).await.unwrap();
+    assert!(second.boot == BootId(7) && second.at >= first.at);
+    assert!(events.try_recv().is_err());
+    assert_eq!(remote.dial("key", Dial::Resume(session.clone().unwrap())).await.2, session);
+}
+
+#[tokio::test]
+async fn a_visit_to_a_port_that_accepts_but_does_not_respond_ends() {
+    let remote = Remote::start(std::future::pending()).await;
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let hung = Endpoint { port: listener.local_addr().unwrap().port(), ..remote.endpoint.clone() };
+    let key = remote.directory.path().join("key");
+    assert_eq!(visit(&key, &hung, None, Duration::from_millis(50)).await, None);
+}
+
+#[tokio::test]
 async fn clients_without_the_key_get_a_reason_and_leave_tools_their_connection() {
     let remote = Remote::start(std::future::pending()).await;
     let address = (remote.endpoint.host.as_str(), remote.endpoint.port);
@@ -138,7 +163,7 @@ async fn a_container_without_a_router_does_not_wait_for_one_to_shut_down() {
     assert!(!remote.task.is_finished());
     drop(link);
     // A host would wait for two token timeouts.
-    tokio::time::timeout(std::time::Duration::from_secs(60), remote.task).await.unwrap().unwrap();
+    tokio::time::timeout(Duration::from_secs(60), remote.task).await.unwrap().unwrap();
 }
 
 #[tokio::test]
@@ -259,7 +284,7 @@ async fn a_connection_tells_the_address_to_which_the_name_has_resolved() {
 
 #[tokio::test]
 async fn heartbeats_go_on_while_the_thread_of_the_gateway_gets_no_time() {
-    const TIMEOUT: std::time::Duration = std::time::Duration::from_secs(30);
+    const TIMEOUT: Duration = Duration::from_secs(30);
     let remote = Remote::start(std::future::pending()).await;
     let (key_file, endpoint) = (remote.directory.path().join("key"), remote.endpoint.clone());
     let (connected, connection) = tokio::sync::oneshot::channel();

@@ -98,6 +98,14 @@ impl Watchdog {
         self.report();
     }
 
+    /// Handles the grant of a visitor. The lease keeps the times of the last router, which the
+    /// fencer allows for.
+    pub(super) fn extend(&mut self, stamped_at: Monotonic) {
+        self.lease.extend(stamped_at);
+        self.save();
+        self.report();
+    }
+
     /// Disarms the watchdog of a node that leaves without any resource.
     pub(super) async fn release(&mut self) {
         self.change(Lease::release).await;
@@ -201,6 +209,8 @@ mod tests {
         watchdog.connected(Timing::of_token(1_000));
         watchdog.handle(WatchdogCommand::Grant(Monotonic(100))).await;
         assert_eq!(end_of_lease(&guarded(&root)), Some(Monotonic(100 + PLAIN_LENGTH_MS)));
+        guarded(&root).extend(Monotonic(900));
+        assert_eq!(end_of_lease(&guarded(&root)), Some(Monotonic(900 + PLAIN_LENGTH_MS)));
         watchdog.handle(WatchdogCommand::Refuse).await;
         assert_eq!(end_of_lease(&guarded(&root)), None);
     }
