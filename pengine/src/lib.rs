@@ -42,6 +42,7 @@ pub use read::node_status::{
     ABSENT_ATTRIBUTE, QUARANTINE_ATTRIBUTE, UNREACHABLE_ATTRIBUTE, lists_left_running,
 };
 pub use read::remote_names::{all_history_ids, history_ids, remote_nodes};
+pub use read::remote_reach::{UNREACHABLE_FROM_ATTRIBUTE, remote_endpoint, unreachable_from};
 pub use read::remote_tokens::remote_tokens;
 pub use report::attribute_names::AttributeNames;
 pub use report::fence_devices::{FenceDevice, read as fence_devices, unfencing_digests};

@@ -57,4 +57,5 @@ built_in! {
     OwnContainer "its own container" "a bundled instance runs only in its replica's container";
     InsideBundle "inside the bundle's containers" "a bundled resource runs only in the bundle's containers";
     FullMembersOnly "can't run on remote nodes" "only full members of the cluster can run it";
+    CannotReach "cannot reach the remote node" "this node cannot reach the remote node";
 }

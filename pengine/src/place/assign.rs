@@ -11,9 +11,10 @@ use crate::basics::list_sort::list_sort;
 use crate::basics::role::Role;
 use crate::constraints::constrained::{Colocation, Constrained};
 use crate::place::placing::{Placed, Placing};
+use crate::read::unpacked::add_score;
 use crate::state::cluster::{Placement, QuorumPolicy, Variant};
 use crate::state::decision::{DecisionReason, Record, RecordedScore, ScoreKind};
-use crate::state::ledger::Table;
+use crate::state::ledger::{Cause, Table};
 use crate::state::placement_view::Assignment;
 
 /// Assigns every resource and records the scores behind each decision.
@@ -167,6 +168,9 @@ impl Placing {
                 }
             }
         }
+        if self.cluster[rsc].is_remote {
+            self.ban_cut_off_routers(rsc);
+        }
         let one = &self.cluster[rsc];
         if one.next_role == Role::Stopped {
             self.ban_everywhere(rsc, BuiltIn::MustStop);
@@ -194,6 +198,26 @@ impl Placing {
             self.connection_assigned(rsc);
         }
         self.home(rsc).node
+    }
+
+    /// Bans a connection from the nodes that cannot reach its remote node, unless no other node may
+    /// hold it. The remote node would otherwise be fenced without an attempt to connect.
+    fn ban_cut_off_routers(&mut self, rsc: ResourceIx) {
+        let find = |name: &String| self.cluster.find_node(None, Some(name.as_str()));
+        let Some(remote) = find(&self.cluster[rsc].id) else { return };
+        let cut_off: Vec<NodeIx> =
+            self.cluster[remote].unreachable_from.iter().filter_map(find).collect();
+        let may_hold = |node: NodeIx| {
+            !cut_off.contains(&node)
+                && self.available(node, Some(self.scores.get(rsc, node)), false)
+        };
+        if cut_off.is_empty() || !self.candidates_in_order(rsc).into_iter().any(may_hold) {
+            return;
+        }
+        let (ban, cause) = (Score::MINUS_INFINITY, Cause::BuiltIn(BuiltIn::CannotReach));
+        for node in cut_off {
+            add_score(&self.cluster, &mut self.scores, rsc, node, ban, cause);
+        }
     }
 
     /// Updates a remote node's availability after its connection resource has been assigned.

@@ -11,6 +11,7 @@ pub(crate) mod node_status;
 pub(crate) mod playback;
 pub(crate) mod remote;
 pub(crate) mod remote_names;
+pub(crate) mod remote_reach;
 pub(crate) mod remote_tokens;
 pub(crate) mod resource_options;
 pub(crate) mod unpacked;

@@ -121,6 +121,7 @@ fn node_state(unpacked: &mut Unpacked, state: &Element) {
         cluster[node].was_fenced = values::truth(state.get("node_fenced"))
             || state.get("node_fenced").and_then(values::number).is_some_and(|n| n > 0);
         cluster[node].is_absent = values::truth(state.get(ABSENT_ATTRIBUTE));
+        cluster[node].unreachable_from = crate::read::remote_reach::unreachable_from(state);
         return;
     }
     cluster[node].unclean = false;

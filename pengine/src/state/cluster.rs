@@ -106,6 +106,8 @@ pub(crate) struct Node {
     pub(crate) remote_maintenance: bool,
     /// `true` if a remote node stays offline although its connection starts.
     pub(crate) is_absent: bool,
+    /// The names of the cluster nodes that cannot reach a remote node.
+    pub(crate) unreachable_from: Vec<String>,
     pub(crate) unpacked: bool,
     /// The connection resource of a remote node.
     pub(crate) connection: Option<ResourceIx>,

@@ -1,0 +1,69 @@
+//! Reads where a cluster node finds a remote node, and which cluster nodes cannot reach it.
+
+use cib::Element;
+use model::WallTime;
+use model::remote::{Endpoint, PORT};
+
+use crate::basics::pairs;
+use crate::basics::rules::{Context, Pairs};
+use crate::read::remote::primitives;
+
+/// The transient attribute of a remote node in which the controller lists the cluster nodes that
+/// cannot reach it, separated by spaces. They get its connection only if no other node may hold it.
+pub const UNREACHABLE_FROM_ATTRIBUTE: &str = "#unreachable-from";
+
+/// Returns the names in the [`UNREACHABLE_FROM_ATTRIBUTE`] of a `node_state`.
+pub fn unreachable_from(state: &Element) -> Vec<String> {
+    let sets = state.children_named("transient_attributes").flat_map(Element::children);
+    let mut pairs = sets.flat_map(Element::children);
+    let pair = pairs.find(|pair| pair.get("name") == Some(UNREACHABLE_FROM_ATTRIBUTE));
+    let names = pair.and_then(|pair| pair.get("value")).unwrap_or_default();
+    names.split_whitespace().map(str::to_owned).collect()
+}
+
+/// Returns the address at which the cluster node `router` connects to the remote node `name`.
+/// Rules see no node attribute other than `#uname`.
+pub fn remote_endpoint(
+    document: &Element,
+    name: &str,
+    router: &str,
+    now: WallTime,
+) -> Option<Endpoint> {
+    let connection = primitives(document).into_iter().find(|one| one.id() == Some(name))?;
+    let attributes = Pairs::from([("#uname".to_owned(), router.to_owned())]);
+    let context = Context {
+        now: now.secs(),
+        node: Some(&attributes),
+        document: Some(document),
+        ..Context::default()
+    };
+    let mut parameters = Pairs::new();
+    pairs::collect(connection, "instance_attributes", &context, None, &mut parameters, &mut None);
+    let get = |key: &str| parameters.get(key).filter(|value| !value.is_empty()).cloned();
+    let host = get("server").or_else(|| get("addr")).unwrap_or_else(|| name.to_owned());
+    Some(Endpoint { host, port: get("port").and_then(|port| port.parse().ok()).unwrap_or(PORT) })
+}
+
+#[cfg(test)]
+mod tests {
+    use model::WallTime;
+
+    use super::remote_endpoint;
+
+    #[test]
+    fn a_cluster_node_can_have_its_own_address_for_a_remote_node() {
+        let document = cib::parse(
+            "<cib><configuration><resources>\
+             <primitive id='far' class='ocf' provider='pacemaker' type='remote'>\
+             <instance_attributes id='s'><rule id='r' score='0'>\
+             <expression id='e' attribute='#uname' operation='eq' value='b'/></rule>\
+             <nvpair id='h' name='server' value='other'/><nvpair id='p' name='port' value='9'/>\
+             </instance_attributes></primitive></resources></configuration></cib>",
+        )
+        .unwrap();
+        let from = |router: &str| remote_endpoint(&document, "far", router, WallTime(0)).unwrap();
+        assert_eq!(from("a").to_string(), "port 3121 of far");
+        assert_eq!(from("b").to_string(), "port 9 of other");
+        assert_eq!(remote_endpoint(&document, "gone", "a", WallTime(0)), None);
+    }
+}
