@@ -51,7 +51,8 @@ pub enum Safeguard {
     LockspaceBarrier,
     /// A node that has a lockspace is never recorded as having left in order.
     LockHolderNeverClean,
-    /// A node reports the loss of a remote node only after a majority has responded to it.
+    /// A router does not judge alone. It reports the loss of a remote node only after a majority has
+    /// responded to it, and the loss counts only if no member reaches that node.
     RouterAsksMajority,
     /// A new DC starts nothing before it knows what runs on the remote nodes.
     AwaitRemoteNodes,

@@ -125,6 +125,9 @@ impl Controller {
             matches!(event, Event::Executor { report: ExecutorReport::Result { .. }, .. });
         match event {
             Event::RemoteLinks { router, links } => self.remotes.note_links(router, links),
+            Event::Surveyed { node, reached, missed } => {
+                self.surveyed(now, node, reached, &missed, out);
+            }
             Event::Nodelist(nodelist) => self.nodelist = nodelist,
             // Wait for the node list that belongs to these arbitrators.
             Event::Arbitrators(nodes) => return self.arbitrators = nodes,

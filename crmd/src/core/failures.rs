@@ -109,7 +109,8 @@ impl Controller {
         record: &OpRecord,
         out: &mut Vec<Effect>,
     ) {
-        if !history::counts_as_failure(record) {
+        if !history::counts_as_failure(record) || self.forget_given_up_start(now, node, record, out)
+        {
             return;
         }
         // An earlier cleanup must not erase this failure.

@@ -166,6 +166,9 @@ pub enum Event {
     OutdatedRecords { is_promoted: bool },
     /// A member has reported its connections to remote nodes. Every member receives this event.
     RemoteLinks { router: NodeId, links: Links },
+    /// The result of the last [`Effect::Survey`] about the remote node `node`. Arbitrators and
+    /// members of an earlier version are in neither set.
+    Surveyed { node: NodeId, reached: BTreeSet<NodeId>, missed: BTreeSet<NodeId> },
     /// A node requests a clean shutdown.
     LeaveAsked { node: NodeId },
     /// A node withdrew its shutdown request.
@@ -291,6 +294,9 @@ pub enum Effect {
     MayLeave { node: NodeId },
     /// Send a message about its watchdog to a remote node.
     RemoteWatchdog { node: NodeId, command: model::remote::WatchdogCommand },
+    /// Find out which members reach a remote node. The caller must respond with `Event::Surveyed`
+    /// within a few seconds. A new request replaces an earlier one about the same node.
+    Survey { node: NodeId },
     /// Fence or unfence a node. The caller must respond with `Event::Fenced`, `Event::Unfenced` or
     /// `Event::FencingFailed`.
     Fence {

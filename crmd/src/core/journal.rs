@@ -58,7 +58,14 @@ pub enum JournalEvent {
         router: Option<NodeName>,
     },
     /// The member `to` has taken over the connection to a remote node that has kept running.
-    ConnectionMoved { node: NodeName, from: NodeName, to: NodeName },
+    ConnectionMoved {
+        node: NodeName,
+        from: NodeName,
+        to: NodeName,
+        /// `true` if the connection has moved because `from` cannot reach the remote node.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        cut_off: bool,
+    },
     /// A member did not answer the DC's request for its operation history. Its resources are
     /// assumed to be active.
     Silent { node: NodeName },

@@ -4,7 +4,7 @@ use cib::Element;
 use model::operation::UNPLANNED_TRANSITION_KEY;
 use model::{
     AgentAction, AgentSpec, ExecStatus, ExecutorCommand, Interval, Monotonic, NodeId, OpRecord,
-    Operation, ResourceId, WallTime,
+    Operation, OperationName, ResourceId, WallTime,
 };
 
 use super::controller::Controller;
@@ -16,6 +16,9 @@ use super::journal::base_id;
 use super::state::{MemberState, Urgency};
 use super::status::StatusChange;
 use super::transitions::Terms;
+
+/// The timeout of a stop that is in no plan. A connection's agent advertises the same.
+const UNPLANNED_STOP_TIMEOUT_MS: u64 = 60_000;
 
 impl Controller {
     /// Tracks the operation of an action, and sends it unless it `is_held`.
@@ -77,6 +80,46 @@ impl Controller {
         if !is_held {
             self.send(now, key.node, &mut under_way, out);
         }
+        self.in_flight.insert(key, under_way);
+    }
+
+    /// Stops an active resource whose agent needs no parameters for that. Its result causes a plan.
+    pub(super) fn stop_without_plan(
+        &mut self,
+        now: Now,
+        node: NodeId,
+        resource: &ResourceId,
+        out: &mut Vec<Effect>,
+    ) {
+        let key = OperationKey {
+            node,
+            resource: resource.clone(),
+            operation: OperationName::new(AgentAction::Stop, 0),
+            is_cancellation: false,
+        };
+        let Some(agent) = self.former_agent(&key) else { return };
+        let transition_key =
+            format!("0:{}:0:{}", self.planning.last_transition(), self.identity.uuid);
+        let parameters = [
+            ("crm_feature_set".to_owned(), history::FEATURE_SET.to_owned()),
+            ("CRM_meta_timeout".to_owned(), UNPLANNED_STOP_TIMEOUT_MS.to_string()),
+        ];
+        let operation = Operation {
+            resource: resource.clone(),
+            agent,
+            action: AgentAction::Stop,
+            interval_ms: 0,
+            timeout_ms: UNPLANNED_STOP_TIMEOUT_MS,
+            start_delay_ms: 0,
+            parameters: parameters.into_iter().collect(),
+            transition_key: transition_key.clone(),
+            node: self.name(node).as_str().to_owned(),
+        };
+        let mut under_way =
+            InFlight::new(transition_key, now.monotonic, self.config.relations().clone());
+        under_way.details = operation.details();
+        under_way.operation = Some(Box::new(operation));
+        self.send(now, node, &mut under_way, out);
         self.in_flight.insert(key, under_way);
     }
 

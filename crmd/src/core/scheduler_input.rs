@@ -125,6 +125,7 @@ impl Controller {
         self.undo_broken_moves(&mut section);
         self.show_orphans_disconnected(&mut section);
         self.hide_monitors_of_failed_links(&mut section);
+        self.hide_failed_starts(&mut section);
         for node in self.hidden_nodes() {
             status::apply(Arc::make_mut(&mut section), &StatusChange::ForgetHistory { node });
         }

@@ -3,7 +3,7 @@
 
 #![allow(clippy::wildcard_enum_match_arm, reason = "a story looks for the few effects it is about")]
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use cib::Element;
@@ -87,6 +87,8 @@ pub(crate) struct World {
     pub(crate) boots: BTreeMap<NodeId, BootId>,
     /// The IDs of the executors that have restarted.
     pub(crate) executors: BTreeMap<NodeId, ExecutorId>,
+    /// The members that reach the remote nodes in a survey.
+    pub(crate) reaching: BTreeSet<NodeId>,
 }
 
 impl World {
@@ -113,6 +115,7 @@ impl World {
             calls: 0,
             boots: BTreeMap::new(),
             executors: BTreeMap::new(),
+            reaching: BTreeSet::new(),
         };
         world.handle(Event::Nodelist(
             (1..=3).map(|n| (NodeId(n), format!("ser{n}").as_str().into())).collect(),
@@ -176,6 +179,12 @@ impl World {
                         if self.scheduler {
                             events.push_back(self.answer());
                         }
+                    }
+                    Effect::Survey { node } => {
+                        let members = self.controller.cluster_view.members.keys().copied();
+                        let (reached, missed) =
+                            members.partition(|member| self.reaching.contains(member));
+                        events.push_back(Event::Surveyed { node, reached, missed });
                     }
                     Effect::Record(_)
                     | Effect::Status(_)

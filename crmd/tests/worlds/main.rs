@@ -311,6 +311,7 @@ impl World {
             | Effect::Announce(_)
             | Effect::RanTwice { .. }
             | Effect::RemoteWatchdog { .. }
+            | Effect::Survey { .. }
             | Effect::Configure(_)
             | Effect::KeepFencings(_) => {}
             Effect::MayLeave { node } => self.leaves(node.0),

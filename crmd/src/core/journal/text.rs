@@ -90,8 +90,9 @@ impl fmt::Display for JournalEvent {
                     _ => write!(f, "; operations still running there: {adopted}"),
                 }
             }
-            Self::ConnectionMoved { node, from, to } => {
-                write!(f, "the connection to {node} moved from {from} to {to}")
+            Self::ConnectionMoved { node, from, to, cut_off } => {
+                write!(f, "the connection to {node} moved from {from} to {to}")?;
+                if *cut_off { write!(f, ", because {from} cannot reach {node}") } else { Ok(()) }
             }
             Self::Silent { node } => write!(
                 f,

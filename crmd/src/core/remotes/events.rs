@@ -17,8 +17,9 @@ impl Controller {
                 && boot == member.boot
                 && self.decides()
             {
+                let cut_off = self.cut_off_members(member.id).contains(&from);
                 let (node, from, to) = (member.name.clone(), self.name(from), self.name(to));
-                Self::journal(now, JournalEvent::ConnectionMoved { node, from, to }, out);
+                Self::journal(now, JournalEvent::ConnectionMoved { node, from, to, cut_off }, out);
             }
         }
     }

@@ -2,6 +2,7 @@
 //!
 //! A failed link becomes a failure of the connection resource. A node that may run resources and
 //! has had no router for `dc-deadtime` is fenced without waiting for the connection's timeouts.
+//! Neither happens while [`super::surveys`] finds a member that reaches the node.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -21,7 +22,7 @@ use crate::core::interface::{Duty, Effect, Now};
 use crate::core::link::LinkState;
 use crate::core::runner::ActionState;
 use crate::core::scheduler_input::{history_mut, is_active, show_success};
-use crate::core::state::{MemberState, Remote, Search, Urgency};
+use crate::core::state::{MemberState, Remote, Search, Urgency, Verdict};
 use crate::core::status::{self, RemoteMark, StatusChange};
 use crate::core::task::Task;
 use crate::core::unresponsive::Treatment;
@@ -53,6 +54,7 @@ impl Controller {
         }
         let may_judge = self.duty() == Duty::Dc || self.ignores_missing_quorum();
         for node in self.remotes.listed().map(|(node, _)| node).collect::<Vec<_>>() {
+            self.follow_reach(now, node, out);
             if self.members.is_responsive(node) {
                 self.withdraw_link_failure(now, node, out);
                 self.end_closing(node);
@@ -122,6 +124,11 @@ impl Controller {
         if is_recorded {
             return;
         }
+        match self.verdict(node) {
+            Verdict::Pending => return,
+            Verdict::Reachable => return self.stop_without_plan(now, router, &resource, out),
+            Verdict::Lost => {}
+        }
         // Report it as a result of the recurring monitor, if there is one, so that its `on-fail`
         // applies.
         let is_monitor = |entry: &&Element| {
@@ -167,7 +174,7 @@ impl Controller {
 
     /// Returns `true` if a remote node may run resources, and only a connection or a fencing can
     /// tell.
-    fn is_missing(&self, node: NodeId) -> bool {
+    pub(super) fn is_missing(&self, node: NodeId) -> bool {
         let Some(remote) = self.remotes.get(node) else { return false };
         let exists = |container: &ResourceId| {
             self.view.members.keys().any(|host| is_active(self.status(), *host, container.as_str()))
@@ -331,7 +338,8 @@ impl Controller {
 
     pub(in crate::core) fn remotes_deadline(&self) -> Option<Monotonic> {
         let slow = self.remotes.listed().filter_map(|(_, remote)| remote.watch.slow_at);
-        self.awaited_remotes().map(|(_, due)| due).chain(slow).min()
+        let surveys = self.remotes.listed().filter_map(|(_, remote)| remote.watch.reach.deadline());
+        self.awaited_remotes().map(|(_, due)| due).chain(slow).chain(surveys).min()
     }
 
     pub(in crate::core) fn remote_waits(&self, now: Now) -> impl Iterator<Item = Waiting> {

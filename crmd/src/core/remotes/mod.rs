@@ -8,6 +8,7 @@
 //! [`watchdogs`] arms and disarms their watchdogs, and [`ordering`] corrects the order of plans.
 //! [`migration`] handles the live migration of guests, and [`cleared`] cleanups that no probe follows.
 //! [`moves`] handles interrupted migrations of connections, and [`removed`] deleted nodes.
+//! [`surveys`] looks for another router before a node counts as lost.
 //! [`returns`] cancels the fencing of a node that is back.
 
 mod cleared;
@@ -20,4 +21,5 @@ mod ordering;
 mod removed;
 mod returns;
 mod routes;
+mod surveys;
 mod watchdogs;

@@ -8,7 +8,7 @@ use crate::core::entry::{NodeRecord, RecordState};
 use crate::core::graph::TransitionGraph;
 use crate::core::interface::{Effect, Now};
 use crate::core::link::{LinkState, RemoteNode};
-use crate::core::state::{Remote, Remotes, Route, SHUTDOWN, Urgency};
+use crate::core::state::{Remote, Remotes, Route, SHUTDOWN, Urgency, Verdict};
 use crate::core::status::{self, Presence, RemoteMark, StatusChange};
 use crate::core::task::Task;
 
@@ -248,7 +248,7 @@ impl Controller {
         if orderly {
             self.propose(now, NodeRecord::new(node, member.boot, RecordState::Clean), out);
         }
-        if orderly || has_failed {
+        if orderly || (has_failed && self.verdict(node) == Verdict::Lost) {
             self.journal_departure(now, node, orderly, reason, out);
         }
         self.want_plan(now, Urgency::Soon, format!("{name} has no connection"));

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::{Authority, Monotonic, NodeId, NodeName, ResourceId, View};
 
+use super::reach::Reach;
 use super::records::Records;
 use crate::core::link::{Link, LinkState, Links};
 
@@ -69,6 +70,7 @@ pub(in crate::core) struct Watch {
     /// `true` if that time has passed.
     pub(in crate::core) is_overdue: bool,
     pub(in crate::core) search: Search,
+    pub(in crate::core) reach: Reach,
     /// The router that was asked for a sign of life when its time to connect had passed.
     pub(in crate::core) asked_router: Option<NodeId>,
     /// The time at which resources stop waiting for the connection that is starting.

@@ -14,6 +14,7 @@ mod remote_losses;
 mod remote_moves;
 mod remote_removals;
 mod remote_returns;
+mod remote_surveys;
 mod remote_watchdogs;
 mod shutdown_locks;
 mod stale_status;

@@ -59,7 +59,8 @@ fn the_loss_of_a_router_is_only_a_move_of_the_connection() {
     cluster.run(2 * DEADTIME_MS);
     let to = cluster.world.controller.router(cluster.id("far")).unwrap();
     let (node, from, to) = ("far".into(), "ser2".into(), format!("ser{to}").into());
-    assert_eq!(events_of(&cluster, "far"), [&JournalEvent::ConnectionMoved { node, from, to }]);
+    let moved = JournalEvent::ConnectionMoved { node, from, to, cut_off: false };
+    assert_eq!(events_of(&cluster, "far"), [&moved]);
     assert!(!is_marked_as_awaited(&cluster) && !cluster.wants_fencing("far"));
     assert!(cluster.sent_like("stop web").is_empty() && cluster.sent_like("start web").is_empty());
 }

@@ -1,0 +1,214 @@
+//! Gives the connection to a remote node to a member that reaches it, before the node counts as lost.
+//!
+//! If a link has failed, or a member takes long to connect, the DC has all members visit the remote
+//! node. That is a *survey*. If one of them reaches the node, those that do not are listed in its
+//! [`pengine::UNREACHABLE_FROM_ATTRIBUTE`], and the scheduler avoids them. Further surveys take each
+//! member off the list once it reaches the node again.
+//!
+//! - The DC stops a connection whose link has failed, and records no failure. The remote node is
+//!   then in the same state as after the loss of its router.
+//! - A listed member gives up a start at its first failed attempt, and the DC forgets that failure.
+//! - `dc-deadtime` does not run while another member waits for its attempt.
+//!
+//! The search ends. Each member has one attempt until the remote node responds to the DC again, and
+//! each attempt has the timeout of its operation. A member that keeps losing links although its
+//! visits succeed stays listed for a while. See [`Reach`].
+//!
+//! The connection to a guest belongs on its host, so guests have no surveys.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use cib::Element;
+use model::{AgentAction, NodeId, OpRecord, ResourceId, Safeguard};
+use pengine::UNREACHABLE_FROM_ATTRIBUTE;
+
+use crate::core::controller::Controller;
+use crate::core::interface::{Duty, Effect, Now};
+use crate::core::link::LinkState;
+use crate::core::scheduler_input::{history, newest, show_success};
+use crate::core::state::{Reach, Remote, Search, Trouble, Urgency, Verdict};
+
+impl Controller {
+    /// Returns `true` if the DC has found that `member` cannot reach the remote node `name`.
+    pub fn is_unreachable_from(&self, name: &str, member: NodeId) -> bool {
+        self.remotes.id(name).is_some_and(|node| self.cut_off_members(node).contains(&member))
+    }
+
+    /// Returns the members that are listed as unable to reach a remote node.
+    pub(super) fn cut_off_members(&self, node: NodeId) -> BTreeSet<NodeId> {
+        let names = self.attributes.get(node, UNREACHABLE_FROM_ATTRIBUTE).unwrap_or_default();
+        names.split_whitespace().filter_map(|name| self.member_named(name)).collect()
+    }
+
+    fn list_cut_off(&mut self, node: NodeId, members: &BTreeSet<NodeId>, out: &mut Vec<Effect>) {
+        let names: Vec<String> = members.iter().map(|one| self.name(*one).to_string()).collect();
+        let value = (!names.is_empty()).then(|| names.join(" "));
+        self.set_attribute(node, UNREACHABLE_FROM_ATTRIBUTE, value, out);
+    }
+
+    fn may_survey(&self, remote: &Remote) -> bool {
+        remote.container.is_none()
+            && (self.duty() == Duty::Dc || self.ignores_missing_quorum())
+            && Safeguard::RouterAsksMajority.is_enabled()
+    }
+
+    /// Returns a remote node that has no connection, if a new one can still spare it its fencing.
+    fn sought(&self, node: NodeId) -> Option<&Remote> {
+        self.remotes.get(node).filter(|remote| {
+            !self.view.members.contains_key(&node)
+                && self.may_survey(remote)
+                && !remote.watch.is_overdue
+                && !remote.watch.is_unclean
+                && !self.is_being_fenced(node)
+                && !self.is_empty(node)
+        })
+    }
+
+    fn trouble(&self, node: NodeId) -> Option<Trouble> {
+        let remote = self.sought(node)?;
+        let resource = ResourceId::from(remote.name.as_str());
+        let connects = |member: &NodeId| {
+            let mut operations = self.in_flight.of(*member, &resource);
+            operations.any(|(key, one)| key.is(&AgentAction::Start) && !one.is_held())
+        };
+        if let Some(router) = self.cluster_view.members.keys().copied().find(connects) {
+            return self.is_missing(node).then_some(Trouble::Connecting(router));
+        }
+        let route = remote.route.as_ref().filter(|one| !remote.predates_fencing(&one.link))?;
+        let has_failed = matches!(route.link.state, LinkState::Failed(_));
+        has_failed.then_some(Trouble::LinkFailed(route.router))
+    }
+
+    /// Returns whether a remote node whose link no longer counts is lost.
+    pub(super) fn verdict(&self, node: NodeId) -> Verdict {
+        let Some(trouble @ Trouble::LinkFailed(_)) = self.trouble(node) else {
+            return Verdict::Lost;
+        };
+        let case = self.remotes.get(node).and_then(|remote| remote.watch.reach.case());
+        case.filter(|(known, _)| *known == trouble).map_or(Verdict::Pending, |(_, verdict)| verdict)
+    }
+
+    /// Begins the surveys that are due, and lets `dc-deadtime` begin again for the next router.
+    pub(super) fn follow_reach(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
+        if !self.remotes.get(node).is_some_and(|remote| self.may_survey(remote)) {
+            return;
+        }
+        let is_over = !self.view.members.contains_key(&node) && self.is_empty(node);
+        let has_list = self.attributes.get(node, UNREACHABLE_FROM_ATTRIBUTE).is_some();
+        if is_over && has_list {
+            self.list_cut_off(node, &BTreeSet::new(), out);
+        }
+        let (trouble, responds) = (self.trouble(node), self.members.is_responsive(node));
+        let Some(Remote { watch, .. }) = self.remotes.get_mut(node) else { return };
+        if is_over {
+            watch.reach = Reach::default();
+            return;
+        }
+        let replaced = watch.reach.follow(now.monotonic, trouble);
+        if responds {
+            watch.reach.note_response();
+        }
+        if watch.reach.take_survey(now.monotonic, has_list) {
+            out.push(Effect::Survey { node });
+        }
+        let others_wait = matches!(
+            watch.reach.case(),
+            Some(
+                (Trouble::LinkFailed(_), Verdict::Pending)
+                    | (Trouble::Connecting(_), Verdict::Reachable)
+            )
+        );
+        if (others_wait || replaced.is_some()) && !watch.is_overdue {
+            watch.search = Search::Unplanned;
+        }
+        if let Some(router) = replaced {
+            let reason = format!("{} could not reach {}", self.name(router), self.name(node));
+            self.want_plan(now, Urgency::Soon, reason);
+        }
+    }
+
+    /// Handles [`Event::Surveyed`](crate::core::Event::Surveyed).
+    pub(in crate::core) fn surveyed(
+        &mut self,
+        now: Now,
+        node: NodeId,
+        mut reached: BTreeSet<NodeId>,
+        missed: &BTreeSet<NodeId>,
+        out: &mut Vec<Effect>,
+    ) {
+        reached.retain(|member| self.members.is_responsive(*member));
+        let (before, trouble) = (self.cut_off_members(node), self.trouble(node));
+        let Some(remote) = self.remotes.get_mut(node) else { return };
+        let reach = &mut remote.watch.reach;
+        if reach.case().map(|(known, _)| known) != trouble
+            || !reach.conclude(now.monotonic, &reached)
+        {
+            return;
+        }
+        let mut listed = before.clone();
+        listed.retain(|member| missed.contains(member) || !reach.trusts(*member));
+        reached.retain(|member| reach.trusts(*member));
+        let (case, is_in_journal) = (reach.case(), remote.last_router.is_none());
+        match case {
+            Some((Trouble::LinkFailed(router), Verdict::Reachable)) => {
+                listed.extend(missed);
+                listed.extend(reached.iter().any(|member| *member != router).then_some(router));
+            }
+            Some((Trouble::Connecting(_), Verdict::Reachable)) => listed.extend(missed),
+            Some((Trouble::LinkFailed(_), Verdict::Lost)) if !is_in_journal => {
+                let reason = self.remotes.get(node).and_then(|one| self.link_failure(node, one));
+                self.journal_departure(now, node, false, reason, out);
+            }
+            Some((_, Verdict::Lost | Verdict::Pending)) | None => {}
+        }
+        self.list_cut_off(node, &listed, out);
+        for member in before.difference(&listed) {
+            let reason = format!("{} may connect to {} again", self.name(*member), self.name(node));
+            self.want_plan(now, Urgency::Soon, reason);
+        }
+    }
+
+    /// Forgets the start of a connection that a listed member has given up, and returns `true` if it
+    /// was one. A fail count would keep the connection from that member after the network is repaired.
+    pub(in crate::core) fn forget_given_up_start(
+        &mut self,
+        now: Now,
+        member: NodeId,
+        record: &OpRecord,
+        out: &mut Vec<Effect>,
+    ) -> bool {
+        let Some(node) = self.remotes.id(record.resource.as_str()) else { return false };
+        let is_given_up = record.action == AgentAction::Start
+            && self.sought(node).is_some()
+            && self.cut_off_members(node).contains(&member)
+            && self.remotes.get_mut(node).is_some_and(|one| one.watch.reach.note_attempt(member));
+        if is_given_up {
+            self.forget_history(now, member, &record.resource, "plan", out);
+        }
+        is_given_up
+    }
+
+    /// Shows a connection as stopped where its start has failed, while other members get their attempt
+    /// and once one has succeeded. The scheduler would fence the remote node for that failure.
+    pub(in crate::core) fn hide_failed_starts(&self, section: &mut Arc<Element>) {
+        for (node, remote) in self.remotes.listed() {
+            let is_spared = match self.view.members.contains_key(&node) {
+                true => self.may_survey(remote) && !remote.watch.is_unclean,
+                false => self.sought(node).is_some() && self.is_missing(node),
+            };
+            let (resource, router) = (remote.name.as_str(), self.router(node));
+            let members = self.cluster_view.members.keys().copied();
+            for member in members.filter(|member| is_spared && Some(*member) != router) {
+                let last = history(section, member, resource).and_then(|all| newest(all, |_| true));
+                let has_failed = last.is_some_and(|last| {
+                    last.get("operation") == Some("start") && last.get("rc-code") != Some("0")
+                });
+                if has_failed {
+                    let uuid = &self.identity.uuid;
+                    show_success(Arc::make_mut(section), member, resource, "stop", uuid);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,144 @@
+//! A DC's search for a member that reaches one remote node.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::{Monotonic, NodeId};
+
+/// The pause between two surveys.
+const INTERVAL_MS: u64 = 1_000;
+/// The time for which a member tries to connect before the first survey.
+const HEAD_START_MS: u64 = 500;
+/// The number of strikes at which a member's response to a survey no longer counts.
+const STRIKES_MAX: u32 = 3;
+/// The time after its last strike at which a member's strikes are forgotten.
+const STRIKES_LAST_MS: u64 = 600_000;
+
+/// The reason why a remote node may need another router. It names the current one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::core) enum Trouble {
+    LinkFailed(NodeId),
+    /// The remote node may run resources, and the start of its connection has not ended.
+    Connecting(NodeId),
+}
+
+impl Trouble {
+    pub(in crate::core) fn router(self) -> NodeId {
+        let (Self::LinkFailed(router) | Self::Connecting(router)) = self;
+        router
+    }
+}
+
+/// The meaning of the last survey for a [`Trouble`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::core) enum Verdict {
+    /// No survey has ended yet.
+    Pending,
+    /// A member that deserves an attempt reaches the remote node.
+    Reachable,
+    Lost,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Survey {
+    #[default]
+    Idle,
+    Due(Monotonic),
+    Running,
+}
+
+/// The surveys about one remote node, and the members that have failed it.
+#[derive(Clone, Debug, Default)]
+pub(in crate::core) struct Reach {
+    case: Option<(Trouble, Verdict)>,
+    survey: Survey,
+    /// The members that have had their attempt since the remote node last responded to the DC.
+    tried: BTreeSet<NodeId>,
+    /// The number of links that each member has lost although it reached the remote node, and the
+    /// time of the last one.
+    strikes: BTreeMap<NodeId, (u32, Monotonic)>,
+}
+
+impl Reach {
+    pub(in crate::core) fn case(&self) -> Option<(Trouble, Verdict)> {
+        self.case
+    }
+
+    /// Records the current trouble. Returns the router of the former one if that is to be replaced.
+    pub(in crate::core) fn follow(
+        &mut self,
+        now: Monotonic,
+        trouble: Option<Trouble>,
+    ) -> Option<NodeId> {
+        if self.case.map(|(known, _)| known) == trouble {
+            return None;
+        }
+        self.survey = match trouble {
+            Some(Trouble::LinkFailed(_)) => Survey::Due(now),
+            Some(Trouble::Connecting(_)) => Survey::Due(now + HEAD_START_MS),
+            None => Survey::Idle,
+        };
+        let next = trouble.map(|trouble| (trouble, Verdict::Pending));
+        let (former, verdict) = std::mem::replace(&mut self.case, next)?;
+        let replaced = (verdict == Verdict::Reachable).then_some(former.router());
+        self.tried.extend(replaced);
+        replaced
+    }
+
+    /// Returns `true` if a survey must begin now. Without trouble, there are surveys only while a
+    /// member is listed as cut off.
+    pub(in crate::core) fn take_survey(&mut self, now: Monotonic, has_cut_off: bool) -> bool {
+        match self.survey {
+            _ if self.case.is_none() && !has_cut_off => self.survey = Survey::Idle,
+            Survey::Idle => self.survey = Survey::Due(now + INTERVAL_MS),
+            Survey::Due(at) if now >= at => {
+                self.survey = Survey::Running;
+                return true;
+            }
+            Survey::Due(_) | Survey::Running => {}
+        }
+        false
+    }
+
+    /// Handles the end of a survey, in which the given members have reached the remote node. Returns
+    /// `false` if the survey is outdated.
+    pub(in crate::core) fn conclude(&mut self, now: Monotonic, reached: &BTreeSet<NodeId>) -> bool {
+        if self.survey != Survey::Running {
+            return false;
+        }
+        self.survey = Survey::Idle;
+        self.strikes.retain(|_, (_, at)| now < *at + STRIKES_LAST_MS);
+        let Some((trouble, former)) = self.case else { return true };
+        let router = trouble.router();
+        let had_link = trouble == Trouble::LinkFailed(router);
+        if had_link && former == Verdict::Pending && reached.contains(&router) {
+            let count = self.strikes.get(&router).map_or(0, |(count, _)| *count);
+            self.strikes.insert(router, (count + 1, now));
+        }
+        // The scheduler chooses a member twice only if none of the others may hold the connection.
+        let has_hope = !self.tried.contains(&router)
+            && reached.iter().any(|member| self.trusts(*member) && (had_link || *member != router));
+        self.case = Some((trouble, if has_hope { Verdict::Reachable } else { Verdict::Lost }));
+        true
+    }
+
+    /// Returns `true` if a member that reaches the remote node can be expected to hold its
+    /// connection.
+    pub(in crate::core) fn trusts(&self, member: NodeId) -> bool {
+        !self.tried.contains(&member)
+            && self.strikes.get(&member).is_none_or(|(count, _)| *count < STRIKES_MAX)
+    }
+
+    /// Records a failed attempt to connect. Returns `true` if it was the member's first.
+    pub(in crate::core) fn note_attempt(&mut self, member: NodeId) -> bool {
+        self.tried.insert(member)
+    }
+
+    /// Records that the remote node responds to the DC.
+    pub(in crate::core) fn note_response(&mut self) {
+        self.tried.clear();
+    }
+
+    pub(in crate::core) fn deadline(&self) -> Option<Monotonic> {
+        if let Survey::Due(at) = self.survey { Some(at) } else { None }
+    }
+}
