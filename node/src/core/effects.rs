@@ -388,6 +388,7 @@ impl NodeCore {
             controller::Effect::RemoteWatchdog { node, command } => {
                 self.send_through_router(now, node, ToRemote::Watchdog(command), out);
             }
+            controller::Effect::Survey { node } => self.begin_survey(now, node, out),
             controller::Effect::MayLeave { node } if self.is_remote(node) => {
                 self.send_through_router(now, node, ToRemote::MayLeave, out);
             }

@@ -81,6 +81,10 @@ pub enum RemoteMessage {
     Forward { name: NodeName, message: ToRemote },
     /// A report of a remote node's executor for the DC.
     Report { name: NodeName, report: ExecutorReport },
+    /// A request of the DC to visit a remote node. Only a member that has announced visits gets it.
+    Probe { name: NodeName, survey: u64 },
+    /// The response to a `Probe`.
+    Probed { survey: u64, is_reached: bool },
 }
 
 /// A message between node daemons about lockspaces.

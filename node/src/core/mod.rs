@@ -79,7 +79,7 @@ pub use interface::{DocumentParts, Input, LogProgress, Output, Settings};
 pub use message::DlmInput;
 pub use names::Nodelist;
 pub use node_core::NodeCore;
-pub use remote_io::{LinkEvent, RemoteInput, RemoteOutput};
+pub use remote_io::{Errand, LinkEvent, RemoteInput, RemoteOutput};
 
 /// The time within which a restarted node daemon keeps the quorum that it had before the restart.
 /// After a longer absence, the other nodes may have changed the configuration on their own.

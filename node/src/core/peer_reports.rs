@@ -36,6 +36,8 @@ pub(super) struct PeerReport {
     pub(super) first_silent: Option<NodeId>,
     /// The time of the response, by which the delay of a ticket's lease is measured.
     pub(super) clock: Option<Stamp>,
+    /// `true` if the node visits remote nodes on request, and allows for the leases of visitors.
+    pub(super) knows_visits: bool,
 }
 
 /// The age of a node's configuration, in one view without quorum.

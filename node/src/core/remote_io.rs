@@ -1,10 +1,11 @@
 //! The inputs and outputs of the node daemon that concern connections to remote nodes.
 
-use model::NodeName;
 use model::remote::{
-    Connection, Endpoint, FromRemote, Greeting, Hello, LinkError, Request, Response, ToRemote,
+    Connection, Endpoint, FromRemote, Greeting, Hello, LinkError, Request, Response, Stamp,
+    ToRemote,
 };
 use model::remote_token::Timing;
+use model::{NodeId, NodeName};
 
 /// An event on a connection to a remote node, or a request of its agent.
 #[allow(clippy::large_enum_variant, reason = "passed by value once, never kept")]
@@ -18,6 +19,19 @@ pub enum RemoteInput {
     Link { name: NodeName, attempt: u64, event: LinkEvent },
     /// This node has just been found healthy enough to feed a watchdog, so it may grant leases.
     Healthy,
+    /// Like `Healthy`, except that the other node of a pair may have quorum, too.
+    Sound,
+    /// The result of a [`RemoteOutput::Visit`]. The stamp is `None` if the visit has failed.
+    Visited { errand: Errand, stamp: Option<Stamp> },
+}
+
+/// The purpose of a visit to a remote node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Errand {
+    /// The member `asker` wants to know whether this node reaches the remote node.
+    Probe { asker: NodeId, survey: u64 },
+    /// This node extends the lease of the remote node with this name.
+    Lease(NodeName),
 }
 
 /// An event on one connection. `Down` is the last one, and also reports a failed attempt.
@@ -42,6 +56,9 @@ pub enum RemoteOutput {
     Token { name: NodeName, timing: Timing },
     /// Send the queued messages and close the connection, or give up the attempt.
     Close { name: NodeName },
+    /// Visit a remote node, and report [`RemoteInput::Visited`] within `limit_ms`. This affects no
+    /// connection.
+    Visit { errand: Errand, endpoint: Endpoint, grant: Option<Stamp>, limit_ms: u64 },
     /// Respond to an agent.
     Respond { id: u64, response: Response },
 }

@@ -36,6 +36,8 @@ pub struct SbdReporter {
     stall_ended: Duration,
     /// `true` if the last report was skipped because the membership view may have been stale.
     is_withheld: bool,
+    /// See [`Self::is_sound`].
+    is_sound: bool,
 }
 
 impl SbdReporter {
@@ -64,7 +66,16 @@ impl SbdReporter {
         let may_be_split = two_node && !core.is_safe_sole_voter();
         let awake = now.saturating_sub(self.stall_ended);
         self.is_withheld = !silence.is_some_and(|silence| is_current(view.number, silence, awake));
-        (!self.is_withheld).then(|| state(view, me, may_be_split, &core.fencer().records()))
+        let fencings = core.fencer().records();
+        self.is_sound =
+            !self.is_withheld && state(view, me, false, &fencings) == ClusterState::Healthy;
+        (!self.is_withheld).then(|| state(view, me, may_be_split, &fencings))
+    }
+
+    /// Returns `true` if the last report was healthy, or would have been but for the loss of the
+    /// other node of a pair.
+    pub fn is_sound(&self) -> bool {
+        self.is_sound
     }
 }
 

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::os::unix::fs::{DirBuilderExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use tokio::io::{
     AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader, DuplexStream,
@@ -16,7 +17,7 @@ use tokio::runtime::Handle;
 use tokio::sync::{mpsc, oneshot};
 
 use lrmd::remote::Slot;
-use lrmd::remote::client::{Event, Link};
+use lrmd::remote::client::{Event, Link, visit};
 use model::remote::{Dial, Endpoint, LinkError, Request, Response};
 use model::{NodeName, Paths};
 
@@ -119,6 +120,15 @@ impl RemoteLinks {
                 self.links.remove(&name);
                 self.addresses.forget(&name);
             }
+            RemoteOutput::Visit { errand, endpoint, grant, limit_ms } => {
+                let (key_file, sender) = (self.key_file.clone(), self.sender.clone());
+                let runtime = self.runtime().unwrap_or_else(|_| Handle::current());
+                runtime.spawn(async move {
+                    let limit = Duration::from_millis(limit_ms);
+                    let stamp = visit(&key_file, &endpoint, grant, limit).await;
+                    drop(sender.send(Arrival::Input(RemoteInput::Visited { errand, stamp }, None)));
+                });
+            }
             // The agent may have reached its timeout.
             RemoteOutput::Respond { id, response } => {
                 drop(self.agents.remove(&id).map(|agent| agent.send(response)))
@@ -209,7 +219,7 @@ async fn accept_agents(listener: UnixListener, arrivals: mpsc::UnboundedSender<A
                 tokio::spawn(serve_agent(stream, arrivals.clone()));
             }
             Ok(_) => {}
-            Err(_) => tokio::time::sleep(std::time::Duration::from_millis(100)).await,
+            Err(_) => tokio::time::sleep(Duration::from_millis(100)).await,
         }
     }
 }

@@ -120,6 +120,9 @@ impl Daemon {
                         if self.io.sbd.report(now, &self.core, silence) && self.core.owes_leases() {
                             self.step(Input::Remote(crate::core::RemoteInput::Healthy));
                         }
+                        if self.io.sbd.is_sound() && self.core.bridges_leases() {
+                            self.step(Input::Remote(crate::core::RemoteInput::Sound));
+                        }
                         self.announce_watchdog();
                     }
                 }

@@ -69,6 +69,11 @@ impl SbdClient {
         state.inspect(|state| self.send_state(state)) == Some(ClusterState::Healthy)
     }
 
+    /// See [`SbdReporter::is_sound`].
+    pub(super) fn is_sound(&self) -> bool {
+        self.reporter.is_sound()
+    }
+
     /// Returns the input that announces how soon this host's watchdog resets it, or `None` if there
     /// is nothing new to announce.
     ///

@@ -44,7 +44,7 @@ impl WatchdogGuarantee {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GuardedRemote {
     pub name: NodeName,
-    /// `true` while a member has a connection to it, and so may let it feed its watchdog.
+    /// `true` while a node may let it feed its watchdog, through a connection or by visits.
     pub is_connected: bool,
 }
 

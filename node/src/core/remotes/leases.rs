@@ -37,11 +37,12 @@ impl NodeCore {
         }
     }
 
-    /// Tells the fencer which remote nodes with a recorded watchdog have a connection.
+    /// Tells the fencer which remote nodes with a recorded watchdog may still get leases.
     pub(in crate::core) fn publish_guarded_remotes(&mut self, now: Now) {
         let guarded = |record: &NodeRecord| {
             let name = record.watchdog.and(record.name.as_ref())?.clone();
             let is_connected = self.controller.may_be_connected(record.node, record.boot)
+                || self.may_be_bridged()
                 || (!self.controller.has_responded_itself()
                     && self
                         .remote_links

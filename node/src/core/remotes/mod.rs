@@ -3,8 +3,10 @@
 //! It holds their connections, passes commands and reports between them and the DC, and tells all
 //! members how the connections stand. The controller decides what a lost connection means.
 
+mod bridge;
 mod leases;
 mod timing;
+mod visits;
 
 use std::collections::BTreeSet;
 
@@ -22,7 +24,7 @@ use super::alerts::AlertEvent;
 use super::interface::Output;
 use super::message::{PeerMessage, RemoteMessage};
 use super::node_core::NodeCore;
-use super::remote_io::{LinkEvent, RemoteInput, RemoteOutput};
+use super::remote_io::{Errand, LinkEvent, RemoteInput, RemoteOutput};
 use super::state::{RemoteLink, Standing};
 use super::store;
 use super::tickets::Receiver;
@@ -58,6 +60,8 @@ impl NodeCore {
                 respond(id, Response::Disconnected, out);
             }
             RemoteInput::Healthy => return self.grant_leases(out),
+            RemoteInput::Sound => return self.bridge_leases(now, out),
+            RemoteInput::Visited { errand, stamp } => return self.visited(now, errand, stamp, out),
             RemoteInput::Link { name, attempt, event } => {
                 if self.remote_links.links.get(&name).is_some_and(|link| link.attempt == attempt) {
                     return self.handle_link_event(now, name, event, out);
@@ -166,11 +170,15 @@ impl NodeCore {
                 }
                 // Further attempts would delay this node's shutdown.
                 let gives_up = is_new && self.is_leaving();
+                // They would also delay the attempt of a member that reaches the remote node.
+                let is_cut_off =
+                    is_new && self.controller.is_unreachable_from(name.as_str(), self.settings.me);
                 let me = self.name_of(self.settings.me);
                 Some(Response::Failed(match gives_up {
                     true => {
                         LinkError::Rejected(format!("{error}, and {me} is leaving the cluster"))
                     }
+                    false if is_cut_off => LinkError::Rejected(error.to_string()),
                     false => error,
                 }))
             }
@@ -262,6 +270,12 @@ impl NodeCore {
                 }
             }
             RemoteMessage::Forward { name, message } => self.forward(from, &name, message, out),
+            RemoteMessage::Probe { name, survey } => {
+                self.probe(now, Errand::Probe { asker: from, survey }, &name, out);
+            }
+            RemoteMessage::Probed { survey, is_reached } => {
+                self.remote_links.surveys.note_response(survey, from, is_reached);
+            }
         }
     }
 
@@ -334,6 +348,8 @@ impl NodeCore {
 
     /// Resumes and judges broken connections, and passes on what has changed.
     pub(super) fn update_remote_links(&mut self, now: Now, out: &mut Vec<Output>) {
+        self.end_surveys(now);
+        self.update_bridge();
         let terms = Terms {
             may_start: self.view.quorate || self.policy.ignores_quorum,
             limits: ExecutorPolicy { stop_without_daemon_ms: None, ..self.policy.executor_limits },

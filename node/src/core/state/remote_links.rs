@@ -1,4 +1,4 @@
-//! This node's connections to remote nodes, and the decision that one of them is lost.
+//! This node's connections to remote nodes, and the decision that one of them has failed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,6 +6,9 @@ use crmd::core::link::{Link, LinkState};
 use model::remote::{Armed, Connection, Endpoint, Greeting, LinkError, Session};
 use model::remote_token::{self, Timing};
 use model::{Authority, Interval, Monotonic, NodeId, NodeName};
+
+use super::lease_bridge::LeaseBridge;
+use super::surveys::Surveys;
 
 /// The pause between two attempts to resume a connection that has just broken.
 const RESUME_PAUSE_MS: u64 = 50;
@@ -278,6 +281,8 @@ impl RemoteLink {
 #[derive(Debug, Default)]
 pub(in crate::core) struct RemoteLinks {
     pub(in crate::core) links: BTreeMap<NodeName, RemoteLink>,
+    pub(in crate::core) surveys: Surveys,
+    pub(in crate::core) bridge: LeaseBridge,
     attempts: u64,
     /// The last report to the members, or `None` if this daemon has never had a link.
     reported: Option<BTreeMap<NodeName, Link>>,

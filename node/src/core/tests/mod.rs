@@ -8,6 +8,7 @@ mod given_up;
 mod leaving;
 mod liveness;
 mod remote_links;
+mod remote_visits;
 mod returning;
 mod standstill;
 mod watchdogs;

@@ -29,6 +29,7 @@ impl NodeCore {
             is_held: self.serving_node().is_some(),
             first_silent: self.pings.silent_peers().next(),
             clock: Some(self.tickets.stamp(self.settings.incarnation)),
+            knows_visits: true,
         }
     }
 

@@ -1,0 +1,150 @@
+//! Tests of the visits with which any member probes a remote node or extends its lease.
+
+use crmd::core::Event;
+use crmd::core::attributes::Changed;
+use model::remote::{
+    Armed, Endpoint, FromRemote, Greeting, LinkError, Request, Response, Session, Stamp,
+};
+use model::{BootId, ExecutorId, ExecutorReport, Monotonic, NodeId};
+
+use crate::core::message::{Outcome, PeerMessage, RemoteMessage};
+use crate::core::testing::{Cluster, FENCED};
+use crate::core::{Errand, Input, LinkEvent, Output, RemoteInput, RemoteOutput};
+
+const GREETING: Greeting = Greeting { boot: BootId(7), session: Session(1) };
+const STAMP: Stamp = Stamp { boot: GREETING.boot, at: Monotonic(5) };
+
+/// Returns a pair with the remote node `far`, its DC and its other node. The DC is connecting.
+fn connecting() -> (Cluster, NodeId, NodeId) {
+    let mut cluster = Cluster::with(2, FENCED, &[]);
+    let (dc, other) = (cluster.dc(), cluster.follower());
+    let far = "<primitive id='far' class='ocf' provider='pacemaker' type='remote'/>";
+    cluster.change(dc, &format!("<resources>{far}</resources>"));
+    cluster.run(1_000);
+    let endpoint = Endpoint { host: "far".to_owned(), port: 3121 };
+    let request = Request::Connect { name: "far".into(), endpoint };
+    cluster.input(dc, Input::Remote(RemoteInput::Request { id: 1, request }));
+    (cluster, dc, other)
+}
+
+fn link_input(cluster: &Cluster, router: NodeId, event: LinkEvent) -> Input {
+    let attempt = cluster.core(router).remote_links.links["far"].attempt;
+    Input::Remote(RemoteInput::Link { name: "far".into(), attempt, event })
+}
+
+/// Returns a pair whose router is lost and cannot be fenced, and its survivor. The log has the
+/// watchdog of `far`. `prepare` gets the survivor and the router before the loss.
+fn surviving(prepare: impl FnOnce(&mut Cluster, NodeId, NodeId)) -> (Cluster, NodeId) {
+    let (mut cluster, router, survivor) = connecting();
+    let up = link_input(&cluster, router, LinkEvent::Up(GREETING));
+    cluster.input(router, up);
+    let (authority, _) = cluster.core(router).remote_links.links["far"].joined_by.unwrap();
+    let armed = Armed { by: authority, watchdog_ms: 5_000, ends_after_ms: 16_500 };
+    let (boot, executor) = (GREETING.boot, ExecutorId(1));
+    let history = ExecutorReport::History { authority, boot, executor, records: Vec::new() };
+    for message in [FromRemote::Armed(Some(armed)), FromRemote::Report(history)] {
+        let input = link_input(&cluster, router, LinkEvent::Message(message));
+        cluster.input(router, input);
+    }
+    cluster.run(1_000);
+    prepare(&mut cluster, survivor, router);
+    cluster.devices_work = false;
+    cluster.power_off(router);
+    cluster.view(&[survivor], true);
+    cluster.run(2_000);
+    (cluster, survivor)
+}
+
+fn outputs(cluster: &mut Cluster, node: NodeId, input: Input) -> Vec<Output> {
+    let (now, mut out) = (cluster.clocks(), Vec::new());
+    cluster.host(node).core.as_mut().unwrap().handle(now, input, &mut out);
+    out
+}
+
+/// Returns the errand and the grant of each visit that follows from `input`.
+fn visits(cluster: &mut Cluster, node: NodeId, input: Input) -> Vec<(Errand, Option<Stamp>)> {
+    let visit = |output: Output| {
+        let Output::Remote(RemoteOutput::Visit { errand, grant, .. }) = output else { return None };
+        Some((errand, grant))
+    };
+    outputs(cluster, node, input).into_iter().filter_map(visit).collect()
+}
+
+#[test]
+fn a_member_tells_the_dc_whether_it_reaches_a_remote_node() {
+    let (mut cluster, dc, other) = connecting();
+    let message = PeerMessage::Remotes(RemoteMessage::Probe { name: "far".into(), survey: 4 });
+    let errand = Errand::Probe { asker: dc, survey: 4 };
+    let asked = visits(&mut cluster, other, Input::Peer { from: dc, message });
+    assert_eq!(asked, [(errand.clone(), None)]);
+    let visited = Input::Remote(RemoteInput::Visited { errand, stamp: Some(STAMP) });
+    let response = PeerMessage::Remotes(RemoteMessage::Probed { survey: 4, is_reached: true });
+    assert!(outputs(&mut cluster, other, visited).iter().any(
+        |one| matches!(one, Output::Send { to, message, .. } if *to == dc && *message == response)
+    ));
+}
+
+#[test]
+fn a_member_that_is_listed_as_cut_off_gives_up_at_its_first_failed_attempt() {
+    let (mut cluster, _, other) = connecting();
+    let endpoint = Endpoint { host: "far".to_owned(), port: 3121 };
+    let request = Request::Connect { name: "far".into(), endpoint };
+    cluster.input(other, Input::Remote(RemoteInput::Request { id: 1, request }));
+    let now = cluster.clocks();
+    let controller = &mut cluster.host(other).core.as_mut().unwrap().controller;
+    let listed = Changed {
+        node: controller.remote_id("far").unwrap(),
+        set: None,
+        name: pengine::UNREACHABLE_FROM_ATTRIBUTE.to_owned(),
+        value: Some(format!("n{other}")),
+    };
+    controller.handle(now, Event::Attribute(listed), &mut Vec::new());
+    let down = link_input(&cluster, other, LinkEvent::Down(LinkError::Silent));
+    let response = Response::Failed(LinkError::Rejected(LinkError::Silent.to_string()));
+    let expected = RemoteOutput::Respond { id: 1, response };
+    let sent = outputs(&mut cluster, other, down);
+    assert!(sent.iter().any(|one| matches!(one, Output::Remote(one) if *one == expected)));
+}
+
+#[test]
+fn the_survivor_of_a_pair_extends_leases_until_it_has_fenced_its_peer() {
+    let (mut cluster, survivor) = surviving(|_, _, _| {});
+    let (sound, errand) = (|| Input::Remote(RemoteInput::Sound), Errand::Lease("far".into()));
+    let is_fed = |cluster: &Cluster| {
+        cluster.core(survivor).fencer().guarded_remotes().values().any(|one| one.is_connected)
+    };
+    assert_eq!(visits(&mut cluster, survivor, sound()), [(errand.clone(), None)]);
+    for (stamp, grant) in [(STAMP, Some(STAMP)), (Stamp { boot: BootId(8), ..STAMP }, None)] {
+        let visited = RemoteInput::Visited { errand: errand.clone(), stamp: Some(stamp) };
+        cluster.input(survivor, Input::Remote(visited));
+        cluster.run(1_000);
+        assert_eq!(visits(&mut cluster, survivor, sound()), [(errand.clone(), grant)]);
+    }
+    assert!(is_fed(&cluster), "the peer may extend leases, too");
+
+    cluster.devices_work = true;
+    for _ in 0..600 {
+        if !cluster.core(survivor).is_safe_sole_voter() {
+            cluster.run(100);
+        }
+    }
+    cluster.run(1_000);
+    assert!(!cluster.core(survivor).bridges_leases() && !is_fed(&cluster));
+}
+
+#[test]
+fn a_survivor_extends_no_lease_if_its_peer_would_not_wait_for_that() {
+    let (cluster, survivor) = surviving(|cluster, survivor, router| {
+        let core = cluster.host(survivor).core.as_mut().unwrap();
+        core.peer_reports.note(router, &Outcome::done());
+    });
+    assert!(!cluster.core(survivor).bridges_leases(), "the peer runs an earlier version");
+
+    let (mut cluster, survivor) = surviving(|_, _, _| {});
+    cluster.view(&[survivor], false);
+    assert!(!cluster.core(survivor).bridges_leases(), "it has no quorum");
+    cluster.start(survivor, false);
+    cluster.view(&[survivor], true);
+    cluster.run(2_000);
+    assert!(!cluster.core(survivor).bridges_leases(), "the peer may have continued alone");
+}
