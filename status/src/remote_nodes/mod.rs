@@ -52,6 +52,9 @@ pub struct RemoteNode {
     pub running: Vec<String>,
     #[serde(skip)]
     obstacle: Option<Obstacle>,
+    /// The cluster nodes that the connection avoids, because they cannot reach the node.
+    #[serde(skip)]
+    unreachable_from: Vec<String>,
 }
 
 /// A reason outside a [`RemoteNode`] why its state does not change.
@@ -189,6 +192,7 @@ impl<'a> Index<'a> {
         };
         let (address, port) = self.endpoint(name).filter(|_| kind == RemoteKind::Remote).unzip();
         let host = container.and_then(|(container, _)| container.nodes.first());
+        let state_entry = self.states.get(name).copied();
         RemoteNode {
             name: name.to_owned(),
             kind,
@@ -205,6 +209,7 @@ impl<'a> Index<'a> {
             host: host.cloned(),
             running: node.running.clone(),
             obstacle: self.obstacle(name),
+            unreachable_from: state_entry.map(pengine::unreachable_from).unwrap_or_default(),
         }
     }
 

@@ -6,7 +6,7 @@ use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 use crate::summary_text::time;
 
 impl RemoteNode {
-    /// Returns the problem of a node that is not online.
+    /// Returns the problem of a node that is not online, or that some cluster nodes cannot reach.
     ///
     /// An awaited node has none, because the controller reports its wait. If the resource that
     /// contains a node does not run, that resource has the problem.
@@ -17,7 +17,8 @@ impl RemoteNode {
             self.since.map(|at| format!(" {word} {}", time(at.unix_secs()))).unwrap_or_default()
         };
         let (kind, severity, state) = match self.state {
-            RemoteState::Online | RemoteState::Leaving | RemoteState::Awaited => return None,
+            RemoteState::Online => return self.partial_reach(),
+            RemoteState::Leaving | RemoteState::Awaited => return None,
             RemoteState::Disabled | RemoteState::Offline if self.kind != RemoteKind::Remote => {
                 return None;
             }
@@ -65,6 +66,22 @@ impl RemoteNode {
         let problem = Problem::new(kind, severity, Subject::Node(name.into()), parts.join("; "));
         let time = self.since.or_else(|| self.failure.as_ref()?.time);
         Some(Problem { time, remedy: self.remedy(), ..problem })
+    }
+
+    /// Returns the problem of an online node that some cluster nodes cannot reach.
+    fn partial_reach(&self) -> Option<Problem> {
+        if self.unreachable_from.is_empty() {
+            return None;
+        }
+        let (name, nodes) = (self.name.as_str(), self.unreachable_from.join(", "));
+        let message = format!(
+            "remote node {name} cannot be reached from {nodes}, so its connection avoids {nodes}"
+        );
+        let (kind, subject) = (ProblemKind::PartialConnectivity, Subject::Node(name.into()));
+        let port = self.port.unwrap_or(model::remote::PORT);
+        let remedy = Remedy::manual(format!("Check the network to TCP port {port} of {name}"));
+        let problem = Problem::new(kind, Severity::Warning, subject, message);
+        Some(Problem { remedy: Some(remedy), ..problem })
     }
 
     /// Returns the action that brings the node online, if it needs one.

@@ -63,6 +63,16 @@ fn each_kind_of_node_is_listed_with_its_router_or_its_state() {
 }
 
 #[test]
+fn an_online_node_names_the_cluster_nodes_that_cannot_reach_it() {
+    let node =
+        RemoteNode { unreachable_from: vec!["n2".to_owned()], ..far(("start", 0, ""), "", None) };
+    assert_eq!(
+        node.problem().unwrap().message,
+        "remote node far cannot be reached from n2, so its connection avoids n2"
+    );
+}
+
+#[test]
 fn a_rejected_connection_has_its_reason_and_a_remedy() {
     let problem = far(("start", 2, "far has another key"), "", None).problem().unwrap();
     assert_eq!(
