@@ -142,9 +142,15 @@ impl World {
             }
         };
         self.note(|| format!("FAULT n{node} {fault:?}"));
-        self.causes.note(self.now, node, fault.harm());
+        // Another member takes the connection over, except that a guest has only its host.
+        let routers = self.hosts.len() - usize::from(self.setting.arbitrator.is_some());
+        let is_bypassed = fault == Fault::RouterCut
+            && !remotes::is_guest(node)
+            && routers > 1
+            && self.router_of(node).is_some();
+        self.causes.note(self.now, node, if is_bypassed { Harm::Slight } else { fault.harm() });
         let mut spared = self.setting.remote_hosts();
-        spared.retain(|other| fault.spares(node, *other));
+        spared.retain(|other| is_bypassed || fault.spares(node, *other));
         self.causes.spare_remote_nodes(&spared);
         self.counts.faults_among_remotes +=
             u64::from(self.setting.more_remotes > 0 && !remotes::is_guest(node));

@@ -3,8 +3,8 @@
 //! A connection keeps the order of its frames, and stalls while the network is cut or its receiver
 //! is paused. Each end closes it after a token timeout without a heartbeat.
 
-use model::remote::{Endpoint, FromRemote, Hello, LinkError, ToRemote};
-use model::{NodeId, NodeName};
+use model::remote::{Endpoint, FromRemote, Hello, LinkError, Stamp, ToRemote};
+use model::{Monotonic, NodeId, NodeName};
 use node::core::{Input, LinkEvent, RemoteInput, RemoteOutput};
 
 use crate::setting::TOKEN_MS;
@@ -25,6 +25,9 @@ const REFUSAL_MS: u64 = 20;
 
 /// The time limit of one attempt to connect.
 const ATTEMPT_MS: u64 = 10_000;
+
+/// The duration of a visit that succeeds.
+const VISIT_MS: u64 = 20;
 
 impl World {
     pub(crate) fn dispatch_remote(&mut self, event: RemoteEvent) {
@@ -59,7 +62,25 @@ impl World {
             RemoteOutput::Token { .. } => {}
             RemoteOutput::Close { name } => self.close_link(router, &name),
             RemoteOutput::Respond { id, response } => self.connection_agent_hears(id, response),
+            RemoteOutput::Visit { errand, endpoint, grant, limit_ms } => {
+                let remote = remotes::named(&endpoint.host);
+                let stamp = remote.and_then(|remote| self.visit(router, remote, grant));
+                let after = if stamp.is_some() { VISIT_MS } else { limit_ms };
+                let input = Box::new(Input::Remote(RemoteInput::Visited { errand, stamp }));
+                self.after(after, SimEvent::Input { node: router, life, input });
+            }
         }
+    }
+
+    /// Returns the response of a remote node to a visit, if one arrives.
+    fn visit(&mut self, visitor: NodeId, remote: NodeId, grant: Option<Stamp>) -> Option<Stamp> {
+        let (now, passes) = (self.now, self.has_path(visitor, remote));
+        let host = self.remote_hosts.get_mut(&remote).filter(|_| passes)?;
+        host.executor.as_ref().filter(|one| one.frozen_until <= now)?;
+        if let Some(grant) = grant.filter(|grant| grant.boot == host.boot) {
+            host.gateway.lease.extend(grant.at);
+        }
+        Some(Stamp { boot: host.boot, at: Monotonic(now) })
     }
 
     fn link_of(&mut self, router: NodeId, name: &NodeName) -> Option<(u64, &mut RemoteConnection)> {

@@ -96,11 +96,15 @@ impl World {
         let must_promise =
             daemon.core.view().members.contains_key(&node) && !daemon.core.fencer().is_guarded();
         let grants_leases = state == Some(ClusterState::Healthy) && daemon.core.owes_leases();
+        let bridges_leases = daemon.voucher.is_sound() && daemon.core.bridges_leases();
         if let Some(state) = state {
             self.report_to_sbd(node, state);
         }
         if grants_leases {
             self.input(node, life, Input::Remote(RemoteInput::Healthy));
+        }
+        if bridges_leases {
+            self.input(node, life, Input::Remote(RemoteInput::Sound));
         }
         if must_promise && self.host(node).sbd.is_relied_on {
             self.input(node, life, sbd_report::watchdog_guarantee(self.sbd_protection(), TOKEN_MS));
@@ -165,7 +169,8 @@ impl World {
 
     fn reset_by_sbd(&mut self, node: NodeId, why: &str) {
         self.note(|| format!("n{node} is reset by sbd: {why}"));
-        if self.setting.fencing == Fencing::Watchdog {
+        let must_be_fed = crate::invariants::remote_nodes::must_be_fed(self, node);
+        if self.setting.fencing == Fencing::Watchdog && !must_be_fed {
             self.causes.excuse_lost_quorum(node, self.joined_count());
         }
         let is_member = !self.is_remote(node);

@@ -189,6 +189,10 @@ pub(crate) fn check_remote_nodes(world: &World) -> Result<(), String> {
             if let Some(why) = waits.find(|why| matches!(why, Waiting::Fencing { .. })) {
                 return Err(format!("n{node} waits: {why:?}"));
             }
+            let mut daemons = host.core.iter();
+            if daemons.any(|one| one.core.controller().is_unreachable_from(name, *node)) {
+                return Err(format!("n{node} still counts as cut off from {name}"));
+            }
             let known = host.core.iter().flat_map(|daemon| daemon.core.controller().remote_nodes());
             let mut connected = known.filter(|one| one.is_connected && one.router == Some(router));
             if !connected.any(|one| one.name.as_str() == name) {

@@ -1,9 +1,9 @@
 //! Invariant 18: a remote node does not suffer from the faults of other nodes.
 //!
 //! - A partition without quorum fences no remote node, unless `no-quorum-policy` demands it.
-//! - Nothing starts or stops on a remote node when its connection moves, or when only its router
-//!   fails, or another remote node. The same holds for a guest or a replica when a node other than
-//!   its host fails. A replica may then be promoted and notified.
+//! - Nothing starts or stops on a remote node when its connection moves, when only its router is cut
+//!   off from it, or when only its router fails, or another remote node. The same holds for a guest
+//!   or a replica when a node other than its host fails. A replica may then be promoted and notified.
 //!
 //! The second rule is checked while that is the sole fault in a cluster whose resources were all
 //! running, and which keeps its quorum. It covers the resources that depend on no other one.
@@ -18,6 +18,7 @@
 //!   that have power. They may be the side that continues, and a last node cannot tell the loss of
 //!   its own cable from that of the remote node.
 
+use crmd::core::interface::Duty;
 use model::{AgentAction, NodeId, Operation, View};
 
 use crate::configuration::DC_DEADTIME_MS;
@@ -25,6 +26,22 @@ use crate::host::DaemonInstance;
 use crate::setting::{DB, Fencing};
 use crate::state::remotes::{FAR, GUEST, INNER, REMOTES};
 use crate::world::World;
+
+/// The time within which the coordinator of a half extends a lease for the first time.
+const BRIDGE_MS: u64 = 3_000;
+
+/// Returns `true` for a remote node whose watchdog must be fed although the sole fault has cost half
+/// of the nodes, because the other half has had quorum for a while.
+pub(crate) fn must_be_fed(world: &World, node: NodeId) -> bool {
+    let coordinates = |daemon: &DaemonInstance| {
+        daemon.core.controller().duty() == Duty::Coordinator
+            && daemon.core.view().quorate
+            && world.now >= daemon.view_at + BRIDGE_MS
+    };
+    world.is_remote(node)
+        && world.causes.only_fault().is_some()
+        && world.hosts.values().filter_map(|host| host.core.as_ref()).any(coordinates)
+}
 
 /// Checks an operation that starts on `node`.
 pub(crate) fn check_operation(
