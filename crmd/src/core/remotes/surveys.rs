@@ -14,6 +14,8 @@
 //! each attempt has the timeout of its operation. A member that keeps losing links although its
 //! visits succeed stays listed for a while. See [`Reach`].
 //!
+//! Surveys end once a plan fences the node. Only [`super::returns`] can spare it from then on.
+//!
 //! The connection to a guest belongs on its host, so guests have no surveys.
 
 use std::collections::BTreeSet;

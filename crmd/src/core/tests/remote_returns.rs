@@ -49,3 +49,21 @@ fn a_failure_that_a_user_reports_is_not_withdrawn() {
     cluster.run(3_000);
     assert!(keeps_fencing(&cluster));
 }
+
+#[test]
+fn the_next_loss_after_a_return_has_its_own_survey() {
+    let mut cluster = Cluster::new(&[FAR, WEB], &[("far", "ser2"), ("web", "far")]);
+    cluster.fail_link("far");
+    cluster.run(3_000);
+    fail_fencing(&mut cluster);
+    cluster.set_link_state("far", LinkState::Alive);
+    cluster.run(5_000);
+
+    cluster.world.effects.clear();
+    let other = cluster.id("ser1");
+    cluster.world.reaching.insert(other);
+    cluster.fail_link("far");
+    cluster.run(5_000);
+    assert!(!cluster.wants_fencing("far"));
+    assert_eq!(cluster.world.controller.router(cluster.id("far")), Some(other));
+}
