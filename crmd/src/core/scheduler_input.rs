@@ -124,6 +124,7 @@ impl Controller {
         self.show_forgotten_remotes(&mut section);
         self.undo_broken_moves(&mut section);
         self.show_orphans_disconnected(&mut section);
+        self.show_outdated_links(&mut section);
         self.hide_monitors_of_failed_links(&mut section);
         self.hide_failed_starts(&mut section);
         for node in self.hidden_nodes() {
@@ -135,6 +136,7 @@ impl Controller {
                 show_success(Arc::make_mut(&mut section), node, resource, "stop", uuid);
             }
         }
+        self.show_removed_nodes_last(&mut section);
         section
     }
 

@@ -14,7 +14,7 @@ use crate::core::graph::{ActionId, GraphAction, TransitionGraph};
 use crate::core::in_flight::{OperationKey, executing_node};
 use crate::core::interface::{Duty, Effect, Now};
 use crate::core::runner::{ActionState, Runner, StartOutcome};
-use crate::core::scheduler_input::{has_history, is_active};
+use crate::core::scheduler_input::{has_history, history_mut, is_active};
 use crate::core::state::{Remote, Route, Search, Urgency};
 use crate::core::status::{self, RemoteMark, StatusChange};
 use crate::core::task::Task;
@@ -308,6 +308,36 @@ impl Controller {
         if record.is_some_and(NodeRecord::may_run) && !self.view.members.contains_key(&node) {
             let clean = NodeRecord::new(node, self.boot_to_fence(node), RecordState::Clean);
             self.propose(now, clean, out);
+        }
+    }
+
+    /// Returns `true` if a guest was confirmed off, and its router still has the link from before.
+    /// The end of that link is no new failure, which would restart the guest.
+    pub(super) fn has_outdated_link(&self, node: NodeId) -> bool {
+        self.remotes.get(node).is_some_and(|guest| {
+            let is_from_before = |route: &Route| {
+                guest.fenced_link.is_none_or(|fenced| fenced.session == route.link.session)
+            };
+            guest.container.is_some()
+                && guest.route.as_ref().is_some_and(is_from_before)
+                && self.config.options().remotes.contains_key(&guest.name)
+                && self.link_failure(node, guest).is_some()
+                && self.is_shown_fenced(node)
+                && self.is_empty(node)
+        })
+    }
+
+    /// Shows the parameters of each connection with an outdated link as changed. The scheduler then
+    /// restarts the connection, and leaves the guest's resource alone.
+    pub(in crate::core) fn show_outdated_links(&self, section: &mut Arc<Element>) {
+        for (node, guest) in self.remotes.listed() {
+            if let Some(router) = self.router(node).filter(|_| self.has_outdated_link(node))
+                && let Some(all) = history_mut(Arc::make_mut(section), router, guest.name.as_str())
+            {
+                for entry in all.children_mut().filter(|one| one.get("interval") == Some("0")) {
+                    entry.set("op-restart-digest", "outdated");
+                }
+            }
         }
     }
 

@@ -64,7 +64,9 @@ impl Controller {
                 self.follow_shutdown(now, node, out);
             } else if may_judge && !self.view.members.contains_key(&node) {
                 self.record_moved_over(now, node, out);
-                self.fail_connection(now, node, out);
+                if !self.has_outdated_link(node) {
+                    self.fail_connection(now, node, out);
+                }
                 self.forget_removed_guest(now, node, out);
             }
             let is_missing = may_judge && self.is_missing(node) && !self.has_unfenced_rival();

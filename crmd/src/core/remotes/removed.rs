@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use cib::Element;
+use cib::{Content, Element};
 use model::{AgentAction, NodeId, ResourceId};
 
 use crate::core::controller::Controller;
@@ -122,6 +122,23 @@ impl Controller {
                 );
             }
         }
+    }
+
+    /// Puts the states of removed nodes last, and those of the other remote nodes before them.
+    ///
+    /// A clone loses an instance with each node. The scheduler numbers the instances in the order of
+    /// the states, and would stop the last one to make room for that of the removed node.
+    pub(in crate::core) fn show_removed_nodes_last(&self, section: &mut Arc<Element>) {
+        let is_removed = |remote: &Remote| {
+            !self.config.options().remotes.contains_key(&remote.name) && bundle_of(remote).is_none()
+        };
+        if !self.remotes.listed().any(|(_, remote)| is_removed(remote)) {
+            return;
+        }
+        Arc::make_mut(section).content_mut().sort_by_key(|content| {
+            let Content::Element(state) = content else { return None };
+            self.remotes.get(status::node_of(state)?).map(is_removed)
+        });
     }
 
     /// Records that nothing runs in a removed guest whose container runs nowhere.

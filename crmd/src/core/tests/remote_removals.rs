@@ -250,3 +250,36 @@ fn a_surplus_replica_that_outlives_a_restart_is_stopped_before_a_promotion() {
     cluster.release();
     assert_eq!(names(&cluster), ["db-0", "db-1"]);
 }
+
+#[test]
+fn the_removal_of_a_node_restarts_no_instance_of_a_clone_elsewhere() {
+    let (near, clone) = (FAR.replace("far", "near"), format!("<clone id='all'>{WEB}</clone>"));
+    for (removed, rest) in [("far", near.as_str()), ("near", FAR)] {
+        let mut cluster = Cluster::new(&[FAR, &near, &clone], &[]);
+        cluster.configure(&[rest, &clone], &[]);
+        cluster.run(1_000);
+        assert_eq!(cluster.sent_like("stop web"), [format!("stop web on {removed}")]);
+        assert_eq!(cluster.sent_like("start web"), [""; 0]);
+    }
+}
+
+#[test]
+fn a_guest_that_was_removed_and_confirmed_off_is_added_again_without_a_restart() {
+    const VM: &str = "<primitive id='vm' class='ocf' provider='test' type='Dummy'/>";
+    let homes = [("vm", "ser2"), ("web", "inner")];
+    let mut cluster = Cluster::new(&[GUEST, WEB], &homes);
+    cluster.properties.push(("maintenance-mode", "true"));
+    cluster.configure(&[GUEST, WEB], &homes);
+    cluster.run(1_000);
+    cluster.fail_link("inner");
+    cluster.configure(&[VM, WEB], &homes[..1]);
+    cluster.run(1_000);
+    cluster.confirm_off("inner");
+    cluster.run(1_000);
+    cluster.properties.clear();
+    cluster.configure(&[GUEST, WEB], &homes);
+    cluster.run(2_000);
+    assert_eq!(stopped(&cluster), ["inner"]);
+    assert_eq!(cluster.sent_like("start inner"), ["start inner on ser2"]);
+    assert!(cluster.world.controller.members.is_responsive(cluster.id("inner")));
+}
