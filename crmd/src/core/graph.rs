@@ -200,6 +200,29 @@ impl TransitionGraph {
         found
     }
 
+    /// Makes the `later` actions wait for `first`, except those on which it depends.
+    pub(super) fn order_after(&mut self, first: ActionId, later: &BTreeSet<ActionId>) {
+        if later.is_empty() {
+            return;
+        }
+        let earlier = self.with_inputs(vec![first]);
+        for synapse in &mut self.synapses {
+            let waits = |id: &ActionId| later.contains(id) && !earlier.contains(id);
+            if synapse.actions.iter().any(waits) && !synapse.inputs.contains(&first) {
+                synapse.inputs.push(first);
+            }
+        }
+    }
+
+    /// Lets `second` run without `first`. Returns `false` if `first` was not among its inputs.
+    pub(super) fn remove_order(&mut self, first: ActionId, second: ActionId) -> bool {
+        let synapse = self.synapses.iter_mut().find(|one| one.actions.contains(&second));
+        let Some(Synapse { inputs, .. }) = synapse else { return false };
+        let was_ordered = inputs.contains(&first);
+        inputs.retain(|id| *id != first);
+        was_ordered
+    }
+
     /// Makes `first` wait for `second`, unless `second` depends on it through other actions.
     pub(super) fn reverse_order(&mut self, first: ActionId, second: ActionId) {
         let place = |id| self.synapses.iter().position(|one| one.actions.contains(&id));

@@ -217,6 +217,7 @@ impl Controller {
         self.spare_own_remotes(&mut graph);
         self.keep_failed_links(&mut graph);
         self.order_guest_ends(&mut graph);
+        self.probe_connections_first(&mut graph);
         self.stop_targets_first(&mut graph);
         let (document, wall) = (Arc::clone(&asked.document), asked.wall);
         out.push(Effect::SaveInput { plan, severity, document, now: wall });

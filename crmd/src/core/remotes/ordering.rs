@@ -41,6 +41,49 @@ impl Controller {
         }
     }
 
+    /// Probes the connection to a bundle's replica on its router before the replica is restarted.
+    ///
+    /// The scheduler orders that probe after the start of the container, and meanwhile takes the
+    /// connection for stopped. It would replace a healthy container, and then find the link to the
+    /// old one failed.
+    pub(in crate::core) fn probe_connections_first(&self, graph: &mut TransitionGraph) {
+        for (node, guest) in self.remotes.listed() {
+            let router = self.router(node).filter(|router| self.members.is_responsive(*router));
+            let (Some(container), Some(router)) = (&guest.container, router) else { continue };
+            let all = || graph.actions.values();
+            let probe = all().find(|one| {
+                one.base_id() == Some(guest.name.as_str())
+                    && one.is_probe()
+                    && executing_node(one) == Some(router)
+            });
+            let Some(probe) = probe.map(|one| one.id) else { continue };
+            let acts = |one: &GraphAction, action: &AgentAction| {
+                one.runs(action) && one.base_id() == Some(container.as_str())
+            };
+            let Some(start) = all().find(|one| acts(one, &AgentAction::Start)).map(|one| one.id)
+            else {
+                continue;
+            };
+            let ends_guest = |one: &GraphAction| {
+                acts(one, &AgentAction::Stop)
+                    || (one.is_fencing() && executing_node(one) == Some(node))
+            };
+            let mut later =
+                graph.with_inputs(all().filter(|one| ends_guest(one)).map(|one| one.id).collect());
+            later.retain(|id| {
+                graph.actions.get(id).is_some_and(|one| {
+                    ends_guest(one)
+                        || one.runs(&AgentAction::Stop)
+                        || one.runs(&AgentAction::Demote)
+                })
+            });
+            later.insert(start);
+            if graph.remove_order(start, probe) {
+                graph.order_after(probe, &later);
+            }
+        }
+    }
+
     /// Lets a DC that fences itself do so before it fences the remote nodes that are connected to
     /// it. The next DC may reach them again.
     ///

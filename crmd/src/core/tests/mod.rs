@@ -8,6 +8,7 @@ mod migrations;
 mod option_effects;
 mod overlap;
 mod plans;
+mod remote_bundles;
 mod remote_cluster;
 mod remote_fencing;
 mod remote_losses;
