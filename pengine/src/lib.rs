@@ -33,6 +33,7 @@ pub use basics::markup::{Markup, Tree};
 pub use basics::plan::{
     Dot, Level, Message, Options, Plan, PlannedAction, Report, UtilizationLine,
 };
+pub use graph::healthy_stops::MAY_WAIT_ATTRIBUTE;
 pub use read::arbitrators::{
     MARK as ARBITRATOR_MARK, is_marked as is_arbitrator, names as arbitrators,
 };

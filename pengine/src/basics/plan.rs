@@ -134,6 +134,9 @@ pub struct Options {
     /// `true` if [`schedule`](crate::schedule) replaces a plan in which a live migration or a
     /// connection waits for itself. Pacemaker's plans keep such a cycle.
     pub resolves_cycles: bool,
+    /// `true` if each stop, demotion and migration that the controller may delay has the attribute
+    /// [`MAY_WAIT_ATTRIBUTE`](crate::MAY_WAIT_ATTRIBUTE).
+    pub marks_healthy_stops: bool,
     /// The resources that restart if they move. It does not apply to connections to remote nodes.
     pub forbidden_migrations: Vec<String>,
     /// The resources that stop without waiting for the connection to their next node.
@@ -147,6 +150,7 @@ impl Options {
             trusts_live_connections: true,
             unfences_idle_nodes: true,
             resolves_cycles: true,
+            marks_healthy_stops: true,
             ..Self::default()
         }
     }

@@ -4,6 +4,8 @@ use std::sync::Arc;
 
 use cib::Element;
 
+use crate::basics::index::{NodeIx, ResourceIx};
+use crate::basics::role::Role;
 use crate::constraints::constrained::{Constrained, Constraints, Location};
 use crate::read::unpacked::Unpacked;
 use crate::state::cluster::Cluster;
@@ -36,7 +38,27 @@ pub(crate) fn apply(unpacked: Unpacked) -> Constrained {
     crate::constraints::location::apply_node_criteria(&mut all);
     crate::constraints::internal::all(&mut all);
     crate::constraints::config_change::check_all(&mut all);
+    note_bans(&mut all);
     all
+}
+
+/// Marks the resources that are banned from their current nodes. After placement, the scores also
+/// exclude the nodes that colocated resources have left.
+fn note_bans(all: &mut Constrained) {
+    let Constrained { cluster, scores, rules, .. } = all;
+    let of_promoted: Vec<&Location> =
+        rules.locations.iter().filter(|one| one.role == Role::Promoted).collect();
+    for rsc in (0..cluster.resources.len()).map(ResourceIx::at) {
+        let bans_role = |location: &Location, node: NodeIx| {
+            cluster[rsc].role == Role::Promoted
+                && (location.resource == rsc || cluster.is_inside(rsc, location.resource))
+                && location.nodes.iter().any(|(there, score)| *there == node && score.forbids())
+        };
+        let is_banned = cluster[rsc].running_on.iter().any(|node| {
+            scores.get(rsc, *node).forbids() || of_promoted.iter().any(|one| bans_role(one, *node))
+        });
+        cluster[rsc].is_banned = is_banned;
+    }
 }
 
 /// Reads only the location constraints, for display.

@@ -10,11 +10,13 @@ pub(crate) struct Graph {
     pub(crate) ordered: Ordered,
     /// The number of synapses written so far.
     pub(super) synapses: usize,
+    /// See [`Options::marks_healthy_stops`](crate::Options::marks_healthy_stops).
+    pub(super) marks_healthy_stops: bool,
 }
 
 impl Graph {
     pub(crate) fn new(ordered: Ordered) -> Self {
-        Self { ordered, synapses: 0 }
+        Self { ordered, synapses: 0, marks_healthy_stops: false }
     }
 
     pub(crate) fn placed(&self) -> &Placed {

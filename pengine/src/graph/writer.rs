@@ -5,6 +5,7 @@ use crate::basics::markup::{Digits, Markup};
 use crate::basics::plan::{Dot, Options, Plan, Report};
 use crate::basics::task;
 use crate::graph::graph_parts::{Graph, notification_key};
+use crate::graph::healthy_stops::{MAY_WAIT_ATTRIBUTE, may_wait};
 use crate::order::flags::Ordered;
 use crate::order::in_graph;
 use crate::state::action::key_text;
@@ -21,6 +22,7 @@ pub(crate) fn build<M: Markup>(ordered: Ordered, options: &Options, mut out: M) 
 /// code once per sink type.
 fn write_plan(ordered: Ordered, options: &Options, out: &mut dyn Markup) -> Plan<()> {
     let mut graph = Graph::new(ordered);
+    graph.marks_healthy_stops = options.marks_healthy_stops;
     graph.write(options, out);
     let placed = graph.placed();
     let cluster = &placed.cluster;
@@ -135,6 +137,9 @@ impl Graph {
         self.placed_mut().book[action].in_graph = true;
         self.begin_synapse(self.priority(action), out);
         self.begin_action(action, out);
+        if self.marks_healthy_stops && may_wait(self.placed(), action) {
+            out.attribute(MAY_WAIT_ATTRIBUTE, "true");
+        }
         self.fill_action(action, out);
         out.close();
         out.close();

@@ -188,6 +188,8 @@ pub(crate) struct Resource {
     pub(crate) reload: bool,
     pub(crate) start_pending: bool,
     pub(crate) stop_unexpected: bool,
+    /// `true` if the resource is banned from a node on which it is active, or from its role there.
+    pub(crate) is_banned: bool,
     // The resource's current and next role, the nodes it is on, and any migration, pending
     // operation or shutdown lock.
     pub(crate) role: Role,
@@ -269,6 +271,7 @@ impl Resource {
             reload: false,
             start_pending: false,
             stop_unexpected: false,
+            is_banned: false,
             role: Role::Stopped,
             next_role: Role::Unknown,
             running_on: Vec::new(),
