@@ -12,7 +12,7 @@ use pengine::status::Status;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::effective::{OPERATION_TIMEOUT, effective, timeout_of, with_template};
+use crate::effective::{OPERATION_TIMEOUT, effective, own, timeout_of, with_template};
 use crate::remedies::{base_id, is_failure};
 use crate::summary_text::time;
 use crate::time::Time;
@@ -114,8 +114,20 @@ impl fmt::Display for NodeFailures {
 /// Returns the timeout of a resource's operation.
 pub fn limit_ms(document: &Element, id: &str, name: &str, interval_ms: u64) -> u64 {
     let base = id.split(':').next().unwrap_or(id);
-    let Some(resource) = find_resource(document, base) else { return millis(OPERATION_TIMEOUT) };
+    let Some(resource) = find_resource(document, base) else {
+        let of_guest = connect_limit_ms(document, base).filter(|_| name == "start");
+        return of_guest.unwrap_or_else(|| millis(OPERATION_TIMEOUT));
+    };
     primitive_limit_ms(document, resource, name, interval_ms)
+}
+
+/// Returns the timeout for connecting to the guest node `name`, whose connection has no element.
+fn connect_limit_ms(document: &Element, name: &str) -> Option<u64> {
+    const DEFAULT_MS: u64 = 60_000;
+    let mut all = document.at(&["configuration", "resources"])?.descendants();
+    let container = all.find(|one| own(one, "meta_attributes", "remote-node") == Some(name))?;
+    let timeout = own(container, "meta_attributes", "remote-connect-timeout");
+    Some(timeout.and_then(|text| text.parse().ok()).map_or(DEFAULT_MS, |Interval(ms)| ms))
 }
 
 /// Like [`limit_ms`], for a primitive that the caller has already found.
@@ -253,6 +265,17 @@ mod tests {
             </lrm_resource></lrm_resources></lrm></node_state></status></cib>"#
         ))
         .unwrap()
+    }
+
+    #[test]
+    fn the_connection_to_a_guest_has_the_timeout_that_its_resource_sets() {
+        let guest = r#"<nvpair id="g" name="remote-node" value="inner"/>"#;
+        let timeout = r#"<nvpair id="t" name="remote-connect-timeout" value="2min"/>"#;
+        for (meta, expected_ms) in
+            [(guest.to_owned(), 60_000), (format!("{guest}{timeout}"), 120_000)]
+        {
+            assert_eq!(limit_ms(&document(&meta), "inner", "start", 0), expected_ms);
+        }
     }
 
     #[test]

@@ -47,7 +47,8 @@ pub enum RemoteMark {
     Fenced(WallTime),
     /// The node's connection resource was stopped while the link worked.
     Closed,
-    /// The node runs nothing, and an attempt to connect has had no prompt success.
+    /// The node runs nothing, and an attempt to connect has had no prompt success. A guest has this
+    /// mark from the start of its resource until it connects.
     Slow,
     /// Whether the scheduler places resources without the node.
     Absent(bool),
@@ -62,7 +63,7 @@ impl RemoteMark {
         match self {
             Self::Fenced(time) => ("node_fenced", time.secs().to_string()),
             Self::Closed => ("closed", "true".to_owned()),
-            Self::Slow => ("slow", "true".to_owned()),
+            Self::Slow => (pengine::SLOW_ATTRIBUTE, "true".to_owned()),
             Self::Absent(is_on) => (pengine::ABSENT_ATTRIBUTE, is_on.to_string()),
             Self::Awaited(is_on) => ("awaited", is_on.to_string()),
             Self::Maintenance(is_on) => ("node_in_maintenance", u8::from(is_on).to_string()),

@@ -26,6 +26,10 @@ pub const QUARANTINE_ATTRIBUTE: &str = "#quarantine";
 /// and is not expected back at once. Resources are placed without it until it has connected.
 pub const ABSENT_ATTRIBUTE: &str = "absent";
 
+/// The attribute of a `node_state` with which the controller marks a remote node that runs nothing
+/// and needs time to connect, such as a guest that boots. It changes no plan.
+pub const SLOW_ATTRIBUTE: &str = "slow";
+
 /// Unpacks the whole status section.
 pub(crate) fn unpack(unpacked: &mut Unpacked) {
     crate::read::unpacked::tickets(&mut unpacked.cluster);
@@ -122,6 +126,7 @@ fn node_state(unpacked: &mut Unpacked, state: &Element) {
             || state.get("node_fenced").and_then(values::number).is_some_and(|n| n > 0);
         cluster[node].is_absent = values::truth(state.get(ABSENT_ATTRIBUTE));
         cluster[node].unreachable_from = crate::read::remote_reach::unreachable_from(state);
+        cluster[node].is_slow = values::truth(state.get(SLOW_ATTRIBUTE));
         return;
     }
     cluster[node].unclean = false;

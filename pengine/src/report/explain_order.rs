@@ -31,6 +31,11 @@ pub(super) fn prerequisites(placed: &Placed, rsc: ResourceIx) -> Vec<Prerequisit
     while let Some(later) = open.pop_front() {
         for edge in book[later].before.iter().filter(|edge| edge.flags != 0) {
             let action = &book[edge.other];
+            // The controller leaves out the probes on a guest that boots.
+            if action.task == task::MONITOR && action.node.is_some_and(|node| cluster[node].is_slow)
+            {
+                continue;
+            }
             let owner = action.resource.map(|owner| &cluster[owner]);
             let is_running = owner.is_some_and(|owner| {
                 let name = action.task.to_string();

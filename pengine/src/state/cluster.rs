@@ -108,6 +108,8 @@ pub(crate) struct Node {
     pub(crate) is_absent: bool,
     /// The names of the cluster nodes that cannot reach a remote node.
     pub(crate) unreachable_from: Vec<String>,
+    /// `true` if a remote node runs nothing, and is not expected to connect at once.
+    pub(crate) is_slow: bool,
     pub(crate) unpacked: bool,
     /// The connection resource of a remote node.
     pub(crate) connection: Option<ResourceIx>,
