@@ -444,6 +444,7 @@ pub fn inject(
         attributes,
         downed: Vec::new(),
         maintenance: Vec::new(),
+        may_wait: false,
     };
     let now = seconds_now();
     let mut steps = Vec::new();

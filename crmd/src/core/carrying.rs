@@ -13,6 +13,7 @@ use super::journal::{CONTINUED, JournalEvent};
 use super::left_running::base_id;
 use super::limits::Load;
 use super::planning::describe;
+use super::remotes::premature_stops;
 use super::runner::{ActionState, Progress, StartOutcome};
 use super::scheduler_input::newest;
 use super::state::{MemberState, Urgency};
@@ -51,11 +52,13 @@ impl Controller {
         out: &mut Vec<Effect>,
     ) {
         let mut held = self.held_for_remotes(now, runner.graph());
+        held.extend(self.starts_held_for_guests(runner));
+        held.extend(self.held_for_replicas(runner.graph()));
+        held.extend(premature_stops(runner.graph(), &held));
+        held.extend(self.list_starts(now, runner, out));
         held.extend(self.held_for_routers(runner.graph()));
         held.extend(self.held_for_connection_probes(runner.graph()));
         held.extend(self.held_for_guests(runner));
-        held.extend(self.starts_held_for_guests(runner));
-        held.extend(self.held_for_replicas(runner.graph()));
         held.extend(self.held_for_unfencings(runner));
         let final_stops = self.final_stops(runner.graph());
         let is_held = |this: &mut Self, action: &GraphAction, out: &mut Vec<Effect>| {
@@ -133,6 +136,7 @@ impl Controller {
         if failed == 0 && runner.aborted().is_none() && self.is_idle() {
             self.members.note_probed(&self.members.with_new_executor());
             self.note_probed_remotes();
+            self.update_inventories(now, out);
         }
         // The scheduler resolves a cycle only in a plan without a fencing.
         let fences_member = |action: &GraphAction| {

@@ -188,6 +188,7 @@ impl Controller {
         }
         if changes_remotes {
             self.update_remotes(now, out);
+            self.update_inventories(now, out);
         }
         if !is_result && self.decides() {
             self.watch_remotes(now, out);

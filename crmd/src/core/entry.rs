@@ -1,9 +1,13 @@
 //! The entries of the replicated log: configuration changes, records of whether resources may be
 //! running on a node, changes of tickets and lockspaces, and the cluster's feature level.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
-use model::{AgentSpec, BootId, Incarnation, NodeId, NodeName, ResourceId, WallTime};
+use model::{
+    AgentSpec, BootId, Generation, Incarnation, NodeId, NodeName, ResourceId, Term, WallTime,
+};
 
 use super::ticket_entry::TicketEntry;
 
@@ -81,6 +85,44 @@ pub struct NodeRecord {
     /// continued without them. Only the node daemon reads and writes it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub doubted: bool,
+    /// In the `Active` state of a remote node, the only resources that may be active there. With
+    /// `None`, any resource may be.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub inventory: Option<Inventory>,
+}
+
+/// The resources that may be active on a remote node, without instance numbers.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Inventory {
+    /// The generation and the term of the DC that wrote the list.
+    mandate: (Generation, Term),
+    resources: BTreeSet<ResourceId>,
+}
+
+impl Inventory {
+    pub(super) fn new<'a>(
+        mandate: (Generation, Term),
+        resources: impl Iterator<Item = &'a str>,
+    ) -> Self {
+        Self { mandate, resources: resources.map(ResourceId::from).collect() }
+    }
+
+    /// Returns `true` if the DC of this term has written the list, or directly follows the DC that
+    /// has. A DC in between may be of an earlier version, which starts resources without listing them.
+    pub(super) fn is_complete_in(&self, (generation, term): (Generation, Term)) -> bool {
+        let steps =
+            (generation.0.checked_sub(self.mandate.0.0), term.0.checked_sub(self.mandate.1.0));
+        // The survivor of a pair needs one term to become the only voter, and one to be elected.
+        matches!(steps, (Some(0), Some(0 | 1)) | (Some(1), Some(2)))
+    }
+
+    pub(super) fn contains(&self, resource: &str) -> bool {
+        self.resources.contains(resource)
+    }
+
+    pub(super) fn resources(&self) -> impl Iterator<Item = &str> {
+        self.resources.iter().map(ResourceId::as_str)
+    }
 }
 
 /// A resource that was still active when its node shut down cleanly.
@@ -141,6 +183,7 @@ impl NodeRecord {
             container: None,
             incarnation: None,
             doubted: false,
+            inventory: None,
         }
     }
 

@@ -72,6 +72,8 @@ pub struct GraphAction {
     pub downed: Vec<String>,
     /// The IDs of the nodes whose maintenance state must be updated, each with the new state.
     pub maintenance: Vec<(String, bool)>,
+    /// `true` if the action has [`pengine::MAY_WAIT_ATTRIBUTE`].
+    pub may_wait: bool,
 }
 
 impl GraphAction {
@@ -200,6 +202,33 @@ impl TransitionGraph {
         found
     }
 
+    /// Returns the actions in `open` and all actions that wait for them.
+    pub(super) fn with_followers(&self, mut open: Vec<ActionId>) -> BTreeSet<ActionId> {
+        let mut followers: BTreeMap<ActionId, Vec<ActionId>> = BTreeMap::new();
+        for synapse in &self.synapses {
+            for input in &synapse.inputs {
+                followers.entry(*input).or_default().extend(&synapse.actions);
+            }
+        }
+        let mut found = BTreeSet::new();
+        while let Some(id) = open.pop() {
+            if found.insert(id) {
+                open.extend(followers.remove(&id).unwrap_or_default());
+            }
+        }
+        found
+    }
+
+    /// Removes actions. The actions that waited for them no longer do.
+    pub(super) fn remove(&mut self, removed: &BTreeSet<ActionId>) {
+        self.actions.retain(|id, _| !removed.contains(id));
+        self.synapses.retain_mut(|synapse| {
+            synapse.inputs.retain(|id| !removed.contains(id));
+            synapse.actions.retain(|id| !removed.contains(id));
+            !synapse.actions.is_empty()
+        });
+    }
+
     /// Makes the `later` actions wait for `first`, except those on which it depends.
     pub(super) fn order_after(&mut self, first: ActionId, later: &BTreeSet<ActionId>) {
         if later.is_empty() {
@@ -318,5 +347,6 @@ fn read_action(element: &Element) -> Result<GraphAction, GraphError> {
             .collect(),
         downed: nodes("downed").into_iter().map(|(id, _)| id).collect(),
         maintenance: nodes("maintenance"),
+        may_wait: element.get(pengine::MAY_WAIT_ATTRIBUTE).is_some(),
     })
 }

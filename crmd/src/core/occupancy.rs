@@ -97,6 +97,7 @@ impl Controller {
                     container: remote.container.as_ref().map(ToString::to_string),
                     is_connected: self.view.members.contains_key(&node),
                     is_lost: self.hides_resources(node),
+                    is_booting: self.is_booting(node),
                     resources: active
                         .filter_map(Element::id)
                         .map(|id| base_id(id).to_owned())

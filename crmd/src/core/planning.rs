@@ -5,7 +5,8 @@
 //! - A new DC starts and promotes nothing until every member that may run resources has sent its
 //!   history, because the previous DC may have started anything there. Without fencing, that wait
 //!   has a deadline. If a history arrives during planning, the plan is discarded.
-//! - The same holds for remote nodes without a connection, except for what their connections need.
+//! - A remote node without a connection delays the resources that could be active there, except for
+//!   what connections need.
 //! - A promotion waits for the probes of its resource on all nodes, because a probe may find a
 //!   promoted instance. The scheduler does not add this ordering itself.
 //! - A node leaves only when no operation is running on it. If its history has been cleaned up,
@@ -219,6 +220,8 @@ impl Controller {
         self.order_guest_ends(&mut graph);
         self.probe_connections_first(&mut graph);
         self.stop_targets_first(&mut graph);
+        self.drop_needless_probes(&mut graph);
+        self.postpone_stops(&mut graph);
         let (document, wall) = (Arc::clone(&asked.document), asked.wall);
         out.push(Effect::SaveInput { plan, severity, document, now: wall });
         self.planning.succeeded(now.monotonic, &asked);
@@ -241,6 +244,7 @@ impl Controller {
         if asked.reasons != [CONTINUED] || !actions.is_empty() {
             Self::journal(now, JournalEvent::Plan { plan, reasons: asked.reasons, actions }, out);
         }
+        self.update_inventories(now, out);
         for reason in asked.later_changes {
             // Start executing this plan, then request a new plan for each event that arrived while
             // this one was being computed.

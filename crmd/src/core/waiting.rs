@@ -89,9 +89,17 @@ pub enum Waiting {
         node: NodeName,
         /// The time until the node is fenced, in milliseconds.
         remaining_ms: u64,
+        /// The resources whose actions wait, because they or their relatives could be active there.
+        #[serde(default)]
+        waiting: Vec<ResourceId>,
     },
-    /// A remote node that the cluster will not fence may run any resource, so none starts.
-    UnknownRemoteNode { node: NodeName },
+    /// A remote node that the cluster will not fence may run resources, and has no connection.
+    UnknownRemoteNode {
+        node: NodeName,
+        /// The resources whose actions wait, because they or their relatives could be active there.
+        #[serde(default)]
+        waiting: Vec<ResourceId>,
+    },
     /// The whole cluster is in maintenance mode.
     Maintenance,
 }

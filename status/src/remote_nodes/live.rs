@@ -27,7 +27,7 @@ impl LiveInfo {
                 || last.is_some_and(|one| one.outcome == Outcome::Pending && one.user.is_none()))
     }
 
-    /// Returns `true` if no resource starts until the remote node `name` connects or an operator
+    /// Returns `true` if starts wait until the remote node `name` connects or an operator
     /// confirms that it is off. Unlike the wait before a fencing, this one has no end.
     pub(super) fn awaits_operator(&self, name: &str) -> bool {
         self.remote_nodes.iter().any(|link| link.name == name && !link.is_connected)

@@ -108,6 +108,7 @@ impl Controller {
         all: bool,
         out: &mut Vec<Effect>,
     ) -> bool {
+        self.withdraw_inventories(now, out);
         let is_doubted = |(node, remote): &(NodeId, &Remote)| {
             let was_fenced =
                 self.records.get(*node).is_some_and(|one| one.state == RecordState::Fenced);
@@ -295,7 +296,7 @@ impl Controller {
     }
 
     /// Records that nothing runs in a guest whose resource is about to start. Otherwise a guest
-    /// that boots slowly would count as unreachable.
+    /// that boots slowly would count as unreachable, and starts elsewhere would wait for its probes.
     pub(in crate::core) fn container_starts(
         &mut self,
         now: Now,
@@ -303,9 +304,13 @@ impl Controller {
         out: &mut Vec<Effect>,
     ) {
         let guest = self.remotes.listed().find(|(_, one)| one.container.as_ref() == Some(resource));
-        let Some(node) = guest.map(|(node, _)| node) else { return };
+        let node = guest.map(|(node, _)| node);
+        let Some(node) = node.filter(|node| !self.view.members.contains_key(node)) else { return };
+        if !self.has_mark(node, RemoteMark::Slow) {
+            self.emit(StatusChange::Remote { node, mark: RemoteMark::Slow }, out);
+        }
         let record = self.records.proposed(node).or_else(|| self.records.get(node));
-        if record.is_some_and(NodeRecord::may_run) && !self.view.members.contains_key(&node) {
+        if record.is_some_and(NodeRecord::may_run) {
             let clean = NodeRecord::new(node, self.boot_to_fence(node), RecordState::Clean);
             self.propose(now, clean, out);
         }

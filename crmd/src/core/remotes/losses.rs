@@ -1,4 +1,4 @@
-//! Tells the scheduler about lost remote nodes, and holds back actions while their state is unknown.
+//! Tells the scheduler about lost remote nodes.
 //!
 //! A failed link becomes a failure of the connection resource. A node that may run resources and
 //! has had no router for `dc-deadtime` is fenced without waiting for the connection's timeouts.
@@ -9,14 +9,12 @@ use std::sync::Arc;
 
 use cib::Element;
 use cib::move_over::Mark;
-use model::{
-    AgentAction, BootId, ExecStatus, Monotonic, NodeId, OcfCode, OpRecord, ResourceId, Safeguard,
-};
+use model::{AgentAction, BootId, ExecStatus, Monotonic, NodeId, OcfCode, OpRecord, ResourceId};
 
 use super::returns::lost_link_prefix;
 use crate::core::controller::Controller;
 use crate::core::entry::{NodeRecord, RecordState};
-use crate::core::graph::{ActionId, GraphAction, TransitionGraph};
+use crate::core::graph::{ActionId, TransitionGraph};
 use crate::core::in_flight::{OperationKey, executing_node};
 use crate::core::interface::{Duty, Effect, Now};
 use crate::core::link::LinkState;
@@ -24,13 +22,9 @@ use crate::core::runner::ActionState;
 use crate::core::scheduler_input::{history_mut, is_active, show_success};
 use crate::core::state::{MemberState, Remote, Search, Urgency, Verdict};
 use crate::core::status::{self, RemoteMark, StatusChange};
-use crate::core::task::Task;
 use crate::core::unresponsive::Treatment;
 use crate::core::waiting::Waiting;
 
-/// The time that a partition without quorum leaves the majority for taking over its remote nodes,
-/// before it stops their resources.
-const TAKEOVER_MS: u64 = 3_000;
 /// The time for which resources wait for the connection to a remote node that runs nothing.
 const SLOW_MS: u64 = 5_000;
 /// The minimum time for the first attempt to connect. The router's report may have to wait until
@@ -297,35 +291,6 @@ impl Controller {
         waiting.filter_map(|(_, remote)| Some((remote, remote.watch.due?)))
     }
 
-    /// Returns the remote nodes that may run resources of which the scheduler knows nothing, and
-    /// that it would not fence. They were removed, or they have no history and are in maintenance or
-    /// on a stopped host.
-    fn unaccounted_remotes(&self) -> impl Iterator<Item = &Remote> {
-        let options = self.config.options();
-        let is_unaccounted = move |(node, remote): &(NodeId, &Remote)| {
-            let is_left_running =
-                || remote.container.as_ref().is_some_and(|id| self.is_left_running(id));
-            let is_hidden = || match options.remotes.contains_key(&remote.name) {
-                true => {
-                    (self.is_in_maintenance(*node) || is_left_running())
-                        && self.history_of(*node).is_none()
-                }
-                false => !self.has_mark(*node, RemoteMark::Closed),
-            };
-            let may_hide_resources = |container: &ResourceId| {
-                let runs_on = |host: &NodeId| is_active(self.status(), *host, container.as_str());
-                (self.view.members.keys().any(runs_on) || is_left_running())
-                    && self.hosts_any_resource(container)
-            };
-            options.fencing
-                && !self.view.members.contains_key(node)
-                && !self.is_empty(*node)
-                && is_hidden()
-                && remote.container.as_ref().is_none_or(may_hide_resources)
-        };
-        self.remotes.listed().filter(is_unaccounted).map(|(_, remote)| remote)
-    }
-
     /// Returns `true` if the guest in `container` may run any resource. The container of a bundle
     /// is not in the configuration, and runs only that bundle's resource.
     pub(super) fn hosts_any_resource(&self, container: &ResourceId) -> bool {
@@ -346,63 +311,18 @@ impl Controller {
 
     pub(in crate::core) fn remote_waits(&self, now: Now) -> impl Iterator<Item = Waiting> {
         let without_router = self.awaited_remotes().filter(|(remote, _)| remote.route.is_none());
-        let unaccounted = self.unaccounted_remotes();
         let unaccounted =
-            unaccounted.map(|remote| Waiting::UnknownRemoteNode { node: remote.name.clone() });
+            self.unaccounted_remotes().map(move |(_, remote)| Waiting::UnknownRemoteNode {
+                node: remote.name.clone(),
+                waiting: self.resources_held_for(&remote.name),
+            });
         without_router
             .map(move |(remote, due)| Waiting::RemoteNode {
                 node: remote.name.clone(),
                 remaining_ms: due.since(now.monotonic),
+                waiting: self.resources_held_for(&remote.name),
             })
             .chain(unaccounted)
-    }
-
-    /// Returns the actions of a plan that must wait because of a remote node.
-    ///
-    /// A former DC may have started anything on a node that has not joined this DC. Until it joins
-    /// or is fenced, only connections and what they need may start.
-    pub(in crate::core) fn held_for_remotes(
-        &self,
-        now: Now,
-        graph: &TransitionGraph,
-    ) -> BTreeSet<ActionId> {
-        let select = |is_held: &dyn Fn(&GraphAction) -> bool| {
-            graph
-                .actions
-                .values()
-                .filter(|action| is_held(action))
-                .map(|action| action.id)
-                .collect()
-        };
-        if self.remotes.is_empty() {
-            return BTreeSet::new();
-        }
-        let options = self.config.options();
-        if !self.view.quorate && !options.ignores_quorum() {
-            if !options.fencing || now.monotonic >= self.mandate.since() + TAKEOVER_MS {
-                return BTreeSet::new();
-            }
-            return select(&|action| {
-                executing_node(action).is_some_and(|node| self.remotes.contains(node))
-            });
-        }
-        // A missing remote node counts even before it has a deadline.
-        let is_awaited = |(node, remote): (NodeId, &Remote)| {
-            self.is_missing(node) && !remote.watch.is_overdue && !remote.watch.has_joined
-        };
-        let is_unknown = self.remotes.listed().any(is_awaited)
-            || self.unaccounted_remotes().next().is_some()
-            || !self.last_routers().is_empty();
-        if !is_unknown || !Safeguard::AwaitRemoteNodes.is_enabled() {
-            return BTreeSet::new();
-        }
-        let needed = self.needed_for_connections(graph);
-        select(&|action| {
-            use AgentAction::{MigrateTo, Promote, Start};
-            matches!(action.task, Task::Agent(Start | Promote | MigrateTo))
-                && action.resource.as_ref().is_some_and(|resource| resource.class != "stonith")
-                && !needed.contains(&action.id)
-        })
     }
 
     /// Returns the fencings of remote nodes that wait because no node can be a router, but one soon
@@ -446,22 +366,10 @@ impl Controller {
     }
 
     /// Returns `true` if a remote node may run resources, and there is still time to connect to it.
-    fn needs_router(&self, node: NodeId) -> bool {
+    pub(super) fn needs_router(&self, node: NodeId) -> bool {
         self.remotes.get(node).is_some_and(|remote| {
             remote.container.is_none() && remote.route.is_none() && !remote.watch.is_overdue
         }) && self.is_missing(node)
-    }
-
-    /// Returns the starts of connections, and all actions that precede them. Routers that leave make
-    /// only the connections that keep them.
-    fn needed_for_connections(&self, graph: &TransitionGraph) -> BTreeSet<ActionId> {
-        let stays = self.last_routers().is_empty();
-        let connects = |action: &&GraphAction| {
-            let remote = action.resource.as_ref().and_then(|one| self.remotes.id(&one.id));
-            action.task == Task::Agent(AgentAction::Start)
-                && remote.is_some_and(|node| stays || self.needs_router(node))
-        };
-        graph.with_inputs(graph.actions.values().filter(connects).map(|one| one.id).collect())
     }
 
     /// Adjusts the scheduler's input for the remote nodes without a connection. With

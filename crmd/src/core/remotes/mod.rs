@@ -10,16 +10,22 @@
 //! [`moves`] handles interrupted migrations of connections, and [`removed`] deleted nodes.
 //! [`surveys`] looks for another router before a node counts as lost.
 //! [`returns`] cancels the fencing of a node that is back.
+//! [`holds`] decides what waits for a node without a connection, from the lists of [`inventory`].
 
 mod cleared;
 mod events;
 mod fencing;
+mod holds;
+mod inventory;
 mod losses;
 mod migration;
 mod moves;
 mod ordering;
+mod premature_stops;
 mod removed;
 mod returns;
 mod routes;
 mod surveys;
 mod watchdogs;
+
+pub(super) use premature_stops::premature_stops;

@@ -163,7 +163,7 @@ impl Controller {
 }
 
 /// Returns the ID of the bundle of which `remote` is a replica.
-fn bundle_of(remote: &Remote) -> Option<&str> {
+pub(super) fn bundle_of(remote: &Remote) -> Option<&str> {
     let (name, container) = (remote.name.as_str(), remote.container.as_ref()?);
     let (bundle, _) = name.rsplit_once('-')?;
     is_replica(name, container.as_str()).then_some(bundle)

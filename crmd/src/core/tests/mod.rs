@@ -11,6 +11,7 @@ mod plans;
 mod remote_bundles;
 mod remote_cluster;
 mod remote_fencing;
+mod remote_holds;
 mod remote_losses;
 mod remote_moves;
 mod remote_removals;

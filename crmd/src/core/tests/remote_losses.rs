@@ -27,6 +27,12 @@ fn waiting(cluster: &Cluster) -> Vec<Waiting> {
     cluster.world.controller.waiting(cluster.world.clock())
 }
 
+fn is_unaccounted(cluster: &Cluster, name: &str) -> bool {
+    waiting(cluster)
+        .iter()
+        .any(|one| matches!(one, Waiting::UnknownRemoteNode { node, .. } if node.as_str() == name))
+}
+
 fn events_of<'a>(cluster: &'a Cluster, name: &str) -> Vec<&'a JournalEvent> {
     let events = cluster.world.effects.iter().filter_map(|effect| {
         if let Effect::Journal(entry) = effect { Some(&entry.what) } else { None }
@@ -129,7 +135,7 @@ fn a_lost_node_that_is_removed_holds_starts_until_it_is_confirmed_off() {
         cluster.schedules = true;
         cluster.run(2 * DEADTIME_MS);
         assert!(cluster.sent_like("start web").is_empty(), "{name}: {:?}", cluster.sent);
-        assert!(waiting(&cluster).contains(&Waiting::UnknownRemoteNode { node: name.into() }));
+        assert!(is_unaccounted(&cluster, name));
         cluster.confirm_off(name);
         cluster.run(1_000);
         assert_eq!(cluster.sent_like("start web").len(), 1, "{name}");
@@ -152,7 +158,7 @@ fn an_unmanaged_node_without_a_connection_or_a_history_holds_starts() {
         cluster.world.handle(Event::Replan { reason: "a test".to_owned() });
         cluster.run(2 * DEADTIME_MS);
         assert!(cluster.sent_like("start web").is_empty(), "{name}: {:?}", cluster.sent);
-        assert!(waiting(&cluster).contains(&Waiting::UnknownRemoteNode { node: name.into() }));
+        assert!(is_unaccounted(&cluster, name));
     }
 }
 
@@ -497,7 +503,7 @@ fn a_guest_without_a_history_on_a_stopped_host_holds_starts() {
     cluster.leave_running("vm");
     cluster.run(2 * DEADTIME_MS);
     assert!(cluster.sent_like("start web").is_empty(), "{:?}", cluster.sent);
-    assert!(waiting(&cluster).contains(&Waiting::UnknownRemoteNode { node: "inner".into() }));
+    assert!(is_unaccounted(&cluster, "inner"));
     cluster.confirm_off("ser2");
     cluster.run(2_000);
     assert_eq!(cluster.sent_like("start vm"), ["start vm on ser1"]);

@@ -33,6 +33,8 @@ pub(in crate::core) struct RemoteNode {
     pub(in crate::core) is_connected: bool,
     /// `true` if the node has no connection, and may run resources.
     pub(in crate::core) is_lost: bool,
+    /// `true` for a guest that has not connected since the start of its container.
+    pub(in crate::core) is_booting: bool,
     /// The resources that may be active on the node.
     pub(in crate::core) resources: Vec<String>,
 }
@@ -220,6 +222,7 @@ impl Busy {
         // A connection that is still being made holds up nothing, because the plan orders the
         // actions on its node after it, and its host may never respond.
         let carriers = |busy: &Self, remote: &RemoteNode| match &remote.container {
+            Some(_) if remote.is_booting => None,
             Some(container) => busy.set_of(container).or_else(|| busy.set_of(&remote.connection)),
             None => busy.set_of(&remote.connection).filter(|_| remote.is_connected),
         };

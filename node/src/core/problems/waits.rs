@@ -203,20 +203,23 @@ impl NodeCore {
                     .with_remedy(Remedy::manual(remedy))
             }
             Waiting::Leaving { node, stuck } => leaving(node.as_str(), &stuck),
-            Waiting::UnknownRemoteNode { node } => {
-                let message =
-                    format!("{node} may run resources and has no connection, so none starts");
+            Waiting::UnknownRemoteNode { node, waiting } => {
+                waiting_resources = waiting.iter().map(ToString::to_string).collect();
+                let message = format!("{node} may run resources and has no connection");
+                let message = with_waiting(message, &waiting_resources);
                 of_node(ProblemKind::NodeUnresponsive, &node, message).with_remedy(Remedy::manual(
                     format!("Connect {node} again, or switch it off and run 'pcs stonith confirm {node}'"),
                 ))
             }
-            Waiting::RemoteNode { node, remaining_ms } => {
+            Waiting::RemoteNode { node, remaining_ms, waiting } => {
+                waiting_resources = waiting.iter().map(ToString::to_string).collect();
                 end_time = Some(after(remaining_ms));
                 let message = format!(
                     "{node} may run resources and has no connection; it is fenced in {} s unless \
                      a node connects to it",
                     remaining_ms.div_ceil(1000)
                 );
+                let message = with_waiting(message, &waiting_resources);
                 of_node(ProblemKind::NodeUnresponsive, &node, message)
             }
             Waiting::Maintenance => of_cluster(
@@ -270,7 +273,7 @@ impl NodeCore {
     }
 }
 
-/// Adds the first of the resources that wait for an operation to its description.
+/// Adds the first of the resources that wait for an operation or a node to its description.
 fn with_waiting(message: String, resources: &[String]) -> String {
     const LISTED_MAX: usize = 5;
     let (listed, more) = resources.split_at(resources.len().min(LISTED_MAX));

@@ -1,0 +1,270 @@
+//! Holds back the resources that could be active on a remote node without a connection, and lets all
+//! others go ahead.
+//!
+//! The scheduler orders each start after the probes on every node that is about to connect. A node
+//! that connects causes a new plan, so those probes never run and only make others wait. The
+//! controller removes the ones that could find nothing.
+
+use std::collections::BTreeSet;
+
+use model::{AgentAction, NodeId, NodeName, ResourceId, Safeguard};
+
+use super::premature_stops::{activates, premature_stops};
+use super::removed::bundle_of;
+use crate::core::controller::Controller;
+use crate::core::graph::{ActionId, ActionKind, GraphAction, TransitionGraph};
+use crate::core::in_flight::{OperationKey, executing_node};
+use crate::core::interface::Now;
+use crate::core::journal::base_id;
+use crate::core::runner::ActionState;
+use crate::core::state::Remote;
+use crate::core::status::RemoteMark;
+use crate::core::task::Task;
+
+/// The time that a partition without quorum leaves the majority for taking over its remote nodes,
+/// before it stops their resources.
+const TAKEOVER_MS: u64 = 3_000;
+
+/// A remote node that may run resources, and has neither a connection nor a planned fencing.
+#[derive(Debug)]
+struct UnknownRemote<'a> {
+    node: NodeId,
+    /// The resources that could be active there, and their relatives. `None` stands for all.
+    resources: Option<BTreeSet<&'a str>>,
+    /// The `clone-max` from which a clone can have an instance on every node.
+    node_count: usize,
+}
+
+impl UnknownRemote<'_> {
+    fn covers(&self, resource: &str) -> bool {
+        self.resources.as_ref().is_none_or(|all| all.contains(resource))
+    }
+
+    /// Returns `true` if the resource of an action must not become active before the node is known.
+    fn endangers(&self, action: &GraphAction) -> bool {
+        action.resource.as_ref().is_some_and(|one| one.class != "stonith")
+            && action.base_id().is_some_and(|id| self.covers(id))
+            && !self.runs_everywhere(action)
+    }
+
+    /// Returns `true` for an anonymous clone whose instances need not know of each other.
+    fn runs_everywhere(&self, action: &GraphAction) -> bool {
+        let instances = action.meta("clone-max").and_then(|text| text.parse::<usize>().ok());
+        let is_off = |name: &str| action.meta(name).is_some_and(|value| !model::is_true(value));
+        instances.is_some_and(|count| count >= self.node_count)
+            && is_off("globally-unique")
+            && is_off("notify")
+            && action.meta("promoted-max").is_none()
+    }
+}
+
+impl Controller {
+    /// Returns the remote nodes that may run resources of which the scheduler knows nothing, and
+    /// that it would not fence. They were removed, or they have no history and are in maintenance or
+    /// on a stopped host.
+    pub(super) fn unaccounted_remotes(&self) -> impl Iterator<Item = (NodeId, &Remote)> {
+        let options = self.config.options();
+        let is_unaccounted = move |(node, remote): &(NodeId, &Remote)| {
+            let is_left_running =
+                || remote.container.as_ref().is_some_and(|id| self.is_left_running(id));
+            let is_hidden = || match options.remotes.contains_key(&remote.name) {
+                true => {
+                    (self.is_in_maintenance(*node) || is_left_running())
+                        && self.history_of(*node).is_none()
+                }
+                false => !self.has_mark(*node, RemoteMark::Closed),
+            };
+            let may_hide_resources = |container: &ResourceId| {
+                let runs_on = |host: &NodeId| is_active(self.status(), *host, container.as_str());
+                (self.view.members.keys().any(runs_on) || is_left_running())
+                    && self.hosts_any_resource(container)
+            };
+            options.fencing
+                && !self.view.members.contains_key(node)
+                && !self.is_empty(*node)
+                && is_hidden()
+                && remote.container.as_ref().is_none_or(may_hide_resources)
+        };
+        self.remotes.listed().filter(is_unaccounted)
+    }
+
+    fn unknown_remotes(&self) -> Vec<UnknownRemote<'_>> {
+        // A missing remote node counts even before it has a deadline.
+        let awaited = self.remotes.listed().filter(|(node, remote)| {
+            self.is_missing(*node) && !remote.watch.is_overdue && !remote.watch.has_joined
+        });
+        let all = awaited.chain(self.unaccounted_remotes());
+        all.filter(|_| Safeguard::AwaitRemoteNodes.is_enabled())
+            .map(|(node, remote)| UnknownRemote {
+                node,
+                resources: self.possible_resources(node, remote),
+                node_count: self.count_hosts(),
+            })
+            .collect()
+    }
+
+    /// Returns the resources that could be active on a remote node, and their relatives, or `None`
+    /// for all. The constraints prove nothing, because they may be newer than a start.
+    fn possible_resources<'a>(
+        &'a self,
+        node: NodeId,
+        remote: &'a Remote,
+    ) -> Option<BTreeSet<&'a str>> {
+        let mut own = match self.listed_resources(node) {
+            Some(listed) => listed,
+            // A replica runs only its bundle's resource, which is a relative of its container.
+            None => {
+                vec![remote.container.as_ref().filter(|id| !self.hosts_any_resource(id))?.as_str()]
+            }
+        };
+        own.extend(self.resources_seen_on(node));
+        let mut found = BTreeSet::new();
+        for id in own {
+            if found.insert(id) {
+                found.extend(self.config.relations().set_of(id).iter().map(String::as_str));
+            }
+        }
+        Some(found)
+    }
+
+    /// Returns the number of nodes on which a clone can run.
+    fn count_hosts(&self) -> usize {
+        let options = self.config.options();
+        let members = options.nodes.keys().filter(|node| !self.is_arbitrator(**node));
+        let remotes = self.remotes.listed().filter(|(_, remote)| {
+            options.remotes.contains_key(&remote.name) && bundle_of(remote).is_none()
+        });
+        members.count() + remotes.count()
+    }
+
+    /// Returns `true` for a guest whose resource the cluster has started, and that has not connected
+    /// since.
+    pub(in crate::core) fn is_booting(&self, node: NodeId) -> bool {
+        self.is_guest(node)
+            && !self.view.members.contains_key(&node)
+            && self.is_empty(node)
+            && self.has_mark(node, RemoteMark::Slow)
+    }
+
+    /// Removes from a new plan the probes on nodes without a connection that could find nothing.
+    pub(in crate::core) fn drop_needless_probes(&self, graph: &mut TransitionGraph) {
+        let unknown = self.unknown_remotes();
+        let booting: BTreeSet<NodeId> =
+            self.remotes.listed().map(|one| one.0).filter(|node| self.is_booting(*node)).collect();
+        if unknown.is_empty() && booting.is_empty() {
+            return;
+        }
+        let is_needless = |probe: &&GraphAction| {
+            executing_node(probe).is_some_and(|node| {
+                booting.contains(&node)
+                    || unknown.iter().any(|one| one.node == node && !one.endangers(probe))
+            })
+        };
+        let probes = graph.actions.values().filter(|one| one.is_probe());
+        let needless: BTreeSet<ActionId> = probes.filter(is_needless).map(|one| one.id).collect();
+        graph.remove(&needless);
+    }
+
+    /// Keeps healthy resources running until the remote nodes for which their starts wait have
+    /// connected or are fenced. The scheduler does so only for the stop of a resource that moves there.
+    pub(in crate::core) fn postpone_stops(&self, graph: &mut TransitionGraph) {
+        let all = graph.actions.values().take_while(|_| !self.remotes.is_empty());
+        let awaited: Vec<(ActionId, NodeId)> =
+            all.filter_map(|one| Some((one.id, self.awaited_node(one)?))).collect();
+        for (first, node) in awaited {
+            let name = self.name(node);
+            let arrivals = graph.actions.values().filter(|one| {
+                one.runs(&AgentAction::MigrateTo)
+                    && one.migration().is_some_and(|(_, target)| target == name.as_str())
+            });
+            let arrivals: BTreeSet<ActionId> = arrivals.map(|one| one.id).collect();
+            graph.order_after(first, &arrivals);
+            let stops = premature_stops(graph, &BTreeSet::from([first]));
+            graph.order_after(first, &stops);
+        }
+    }
+
+    /// Returns the absent remote node that an action connects to, or fences with a device.
+    fn awaited_node(&self, action: &GraphAction) -> Option<NodeId> {
+        let node = if action.runs(&AgentAction::Start) {
+            self.remotes.id(action.base_id()?)
+        } else {
+            executing_node(action)
+                .filter(|_| action.kind == ActionKind::Cluster && action.is_fencing())
+        };
+        node.filter(|node| self.remotes.contains(*node) && !self.view.members.contains_key(node))
+    }
+
+    /// Returns the actions of a plan that must wait because of a remote node.
+    ///
+    /// A node that has not joined this DC may run resources that its history lacks. Until it joins or
+    /// is fenced, they start only if a connection needs them.
+    pub(in crate::core) fn held_for_remotes(
+        &self,
+        now: Now,
+        graph: &TransitionGraph,
+    ) -> BTreeSet<ActionId> {
+        let select = |is_held: &dyn Fn(&GraphAction) -> bool| -> BTreeSet<ActionId> {
+            graph.actions.values().filter(|one| is_held(one)).map(|one| one.id).collect()
+        };
+        if self.remotes.is_empty() {
+            return BTreeSet::new();
+        }
+        let options = self.config.options();
+        if !self.view.quorate && !options.ignores_quorum() {
+            if !options.fencing || now.monotonic >= self.mandate.since() + TAKEOVER_MS {
+                return BTreeSet::new();
+            }
+            return select(&|action| {
+                executing_node(action).is_some_and(|node| self.remotes.contains(node))
+            });
+        }
+        let unknown = self.unknown_remotes();
+        let all_leave = !self.last_routers().is_empty() && Safeguard::AwaitRemoteNodes.is_enabled();
+        if unknown.is_empty() && !all_leave {
+            return BTreeSet::new();
+        }
+        let needed = self.needed_for_connections(graph);
+        select(&|action| {
+            use AgentAction::{MigrateTo, Promote, Start};
+            matches!(action.task, Task::Agent(Start | Promote | MigrateTo))
+                && action.resource.as_ref().is_some_and(|resource| resource.class != "stonith")
+                && (all_leave || unknown.iter().any(|one| one.endangers(action)))
+                && !needed.contains(&action.id)
+        })
+    }
+
+    /// Returns the starts of connections, and all actions that precede them. Routers that leave make
+    /// only the connections that keep them.
+    fn needed_for_connections(&self, graph: &TransitionGraph) -> BTreeSet<ActionId> {
+        let stays = self.last_routers().is_empty();
+        let connects = |action: &&GraphAction| {
+            let remote = action.resource.as_ref().and_then(|one| self.remotes.id(&one.id));
+            action.task == Task::Agent(AgentAction::Start)
+                && remote.is_some_and(|node| stays || self.needs_router(node))
+        };
+        graph.with_inputs(graph.actions.values().filter(connects).map(|one| one.id).collect())
+    }
+
+    /// Returns the resources whose start, promotion or migration waits until a remote node is known.
+    pub(super) fn resources_held_for(&self, name: &NodeName) -> Vec<ResourceId> {
+        let node = self.remotes.id(name.as_str());
+        let all = self.unknown_remotes();
+        let Some(unknown) = all.iter().find(|one| Some(one.node) == node) else {
+            return Vec::new();
+        };
+        let mut held: BTreeSet<&str> = BTreeSet::new();
+        for runner in self.transitions.runners().filter(|one| one.aborted().is_none()) {
+            let needed = self.needed_for_connections(runner.graph());
+            let waiting = runner.actions_in(ActionState::Waiting).filter(|one| {
+                activates(one) && unknown.endangers(one) && !needed.contains(&one.id)
+            });
+            held.extend(waiting.filter_map(GraphAction::base_id));
+        }
+        let is_start = |key: &&OperationKey| !key.is_cancellation && key.operation.may_activate();
+        let deferred = self.transitions.deferred().filter(is_start);
+        let deferred = deferred.map(|key| base_id(key.resource.as_str()));
+        held.extend(deferred.filter(|id| unknown.covers(id) && self.remotes.id(id).is_none()));
+        held.into_iter().map(ResourceId::from).collect()
+    }
+}

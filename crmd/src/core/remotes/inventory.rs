@@ -1,0 +1,154 @@
+//! Keeps in the replicated log which resources may be active on each remote node.
+//!
+//! A resource is listed before it starts there, and taken off the list when the cluster is idle and
+//! the resource has stopped. A node has no list until it has been probed, or if resources can start
+//! without the log. Any resource may be active on such a node.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use cib::Element;
+use model::{AgentAction, NodeId};
+
+use crate::core::controller::Controller;
+use crate::core::entry::{Inventory, NodeRecord, RecordState};
+use crate::core::graph::{ActionId, GraphAction};
+use crate::core::in_flight::executing_node;
+use crate::core::interface::{Duty, Effect, Now};
+use crate::core::journal::base_id;
+use crate::core::runner::{ActionState, Runner};
+use crate::core::scheduler_input::shows_activity;
+use crate::core::state::Remote;
+
+impl Controller {
+    /// Returns the resources that the log lists for a remote node, or `None` if any may be active.
+    pub(super) fn listed_resources(&self, node: NodeId) -> Option<Vec<&str>> {
+        // A doubted node may have started resources with another copy of the log.
+        if !self.keeps_inventories() || !self.unproven.is_empty() {
+            return None;
+        }
+        let mut listed: Vec<&str> = self.inventory(self.records.get(node)?)?.resources().collect();
+        if let Some(proposed) = self.records.proposed(node) {
+            listed.extend(self.inventory(proposed)?.resources());
+        }
+        Some(listed)
+    }
+
+    /// Returns the resources that a node's history does not show as stopped.
+    pub(super) fn resources_seen_on(&self, node: NodeId) -> impl Iterator<Item = &str> {
+        let active = self.histories_on(node).filter(|history| shows_activity(history));
+        active.filter_map(Element::id).map(base_id)
+    }
+
+    /// Returns `true` if each start needs the log. In maintenance, resources are started by hand.
+    fn keeps_inventories(&self) -> bool {
+        let options = self.config.options();
+        self.duty() == Duty::Dc
+            && options.fencing
+            && !options.ignores_quorum()
+            && !options.maintenance
+    }
+
+    fn inventory<'a>(&self, record: &'a NodeRecord) -> Option<&'a Inventory> {
+        let is_plain = record.state == RecordState::Active && record.proof.is_empty();
+        record.inventory.as_ref().filter(|one| is_plain && one.is_complete_in(self.mandate.term()))
+    }
+
+    /// Lists the resources that a transition activates on remote nodes. Returns the actions that must
+    /// wait until the log has them.
+    pub(in crate::core) fn list_starts(
+        &mut self,
+        now: Now,
+        runner: &Runner,
+        out: &mut Vec<Effect>,
+    ) -> BTreeSet<ActionId> {
+        let mut held = BTreeSet::new();
+        if self.remotes.is_empty() || self.duty() != Duty::Dc {
+            return held;
+        }
+        let mut missing: BTreeMap<NodeId, Vec<&str>> = BTreeMap::new();
+        for action in runner.actions_in(ActionState::Waiting) {
+            let Some((node, resource)) = self.activated_node(action).zip(action.base_id()) else {
+                continue;
+            };
+            let records = self.records.get(node).into_iter().chain(self.records.proposed(node));
+            if records.filter_map(|one| self.inventory(one)).any(|one| !one.contains(resource)) {
+                held.insert(action.id);
+                missing.entry(node).or_default().push(resource);
+            }
+        }
+        for (node, added) in missing {
+            // Only one change is proposed at a time, so that no earlier one can undo it.
+            let Some(record) = self.records.get(node).filter(|_| self.may_start(node)) else {
+                continue;
+            };
+            let mut resources: Vec<&str> = added;
+            resources.extend(self.inventory(record).into_iter().flat_map(Inventory::resources));
+            let inventory = Some(Inventory::new(self.mandate.term(), resources.into_iter()));
+            let record = NodeRecord { inventory, ..record.clone() };
+            self.propose(now, record, out);
+        }
+        held
+    }
+
+    /// Returns the node on which an action would make its resource active.
+    fn activated_node(&self, action: &GraphAction) -> Option<NodeId> {
+        use AgentAction::{MigrateFrom, MigrateTo, Promote, Start};
+        if action.runs(&MigrateTo) {
+            return self.remotes.id(action.migration()?.1);
+        }
+        let activates = [Start, Promote, MigrateFrom].iter().any(|one| action.runs(one));
+        executing_node(action).filter(|node| activates && self.view.members.contains_key(node))
+    }
+
+    /// Brings the lists up to date with the histories, and renews them for this DC's successor.
+    pub(in crate::core) fn update_inventories(&mut self, now: Now, out: &mut Vec<Effect>) {
+        if self.duty() != Duty::Dc || !self.decides() {
+            return;
+        }
+        let updated = |(node, remote): (NodeId, &Remote)| {
+            let record = self.records.get(node).filter(|one| one.state == RecordState::Active)?;
+            let may_change = match self.view.members.contains_key(&node) {
+                true => self.may_start(node),
+                false => self.records.proposed(node).is_none() && !self.is_being_fenced(node),
+            };
+            let inventory = may_change.then(|| self.current_inventory(remote, record))?;
+            (inventory != record.inventory).then(|| NodeRecord { inventory, ..record.clone() })
+        };
+        let records: Vec<NodeRecord> = self.remotes.listed().filter_map(updated).collect();
+        for record in records {
+            self.propose(now, record, out);
+        }
+    }
+
+    fn current_inventory(&self, remote: &Remote, record: &NodeRecord) -> Option<Inventory> {
+        let node = record.node;
+        if !self.keeps_inventories() || !record.proof.is_empty() {
+            return None;
+        }
+        let is_known = self.is_idle()
+            && self.planning.failure().is_none()
+            && self.members.is_responsive(node)
+            && !remote.watch.is_unprobed
+            && !self.has_cleared_resources(node);
+        let mut resources: Vec<&str> = self.resources_seen_on(node).collect();
+        if !is_known {
+            resources.extend(self.inventory(record)?.resources());
+        }
+        Some(Inventory::new(self.mandate.term(), resources.into_iter()))
+    }
+
+    /// Withdraws all lists, because another partition may have used the remote nodes.
+    pub(super) fn withdraw_inventories(&mut self, now: Now, out: &mut Vec<Effect>) {
+        let latest = |node: NodeId| self.records.proposed(node).or_else(|| self.records.get(node));
+        let records: Vec<NodeRecord> = self
+            .remotes
+            .listed()
+            .filter_map(|(node, _)| latest(node))
+            .filter(|record| record.inventory.is_some())
+            .cloned()
+            .collect();
+        for record in records {
+            self.propose(now, NodeRecord { inventory: None, ..record }, out);
+        }
+    }
+}

@@ -1,0 +1,185 @@
+//! Tests of which resources wait for a guest that boots, or for a remote node without a connection.
+
+use model::{Generation, NodeId, Term};
+
+use super::remote_cluster::{Cluster, FAR, GUEST, WEB, primitive};
+use crate::core::entry::Inventory;
+use crate::core::interface::Event;
+use crate::core::waiting::Waiting;
+
+const APP: &str = "<primitive id='app' class='ocf' provider='test' type='Dummy'/>";
+const APP_MOVES: &str = "stop app on ser3, start app on ser1";
+
+fn ban(resource: &str, node: &str) -> String {
+    format!("<rsc_location id='ban' rsc='{resource}' node='{node}' score='-INFINITY'/>")
+}
+
+fn listed(cluster: &Cluster) -> Option<Vec<&str>> {
+    let inventory = cluster.world.records[&cluster.id("far")].inventory.as_ref()?;
+    Some(inventory.resources().collect())
+}
+
+/// Returns the resources that the status names as waiting for a remote node.
+fn named_as_waiting(cluster: &Cluster) -> Vec<String> {
+    let mut names = Vec::new();
+    for wait in cluster.world.controller.waiting(cluster.world.clock()) {
+        if let Waiting::RemoteNode { waiting, .. } | Waiting::UnknownRemoteNode { waiting, .. } =
+            wait
+        {
+            names.extend(waiting.iter().map(ToString::to_string));
+        }
+    }
+    names
+}
+
+#[test]
+fn a_booting_guest_delays_no_move_between_other_nodes() {
+    for has_new_dc in [false, true] {
+        let mut cluster = Cluster::new(&[APP], &[("app", "ser3")]);
+        cluster.slow.push("start inner");
+        cluster.configure(&[GUEST, APP], &[("vm", "ser2"), ("app", "ser3")]);
+        assert_eq!(cluster.next_calls(), "start vm on ser2, start inner on ser2");
+        if has_new_dc {
+            cluster.replace_dc();
+        }
+        cluster.configure(&[GUEST, APP], &[("vm", "ser2"), ("app", "ser1")]);
+        assert_eq!(cluster.next_calls(), APP_MOVES);
+        cluster.slow.clear();
+        cluster.run(1_000);
+        assert_eq!(cluster.sent_like("monitor app"), ["monitor app on inner"]);
+    }
+}
+
+#[test]
+fn a_guest_that_was_found_running_is_probed_before_a_start_elsewhere() {
+    let mut cluster = Cluster::empty();
+    cluster.active.insert(("ser2".to_owned(), "vm".to_owned()));
+    cluster.slow.extend(["start inner", "monitor app"]);
+    cluster.configure(&[GUEST, APP], &[("vm", "ser2"), ("app", "ser3")]);
+    cluster.run(1_000);
+    cluster.slow.pop();
+    assert_eq!(cluster.next_calls(), "start inner on ser2");
+    assert_eq!(cluster.release(), "start app on ser3");
+}
+
+#[test]
+fn what_follows_a_resource_to_a_booting_guest_runs_until_it_fails() {
+    let app = primitive("app", &[]);
+    let mut cluster = Cluster::empty();
+    cluster.constraints = "<rsc_order id='then' first='web' then='app'/>".to_owned();
+    cluster.configure(&[WEB, &app], &[("web", "ser3"), ("app", "ser1")]);
+    cluster.next_calls();
+    cluster.slow.push("start inner");
+    cluster.configure(&[GUEST, WEB, &app], &[("vm", "ser2"), ("web", "inner"), ("app", "ser1")]);
+    assert_eq!(cluster.next_calls(), "start vm on ser2, start inner on ser2");
+    cluster.crash("app", "ser1");
+    assert_eq!(cluster.next_calls(), "stop app on ser1");
+    assert_eq!(cluster.release(), "stop web on ser3, start web on inner, start app on ser1");
+}
+
+#[test]
+fn nothing_migrates_to_a_guest_before_it_has_connected() {
+    let web = primitive("web", &[("allow-migrate", "true")]);
+    let mut cluster = Cluster::new(&[&web], &[("web", "ser3")]);
+    cluster.slow.push("start inner");
+    cluster.configure(&[GUEST, &web], &[("vm", "ser2"), ("web", "inner")]);
+    assert_eq!(cluster.next_calls(), "start vm on ser2, start inner on ser2");
+    assert!(cluster.release().starts_with("migrate_to web on ser3"));
+}
+
+/// Returns a cluster in which `web` runs on `far`, whose router is ser2, and `app` runs on ser3.
+fn with_remote_node() -> Cluster {
+    Cluster::new(&[FAR, WEB, APP], &[("far", "ser2"), ("web", "far"), ("app", "ser3")])
+}
+
+/// Returns that cluster after the loss of ser2, with a DC in `term` that is connecting to `far`.
+fn with_missing_node(term: u64, forgets_status: bool) -> Cluster {
+    let mut cluster = with_remote_node();
+    (cluster.slow, cluster.schedules) = (vec!["start far"], false);
+    cluster.lose("ser2");
+    cluster.confirm_off("ser2");
+    if forgets_status {
+        cluster.forget_status();
+    }
+    cluster.world.lead(term);
+    cluster.schedules = true;
+    assert!(cluster.next_calls().starts_with("start far"));
+    cluster
+}
+
+fn move_app(cluster: &mut Cluster) -> String {
+    cluster.configure(&[FAR, WEB, APP], &[("web", "far"), ("app", "ser1")]);
+    cluster.next_calls()
+}
+
+#[test]
+fn a_missing_node_delays_no_resource_that_was_never_started_there() {
+    for forgets_status in [false, true] {
+        let mut cluster = with_missing_node(2, forgets_status);
+        assert_eq!(move_app(&mut cluster), APP_MOVES, "{forgets_status}");
+    }
+}
+
+#[test]
+fn a_new_ban_does_not_show_that_a_resource_has_left_a_missing_node() {
+    let mut cluster = with_missing_node(2, true);
+    cluster.constraints = ban("web", "far");
+    cluster.configure(&[FAR, WEB, APP], &[("web", "ser1"), ("app", "ser3")]);
+    assert_eq!(cluster.next_calls(), "");
+    assert_eq!(named_as_waiting(&cluster), ["web"]);
+    assert_eq!(cluster.release(), "stop web on far, start web on ser1");
+}
+
+#[test]
+fn after_an_unknown_dc_a_move_waits_as_a_whole_unless_the_resource_must_leave() {
+    let mut cluster = with_missing_node(3, false);
+    assert_eq!(move_app(&mut cluster), "");
+    assert_eq!(named_as_waiting(&cluster), ["app"]);
+    cluster.constraints = ban("app", "ser3");
+    assert_eq!(move_app(&mut cluster), "stop app on ser3");
+    assert_eq!(cluster.release(), "start app on ser1");
+}
+
+#[test]
+fn a_missing_node_delays_everything_once_another_partition_may_have_used_it() {
+    let mut cluster = with_missing_node(2, false);
+    cluster.world.handle(Event::DoubtedNodeEnded(NodeId(2)));
+    assert_eq!(move_app(&mut cluster), "");
+}
+
+#[test]
+fn a_resource_is_listed_from_before_its_start_until_after_its_stop() {
+    let mut cluster = with_remote_node();
+    assert_eq!(listed(&cluster), Some(vec!["web"]));
+    (cluster.world.log, cluster.slow) = (false, vec!["stop web"]);
+    cluster.configure(&[FAR, WEB, APP], &[("far", "ser2"), ("web", "ser1"), ("app", "far")]);
+    cluster.run(1_000);
+    assert_eq!(cluster.sent_like("start app"), [""; 0]);
+    cluster.world.log = true;
+    cluster.run(3_000);
+    assert_eq!(cluster.sent_like("start app"), ["start app on far"]);
+    assert_eq!(listed(&cluster), Some(vec!["app", "web"]));
+    cluster.release();
+    assert_eq!(listed(&cluster), Some(vec!["app"]));
+}
+
+#[test]
+fn a_node_has_no_list_while_resources_can_start_without_the_log() {
+    for property in
+        [("maintenance-mode", "true"), ("no-quorum-policy", "ignore"), ("stonith-enabled", "false")]
+    {
+        let mut cluster = with_remote_node();
+        cluster.properties.push(property);
+        cluster.configure(&[FAR, WEB, APP], &[("far", "ser2"), ("web", "far"), ("app", "ser3")]);
+        cluster.run(1_000);
+        assert_eq!(listed(&cluster), None, "{property:?}");
+    }
+}
+
+#[test]
+fn a_list_counts_only_for_its_dc_and_the_next_one() {
+    let inventory = Inventory::new((Generation(1), Term(5)), std::iter::empty());
+    let counts = |generation, term| inventory.is_complete_in((Generation(generation), Term(term)));
+    assert!(counts(1, 5) && counts(1, 6) && counts(2, 7));
+    assert!(!counts(1, 4) && !counts(1, 7) && !counts(2, 8) && !counts(3, 7));
+}
