@@ -298,7 +298,7 @@ impl Controller {
         // The first half of a migration already activates the resource on its target.
         let target = action.migration().filter(|_| key.is(&AgentAction::MigrateTo) && !unrecorded);
         if target
-            .and_then(|(_, name)| self.member_named(name))
+            .and_then(|(_, name)| self.member_named(name).or_else(|| self.remotes.id(name)))
             .is_some_and(|node| !self.may_start(node))
         {
             return StartOutcome::NotYet;
