@@ -51,6 +51,8 @@ pub enum Safeguard {
     LockspaceBarrier,
     /// A node that has a lockspace is never recorded as having left in order.
     LockHolderNeverClean,
+    /// The journal of a member that has not left its lockspace in order is replayed.
+    WithdrawalReplay,
     /// A router does not judge alone. It reports the loss of a remote node only after a majority has
     /// responded to it, and the loss counts only if no member reaches that node.
     RouterAsksMajority,

@@ -1,12 +1,13 @@
 //! The events and effects of [`Lockspaces`](super::Lockspaces).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use model::NodeId;
 
 use super::link::{FromNode, Refusal, ToNode};
 use super::saved::Saved;
+use super::withdrawals::Departure;
 
 /// An input for [`Lockspaces`](super::Lockspaces).
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -14,7 +15,7 @@ pub enum Event {
     /// A program has created a lockspace and waits for [`Effect::Finish`] (uevent `online`).
     Online(String),
     /// A program releases a lockspace and waits for [`Effect::Finish`] (uevent `offline`).
-    Offline(String),
+    Offline(String, Departure),
     /// A lockspace has disappeared from the kernel (uevent `remove`).
     Removed(String),
     /// All lockspaces in the kernel, each with `true` if its number has been set.
@@ -28,6 +29,8 @@ pub enum Event {
     /// all running programs get a response. The kernel keeps a needless one for the next release,
     /// which then does not wait; that lockspace is left afterwards.
     LeaveLost,
+    /// The lockspaces whose GFS2 has withdrawn and is still mounted. They are only reported.
+    Withdrawn(BTreeSet<String>),
     /// A message from the node daemon. Messages about POSIX locks are ignored.
     Node(FromNode),
     /// The connection to the node daemon broke.
@@ -51,11 +54,13 @@ pub enum Effect {
     Save(Box<Saved>),
     /// Tell the kernel how to reach a node (`comms/ID`).
     AddHost { node: NodeId, address: IpAddr, is_local: bool },
-    /// Remove `comms/ID`. Only then does the kernel treat the removal of a member as a failure, and
-    /// have its journal replayed.
+    /// Remove `comms/ID`. The kernel then treats the removal of a member as a failure, and has its
+    /// journal replayed.
     RemoveHost(NodeId),
     /// Make `spaces/NAME/nodes/ID`.
     AddMember { lockspace: String, node: NodeId },
+    /// Have the journal of a member replayed at its removal (1 to its `release_recover`).
+    RequestReplay { lockspace: String, node: NodeId },
     /// Remove `spaces/NAME/nodes/ID`.
     RemoveMember { lockspace: String, node: NodeId },
     /// Set the number of a new lockspace (`id`).

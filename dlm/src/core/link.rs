@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use model::{BootId, NodeId};
 
 use super::report::Report;
-use super::table::{Request, Table};
+use super::table::{Instance, Request, Table};
 
 /// The state of the cluster as the local node daemon knows it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -45,7 +45,19 @@ impl Cluster {
 pub enum Message {
     /// The sender has stopped the lockspace for `change`, and will start no earlier change. The
     /// receiver replies in kind if it has done the same, unless this is a reply.
-    Stopped { lockspace: String, change: u64, is_reply: bool },
+    Stopped {
+        lockspace: String,
+        change: u64,
+        is_reply: bool,
+        /// `true` if the sender can have the journal of a withdrawn member replayed. It then also
+        /// knows the next two messages.
+        #[serde(default)]
+        can_replay: bool,
+    },
+    /// The sender has not left the lockspace in order, and waits for [`Self::Removed`].
+    Withdrawn { lockspace: String, instance: Instance },
+    /// The sender has started the lockspace without the receiver, or no longer has it.
+    Removed { lockspace: String, instance: Instance },
     /// An encoded message about POSIX locks or about the [refresh](super::refresh) of a volume. The
     /// node daemons pass it on unread.
     Plock(String),

@@ -13,7 +13,8 @@ use super::interface::{Effect, Event};
 use super::link::{Cluster, FromNode, Message, Refusal, ToNode};
 use super::report::{LocalLockspace, Pause, Phase, Report};
 use super::saved::{Saved, SavedLockspace};
-use super::table::{Action, Lockspace, Request};
+use super::table::{Action, Instance, Lockspace, Request};
+use super::withdrawals::Departure;
 use super::{hosts, lockspace_id};
 
 /// The interval at which requests and confirmations are repeated.
@@ -30,11 +31,14 @@ struct Progress {
     may_start: bool,
     /// The last change that each other member has confirmed.
     confirmations: BTreeMap<NodeId, u64>,
+    /// The members whose last confirmation says that they can replay the journal of a withdrawn one.
+    replayers: BTreeSet<NodeId>,
 }
 
 impl Progress {
     fn stopped() -> Self {
-        Self { pause: Some(Pause::NodeDaemon), may_start: false, confirmations: BTreeMap::new() }
+        let (confirmations, replayers) = (BTreeMap::new(), BTreeSet::new());
+        Self { pause: Some(Pause::NodeDaemon), may_start: false, confirmations, replayers }
     }
 }
 
@@ -52,6 +56,10 @@ enum LeaveSearch {
 #[derive(Debug)]
 pub struct Lockspaces {
     saved: Saved,
+    /// `true` if the kernel has `release_recover`, and so can also withdraw with `RELEASE_RECOVER`.
+    can_replay: bool,
+    /// The last [`Event::Withdrawn`].
+    withdrawn: BTreeSet<String>,
     /// Has the same keys as the saved lockspaces.
     progress: BTreeMap<String, Progress>,
     /// `None` without a connection to the node daemon.
@@ -67,13 +75,17 @@ pub struct Lockspaces {
 
 impl Lockspaces {
     /// Continues from the state that an earlier run of the daemon has saved in this boot.
-    pub fn open(saved: Saved, out: &mut Vec<Effect>) -> Self {
+    ///
+    /// `can_replay` says whether the kernel can carry out [`Effect::RequestReplay`].
+    pub fn open(saved: Saved, can_replay: bool, out: &mut Vec<Effect>) -> Self {
         let names = saved.lockspaces.keys().cloned();
         out.extend(names.clone().map(Effect::Stop));
         let progress = names.map(|name| (name, Progress::stopped())).collect();
         let requests = Vec::new();
         Self {
             saved,
+            can_replay,
+            withdrawn: BTreeSet::new(),
             progress,
             cluster: None,
             requests,
@@ -89,11 +101,24 @@ impl Lockspaces {
         let was_connected = self.cluster.is_some();
         match event {
             Event::Online(name) => self.online(&name, out),
-            Event::Offline(name) => self.offline(&name, out),
+            Event::Offline(name, departure) => self.offline(&name, departure, out),
             Event::Removed(name) => self.release(&name, None, out),
             Event::Found(found) => self.found(&found, out),
             Event::LeaveLost => self.finish_lost_leave(now, out),
+            Event::Withdrawn(names) => self.withdrawn = names,
             Event::Node(FromNode::Cluster(cluster)) => self.cluster = Some(*cluster),
+            Event::Node(FromNode::Message {
+                from,
+                message: Message::Withdrawn { lockspace, instance },
+            }) => self.confirm_removal(from, lockspace, instance, out),
+            Event::Node(FromNode::Message {
+                from,
+                message: Message::Removed { lockspace, instance },
+            }) => {
+                if self.saved.withdrawals.note_removal(&lockspace, instance, from) {
+                    self.save(out);
+                }
+            }
             Event::Node(FromNode::Message { from, message }) => self.receive(from, message, out),
             Event::Node(FromNode::Refused { request, reason }) => {
                 self.refused(&request, reason, out);
@@ -115,6 +140,9 @@ impl Lockspaces {
         };
         self.stop_outdated(&cluster, out);
         hosts::update(&mut self.saved, &cluster, !was_connected, out);
+        if self.saved.withdrawals.update(&cluster) {
+            self.save(out);
+        }
         self.advance_all(now, &cluster, out);
         self.cluster = Some(cluster);
         let report = self.report();
@@ -140,6 +168,7 @@ impl Lockspaces {
         self.saved.lockspaces.is_empty()
             && self.saved.vanished.is_none()
             && self.requests.is_empty()
+            && !self.saved.withdrawals.is_blocked()
     }
 
     /// Returns `true` if more threads wait in the kernel than this daemon knows of. The caller must
@@ -173,7 +202,14 @@ impl Lockspaces {
             let (phase, change, pause) = (saved.phase, saved.confirmed, progress.pause.clone());
             (name.clone(), LocalLockspace { phase, change, members, pause })
         };
-        Report { lockspaces: lockspaces.map(describe).collect() }
+        // The fencing of a lost member may make that of this node needless.
+        let cluster = self.cluster.as_ref().filter(|cluster| obstacle(cluster).is_none());
+        let unreplayable = cluster.map(|cluster| self.saved.withdrawals.unreplayable(cluster));
+        Report {
+            lockspaces: lockspaces.map(describe).collect(),
+            withdrawn: self.withdrawn.clone(),
+            unreplayable: unreplayable.unwrap_or_default(),
+        }
     }
 
     fn save(&self, out: &mut Vec<Effect>) {
@@ -198,19 +234,21 @@ impl Lockspaces {
 
     fn insert(&mut self, name: &str, phase: Phase, out: &mut Vec<Effect>) {
         self.saved.last_instance.0 += 1;
-        let (instance, members) = (self.saved.last_instance, BTreeMap::new());
-        let lockspace = SavedLockspace { instance, phase, confirmed: 0, members };
+        let instance = self.saved.last_instance;
+        let (members, replayers) = (BTreeMap::new(), BTreeSet::new());
+        let lockspace = SavedLockspace { instance, phase, confirmed: 0, members, replayers };
         self.saved.lockspaces.insert(name.to_owned(), lockspace);
         self.progress.insert(name.to_owned(), Progress::stopped());
         self.save(out);
         out.push(Effect::Stop(name.to_owned()));
     }
 
-    fn offline(&mut self, name: &str, out: &mut Vec<Effect>) {
+    fn offline(&mut self, name: &str, departure: Departure, out: &mut Vec<Effect>) {
         let Some(lockspace) = self.saved.lockspaces.get_mut(name) else {
             return out.push(Effect::Finish { lockspace: name.to_owned(), result: Ok(()) });
         };
         lockspace.phase = Phase::Leaving;
+        self.saved.withdrawals.begin(name, departure, lockspace.withdrawal());
         self.save(out);
         self.restart_where(out, |other, _| other == name);
     }
@@ -220,6 +258,12 @@ impl Lockspaces {
         if let Some(released) = self.saved.lockspaces.remove(name) {
             if result.is_none() {
                 self.saved.vanished = self.saved.vanished.max(Some(released.confirmed));
+            }
+            if result.is_none() && released.phase != Phase::Leaving {
+                // The uevent was lost, so assume the worst that this kernel can announce.
+                let departure =
+                    if self.can_replay { Departure::Withdrawal } else { Departure::Unspecified };
+                self.saved.withdrawals.begin(name, departure, released.withdrawal());
             }
             self.progress.remove(name);
             out.push(Effect::Release(name.to_owned()));
@@ -252,10 +296,31 @@ impl Lockspaces {
         self.held_until = now + RELEASE_MS;
     }
 
+    /// Tells a withdrawn node once the kernel has started without it.
+    fn confirm_removal(
+        &self,
+        to: NodeId,
+        lockspace: String,
+        instance: Instance,
+        out: &mut Vec<Effect>,
+    ) {
+        let local = self.saved.lockspaces.get(&lockspace).zip(self.progress.get(&lockspace));
+        if local.is_none_or(|(saved, one)| one.pause.is_none() && !saved.members.contains_key(&to))
+        {
+            let message = Message::Removed { lockspace, instance };
+            out.push(Effect::Node(ToNode::Send { to, message }));
+        }
+    }
+
     fn receive(&mut self, from: NodeId, message: Message, out: &mut Vec<Effect>) {
-        let Message::Stopped { lockspace, change, is_reply } = message else { return };
+        let Message::Stopped { lockspace, change, is_reply, can_replay } = message else { return };
         let Some(progress) = self.progress.get_mut(&lockspace) else { return };
         progress.confirmations.insert(from, change);
+        if can_replay {
+            progress.replayers.insert(from);
+        } else {
+            progress.replayers.remove(&from);
+        }
         let is_usable = progress.may_start || progress.pause.is_none();
         let has_confirmed = |saved: &SavedLockspace| saved.confirmed == change;
         // A log that was given up may have the same number for a change with other members.
@@ -266,7 +331,8 @@ impl Lockspaces {
             && is_member
             && self.saved.lockspaces.get(&lockspace).is_some_and(has_confirmed)
         {
-            let message = Message::Stopped { lockspace, change, is_reply: true };
+            let can_replay = self.can_replay;
+            let message = Message::Stopped { lockspace, change, is_reply: true, can_replay };
             out.push(Effect::Node(ToNode::Send { to: from, message }));
         }
     }
@@ -329,7 +395,7 @@ impl Lockspaces {
             let instance = cluster.table.instance(name, cluster.me, cluster.boot);
             let local = self.saved.lockspaces.get(name).map(|one| one.instance);
             if let Some(instance) = instance.filter(|instance| Some(*instance) != local) {
-                requests.push(Request { lockspace: name.clone(), instance, action: Action::Leave });
+                requests.extend(self.saved.withdrawals.leave(name, instance));
             }
         }
         for request in requests.iter().filter(|one| is_due || !self.requests.contains(one)) {
@@ -341,7 +407,14 @@ impl Lockspaces {
         }
         self.requests = requests;
         let awaits_members = |one: &Progress| matches!(one.pause, Some(Pause::Members(_)));
-        let waits = !self.requests.is_empty() || self.progress.values().any(awaits_members);
+        let questions = self.saved.withdrawals.questions();
+        let waits = !self.requests.is_empty()
+            || !questions.is_empty()
+            || self.progress.values().any(awaits_members);
+        if is_due {
+            let send = |(to, message)| Effect::Node(ToNode::Send { to, message });
+            out.extend(questions.into_iter().map(send));
+        }
         self.retry_at = waits.then(|| self.retry_at.filter(|_| !is_due).unwrap_or(now + RETRY_MS));
     }
 
@@ -355,8 +428,9 @@ impl Lockspaces {
     ) -> Option<Request> {
         let saved = self.saved.lockspaces.get(name)?;
         let progress = self.progress.get_mut(name)?;
+        let instance = saved.instance;
         let request =
-            |action| Request { lockspace: name.to_owned(), instance: saved.instance, action };
+            |action| Request { lockspace: name.to_owned(), instance, action, is_orderly: false };
         let is_member =
             cluster.table.instance(name, cluster.me, cluster.boot) == Some(saved.instance);
         let logged = cluster.table.lockspaces().get(name).filter(|_| is_member);
@@ -369,9 +443,20 @@ impl Lockspaces {
                 self.release(name, Some(Ok(())), out);
                 return None;
             }
-            Some(_) if saved.phase == Phase::Leaving => Some(request(Action::Leave)),
+            Some(_) if saved.phase == Phase::Leaving => {
+                let Some(leave) = self.saved.withdrawals.leave(name, instance) else {
+                    pause(progress, obstacle.unwrap_or(Pause::Fencing(vec![cluster.me])));
+                    return None;
+                };
+                Some(leave)
+            }
             _ if progress.pause == Some(Pause::Expelled) => None,
             None if has_never_run(saved) => {
+                let awaited = self.saved.withdrawals.awaited(name);
+                if !awaited.is_empty() {
+                    pause(progress, obstacle.unwrap_or(Pause::Members(awaited)));
+                    return None;
+                }
                 Some(request(Action::Join { address: cluster.address }))
             }
             // The response tells an outdated table from an expulsion.
@@ -408,7 +493,7 @@ impl Lockspaces {
         (saved.confirmed, progress.may_start) = (logged.change, true);
         self.save(out);
         let others = logged.members.keys().filter(|node| **node != cluster.me);
-        send_stopped(name, logged.change, others.copied(), out);
+        send_stopped(name, logged.change, self.can_replay, others.copied(), out);
     }
 
     fn start_when_confirmed(
@@ -429,7 +514,7 @@ impl Lockspaces {
         let missing: Vec<NodeId> = logged.members.keys().copied().filter(is_missing).collect();
         if !missing.is_empty() && Safeguard::LockspaceBarrier.is_enabled() {
             if is_due {
-                send_stopped(name, logged.change, missing.iter().copied(), out);
+                send_stopped(name, logged.change, self.can_replay, missing.iter().copied(), out);
             }
             return pause(progress, Pause::Members(missing));
         }
@@ -446,11 +531,17 @@ impl Lockspaces {
         }
         let members = logged.members.iter().map(|(node, member)| (*node, member.since)).collect();
         let former = std::mem::replace(&mut saved.members, members);
+        saved.replayers =
+            self.progress.get(name).map(|one| one.replayers.clone()).unwrap_or_default();
         // The kernel drops the locks of a member whose directory was made anew. Saving between the
         // removal and the addition keeps a restarted daemon from doing that twice.
-        for (node, _) in
+        for (node, since) in
             former.iter().filter(|(node, since)| saved.members.get(node) != Some(since))
         {
+            let is_orderly = logged.orderly.get(node) == Some(since);
+            if self.can_replay && !is_orderly && Safeguard::WithdrawalReplay.is_enabled() {
+                out.push(Effect::RequestReplay { lockspace: lockspace(), node: *node });
+            }
             out.push(Effect::RemoveMember { lockspace: lockspace(), node: *node });
         }
         self.save(out);
@@ -489,7 +580,14 @@ fn pause(progress: &mut Progress, reason: Pause) {
     }
 }
 
-fn send_stopped(name: &str, change: u64, to: impl Iterator<Item = NodeId>, out: &mut Vec<Effect>) {
-    let message = Message::Stopped { lockspace: name.to_owned(), change, is_reply: false };
+fn send_stopped(
+    name: &str,
+    change: u64,
+    can_replay: bool,
+    to: impl Iterator<Item = NodeId>,
+    out: &mut Vec<Effect>,
+) {
+    let message =
+        Message::Stopped { lockspace: name.to_owned(), change, is_reply: false, can_replay };
     out.extend(to.map(|to| Effect::Node(ToNode::Send { to, message: message.clone() })));
 }

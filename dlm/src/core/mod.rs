@@ -14,8 +14,10 @@ pub mod saved;
 pub mod table;
 #[cfg(test)]
 mod tests;
+mod withdrawals;
 
 pub use lockspaces::Lockspaces;
+pub use withdrawals::Departure;
 
 /// Returns the number by which all kernels identify the lockspace `name`. It equals the one that
 /// the original `dlm_controld` assigns.

@@ -1,6 +1,6 @@
 //! The state of the lockspaces on one node, for `dlm_tool`, the resource agent and `pcs status`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -11,6 +11,14 @@ use model::NodeId;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Report {
     pub lockspaces: BTreeMap<String, LocalLockspace>,
+    /// The lockspaces whose GFS2 has withdrawn and is still mounted. The kernel may have released
+    /// them.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub withdrawn: BTreeSet<String>,
+    /// The lockspaces for which this node must be fenced, each with the members that cannot replay
+    /// its journal otherwise.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub unreplayable: BTreeMap<String, Vec<NodeId>>,
 }
 
 /// One lockspace in the kernel of a node.

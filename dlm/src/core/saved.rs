@@ -1,6 +1,6 @@
 //! The state that survives a restart of `dlm_controld`, but not a reboot.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
@@ -8,6 +8,7 @@ use model::NodeId;
 
 use super::report::Phase;
 use super::table::{Host, Instance};
+use super::withdrawals::{Withdrawal, Withdrawals};
 
 /// The meaning of the kernel's lockspaces and of its directories in configfs.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -20,6 +21,8 @@ pub struct Saved {
     /// the log is known to list none of them.
     #[serde(default)]
     pub(super) vanished: Option<u64>,
+    #[serde(default)]
+    pub(super) withdrawals: Withdrawals,
 }
 
 /// One lockspace in the local kernel.
@@ -31,4 +34,19 @@ pub(super) struct SavedLockspace {
     pub(super) confirmed: u64,
     /// The members that the kernel has been given, with the change that added each.
     pub(super) members: BTreeMap<NodeId, u64>,
+    /// The other members that could replay the journal of a withdrawn one at the last start.
+    #[serde(default)]
+    pub(super) replayers: BTreeSet<NodeId>,
+}
+
+impl SavedLockspace {
+    /// Returns the state that must outlast the lockspace if it is not left in order.
+    pub(super) fn withdrawal(&self) -> Withdrawal {
+        Withdrawal {
+            instance: self.instance,
+            confirmed: self.confirmed,
+            members: self.members.clone(),
+            replayers: self.replayers.clone(),
+        }
+    }
 }

@@ -38,6 +38,10 @@ pub struct Lockspace {
     /// The last change of this lockspace. All members stop and restart it for each change.
     pub change: u64,
     pub members: BTreeMap<NodeId, Member>,
+    /// The last membership that each node has ended in order, as the change that added it. The
+    /// journal of any other former member may need a replay.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub orderly: BTreeMap<NodeId, u64>,
 }
 
 /// A node's request about one of its lockspaces. Repeating a request has no further effect.
@@ -46,6 +50,9 @@ pub struct Request {
     pub lockspace: String,
     pub instance: Instance,
     pub action: Action,
+    /// `true` for a leave whose journal is known to need no replay. Older versions drop this field.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_orderly: bool,
 }
 
 /// The purpose of a [`Request`].
@@ -55,7 +62,7 @@ pub enum Action {
     Join { address: IpAddr },
     /// Make all members stop and restart the lockspace, in a change that is newer than `after`.
     Restart { after: u64 },
-    /// Leave in order. The node has already stopped the lockspace.
+    /// Leave. The node has already stopped the lockspace.
     Leave,
 }
 
@@ -195,6 +202,10 @@ impl Table {
                 Some(Transition::Restarted { node, lockspace })
             }
             Action::Leave if known == Some(instance) => {
+                let left = self.lockspaces.get_mut(&lockspace)?;
+                if request.is_orderly {
+                    left.orderly.insert(node, left.members.get(&node)?.since);
+                }
                 self.change += 1;
                 self.remove_member(&lockspace, node);
                 Some(Transition::Left { node, lockspace })

@@ -1,5 +1,7 @@
 //! Tests of the effects of [`Lockspaces`] on one node. The simulator tests several nodes together.
 
+mod withdrawals;
+
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr};
 
@@ -10,7 +12,7 @@ use super::link::{Cluster, FromNode, Message, Refusal, ToNode};
 use super::report::Pause;
 use super::saved::Saved;
 use super::table::{Action, Entry, Instance, Request, Table};
-use super::{Lockspaces, lockspace_id};
+use super::{Departure, Lockspaces, lockspace_id};
 
 const ME: NodeId = NodeId(1);
 const PEER: NodeId = NodeId(2);
@@ -28,24 +30,43 @@ struct Node {
     kernel: Vec<String>,
     /// The nodes whose confirmations have got a reply.
     replies: Vec<NodeId>,
+    /// The messages about withdrawals that were sent.
+    sent: Vec<Message>,
+    /// The announcement in the confirmations of `PEER`.
+    can_peer_replay: bool,
 }
 
 impl Node {
     fn new() -> Self {
+        Self::with_kernel(false)
+    }
+
+    fn with_kernel(can_replay: bool) -> Self {
         let members = [(ME, BOOT), (PEER, BOOT)].into();
         let (name, table) = ("shop".to_owned(), Table::default());
         let cluster =
             Cluster { name, me: ME, boot: BOOT, address: ADDRESS, quorate: true, members, table };
-        let (core, saved) = (Lockspaces::open(Saved::default(), &mut Vec::new()), Saved::default());
-        let mut node =
-            Self { core, saved, cluster, request: None, kernel: Vec::new(), replies: Vec::new() };
+        let mut node = Self {
+            core: Lockspaces::open(Saved::default(), can_replay, &mut Vec::new()),
+            saved: Saved::default(),
+            cluster,
+            request: None,
+            kernel: Vec::new(),
+            replies: Vec::new(),
+            sent: Vec::new(),
+            can_peer_replay: false,
+        };
         node.publish();
         node
     }
 
     /// Returns a node that runs the lockspace `g` together with `PEER`.
     fn running() -> Self {
-        let mut node = Self::new();
+        Self::running_with_kernels(false, false)
+    }
+
+    fn running_with_kernels(can_replay: bool, can_peer_replay: bool) -> Self {
+        let mut node = Self { can_peer_replay, ..Self::with_kernel(can_replay) };
         node.peer(Action::Join { address: ADDRESS });
         node.handle(Event::Online("g".to_owned()));
         node.commit();
@@ -56,8 +77,12 @@ impl Node {
     }
 
     fn handle(&mut self, event: Event) {
+        self.handle_at(Monotonic(0), event);
+    }
+
+    fn handle_at(&mut self, now: Monotonic, event: Event) {
         let mut out = Vec::new();
-        self.core.handle(Monotonic(0), event, &mut out);
+        self.core.handle(now, event, &mut out);
         for effect in out {
             let text = match effect {
                 Effect::Save(saved) => {
@@ -75,9 +100,17 @@ impl Node {
                     self.replies.push(to);
                     continue;
                 }
+                Effect::Node(ToNode::Send {
+                    message: message @ (Message::Withdrawn { .. } | Message::Removed { .. }),
+                    ..
+                }) => {
+                    self.sent.push(message);
+                    continue;
+                }
                 Effect::Node(_) | Effect::AddMember { .. } | Effect::SetId { .. } => continue,
                 Effect::AddHost { node, .. } => format!("add host {node}"),
                 Effect::RemoveHost(node) => format!("remove host {node}"),
+                Effect::RequestReplay { node, .. } => format!("replay {node}"),
                 Effect::RemoveMember { node, .. } => format!("remove member {node}"),
                 Effect::Stop(_) => "stop".to_owned(),
                 Effect::Start { members, .. } => format!("start with {}", members.len()),
@@ -103,13 +136,15 @@ impl Node {
     }
 
     fn peer(&mut self, action: Action) {
-        let request = Request { lockspace: "g".to_owned(), instance: Instance(1), action };
+        let (lockspace, is_orderly) = ("g".to_owned(), action == Action::Leave);
+        let request = Request { lockspace, instance: Instance(1), action, is_orderly };
         self.apply(&Entry::Request { node: PEER, boot: self.cluster.members[&PEER], request });
     }
 
     fn peer_confirms(&mut self) {
         let change = self.cluster.table.lockspaces()["g"].change;
-        let message = Message::Stopped { lockspace: "g".to_owned(), change, is_reply: false };
+        let (lockspace, can_replay) = ("g".to_owned(), self.can_peer_replay);
+        let message = Message::Stopped { lockspace, change, is_reply: false, can_replay };
         self.handle(Event::Node(FromNode::Message { from: PEER, message }));
     }
 
@@ -145,7 +180,8 @@ fn only_a_member_gets_a_reply_to_its_confirmation() {
     node.replies.clear();
     let change = node.cluster.table.lockspaces()["g"].change;
     for from in [NodeId(3), PEER] {
-        let message = Message::Stopped { lockspace: "g".to_owned(), change, is_reply: false };
+        let lockspace = "g".to_owned();
+        let message = Message::Stopped { lockspace, change, is_reply: false, can_replay: false };
         node.handle(Event::Node(FromNode::Message { from, message }));
     }
     assert_eq!(node.replies, [PEER]);
@@ -203,7 +239,7 @@ fn an_outdated_table_changes_nothing_in_the_kernel() {
 #[test]
 fn a_restarted_daemon_continues_in_a_new_change() {
     let mut node = Node::running();
-    node.core = Lockspaces::open(node.saved.clone(), &mut Vec::new());
+    node.core = Lockspaces::open(node.saved.clone(), false, &mut Vec::new());
     node.handle(Event::Found([("g".to_owned(), true)].into()));
     node.publish();
     node.peer_confirms();
@@ -221,7 +257,7 @@ fn an_expelled_node_never_continues_but_can_release_its_lockspace() {
     node.handle(Event::NodeDaemonLost);
     node.publish();
     assert_eq!((node.pause(), &node.request), (Some(Pause::Expelled), &None));
-    node.handle(Event::Offline("g".to_owned()));
+    node.handle(Event::Offline("g".to_owned(), Departure::Orderly));
     assert!(node.kernel.ends_with(&["release".to_owned(), "finish Ok(())".to_owned()]));
 }
 
@@ -244,7 +280,7 @@ fn an_unmount_waits_for_a_current_table() {
     let mut node = Node::running();
     let current = std::mem::take(&mut node.cluster.table);
     node.publish();
-    node.handle(Event::Offline("g".to_owned()));
+    node.handle(Event::Offline("g".to_owned(), Departure::Orderly));
     assert_eq!(node.kernel, ["stop"]);
     node.cluster.table = current;
     node.publish();

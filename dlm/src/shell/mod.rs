@@ -3,6 +3,7 @@
 mod cmap;
 pub(crate) mod command;
 pub(crate) mod error;
+mod gfs2;
 mod keeper;
 pub(crate) mod kernel;
 pub(crate) mod module;

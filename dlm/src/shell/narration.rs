@@ -119,7 +119,7 @@ mod tests {
         let report = |change, pause| {
             let members = vec![NodeId(1), NodeId(2)];
             let lockspace = LocalLockspace { phase: Phase::Joined, change, members, pause };
-            Report { lockspaces: [("data".to_owned(), lockspace)].into() }
+            Report { lockspaces: [("data".to_owned(), lockspace)].into(), ..Report::default() }
         };
         let names = [(NodeId(2), "ser2".to_owned())].into();
         let narration = Narration { names, last: report(1, None) };

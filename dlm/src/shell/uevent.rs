@@ -18,6 +18,7 @@ use socket2::{SockFilter, SockRef};
 use model::Paths;
 
 use super::error::cannot;
+use crate::core::Departure;
 
 /// The netlink group of the kernel's own uevents.
 const KERNEL_GROUP: u32 = 1;
@@ -29,7 +30,7 @@ const MESSAGE_SIZE: usize = 4096;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Action {
     Online,
-    Offline,
+    Offline(Departure),
     Remove,
 }
 
@@ -123,9 +124,14 @@ fn parse(message: &[u8]) -> Uevent {
     let field = |key: &str| {
         message.split(|byte| *byte == 0).skip(1).find_map(|one| one.strip_prefix(key.as_bytes()))
     };
+    let departure = match field("RELEASE_RECOVER=") {
+        None => Departure::Unspecified,
+        Some(b"0") => Departure::Orderly,
+        Some(_) => Departure::Withdrawal,
+    };
     let action = match field("ACTION=") {
         Some(b"online") => Action::Online,
-        Some(b"offline") => Action::Offline,
+        Some(b"offline") => Action::Offline(departure),
         Some(b"remove") => Action::Remove,
         _ => return Uevent::Other,
     };
@@ -173,6 +179,18 @@ mod tests {
     }
 
     #[test]
+    fn a_leave_says_whether_its_journal_needs_a_replay() {
+        for (field, departure) in [
+            ("", Departure::Unspecified),
+            ("RELEASE_RECOVER=0\0", Departure::Orderly),
+            ("RELEASE_RECOVER=1\0", Departure::Withdrawal),
+        ] {
+            let bytes = [message("offline", "dlm", b"a"), field.as_bytes().to_vec()].concat();
+            assert_eq!(parse(&bytes), Uevent::Lockspace(Action::Offline(departure), "a".into()));
+        }
+    }
+
+    #[test]
     fn other_messages_are_ignored() {
         let others = [message("add", "dlm", b"a"), message("online", "gfs2", b"a"), vec![]];
         assert!(others.iter().all(|other| parse(other) == Uevent::Other));
@@ -189,7 +207,7 @@ mod tests {
         receiver.set_nonblocking(true).unwrap();
         let mut bytes = [0; MESSAGE_SIZE];
         let next = || receiver.recv(&mut bytes).ok().map(|length| parse(&bytes[..length]));
-        let expected = [Action::Online, Action::Offline, Action::Remove];
+        let expected = [Action::Online, Action::Offline(Departure::Unspecified), Action::Remove];
         let expected = expected.map(|action| Uevent::Lockspace(action, "a".into()));
         assert_eq!(std::iter::from_fn(next).collect::<Vec<_>>(), expected);
     }

@@ -288,7 +288,12 @@ mod tests {
         let mut table = Table::default();
         for node in [NodeId(1), NodeId(2)] {
             let action = Action::Join { address };
-            let request = Request { lockspace: "g".to_owned(), instance: Instance(1), action };
+            let request = Request {
+                lockspace: "g".to_owned(),
+                instance: Instance(1),
+                action,
+                is_orderly: false,
+            };
             table.apply(&Entry::Request { node, boot, request });
         }
         let (me, members) = (NodeId(1), [(NodeId(1), boot)].into());
@@ -303,7 +308,7 @@ mod tests {
             members: vec![NodeId(2), NodeId(1)],
             pause: Some(Pause::Fencing(vec![NodeId(2)])),
         };
-        let report = Report { lockspaces: [("g".to_owned(), local)].into() };
+        let report = Report { lockspaces: [("g".to_owned(), local)].into(), ..Report::default() };
         let listed = [Lockspace::new("g".to_owned(), &report, Some(&cluster()))];
         let expected = [
             "dlm lockspaces",

@@ -27,6 +27,12 @@ pub const MAX_CLUSTER_NAME: usize = 63;
 /// The size of `struct sockaddr_storage`.
 const ADDRESS_SIZE: usize = 128;
 
+/// The attribute of a member that has its journal replayed when it is removed.
+const RELEASE_RECOVER: &str = "release_recover";
+
+/// A name that no lockspace can have. See [`usable_name`].
+const PROBE: &str = "systole!probe";
+
 /// The operations that change configfs and sysfs. They have effects that those of an ordinary
 /// directory lack, so tests replace them.
 pub(crate) trait Files {
@@ -175,6 +181,26 @@ impl<F: Files> Kernel<F> {
         self.make(&member)?;
         self.write(&member.join("nodeid"), node.0.to_string().as_bytes())?;
         self.write(&member.join("weight"), b"1")
+    }
+
+    /// Returns `true` if the kernel has [`RELEASE_RECOVER`]. Only the directory of a member shows
+    /// that, so this makes one for a moment.
+    pub(super) fn can_replay(&self) -> io::Result<bool> {
+        let member = self.member(PROBE, NodeId(1));
+        self.make(&self.cluster.join("spaces").join(PROBE))?;
+        self.make(&member)?;
+        let exists = member.join(RELEASE_RECOVER).exists();
+        self.release(PROBE.as_ref())?;
+        Ok(exists)
+    }
+
+    /// Has the journal of a member replayed when it is removed, unless it is removed already.
+    pub(super) fn request_replay(&self, lockspace: &str, node: NodeId) -> io::Result<()> {
+        let member = self.member(lockspace, node);
+        if !member.exists() {
+            return Ok(());
+        }
+        self.write(&member.join(RELEASE_RECOVER), b"1")
     }
 
     pub(super) fn remove_member(&self, lockspace: &str, node: NodeId) -> io::Result<()> {

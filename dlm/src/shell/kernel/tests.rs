@@ -8,6 +8,7 @@ use super::*;
 /// A tree in which a new directory gets its attributes. It fails after `budget` operations.
 struct Imitation {
     budget: Cell<usize>,
+    has_release_recover: Cell<bool>,
 }
 
 impl Imitation {
@@ -37,6 +38,9 @@ impl Files for Imitation {
         self.spend()?;
         fs::create_dir(directory)?;
         let (files, directories) = contents(directory);
+        if self.has_release_recover.get() && directory.parent().unwrap().ends_with("nodes") {
+            fs::write(directory.join("release_recover"), "0")?;
+        }
         files.iter().try_for_each(|(name, text)| fs::write(directory.join(name), text))?;
         directories.iter().try_for_each(|name| fs::create_dir(directory.join(name)))
     }
@@ -72,7 +76,8 @@ fn kernel() -> (tempfile::TempDir, Kernel<Imitation>) {
     let root = tempfile::tempdir().unwrap();
     let paths = Paths::under(Some(root.path().into()));
     fs::create_dir_all(paths.at(CONFIGFS)).unwrap();
-    (root, Kernel::with_files(&paths, Imitation { budget: Cell::new(usize::MAX) }))
+    let files = Imitation { budget: Cell::new(usize::MAX), has_release_recover: Cell::new(true) };
+    (root, Kernel::with_files(&paths, files))
 }
 
 fn set_up(kernel: &Kernel<Imitation>) -> io::Result<()> {
@@ -189,6 +194,31 @@ fn commands_reach_a_lockspace_and_tolerate_its_absence() {
     assert_eq!(kernel.lockspaces().unwrap(), [("data".into(), true)].into());
     assert_eq!(read(&directory.join("control")).unwrap(), "1");
     assert_eq!(read(&directory.join("event_done")).unwrap(), "-1");
+}
+
+#[test]
+fn the_search_for_release_recover_leaves_nothing_behind() {
+    interrupt_everywhere(
+        Kernel::prepare,
+        |kernel| kernel.can_replay().map(drop),
+        |kernel| {
+            assert!(subdirectories(&kernel.cluster.join("spaces")).unwrap().is_empty());
+            assert!(kernel.can_replay().unwrap());
+            kernel.files.has_release_recover.set(false);
+            assert!(!kernel.can_replay().unwrap());
+        },
+    );
+}
+
+#[test]
+fn a_replay_is_requested_for_one_member_and_tolerates_its_absence() {
+    let (_root, kernel) = kernel();
+    set_up(&kernel).unwrap();
+    kernel.request_replay("data", NodeId(2)).unwrap();
+    let flag = |node| read(&kernel.member("data", NodeId(node)).join("release_recover")).unwrap();
+    assert_eq!([1, 2].map(flag), ["0", "1"]);
+    kernel.remove_member("data", NodeId(2)).unwrap();
+    kernel.request_replay("data", NodeId(2)).unwrap();
 }
 
 #[test]

@@ -18,8 +18,9 @@ use crate::core::interface::{Effect, Event};
 use crate::core::link::{Cluster, FromNode, Message, Refusal, ToNode};
 use crate::core::plock::Output;
 use crate::core::saved::Saved;
-use crate::core::{Lockspaces, lockspace_id, refresh};
+use crate::core::{Departure, Lockspaces, lockspace_id, refresh};
 use crate::shell::error::{ControlError, file_error};
+use crate::shell::gfs2::Gfs2;
 use crate::shell::kernel::{Kernel, MAX_CLUSTER_NAME, usable_name};
 use crate::shell::module::{self, MONITOR_DEVICE, PLOCK_DEVICE};
 use crate::shell::narration::{Narration, log_error};
@@ -40,6 +41,7 @@ pub(super) struct Steering {
     settings: Settings,
     core: Lockspaces,
     kernel: Kernel,
+    gfs2: Gfs2,
     plocks: Plocks,
     refresher: Refresher,
     state: StateFile,
@@ -84,12 +86,14 @@ impl Steering {
         }
         let mut plocks = Plocks::open(&paths.dlm_dir(), &module::device(paths, PLOCK_DEVICE)?)?;
         plocks.set_known(&joined.iter().map(|name| lockspace_id(name)).collect())?;
+        kernel.prepare()?;
         let mut effects = Vec::new();
         let mut steering = Self {
             paths: paths.clone(),
             settings: settings.clone().unwrap_or_default(),
-            core: Lockspaces::open(saved.unwrap_or_default(), &mut effects),
+            core: Lockspaces::open(saved.unwrap_or_default(), kernel.can_replay()?, &mut effects),
             kernel,
+            gfs2: Gfs2::new(paths),
             plocks,
             refresher: Refresher::new(paths)?,
             state,
@@ -100,7 +104,6 @@ impl Steering {
             messages: Vec::new(),
             began: Instant::now(),
         };
-        steering.kernel.prepare()?;
         if let Some(settings) = settings {
             settings.warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
             steering.configure()?;
@@ -162,14 +165,22 @@ impl Steering {
     }
 
     pub(super) fn next_deadline(&self) -> Option<Instant> {
-        self.lockspaces_deadline().into_iter().chain(self.refresher.next_deadline()).min()
+        [self.lockspaces_deadline(), self.refresher.next_deadline(), self.gfs2.next_deadline()].into_iter().flatten().min()
     }
 
     fn lockspaces_deadline(&self) -> Option<Instant> {
         self.core.next_deadline().map(|at| self.began + Duration::from_millis(at.0))
     }
 
+    fn report_withdrawn(&mut self) -> io::Result<()> {
+        let withdrawn = self.gfs2.withdrawn();
+        self.handle(Event::Withdrawn(withdrawn))
+    }
+
     pub(super) fn tick(&mut self) -> io::Result<()> {
+        if self.gfs2.next_deadline().is_some_and(|at| Instant::now() >= at) {
+            self.report_withdrawn()?;
+        }
         if self.lockspaces_deadline().is_some_and(|at| Instant::now() >= at) {
             self.handle(Event::Tick)?;
         }
@@ -276,7 +287,7 @@ impl Steering {
     fn reset(&mut self) -> io::Result<()> {
         self.monitor = None;
         self.state.save(&Saved::default())?;
-        self.core = Lockspaces::open(Saved::default(), &mut Vec::new());
+        self.core = Lockspaces::open(Saved::default(), self.kernel.can_replay()?, &mut Vec::new());
         self.kernel.clear()?;
         self.kernel.prepare()?;
         self.configure()
@@ -288,15 +299,27 @@ impl Steering {
         match (action, usable_name(&name).map(str::to_owned)) {
             // A scan has found the lockspace before its uevent, and the join is complete.
             (Action::Online, Some(_)) if self.kernel.has_id(&name) == Some(true) => Ok(()),
-            (Action::Online, Some(name)) => self.handle(Event::Online(name)),
-            (Action::Offline, Some(name)) => self.handle(Event::Offline(name)),
+            (Action::Online, Some(name)) => {
+                self.handle(Event::Online(name))?;
+                self.report_withdrawn()
+            }
+            (Action::Offline(departure), Some(name)) => {
+                // A kernel can have the flag while its GFS2 does not use it yet.
+                let is_wrong =
+                    departure == Departure::Orderly && self.gfs2.withdrawn().contains(&name);
+                let departure = if is_wrong { Departure::Unspecified } else { departure };
+                self.handle(Event::Offline(name, departure))?;
+                self.report_withdrawn()
+            }
             (Action::Remove, Some(name)) => {
                 self.handle(Event::Removed(name))?;
                 let cluster = self.conflict.as_ref().map(|(cluster, _)| cluster.clone());
                 cluster.map_or(Ok(()), |cluster| self.receive_cluster(cluster))
             }
             (Action::Online, None) => self.refuse_name(&name),
-            (Action::Offline, None) => self.kernel.finish(&uevent::directory_name(&name), Ok(())),
+            (Action::Offline(_), None) => {
+                self.kernel.finish(&uevent::directory_name(&name), Ok(()))
+            }
             (Action::Remove, None) => Ok(()),
         }
     }
@@ -310,7 +333,8 @@ impl Steering {
                 None => self.refuse_name(&name)?,
             }
         }
-        self.handle(Event::Found(found))
+        self.handle(Event::Found(found))?;
+        self.report_withdrawn()
     }
 
     /// Lets a program continue whose request to leave was lost.

@@ -16,7 +16,7 @@ const ADDRESS: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
 const JOIN: Action = Action::Join { address: ADDRESS };
 
 fn request(action: Action) -> Request {
-    Request { lockspace: "data".to_owned(), instance: Instance(1), action }
+    Request { lockspace: "data".to_owned(), instance: Instance(1), action, is_orderly: false }
 }
 
 /// Sends a request as the node's `dlm_controld`, and returns the reason if it is refused.
@@ -117,7 +117,8 @@ fn a_node_without_quorum_keeps_its_watchdog_while_a_join_is_pending() {
             LocalLockspace { phase: Phase::Joining, change: 0, members: Vec::new(), pause: None };
         let lockspaces = is_joining.then(|| ("data".to_owned(), pending)).into_iter().collect();
         cluster.input(node, Input::Dlm(DlmInput::Up { address: ADDRESS }));
-        cluster.input(node, Input::Dlm(DlmInput::Message(ToNode::Report(Report { lockspaces }))));
+        let report = Report { lockspaces, ..Report::default() };
+        cluster.input(node, Input::Dlm(DlmInput::Message(ToNode::Report(report))));
         if has_ended {
             cluster.input(node, Input::Dlm(DlmInput::Down));
         }

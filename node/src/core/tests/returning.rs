@@ -209,7 +209,12 @@ fn a_node_that_was_cut_off_with_a_lockspace_is_unfenced_only_after_a_reboot() {
     for count in [2, 3] {
         let (mut cluster, home) = with_shared_disks(count);
         let action = LockspaceAction::Join { address: std::net::Ipv4Addr::LOCALHOST.into() };
-        let join = Request { lockspace: "data".to_owned(), instance: Instance(1), action };
+        let join = Request {
+            lockspace: "data".to_owned(),
+            instance: Instance(1),
+            action,
+            is_orderly: false,
+        };
         cluster.input(home, Input::Dlm(DlmInput::Message(ToNode::Request(join))));
         cluster.run(100);
         cluster.host(home).stalled = true;
