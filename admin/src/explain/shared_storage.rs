@@ -60,13 +60,14 @@ impl ExplainReport {
                     || one.depends_on.iter().any(|other| other.split(':').next() == Some(id))
             })
         };
-        let refusals = info.problems.iter().filter(|one| one.kind == ProblemKind::LockspaceRefused);
+        let kinds = [ProblemKind::LockspaceRefused, ProblemKind::FileSystemWithdrawn];
+        let reported = info.problems.iter().filter(|one| kinds.contains(&one.kind));
         // Disabled fencing holds up no resource that runs, so it is left to `pcs status`.
         let pauses = |lockspaces: &[Lockspace]| status::lockspaces::problems(lockspaces, true);
         // Read no device unless something is wrong.
         let is_well =
             pauses(&info.lockspaces).is_empty() && !roles.iter().any(|(id, _)| has_failed(id));
-        if is_well && refusals.clone().next().is_none() {
+        if is_well && reported.clone().next().is_none() {
             return Vec::new();
         }
         let user = |(id, role): (_, Role)| {
@@ -81,7 +82,7 @@ impl ExplainReport {
         let mut problems = pauses(&lockspaces);
         let is_own =
             |one: &&Problem| matches!(&one.subject, Subject::Lockspace(name) if is_used(name));
-        problems.extend(refusals.filter(is_own).cloned());
+        problems.extend(reported.filter(is_own).cloned());
         problems.extend(users.iter().filter_map(|user| user.mismatch(&info.cluster_name)));
         problems
     }

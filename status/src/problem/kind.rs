@@ -71,6 +71,8 @@ pub enum ProblemKind {
     AlertFailed,
     /// The cluster has refused to let a node join a lockspace, so a mount has failed.
     LockspaceRefused,
+    /// A GFS2 file system has withdrawn on a node after an error, and is still mounted there.
+    FileSystemWithdrawn,
 
     // The following kinds, and `NoQuorum`, are reported by the controller as conditions that it
     // waits for.

@@ -28,12 +28,17 @@ pub enum LockspaceChange {
     /// The node was removed after it was confirmed off.
     Expelled,
     Resumed,
+    /// A GFS2 file system has stopped working on the node after an error.
+    Withdrawn,
 }
 
 impl LockspaceChange {
     /// Returns `true` if the change is for the worse.
     pub fn is_warning(self) -> bool {
-        matches!(self, Self::Refused | Self::Paused | Self::NoQuorum | Self::Stalled)
+        matches!(
+            self,
+            Self::Refused | Self::Paused | Self::NoQuorum | Self::Stalled | Self::Withdrawn
+        )
     }
 }
 
@@ -92,6 +97,9 @@ impl fmt::Display for LockspaceEvent {
             }
             LockspaceChange::Expelled => {
                 write!(f, "{nodes} was fenced or has rebooted, and is removed from {spaces}")
+            }
+            LockspaceChange::Withdrawn => {
+                write!(f, "the GFS2 file system in {spaces} has withdrawn on {nodes}")
             }
             LockspaceChange::Resumed => {
                 let ms = self.pause_ms.unwrap_or_default();

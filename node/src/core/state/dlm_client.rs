@@ -25,6 +25,10 @@ pub(in crate::core) struct DlmClient {
     connection: Option<Connection>,
     /// `true` if the last report of any connection had a lockspace.
     has_reported_lockspace: bool,
+    /// The withdrawn file systems in the last report of any connection.
+    withdrawn: BTreeSet<String>,
+    /// The withdrawn file systems that are not in the journal yet.
+    new_withdrawals: BTreeSet<String>,
     /// The lock holders that the controller knows.
     holders: BTreeSet<NodeId>,
     /// The last expulsion of each node that this node has proposed.
@@ -57,9 +61,16 @@ impl DlmClient {
 
     pub(in crate::core) fn set_report(&mut self, report: Report) {
         self.has_reported_lockspace = !report.lockspaces.is_empty();
+        self.new_withdrawals.extend(report.withdrawn.difference(&self.withdrawn).cloned());
+        self.withdrawn.clone_from(&report.withdrawn);
         if let Some(connection) = &mut self.connection {
             connection.report = report;
         }
+    }
+
+    /// Returns the file systems that have withdrawn since the last call.
+    pub(in crate::core) fn take_new_withdrawals(&mut self) -> Vec<String> {
+        std::mem::take(&mut self.new_withdrawals).into_iter().collect()
     }
 
     /// Records the state that is sent to `dlm_controld`. Returns `false` if it already has it.

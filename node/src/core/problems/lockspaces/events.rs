@@ -24,6 +24,7 @@ impl NodeCore {
         let present = table.holders().find(|(node, boot)| self.view.has_boot(*node, *boot));
         let first = present.map_or(lowest, |(node, _)| node);
         self.share_dlm_report(now);
+        self.watch_withdrawals(now, out);
         let lockspaces = self.lockspaces_with_changes(now);
         for (recorder, event) in self.problems.pauses.update(now, &lockspaces, first) {
             if recorder == me || (first == me && !self.view.members.contains_key(&recorder)) {
@@ -83,7 +84,7 @@ impl NodeCore {
         }
     }
 
-    fn event_of(
+    pub(super) fn event_of(
         &self,
         node: NodeId,
         change: LockspaceChange,
@@ -92,7 +93,12 @@ impl NodeCore {
         LockspaceEvent::new(change, names, vec![self.name_of(node).into()])
     }
 
-    fn record_lockspace_event(&mut self, now: Now, event: LockspaceEvent, out: &mut Vec<Output>) {
+    pub(super) fn record_lockspace_event(
+        &mut self,
+        now: Now,
+        event: LockspaceEvent,
+        out: &mut Vec<Output>,
+    ) {
         self.record_event(
             JournalEntry { time: now.wall, what: JournalEvent::Lockspace(event) },
             out,

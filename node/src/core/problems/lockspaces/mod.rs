@@ -6,6 +6,7 @@
 mod events;
 #[cfg(test)]
 mod tests;
+mod withdrawals;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -59,7 +60,12 @@ impl NodeCore {
         logged: &table::Lockspace,
         reports: &Reports,
     ) -> Option<Lockspace> {
-        let lost = self.lost_lock_holders();
+        let mut lost = self.lost_lock_holders();
+        // A member that awaits its fencing after a withdrawal counts as lost.
+        let awaits_replay = |node: &NodeId| {
+            reports.get(node).is_some_and(|report| report.unreplayable.contains_key(name))
+        };
+        lost.extend(logged.members.keys().copied().filter(awaits_replay));
         let mut members = member_states(name, logged, &lost, reports);
         let is_any = |wanted: fn(MemberState) -> bool| members.iter().any(|one| wanted(one.1));
         let is_used = is_any(|state| !matches!(state, MemberState::Lost | MemberState::Expelled));
@@ -116,8 +122,11 @@ impl NodeCore {
                 State::Pending | State::Done => None,
             });
         let failure = failures.filter(|(ended_ms, _)| *ended_ms >= lost_ms).max();
+        let host = self.store.lockspaces().hosts().get(&node);
+        let has_rebooted = self.view.members.contains_key(&node)
+            && !host.is_some_and(|host| self.view.has_boot(node, host.boot));
         let (fencing, reason) = match failure {
-            _ if self.view.members.contains_key(&node) || self.fencing_proof(node).is_some() => {
+            _ if has_rebooted || self.fencing_proof(node).is_some() => {
                 (FencingState::Confirmed, None)
             }
             _ if !self.policy.fencing => (FencingState::Disabled, None),

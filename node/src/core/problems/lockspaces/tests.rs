@@ -30,7 +30,7 @@ impl Cluster {
     fn ask_to_join(&mut self, node: NodeId, name: &str, instance: u64) {
         let address = Ipv4Addr::from(node.0).into();
         let (instance, action) = (Instance(instance), Action::Join { address });
-        let request = Request { lockspace: name.to_owned(), instance, action };
+        let request = Request { lockspace: name.to_owned(), instance, action, is_orderly: false };
         self.input(node, Input::Dlm(DlmInput::Up { address }));
         self.input(node, Input::Dlm(DlmInput::Message(ToNode::Request(request))));
         self.run(100);
@@ -45,9 +45,18 @@ impl Cluster {
                 let local = LocalLockspace { phase: Phase::Joined, change, members: vec![], pause };
                 (name.clone(), local)
             };
-            let report = Report { lockspaces: table.iter().map(local).collect() };
+            let report =
+                Report { lockspaces: table.iter().map(local).collect(), ..Report::default() };
             self.input(*node, Input::Dlm(DlmInput::Message(ToNode::Report(report))));
         }
+        self.run(600);
+    }
+
+    /// Lets `node` repeat its last report with a change.
+    fn amend_report(&mut self, node: NodeId, change: impl FnOnce(&mut Report)) {
+        let mut report = self.core(node).dlm_report().unwrap().clone();
+        change(&mut report);
+        self.input(node, Input::Dlm(DlmInput::Message(ToNode::Report(report))));
         self.run(600);
     }
 
@@ -185,4 +194,37 @@ fn a_refused_join_is_a_problem_until_the_node_joins() {
     cluster.run(2_000);
     cluster.ask_to_join(node, "web", 2);
     assert!(!is_shown(&mut cluster));
+}
+
+#[test]
+fn a_withdrawn_file_system_is_shown_everywhere_until_it_is_unmounted() {
+    let mut cluster = Cluster::mounted(&ALL);
+    let shown = |cluster: &mut Cluster| {
+        cluster.problem_kinds(ALL[2]);
+        cluster.run(100);
+        ALL.map(|node| cluster.problem_kinds(node).contains(&ProblemKind::FileSystemWithdrawn))
+    };
+    for _ in 0..2 {
+        cluster.amend_report(ALL[2], |report| report.withdrawn = ["web".to_owned()].into());
+        assert_eq!(shown(&mut cluster), [true; 3]);
+    }
+    assert_eq!(cluster.times_recorded(ALL[0], "in lockspace web has withdrawn on n3"), 1);
+    cluster.amend_report(ALL[2], |report| report.withdrawn.clear());
+    assert_eq!(shown(&mut cluster), [false; 3]);
+    assert_eq!(cluster.fenced, [""; 0]);
+}
+
+#[test]
+fn a_withdrawn_member_is_fenced_if_another_one_cannot_replay_its_journal() {
+    let mut cluster = Cluster::mounted(&ALL);
+    let (dc, node) = (cluster.dc(), cluster.follower());
+    cluster.devices_work = false;
+    cluster.amend_report(node, |one| one.unreplayable = [("web".to_owned(), vec![dc])].into());
+    let web = cluster.web(&[dc]);
+    assert_eq!(web.summary(), format!("paused until n{node} is confirmed off"));
+    assert_ne!(web.awaited[0].fencing, FencingState::Confirmed);
+    assert_eq!(cluster.times_recorded(dc, "is too old to replay its journal"), 1);
+    cluster.run(8_000);
+    assert!(!cluster.fenced.is_empty());
+    assert!(cluster.fenced.iter().all(|one| one.ends_with(&format!(" n{node}"))));
 }
