@@ -39,6 +39,7 @@ pub struct Counts {
     pub lockspace_leaves: u64,
     /// The number of times that a kernel started a lockspace without a failed member.
     pub journal_replays: u64,
+    pub withdrawals: u64,
     pub dlm_kills: u64,
     /// The number of times that a new router connected to a remote node with active resources.
     pub takeovers: u64,
@@ -93,6 +94,7 @@ impl Counts {
             ("losses of a ticket", self.ticket_losses),
             ("leaves of a lockspace", self.lockspace_leaves),
             ("journal replays", self.journal_replays),
+            ("withdrawals", self.withdrawals),
             ("kills of dlm_controld", self.dlm_kills),
             ("takeovers of a remote node", self.takeovers),
             ("fencings of a remote node", self.remote_fencings),
@@ -138,6 +140,7 @@ impl AddAssign for Counts {
         self.ticket_losses += other.ticket_losses;
         self.lockspace_leaves += other.lockspace_leaves;
         self.journal_replays += other.journal_replays;
+        self.withdrawals += other.withdrawals;
         self.dlm_kills += other.dlm_kills;
         self.takeovers += other.takeovers;
         self.remote_fencings += other.remote_fencings;

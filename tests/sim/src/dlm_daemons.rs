@@ -5,7 +5,7 @@
 
 use dlm::core::Lockspaces;
 use dlm::core::interface::{Effect, Event};
-use dlm::core::link::FromNode;
+use dlm::core::link::{FromNode, ToNode};
 use model::{Monotonic, NodeId};
 use node::core::{DlmInput, Input};
 
@@ -42,13 +42,14 @@ impl World {
     }
 
     fn start_dlm(&mut self, node: NodeId, boots: u64) {
-        let life = self.number();
+        let (life, can_replay) = (self.number(), self.setting.has_new_kernel(node));
         let host = self.host(node);
         if !host.is_in_boot(boots) || host.dlm.daemon.is_some() {
             return;
         }
         let mut effects = Vec::new();
-        let core = Lockspaces::open(host.dlm.saved.get_or_insert_default().clone(), &mut effects);
+        let saved = host.dlm.saved.get_or_insert_default().clone();
+        let core = Lockspaces::open(saved, can_replay, &mut effects);
         host.dlm.kernel.uevents.get_or_insert_default();
         host.dlm.kernel.is_monitored = true;
         host.dlm.daemon = Some(DlmDaemon {
@@ -77,7 +78,8 @@ impl World {
             return;
         }
         host.dlm.kernel.close_monitor();
-        host.dlm.kernel.uevents.take_if(|_| loses_keeper);
+        let lost = host.dlm.kernel.uevents.take_if(|_| loses_keeper).unwrap_or_default();
+        host.dlm.may_have_withdrawn |= lost.iter().any(|one| matches!(one, Event::Offline(..)));
         let boots = host.boots;
         self.note(|| format!("FAULT n{node} dlm_controld is killed, with keeper: {loses_keeper}"));
         self.counts.dlm_kills += 1;
@@ -232,6 +234,9 @@ impl World {
         if !matches!(effect, Effect::Save(_)) {
             self.note(|| format!("n{node} dlm_controld: {effect:?}"));
         }
+        if matches!(&effect, Effect::Node(ToNode::Report(one)) if !one.unreplayable.is_empty()) {
+            self.note_fencing_request(node);
+        }
         let identity = self.number();
         let dlm = &mut self.host(node).dlm;
         let kernel = &mut dlm.kernel;
@@ -249,6 +254,7 @@ impl World {
             Effect::AddMember { lockspace, node } => {
                 kernel.spaces.entry(lockspace).or_default().entry(node).or_insert(identity);
             }
+            Effect::RequestReplay { lockspace, node } => kernel.flag(&lockspace, node),
             Effect::RemoveMember { lockspace, node } => {
                 kernel.spaces.entry(lockspace).or_default().remove(&node);
             }

@@ -3,9 +3,10 @@
 //! The model knows nothing of the cluster. It keeps the directories in configfs, the lockspaces in
 //! sysfs, and the uevents that wait in the daemon's socket.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::IpAddr;
 
+use dlm::core::Departure;
 use dlm::core::interface::Event;
 use model::NodeId;
 
@@ -77,6 +78,8 @@ pub(crate) struct Kernel {
     pub(crate) comms: BTreeMap<NodeId, Comm>,
     /// The identities of the directories `spaces/NAME/nodes/ID`.
     pub(crate) spaces: BTreeMap<String, BTreeMap<NodeId, u64>>,
+    /// The identities of those directories whose `release_recover` was set.
+    pub(crate) flagged: BTreeSet<u64>,
     pub(crate) lockspaces: BTreeMap<String, Lockspace>,
     /// The uevents in the daemon's socket, or `None` if no process has the socket open.
     pub(crate) uevents: Option<VecDeque<Event>>,
@@ -109,12 +112,12 @@ impl Kernel {
     }
 
     /// Releases a lockspace for its program, which waits only if a daemon runs.
-    pub(crate) fn release(&mut self, name: &str) {
+    pub(crate) fn release(&mut self, name: &str, departure: Departure) {
         let Some(lockspace) = self.lockspaces.get_mut(name) else { return };
         lockspace.program = Program::Leaving;
         let waits = self.is_monitored && !lockspace.is_event_done;
         if self.is_monitored {
-            self.emit(Event::Offline(name.to_owned()));
+            self.emit(Event::Offline(name.to_owned(), departure));
         }
         if !waits {
             self.remove(name);
@@ -137,6 +140,11 @@ impl Kernel {
             Program::Joining | Program::Leaving => self.remove(name),
             Program::Recovering | Program::Joined => lockspace.is_event_done = true,
         }
+    }
+
+    /// Handles a write of 1 to `release_recover`.
+    pub(crate) fn flag(&mut self, name: &str, node: NodeId) {
+        self.flagged.extend(self.spaces.get(name).and_then(|nodes| nodes.get(&node)).copied());
     }
 
     /// Handles a write of 0 to `control`.

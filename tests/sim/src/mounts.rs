@@ -2,9 +2,13 @@
 //! and the faults of `dlm_controld`.
 //!
 //! These faults are not recorded as causes. So they justify no fencing and no change of a resource.
+//! The exception is a withdrawal, or a leave whose uevent is lost, beside an older kernel.
 
+use dlm::core::Departure;
 use model::NodeId;
 
+use crate::invariants::healthy_node::Harm;
+use crate::invariants::lockspaces;
 use crate::kernel::Program;
 use crate::state::dlm::DlmEvent;
 use crate::world::{SimEvent, World};
@@ -61,7 +65,15 @@ impl World {
                 self.note(|| format!("n{node} a program joins {name}"));
                 self.wake_dlm(node);
             }
-            Some(Program::Joined) => self.leave_lockspace(node, name),
+            Some(Program::Joined) => {
+                // A log that is given up can forget a withdrawal.
+                let may_withdraw = !self.calm && !self.setting.may_promote();
+                if may_withdraw && self.random.permille(300) {
+                    self.withdraw(node, name);
+                } else {
+                    self.leave_lockspace(node, name);
+                }
+            }
             None | Some(Program::Joining | Program::Recovering | Program::Leaving) => {}
         }
     }
@@ -69,8 +81,36 @@ impl World {
     fn leave_lockspace(&mut self, node: NodeId, name: &str) {
         self.note(|| format!("n{node} a program leaves {name}"));
         self.counts.lockspace_leaves += 1;
-        self.host(node).dlm.kernel.release(name);
+        self.release_lockspace(node, name, Departure::Orderly);
+    }
+
+    /// Lets a program release a lockspace with changes that are only in its journal.
+    fn withdraw(&mut self, node: NodeId, name: &str) {
+        self.note(|| format!("FAULT n{node} a program withdraws from {name}"));
+        self.counts.withdrawals += 1;
+        let is_new = self.setting.has_new_kernel(node);
+        let dlm = &mut self.host(node).dlm;
+        dlm.may_have_withdrawn = true;
+        let instance = dlm.kernel.lockspaces.get(name).map(|one| one.instance);
+        self.lockspaces.withdrawn.extend(instance.map(|instance| (instance, is_new)));
+        self.release_lockspace(node, name, Departure::Withdrawal);
+    }
+
+    fn release_lockspace(&mut self, node: NodeId, name: &str, departure: Departure) {
+        let is_new = self.setting.has_new_kernel(node);
+        let dlm = &mut self.host(node).dlm;
+        dlm.may_have_withdrawn |= !dlm.kernel.is_monitored;
+        dlm.kernel.release(name, if is_new { departure } else { Departure::Unspecified });
         self.wake_dlm(node);
+    }
+
+    /// Checks a daemon's request to fence its node, and records it as a cause.
+    pub(crate) fn note_fencing_request(&mut self, node: NodeId) {
+        let outcome = lockspaces::check_fencing_request(self, node);
+        self.record_check(outcome);
+        if !std::mem::replace(&mut self.host(node).dlm.has_requested_fencing, true) {
+            self.causes.note(self.now, node, Harm::Serious);
+        }
     }
 
     /// Leaves the lockspaces of `node`. Returns `true` once the node and the log have none.

@@ -7,7 +7,7 @@
 use model::Safeguard;
 
 use crate::random::Random;
-use crate::setting::{Fencing, Setting};
+use crate::setting::{Fencing, Kernels, Setting};
 
 /// A safety mechanism that the simulator can disable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -43,7 +43,7 @@ pub enum Protection {
 
 impl Protection {
     /// All protections with their command-line names.
-    pub const ALL: [(&'static str, Self); 30] = [
+    pub const ALL: [(&'static str, Self); 31] = [
         ("authority", Self::Authority),
         ("persistence", Self::Persistence),
         ("taking-up", Self::TakingUp),
@@ -67,6 +67,7 @@ impl Protection {
         ("lockspace-awaits-fencing", Self::Safeguard(Safeguard::LockspaceAwaitsFencing)),
         ("lockspace-barrier", Self::Safeguard(Safeguard::LockspaceBarrier)),
         ("lock-holder-never-clean", Self::Safeguard(Safeguard::LockHolderNeverClean)),
+        ("withdrawal-replay", Self::Safeguard(Safeguard::WithdrawalReplay)),
         ("router-asks-majority", Self::Safeguard(Safeguard::RouterAsksMajority)),
         ("await-remote-nodes", Self::Safeguard(Safeguard::AwaitRemoteNodes)),
         ("related-resources-wait", Self::Safeguard(Safeguard::RelatedResourcesWait)),
@@ -87,6 +88,9 @@ impl Protection {
                 | Safeguard::LockspaceBarrier
                 | Safeguard::LockHolderNeverClean,
             ) => setting.lockspaces > 0 && !setting.fencing.loses_only_power(),
+            Self::Safeguard(Safeguard::WithdrawalReplay) => {
+                setting.lockspaces > 0 && setting.kernels != Kernels::Old
+            }
             Self::Safeguard(Safeguard::RouterAsksMajority | Safeguard::AwaitRemoteNodes) => {
                 setting.has_remote && setting.fencing.works()
             }
@@ -145,7 +149,8 @@ impl Protection {
             Safeguard::HalfHasMetOthers | Safeguard::UnfencingVoidsLicence => &[3, 4],
             Safeguard::LockspaceAwaitsFencing
             | Safeguard::LockspaceBarrier
-            | Safeguard::LockHolderNeverClean => &[17],
+            | Safeguard::LockHolderNeverClean
+            | Safeguard::WithdrawalReplay => &[17],
             Safeguard::RelatedResourcesWait => &[1, 2, 19, 20, 21],
             Safeguard::AgreementDeadline => &[6],
         }

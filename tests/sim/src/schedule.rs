@@ -121,6 +121,7 @@ impl World {
             && !self.resizing.is_in_progress()
             && self.operator.command.is_none()
             && self.agents.is_empty()
+            && self.hosts.values().all(|host| !host.dlm.has_requested_fencing)
             && self.are_watchdogs_fed()
             && (self.setting.fencing != Fencing::Watchdog
                 || (self.hosts.values().filter_map(|host| host.core.as_ref()))

@@ -100,6 +100,15 @@ impl Bundle {
     }
 }
 
+/// The hosts whose kernels have `release_recover`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Kernels {
+    Old,
+    New,
+    /// Only the nodes with an odd ID have it.
+    Mixed,
+}
+
 /// The values of `no-quorum-policy` with their relative weights.
 pub const POLICIES: [(u64, &str); 5] =
     [(10, "stop"), (4, "freeze"), (2, "demote"), (2, "ignore"), (2, "suicide")];
@@ -288,6 +297,7 @@ pub struct Setting {
     pub has_ticket: bool,
     /// The number of lockspaces that programs join and leave.
     pub lockspaces: usize,
+    pub kernels: Kernels,
     pub has_remote: bool,
     /// The number of remote nodes beside the first one.
     pub more_remotes: usize,
@@ -376,6 +386,7 @@ impl Setting {
             has_ticket: kind != Kind::Growing && chance.permille(150),
             // Leave the generator unchanged, so that seeds without lockspaces keep their course.
             lockspaces: Random::new(chance.clone().number()).weighted(&[(14, 0), (3, 2), (3, 3)]),
+            kernels: Kernels::Old,
             has_remote: remote && is_fixed,
             more_remotes: 0,
             has_guest: guest && is_fixed,
@@ -387,11 +398,30 @@ impl Setting {
         let has_pcsd_network = (setting.starts_alone || setting.ignores_quorum())
             && fencing != Fencing::Disabled
             && Random::new(chance.clone().number() ^ 2).permille(600);
-        let setting = Self { has_pcsd_network, ..setting };
+        // A withdrawal among mixed kernels ends only with a fencing, which can come after the faults.
+        let may_mix = fencing == Fencing::Power
+            && nodes > 2
+            && !setting.loses_hosts
+            && !setting.may_promote();
+        let kernels = Random::new(chance.clone().number() ^ 3).weighted(&[
+            (1, Kernels::Old),
+            (3, Kernels::New),
+            (if may_mix { 4 } else { 0 }, Kernels::Mixed),
+        ]);
+        let setting = Self { has_pcsd_network, kernels, ..setting };
         if is_fixed {
             setting.extend_remotes(&mut Random::new(chance.clone().number() ^ 4))
         } else {
             setting
+        }
+    }
+
+    /// Returns `true` if the kernel of `node` has `release_recover`.
+    pub fn has_new_kernel(&self, node: NodeId) -> bool {
+        match self.kernels {
+            Kernels::Old => false,
+            Kernels::New => true,
+            Kernels::Mixed => !node.0.is_multiple_of(2),
         }
     }
 

@@ -124,6 +124,11 @@ fn a_lock_holder_that_is_recorded_as_clean_is_noticed() {
 }
 
 #[test]
+fn a_withdrawn_member_whose_journal_is_not_replayed_is_noticed() {
+    assert_lockspace_failure("withdrawal-replay", "withdrawn member");
+}
+
+#[test]
 fn a_plan_that_overtakes_a_running_operation_is_noticed_in_a_seed_that_passes_otherwise() {
     let removed = Protection::named("related-resources-wait");
     let fails = |seed: &u64| run(RunOptions { removed, ..order(*seed, 500) }).failure.is_some();

@@ -12,6 +12,8 @@
 //! - A node that leaves without that record after it has had a lockspace in this boot. Its kernel keeps
 //!   the locks and can still write, so only a fencing lets the others recover them. The log may not
 //!   know yet that the lockspace has ended.
+//! - A node with a new kernel that has withdrawn from a lockspace, or has lost the uevent of a leave,
+//!   while another member has an old kernel. Only a fencing makes that kernel replay the journal.
 //! - A node of a pair whose disk is full. It blocks every change and cannot record its leave. We accept
 //!   a fencing, so that only the log or a proof ever ends a vote, and never a node's unstored promise.
 //! - Both sides of an equal split, and both ends of a broken link. Each observes the same whether its

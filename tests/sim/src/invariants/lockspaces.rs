@@ -7,6 +7,8 @@
 //!   a kernel that leaves another one out while it is itself cut off.
 //! - The `comms` directory of each failed member was removed or made again. Otherwise no journal is
 //!   replayed.
+//! - The same holds for each member that has withdrawn, or that member was removed with
+//!   `release_recover`. The kernel ignores that flag if the member is back at the same start.
 //! - The directories of each live member are still the same.
 //! - No member still runs an older start, or has kept running since this kernel's last start.
 //!
@@ -17,6 +19,7 @@
 //! - The time limit for the stop does not run while a daemon is paused or hangs. The node cannot act
 //!   then, and the others do not start without it.
 //! - A kernel that is cut off from the storage need not replay a journal, because it cannot write.
+//! - Old kernels replay the journal of a withdrawn member among themselves, without the daemon.
 //! - A join may be refused with fencing switched off, on an arbitrator, on a node that may be
 //!   fenced, and before the log has the feature level. That last refusal may arrive 1 s after the
 //!   level was raised, or after a pause of the node, which delays it.
@@ -41,7 +44,7 @@ use node::core::store::FEATURE_LEVEL;
 
 use crate::host::Host;
 use crate::kernel::{Lockspace, Member, Program};
-use crate::setting::Fencing;
+use crate::setting::{Fencing, Kernels};
 use crate::world::World;
 
 /// The time within which a lockspace must stop after a member has left the view.
@@ -135,6 +138,13 @@ fn check_former_members(
             world.counts.journal_replays += u64::from(!is_kept);
             continue;
         }
+        let withdrawal = world.lockspaces.withdrawn.get(&instance);
+        let needs_replay =
+            withdrawal.is_some_and(|is_new| *is_new || world.setting.has_new_kernel(node));
+        let is_flagged = member.is_none() && host.dlm.kernel.flagged.contains(&known.directory);
+        if needs_replay && !is_kept && has_comm && !is_flagged && host.has_storage {
+            return Err(format!("the journal of the withdrawn member n{other} is not replayed"));
+        }
         let theirs = lockspace(&world.hosts, *other, name);
         let is_live = theirs.is_some_and(|one| one.instance == instance && one.may_hold_locks());
         // `exclude_others` keeps the storage from a kernel that leaves a live member out.
@@ -198,6 +208,16 @@ pub(crate) fn check_host_removal(hosts: &Hosts, node: NodeId, other: NodeId) -> 
         }
         None => Ok(()),
     }
+}
+
+/// Checks that `node` has a cause to ask for its fencing after a leave.
+pub(crate) fn check_fencing_request(world: &World, node: NodeId) -> Result<(), String> {
+    let may_have_withdrawn = world.hosts.get(&node).is_some_and(|host| host.dlm.may_have_withdrawn);
+    let setting = &world.setting;
+    if may_have_withdrawn && setting.kernels == Kernels::Mixed && setting.has_new_kernel(node) {
+        return Ok(());
+    }
+    Err(format!("invariant 17: n{node} asks to be fenced, but no journal needs that"))
 }
 
 /// Checks that the refusal of a join on `node` has a cause.

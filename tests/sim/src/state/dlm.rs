@@ -1,6 +1,6 @@
 //! The state of the lock manager on a host: its kernel and its `dlm_controld`.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use dlm::core::Lockspaces;
 use dlm::core::interface::{Effect, Event};
@@ -15,6 +15,8 @@ use crate::kernel::Kernel;
 pub(crate) struct LockspaceHistory {
     /// The instances that lost their power or were excluded while they could hold locks.
     pub(crate) failed: BTreeSet<u64>,
+    /// The instances that have withdrawn, each with `true` if its kernel has `release_recover`.
+    pub(crate) withdrawn: BTreeMap<u64, bool>,
     /// The last time at which the log of a DC lacked the feature level for lockspaces.
     pub(crate) lacked_level_at: u64,
 }
@@ -25,6 +27,10 @@ pub(crate) struct DlmHost {
     pub(crate) kernel: Kernel,
     /// `true` once a program has created a lockspace.
     pub(crate) has_had_lockspace: bool,
+    /// `true` once a program has withdrawn, or has left when the daemon could not learn how.
+    pub(crate) may_have_withdrawn: bool,
+    /// `true` once the daemon has asked for a fencing, so that a journal is replayed.
+    pub(crate) has_requested_fencing: bool,
     /// The daemon's state in `/run/systole/dlm`, or `None` if no daemon has run yet.
     pub(crate) saved: Option<Saved>,
     pub(crate) daemon: Option<DlmDaemon>,
