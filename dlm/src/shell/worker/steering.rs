@@ -165,7 +165,10 @@ impl Steering {
     }
 
     pub(super) fn next_deadline(&self) -> Option<Instant> {
-        [self.lockspaces_deadline(), self.refresher.next_deadline(), self.gfs2.next_deadline()].into_iter().flatten().min()
+        [self.lockspaces_deadline(), self.refresher.next_deadline(), self.gfs2.next_deadline()]
+            .into_iter()
+            .flatten()
+            .min()
     }
 
     fn lockspaces_deadline(&self) -> Option<Instant> {
