@@ -430,6 +430,9 @@ impl Steering {
             }
             Effect::RemoveHost(node) => self.kernel.remove_host(node),
             Effect::AddMember { lockspace, node } => self.kernel.add_member(&lockspace, node),
+            Effect::RequestReplay { lockspace, node } => {
+                self.kernel.request_replay(&lockspace, node)
+            }
             Effect::RemoveMember { lockspace, node } => self.kernel.remove_member(&lockspace, node),
             Effect::SetId { lockspace, id } => self.kernel.set_id(&lockspace, id),
             Effect::Stop(lockspace) => {
