@@ -7,6 +7,7 @@ mod attributes;
 pub mod digest;
 pub mod edit;
 mod encoding;
+pub mod features;
 pub mod ignored;
 pub mod move_over;
 mod name;

@@ -11,6 +11,7 @@ pub mod boolean;
 pub mod calendar;
 mod causes;
 pub mod codes;
+pub mod feature;
 pub mod fence_agent;
 pub mod grant;
 pub mod group;
