@@ -44,6 +44,21 @@ impl Session {
         Ok(value)
     }
 
+    /// Checks that [`Self::change`] would accept an edit, without reporting its warnings. An
+    /// operation calls this before a step that a later refusal would not undo.
+    pub(crate) fn check_change(
+        &mut self,
+        edit: impl FnOnce(&mut Environment<'_>) -> pcs::Outcome,
+    ) -> Result {
+        let before = self.configuration()?;
+        let mut env = Environment::new(before.clone(), &self.host().agents, self.is_live());
+        if let Err(cause) = edit(&mut env) {
+            return Err(Error::Rejected { reports: env.reports, cause });
+        }
+        let after = env.cib;
+        self.require_features(&before, &after)
+    }
+
     /// Runs a function from the `pcs` crate on `cib`, and returns the resulting CIB without
     /// committing it. Warnings are passed to the session's progress observer.
     pub fn evaluate<T>(
@@ -81,6 +96,7 @@ impl Session {
             if !violations.is_empty() {
                 return Err(Error::Invalid { violations });
             }
+            self.require_features(before, after)?;
             self.warn_of_arbitrators(before, after);
             self.warn_of_ambiguous_devices(before, after);
             for option in IgnoredOption::set_between(before, after) {

@@ -3,11 +3,13 @@
 use std::io;
 use std::path::PathBuf;
 
+use cib::features::Unsupported;
 use client::cib_source::SourceError;
 use client::hosts::{HostRole, ReadKnownHostsError, reason};
 use client::live::LiveError;
 use client::peers::PcsdError;
 use model::ExitCode;
+use model::feature::Feature;
 use pcs::text::quoted;
 use pcs::{Failed, Report};
 use status::start_failure::StartFailure;
@@ -57,6 +59,15 @@ pub enum Error {
         violations.join("\n")
     )]
     Invalid { violations: Vec<String> },
+    /// The change uses a feature that the version of a node lacks. Nothing was changed.
+    #[error(transparent)]
+    Unsupported(Unsupported),
+    /// The node was not added, because its version lacks a feature that the configuration uses.
+    #[error(
+        "{} cannot be added: the cluster uses {feature}, which its version of Systole lacks; upgrade it first",
+        quoted(nodes)
+    )]
+    NodeOutdated { nodes: Vec<String>, feature: Feature },
     /// The cluster refused the configuration change, or its outcome is unknown. The exit code
     /// distinguishes the two cases.
     #[error("Unable to update cib\n{}", .0.chain())]
@@ -145,6 +156,7 @@ impl Error {
             Self::Conflict { .. } | Self::Contention | Self::VersionMismatch { .. } => {
                 ExitCode::Old
             }
+            Self::Unsupported(error) => error.refusal.exit_code(),
             Self::Timeout => ExitCode::Timeout,
             Self::Refused { code, .. }
             | Self::Action(ActionError { code, .. })

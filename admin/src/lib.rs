@@ -58,6 +58,7 @@ pub mod director;
 pub mod doctor;
 mod error;
 pub mod explain;
+mod features;
 mod fenced;
 pub mod fencing;
 pub mod history;

@@ -126,7 +126,7 @@ pub(crate) async fn join_state(paths: &Paths, user: &str) -> JoinState {
     match known.await {
         Ok((info, status)) => compute_join_state(&info, &status),
         Err(error) => {
-            let (waiting_for, features) = (Some(error.to_string()), status::live::feature::all());
+            let (waiting_for, features) = (Some(error.to_string()), model::feature::announced());
             JoinState { online: false, pending: false, leaving: false, waiting_for, features }
         }
     }

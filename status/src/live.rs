@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use model::feature::{Levels, NodeLevel};
 use model::group::GroupStatus;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -14,20 +15,6 @@ use crate::fencings::{self, FencerInfo, Fencing, NOTICE_DELAY_SECS, Outcome};
 use crate::lockspaces::Lockspace;
 use crate::problem::{Problem, ProblemKind, Severity, Subject};
 use crate::time::Time;
-
-/// The names of features that every node must support before a command may enable them.
-pub mod feature {
-    /// Nodes that vote but run no resources.
-    pub const ARBITRATORS: &str = "arbitrators";
-
-    /// The vote of a quorum device.
-    pub const QUORUM_DEVICES: &str = "quorum-devices";
-
-    /// Returns the features of this version.
-    pub fn all() -> Vec<String> {
-        [ARBITRATORS, QUORUM_DEVICES].map(str::to_owned).into()
-    }
-}
 
 /// The runtime state of the cluster, as seen by one node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -40,7 +27,7 @@ pub struct LiveInfo {
     pub local_id: u32,
     /// The program's version.
     pub version: String,
-    /// The [`feature`]s that the node daemon supports. Older versions send none.
+    /// The features that the node daemon supports. Older versions send none.
     #[serde(default)]
     pub features: Vec<String>,
     /// The membership view number, which tools show as the sequence part of the ring ID.
@@ -105,6 +92,16 @@ pub struct LiveInfo {
 }
 
 impl LiveInfo {
+    /// Returns the feature levels of the cluster, or `None` if the daemon does not send them.
+    pub fn levels(&self) -> Option<Levels> {
+        let level = |node: &LiveNode| NodeLevel {
+            name: node.name.clone(),
+            level: node.level,
+            is_member: node.member,
+        };
+        Some(Levels::new(self.log.level?, self.nodes.iter().map(level).collect()))
+    }
+
     /// Returns the names of the absent nodes that are confirmed off, unless a later fencing has
     /// failed.
     pub fn fenced_nodes(&self) -> Vec<String> {
@@ -256,6 +253,9 @@ pub struct LiveNode {
     /// host no longer lists it. The reader of the status sets this field.
     #[serde(skip)]
     pub is_half_removed: bool,
+    /// The feature level of the node's version, if the node has responded to this daemon.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub level: Option<u32>,
 }
 
 /// The connection to a remote node, guest node or bundle node.
@@ -286,6 +286,9 @@ pub struct LiveLog {
     pub generation: u64,
     /// The names of the raft voters.
     pub voters: Vec<String>,
+    /// The highest feature level that all nodes have had. Earlier versions do not send it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub level: Option<u32>,
     /// The reason why no entry can be committed, if any.
     pub obstacle: Option<String>,
     /// The kind of `obstacle`. Earlier versions do not send it.

@@ -1,10 +1,10 @@
 //! The checks and quorum settings that adding and removing an arbitrator needs.
 
 use corosync_conf::Document;
+use model::feature::Feature;
 use pcs::cluster::protocol::Request;
 use pcs::cluster::sbd_settings::{SbdState, lines};
 use pcs::cluster::{arbitrator, config};
-use status::live::feature;
 
 use super::{AddNodeRequest, Fields, HostFailure, HostProgress, HostsError, RemoteHost};
 use crate::{Result, Session};
@@ -22,7 +22,7 @@ impl Session {
             return Err(HostsError::ArbitratorWithSbd { node: request.node.name.clone() });
         }
         let nodes =
-            self.nodes_without_feature(&[members, newcomer].concat(), feature::ARBITRATORS)?;
+            self.nodes_without_feature(&[members, newcomer].concat(), Feature::Arbitrators)?;
         if nodes.is_empty() { Ok(()) } else { Err(HostsError::TooOldForArbitrator { nodes }) }
     }
 

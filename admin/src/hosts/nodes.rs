@@ -93,6 +93,7 @@ impl Session {
         self.require_newest_conf(&members, &conf)?;
         self.refuse_used_id(&conf, &node.name, &members)?;
         self.check_new_hosts(&newcomer, request.force)?;
+        self.require_features_on(&newcomer)?;
         let sbd = if request.arbitrator {
             self.check_arbitrator(request, &members, &newcomer)?;
             Vec::new()

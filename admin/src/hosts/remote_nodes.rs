@@ -39,15 +39,18 @@ impl Session {
         Ok(self.reachable(peers(&known, &found)?, offline)?)
     }
 
-    /// Checks that `hosts` belong to no cluster, unless `force` is set, and returns the key for them.
-    /// If the cluster has no key for remote nodes, all its nodes get a new one.
+    /// Checks that `hosts` belong to no cluster, unless `force` is set, and that the cluster accepts
+    /// the edit `add`. Returns the key for them. If the cluster has no key for remote nodes, all its
+    /// nodes get a new one.
     pub fn prepare_remote_hosts(
         &mut self,
         hosts: &[RemoteHost],
         offline: Offline,
         force: bool,
+        add: impl FnOnce(&mut pcs::Environment<'_>) -> pcs::Outcome,
     ) -> Result<Vec<u8>> {
         self.check_new_hosts(hosts, force)?;
+        self.check_change(add)?;
         let path = self.host().paths.pacemaker_authkey();
         match std::fs::read(&path) {
             Ok(key) => Ok(key),

@@ -6,6 +6,7 @@ use std::convert::Infallible;
 use std::time::Duration;
 
 use client::peers::{send_request, send_to_all};
+use model::feature::{Feature, level_of};
 use pcs::cluster::protocol::{JoinState, Request};
 use pcs::{Outcome, Report};
 
@@ -65,17 +66,17 @@ impl Session {
         Ok(peers)
     }
 
-    /// Returns the hosts among `peers` whose version lacks a [`feature`](status::live::feature).
-    pub(super) fn nodes_without_feature(
+    /// Returns the hosts among `peers` whose version lacks `feature`.
+    pub(crate) fn nodes_without_feature(
         &self,
         peers: &[RemoteHost],
-        feature: &str,
+        feature: Feature,
     ) -> Result<Vec<String>, HostsError> {
         let (host, request, mut nodes) = (self.host(), Request::PacemakerNodeStatus, Vec::new());
         for (name, response) in host.request_all(peers, request, &Fields::new(), host.timeout())? {
             let state: JoinState = HostFailure::parse(&name, response)
                 .map_err(|failure| HostsError::Checks(vec![super::CheckFailure::Host(failure)]))?;
-            if !state.features.iter().any(|one| one == feature) {
+            if !feature.exists_at(level_of(&state.features)) {
                 nodes.push(name);
             }
         }

@@ -6,6 +6,7 @@ use cib::edit::{Request, Target};
 use cib::move_over::{self, Effect};
 use cib::versions::Version;
 use model::ExitCode;
+use model::feature::Levels;
 
 use super::message::{Change, Outcome};
 
@@ -32,6 +33,19 @@ pub(super) fn apply_change(head: &Element, change: &Change) -> Result<Element, O
         .map_err(|error| Outcome::refused(error.code, error.message))?;
     guard_migration(head, &mut document, change)?;
     Ok(document)
+}
+
+/// Rejects a change from `head` to `document` that adds a use of a feature which a node lacks.
+pub(super) fn require_features(
+    head: &Element,
+    document: &Element,
+    levels: &Levels,
+) -> Result<(), Outcome> {
+    if levels.allow_all() {
+        return Ok(());
+    }
+    cib::features::require(levels, cib::features::added(head, document))
+        .map_err(|error| Outcome::refused(error.refusal.exit_code(), error.to_string()))
 }
 
 /// Rejects a change that would end maintenance mode during a migration from or to Pacemaker, unless

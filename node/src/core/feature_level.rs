@@ -1,73 +1,90 @@
-//! Raises the feature level of the replicated log once every node understands the newest entries.
+//! Collects the feature levels of the nodes, and keeps features from nodes that lack them.
+//! [`model::feature`] has the table of features, and decides.
 //!
 //! Each node announces its level in its responses to pings. When all nodes of corosync.conf have
-//! announced the current level, the DC writes it to the log. Every version carries that entry, so
-//! the level stays known while nodes are absent.
+//! announced a higher level than the log has, the DC writes the lowest of them to the log. Every
+//! version carries that entry, so the level stays known while nodes are absent.
+//!
+//! A change of the configuration is checked twice, because either node may run a version without
+//! the check: by the node that receives it from the tool, and by the DC.
 
 use crmd::core::Now;
 use crmd::core::entry::Entry;
 use crmd::core::interface::Duty;
 use membership::raft;
-use model::{ExitCode, NodeId};
+use model::NodeId;
+use model::feature::{Feature, Levels, NodeLevel};
 
-use super::message::Outcome;
+use super::interface::Output;
+use super::message::{Ask, Change, Outcome, ToolId};
 use super::node_core::NodeCore;
 use super::state::Pending;
 use super::store::{self, FEATURE_LEVEL};
+use super::work::StoreOperation;
+use super::{size, take_over};
 
 /// The interval at which the DC repeats its proposal of a new level.
 const RETRY_MS: u64 = 2_000;
 
 impl NodeCore {
-    /// Returns the other nodes of corosync.conf whose announced level satisfies `is_wanted`.
-    fn nodes_with_level(&self, is_wanted: impl Fn(Option<u32>) -> bool) -> Vec<NodeId> {
-        let others = self.settings.nodelist.keys().copied().filter(|id| *id != self.settings.me);
-        others.filter(|node| is_wanted(self.peer_reports.get(*node).map(|one| one.level))).collect()
+    /// Returns the last level that a node has announced, or `None` if it has not responded yet.
+    pub fn level_of(&self, node: NodeId) -> Option<u32> {
+        if node == self.settings.me {
+            return Some(FEATURE_LEVEL);
+        }
+        self.peer_reports.get(node).map(|report| report.level)
     }
 
-    /// Proposes the current feature level if this node is the DC and all nodes support it.
+    /// Returns the levels of the log and of all nodes of corosync.conf.
+    pub(super) fn levels(&self) -> Levels {
+        let node = |id: &NodeId| NodeLevel {
+            name: self.name_of(*id),
+            level: self.level_of(*id),
+            is_member: self.view.members.contains_key(id),
+        };
+        Levels::new(self.store.feature_level(), self.settings.nodelist.keys().map(node).collect())
+    }
+
+    /// Proposes a higher feature level if this node is the DC and all nodes support it.
     pub(super) fn raise_feature_level(&mut self, now: Now) {
         if self.duty() == Duty::Dc
             && self.store.feature_level() < FEATURE_LEVEL
             && now.monotonic >= self.raise_level_at
-            && self.nodes_with_level(|level| level < Some(FEATURE_LEVEL)).is_empty()
+            && let Some(level) = self.levels().next_recorded()
         {
             self.raise_level_at = now.monotonic + RETRY_MS;
             let id = self.requests.open(Pending::FeatureLevel);
-            let data = store::encode(&Entry::FeatureLevel(FEATURE_LEVEL));
+            let data = store::encode(&Entry::FeatureLevel(level));
             self.notify_consensus(now, raft::Event::Propose { id, data });
         }
     }
 
-    /// Checks that all nodes, including absent ones, understand the current entries of the log.
-    /// `feature` is a plural noun for the error message.
+    /// Checks that the cluster may begin to use `feature`.
     ///
     /// # Errors
     /// Returns an error that names the nodes to upgrade or to start.
-    pub(super) fn require_current_level(&self, feature: &str) -> Result<(), Outcome> {
-        let names = |nodes: &[NodeId]| {
-            nodes.iter().map(|node| self.name_of(*node)).collect::<Vec<_>>().join(", ")
-        };
-        let older = self.nodes_with_level(|level| level.is_some_and(|one| one < FEATURE_LEVEL));
-        let mut unknown = self.nodes_with_level(|level| level.is_none());
-        unknown.retain(|node| !self.view.members.contains_key(node));
-        let text = if !older.is_empty() {
-            format!(
-                "{feature} need this version of Systole on all nodes; upgrade {}",
-                names(&older)
-            )
-        } else if self.store.feature_level() >= FEATURE_LEVEL {
-            return Ok(());
-        } else if !unknown.is_empty() {
-            format!(
-                "{feature} need this version of Systole on all nodes, and the version of {} is not \
-                 known; start the cluster there once, or remove the node",
-                names(&unknown)
-            )
+    pub(super) fn require_feature(&self, feature: Feature) -> Result<(), Outcome> {
+        let checked = self.levels().require(feature);
+        checked.map_err(|refusal| Outcome::refused(refusal.exit_code(), refusal.to_string()))
+    }
+
+    /// Routes a local tool's change. If another node is the DC and the cluster lacks a feature, the
+    /// change is first tried on this node's configuration.
+    pub(super) fn route_checked(
+        &mut self,
+        now: Now,
+        id: ToolId,
+        change: Change,
+        out: &mut Vec<Output>,
+    ) {
+        let is_forwarded = self.duty() == Duty::Member && self.dc().is_some();
+        let is_edit = change.action != model::ticket::CHANGE_ACTION
+            && change.action != take_over::ACTION
+            && size::admit_text(&change.xml).is_ok();
+        if is_forwarded && is_edit && !self.levels().allow_all() {
+            self.with_store(now, StoreOperation::Check { id, change }, out);
         } else {
-            let text = "nodes are still joining; nothing was done, try again in a moment";
-            return Err(Outcome::refused(ExitCode::TempFail, text));
-        };
-        Err(Outcome::refused(ExitCode::UnimplementFeature, text))
+            self.route_request(now, id, Ask::Change(change), out);
+        }
     }
 }

@@ -13,7 +13,7 @@
 //! - [`without_quorum`] – standby and maintenance without quorum.
 //! - [`tickets`] – tickets and their expiry.
 //! - [`lockspaces`] – the members of lockspaces, and the local `dlm_controld`.
-//! - [`feature_level`] – the log entries that all nodes understand.
+//! - [`feature_level`] – the features that all nodes have.
 //! - [`dc_confirmation`] – a DC after a stall.
 //! - [`leader_check`] – a stopped replicated log.
 //! - [`liveness`] – pings.

@@ -13,7 +13,7 @@ use super::tickets::Stamp;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct PeerReport {
-    /// The newest feature level of the log that the node understands.
+    /// The feature level of the node's version.
     pub(super) level: u32,
     /// `true` if the node is not the DC and follows no leader of the log.
     pub(super) is_leaderless: bool,

@@ -25,10 +25,9 @@ use model::NodeId;
 
 use super::tickets::{TicketTable, TicketTransition};
 
-/// The newest version of the log entry format that this program understands. A log starts at
-/// [`TREE_DIGESTS`], and is raised when all nodes support this version. Version 3 adds tickets and
-/// lockspaces.
-pub const FEATURE_LEVEL: u32 = 3;
+/// The level of this program, which includes the entries that it understands. A log starts at
+/// [`TREE_DIGESTS`], and is raised to the level that all nodes have.
+pub const FEATURE_LEVEL: u32 = model::feature::LEVEL;
 
 /// The first version of the log entry format that identifies a CIB by a digest cached per subtree,
 /// which does not get slower as the CIB grows.

@@ -10,7 +10,7 @@ use membership::raft;
 use model::ExitCode;
 
 use super::interface::Output;
-use super::message::{Outcome, Requester};
+use super::message::{Ask, Outcome, Requester};
 use super::node_core::NodeCore;
 use super::state::Pending;
 use super::work::{Job, JobDone, Proposal, StoreOperation, Task, TaskResult};
@@ -37,6 +37,10 @@ impl NodeCore {
             StoreOperation::Change { requester, change, from } => {
                 self.change(now, requester, change, from, out)
             }
+            StoreOperation::Check { id, change } => {
+                let levels = self.levels();
+                self.start_task(now, Task::Check { id, change, levels }, out);
+            }
             StoreOperation::ControllerUpdates(wishes) => self.configure(now, wishes, out),
             StoreOperation::Decisions => {
                 let decisions = self.unwritten.decisions.clone();
@@ -56,7 +60,7 @@ impl NodeCore {
             let done = task.run(&mut self.store);
             return self.handle_task_result(now, done, out);
         }
-        if !matches!(task, Task::Snapshot { .. }) {
+        if !matches!(task, Task::Snapshot { .. } | Task::Check { .. }) {
             self.jobs.mark_started(self.leadership.term, task.requester());
         }
         out.push(Output::Work(Box::new(Job { store: self.store.clone(), task })));
@@ -66,7 +70,7 @@ impl NodeCore {
     /// Proposals from a term in which this node no longer leads are discarded.
     pub(super) fn handle_finished_job(&mut self, now: Now, job: JobDone, out: &mut Vec<Output>) {
         let JobDone { store, done } = job;
-        if matches!(done, TaskResult::Snapshot { .. }) {
+        if matches!(done, TaskResult::Snapshot { .. } | TaskResult::Checked { .. }) {
             return self.handle_task_result(now, done, out);
         }
         let term = self.jobs.mark_finished();
@@ -104,6 +108,12 @@ impl NodeCore {
                     self.offers_refused.extend(offered_by);
                 }
                 self.respond(requester, outcome, out);
+            }
+            TaskResult::Checked { id, change: Ok(change) } => {
+                self.route_request(now, id, Ask::Change(change), out);
+            }
+            TaskResult::Checked { id, change: Err(outcome) } => {
+                out.push(Output::Reply { id, outcome });
             }
             TaskResult::Applied { applied, proposal } => {
                 self.handle_applied(now, applied, proposal, out)

@@ -244,7 +244,8 @@ impl NodeCore {
             return self.respond(requester, outcome, out);
         }
         let client = self.recorded_client(from, &change.caller);
-        self.start_task(now, Task::Change { requester, change, from, client, time: now.wall }, out);
+        let (time, levels) = (now.wall, self.levels());
+        self.start_task(now, Task::Change { requester, change, from, client, time, levels }, out);
     }
 
     /// Responds to a change request that has no effect. If an earlier change is still uncommitted,

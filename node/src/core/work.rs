@@ -11,10 +11,11 @@ use cib::Element;
 use crmd::core::entry::Entry;
 use crmd::core::interface::RequiredEntry;
 use membership::raft::{self, RequestId};
+use model::feature::Levels;
 use model::{ExitCode, NodeId, Term, WallTime};
 
 use super::decisions::Decisions;
-use super::message::{Change, Outcome, Requester};
+use super::message::{Change, Outcome, Requester, ToolId};
 use super::store::{self, Applied, Store, StoreError};
 use super::{changes, controller_updates, size, take_over};
 
@@ -26,7 +27,16 @@ pub const AT_ONCE_BYTES: usize = 128 << 10;
 #[derive(Debug)]
 pub(super) enum Task {
     /// Proposes a tool's configuration change.
-    Change { requester: Requester, change: Change, from: NodeId, client: String, time: WallTime },
+    Change {
+        requester: Requester,
+        change: Change,
+        from: NodeId,
+        client: String,
+        time: WallTime,
+        levels: Levels,
+    },
+    /// Checks the features that a local tool's change uses, before the DC gets the change.
+    Check { id: ToolId, change: Change, levels: Levels },
     /// Proposes the configuration updates that the controller makes automatically.
     Configure {
         wishes: Vec<RequiredEntry>,
@@ -52,6 +62,10 @@ pub(super) enum TaskResult {
         requester: Requester,
         made: Result<Option<Proposal>, Outcome>,
         offered_by: Option<NodeId>,
+    },
+    Checked {
+        id: ToolId,
+        change: Result<Change, Outcome>,
     },
     Applied {
         applied: Result<Applied, StoreError>,
@@ -111,6 +125,11 @@ pub(super) enum StoreOperation {
         change: Change,
         from: NodeId,
     },
+    /// A local tool's change that is checked before the DC gets it.
+    Check {
+        id: ToolId,
+        change: Change,
+    },
     ControllerUpdates(Vec<RequiredEntry>),
     Decisions,
     /// The DC's response to a local tool's request.
@@ -159,7 +178,9 @@ impl Task {
     pub(super) fn bytes(&self, store: &Store) -> usize {
         match self {
             // Count the whole CIB in addition to the change, because the whole result is validated.
-            Self::Change { change, .. } => store.bytes().saturating_add(change.xml.len()),
+            Self::Change { change, .. } | Self::Check { change, .. } => {
+                store.bytes().saturating_add(change.xml.len())
+            }
             Self::Configure { seed, .. } | Self::Decide { seed, .. } => {
                 let restores = seed.is_some() && controller_updates::is_untouched(store.head());
                 if restores { usize::MAX } else { 0 }
@@ -176,12 +197,15 @@ impl Task {
 
     pub(super) fn run(self, store: &mut Store) -> TaskResult {
         match self {
-            Self::Change { requester, change, from, client, time } => {
+            Self::Change { requester, change, from, client, time, levels } => {
                 let takes_over = change.action == take_over::ACTION;
                 let made = if takes_over {
                     take_over::import_offer(store.head(), &change.xml)
                 } else {
-                    changes::apply_change(store.head(), &change)
+                    changes::apply_change(store.head(), &change).and_then(|document| {
+                        changes::require_features(store.head(), &document, &levels)?;
+                        Ok(document)
+                    })
                 };
                 let made = made.and_then(|document| {
                     let bytes =
@@ -191,6 +215,14 @@ impl Task {
                     Ok(made)
                 });
                 TaskResult::Change { requester, made, offered_by: takes_over.then_some(from) }
+            }
+            Self::Check { id, change, levels } => {
+                // Only the DC rejects a change for other reasons, because it has the newest CIB.
+                let checked = changes::apply_change(store.head(), &change)
+                    .map_or(Ok(()), |after| {
+                        changes::require_features(store.head(), &after, &levels)
+                    });
+                TaskResult::Checked { id, change: checked.map(|()| change) }
             }
             Self::Configure { wishes, seed, client, time } => {
                 let mut document = (**store.head()).clone();

@@ -46,7 +46,8 @@ fn add(
         return context.change(change);
     }
     let force = context.force();
-    let key = context.call(|session| session.prepare_remote_hosts(&hosts, offline, force))?;
+    let key =
+        context.call(|session| session.prepare_remote_hosts(&hosts, offline, force, change))?;
     context.change(change)?;
     context.call(|session| session.start_remote_hosts(&hosts, key))
 }

@@ -57,6 +57,8 @@ pub enum ProblemKind {
     ClusterNameMismatch,
     /// Two nodes run versions that cannot read each other's heartbeats.
     VersionMismatch,
+    /// A member runs a version without a feature that the cluster uses.
+    NodeOutdated,
     /// Two nodes run with different contents of corosync.conf.
     CorosyncConfMismatch,
     /// A node that sends heartbeats is not in corosync.conf, or shares its ID with another host.

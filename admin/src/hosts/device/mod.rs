@@ -6,10 +6,10 @@ pub(super) mod progress;
 mod votes;
 
 use corosync_conf::{Conf, Document};
+use model::feature::Feature;
 use model::quorum_device::DeviceTls;
 use pcs::cluster::device::{self, DeviceRequest};
 use pcs::{Outcome, Report};
-use status::live::feature;
 
 pub use self::certificates::{DeviceCredentials, device_certificate};
 pub use self::error::DeviceError;
@@ -173,7 +173,7 @@ impl Session {
     }
 
     fn require_device_support(&self, peers: &[RemoteHost]) -> Result<(), HostsError> {
-        let nodes = self.nodes_without_feature(peers, feature::QUORUM_DEVICES)?;
+        let nodes = self.nodes_without_feature(peers, Feature::QuorumDevices)?;
         if nodes.is_empty() { Ok(()) } else { Err(DeviceError::OldVersion { nodes }.into()) }
     }
 

@@ -18,7 +18,6 @@ use model::{BootId, NodeId};
 use super::interface::Output;
 use super::message::{DlmInput, LockspaceMessage, PeerMessage};
 use super::node_core::NodeCore;
-use super::store::FEATURE_LEVEL;
 
 impl NodeCore {
     /// Returns the last report of the local `dlm_controld`, or `None` if it is not connected.
@@ -49,7 +48,7 @@ impl NodeCore {
         let dc_level = self.dc().and_then(|dc| self.peer_reports.get(dc)).map(|one| one.level);
         if matches!(request.action, Action::Join { .. })
             && self.duty() != Duty::Dc
-            && dc_level < Some(FEATURE_LEVEL)
+            && dc_level < Some(model::feature::Feature::Lockspaces.level())
         {
             if let (Some(_), Err(reason)) = (dc_level, self.check_versions()) {
                 self.refuse(now, request, reason, out);

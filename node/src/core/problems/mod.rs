@@ -11,6 +11,7 @@ mod incidents;
 mod lockspaces;
 mod network;
 mod obstacle;
+mod older_nodes;
 mod quorum_device;
 mod remote_tokens;
 mod sharing;

@@ -29,6 +29,7 @@ impl NodeCore {
         let mut of_partition = self.partition_conditions();
         of_partition.extend(self.conf_mismatch(now, facts));
         of_partition.extend(self.invalid_remote_tokens());
+        of_partition.extend(self.older_nodes(facts));
         self.problems.partition.update(now, of_partition);
         self.update_wait_starts(now);
 

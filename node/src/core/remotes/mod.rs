@@ -13,6 +13,7 @@ use std::collections::BTreeSet;
 use crmd::core::entry::Entry;
 use crmd::core::link::{Links, RemoteNode};
 use crmd::core::{self as controller, Now, attributes};
+use model::feature::Feature;
 use model::remote::{
     Dial, Endpoint, FromRemote, Hello, LinkError, Request, Response, ToRemote, WatchdogCommand,
 };
@@ -83,7 +84,7 @@ impl NodeCore {
 
     /// Takes a remote node over, which only a node that may start resources does.
     fn claim(&mut self, id: u64, name: NodeName, endpoint: Endpoint, out: &mut Vec<Output>) {
-        let refusal = if let Err(outcome) = self.require_current_level("remote nodes") {
+        let refusal = if let Err(outcome) = self.require_feature(Feature::RemoteNodes) {
             let is_final = outcome.code != ExitCode::TempFail;
             Some(if is_final { LinkError::Rejected } else { LinkError::Unreachable }(
                 outcome.message,

@@ -11,5 +11,6 @@ mod remote_links;
 mod remote_visits;
 mod returning;
 mod standstill;
+mod versions;
 mod watchdogs;
 mod way_back;

@@ -14,7 +14,7 @@ use model::{ExitCode, NodeId, WallTime};
 use super::leases::LeaseReport;
 use super::table::differences;
 use crate::core::interface::Output;
-use crate::core::message::{Ask, Caller, Change, Outcome, Requester, ToolId};
+use crate::core::message::{Caller, Change, Outcome, Requester, ToolId};
 use crate::core::node_core::NodeCore;
 use crate::core::state::Pending;
 use crate::core::store;
@@ -80,7 +80,7 @@ impl NodeCore {
             Ok(change)
         };
         match change {
-            Ok(change) => self.route_request(now, id, Ask::Change(change), out),
+            Ok(change) => self.route_checked(now, id, change, out),
             Err(outcome) => out.push(Output::Reply { id, outcome }),
         }
     }
@@ -104,7 +104,7 @@ impl NodeCore {
         edit.validate().map_err(|error| Outcome::refused(ExitCode::Usage, error.to_string()))?;
         self.check_ticket_access(now, &change.caller, &edit)?;
         if self.store.tickets().is_empty() {
-            self.require_current_level("tickets")?;
+            self.require_feature(model::feature::Feature::Tickets)?;
         }
         if edit.revokes() && !edit.only_if_new {
             let is_known = self.revoke(now, &change.caller, &edit, out);
