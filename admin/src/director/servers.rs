@@ -17,9 +17,7 @@ impl Session {
         let cib = self.configuration()?;
         let parts = library::parts(&cib, &find(&cib, id)?);
         let to_stop = if force { &[] } else { parts.as_slice() };
-        self.stop_and_then(to_stop, |session| {
-            session.change(|env| library::remove(env, &parts, force))
-        })
+        self.stop_and_delete(to_stop, |env| library::remove(env, &parts, force))
     }
 
     /// Adds real servers, each given as `[server=]IP[:PORT][,OPTION=VALUE]…`.

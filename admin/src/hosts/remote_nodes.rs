@@ -128,6 +128,15 @@ impl Session {
         Ok(busy)
     }
 
+    /// Returns `true` if one of the remote nodes `names` is connected, or may run resources.
+    pub fn uses_remote_nodes(&mut self, names: &[String]) -> Result<bool> {
+        use RemoteState::{Awaited, Leaving, Online, Unclean};
+        let nodes = self.state(&StatusRequest::default())?.remote_nodes();
+        Ok(nodes.iter().filter(|node| names.contains(&node.name)).any(|node| {
+            matches!(node.state, Online | Leaving | Awaited | Unclean) || !node.running.is_empty()
+        }))
+    }
+
     /// Fails if a remote node or guest has the name or an address of a new cluster node.
     pub(super) fn refuse_remote_name(&mut self, node: &NewNode) -> Result {
         if !self.is_running()? {

@@ -40,9 +40,20 @@ impl Session {
             return Err(ResourceError::DeleteOtherKind { kind, ids: others }.into());
         }
         let to_stop = if deletes_devices || force { &[] } else { ids.as_slice() };
-        self.stop_and_then(to_stop, |session| {
-            session.change(|env| delete::delete(env, ids, deletes_devices, force))
-        })
+        self.stop_and_delete(to_stop, |env| delete::delete(env, ids, deletes_devices, force))
+    }
+
+    /// Stops the resources `ids`, and then commits the edit `delete`. An edit that would be refused
+    /// stops nothing.
+    pub(crate) fn stop_and_delete(
+        &mut self,
+        ids: &[String],
+        delete: impl Fn(&mut pcs::Environment<'_>) -> pcs::Outcome,
+    ) -> Result {
+        if !ids.is_empty() && self.is_live() {
+            self.check_change(&delete)?;
+        }
+        self.stop_and_then(ids, |session| session.change(delete))
     }
 
     /// Disables resources in the running cluster, and waits until they have stopped.
@@ -54,7 +65,7 @@ impl Session {
 
     /// Stops resources as [`Self::stop_for_deletion`] does, and then runs `delete`. If either fails,
     /// the error or a warning names the resources that are left disabled.
-    pub(crate) fn stop_and_then(
+    fn stop_and_then(
         &mut self,
         ids: &[String],
         delete: impl FnOnce(&mut Self) -> Result,

@@ -137,8 +137,14 @@ fn remove(context: &mut Context, words: &[String], command: &'static str, kind: 
     if !force && nodes.len() == 1 {
         context.call(|session| session.empty_remote_nodes(&nodes))?;
     }
+    let is_done = hosts.is_empty() && !context.call(|session| session.uses_remote_nodes(&nodes))?;
     context.change(|env| remove(env, name, force))?;
+    if is_done {
+        // The cluster may still try to connect, which lasts until the timeout of that start.
+        return context.wait_until_done(wait);
+    }
     // The executor must run until the cluster has stopped the node's resources.
+    context.progress("Waiting for the cluster to close the connection...");
     context.wait_until_done(wait.or(Some(admin::DEFAULT_WAIT_TIMEOUT)))?;
     if hosts.is_empty() {
         return Ok(());
