@@ -185,8 +185,9 @@ fn finish_removal(name: &str, info: &LiveInfo) -> Remedy {
 
 fn exit<'a>(node: &LiveNode, fencings: &'a [Fencing]) -> Exit<'a> {
     // Do not attribute the departure to a fencing that ended shortly before it if the node stopped
-    // cleanly and its host is up.
-    let was_stopped = node.pcsd == Some(true) && node.away.is_some_and(|away| away.orderly);
+    // cleanly and has booted since that fencing.
+    let has_booted = !node.is_fenced || node.pcsd == Some(true);
+    let was_stopped = has_booted && node.away.is_some_and(|away| away.orderly);
     let delay = if was_stopped { 0 } else { NOTICE_DELAY_SECS };
     let is_since_departure =
         |ended: i64| node.away.is_none_or(|away| away.since <= ended.saturating_add(delay));
@@ -534,6 +535,14 @@ mod tests {
         );
         assert!(text(fencing("reboot", &["power"], 500)).starts_with("n2: lost since"));
         assert!(text(fencing("on", &["disk"], 999)).starts_with("n2: lost since"));
+    }
+
+    #[test]
+    fn a_node_that_stopped_soon_after_its_return_is_not_shown_as_fenced() {
+        let mut info = absent(true, false, vec![fencing("reboot", &["power"], 992)]);
+        assert_eq!(problem(&info, None).kind, ProblemKind::NodeStopped);
+        info.nodes[0].is_fenced = true;
+        assert!(problem(&info, None).message.ends_with("it has not returned yet"));
     }
 
     #[test]
