@@ -172,6 +172,13 @@ fn votes(info: &LiveInfo, conf: &Conf) -> QuorumState {
         (Some(DeviceCount { votes, vote: Some(DeviceVote::Granted) }), _) => {
             counted.needed.saturating_sub(votes).max(1)
         }
+        // A node that stops gives up its place in the log of a pair at once. No other partition can
+        // exist then, so the device has nothing to decide.
+        (Some(DeviceCount { votes, vote: Some(DeviceVote::Unreachable) }), _)
+            if conf.nodes.len() == 2 =>
+        {
+            counted.needed.saturating_sub(votes).max(1)
+        }
         // A majority of the nodes does not need the device.
         (Some(_), _) => all / 2 + 1,
         (None, true) => 1,
@@ -285,6 +292,16 @@ mod tests {
         let state = votes(&info, &conf("", 3));
         assert_eq!((state.quorum, state.members), (3, [("a".to_owned(), 3)].into()));
         assert_eq!(votes(&info, &conf(" two_node: 1\n", 1)).quorum, 1);
+    }
+
+    #[test]
+    fn one_node_of_a_pair_may_stop_while_the_device_is_unreachable() {
+        let mut info = live(&[("a", true), ("b", true)]);
+        info.membership.quorum.needed = 2;
+        for (vote, needed) in [(DeviceVote::Unreachable, 1), (DeviceVote::Denied, 2)] {
+            info.membership.quorum.device = Some(DeviceCount { votes: 1, vote: Some(vote) });
+            assert_eq!(votes(&info, &conf("", 1)).quorum, needed);
+        }
     }
 
     #[test]

@@ -449,8 +449,8 @@ pub enum OutcomeCode {
 pub struct QuorumState {
     /// `true` if the responding node's partition has quorum.
     pub quorate: bool,
-    /// The number of votes that the members need for quorum, besides those that a quorum device
-    /// gives now.
+    /// The number of votes that the members need to keep quorum when others stop, besides those
+    /// that a quorum device gives now.
     pub quorum: u32,
     /// The name of the responding node.
     #[serde(default)]
