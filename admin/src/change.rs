@@ -118,6 +118,7 @@ impl Session {
                     self.set_committed_version(Some(ConfigVersion::of(&next)));
                 }
                 Source::Cluster => {
+                    self.warn_of_fencings(before, after);
                     self.provide_key_for_bundles(before, after);
                     self.commit_to_cluster(before.clone(), after.clone())?;
                     self.invalidate_cache();

@@ -5,6 +5,7 @@
 //! an impossible fencing.
 
 mod ambiguous;
+mod caused;
 mod coverage;
 mod facts;
 mod forecast;

@@ -30,6 +30,12 @@ pub enum ConfigWarning {
         node: String,
         setting: String,
     },
+    /// The cluster fences this node after the change, and would not do so without it.
+    CausesFencing {
+        node: String,
+        /// The scheduler's reason.
+        reason: Option<String>,
+    },
     /// The resource is a systemd unit, and this host does not run systemd.
     NoSystemd {
         resource: String,
@@ -75,6 +81,10 @@ impl fmt::Display for ConfigWarning {
                 f,
                 "{setting} has no effect on '{node}', which is an arbitrator and never runs resources"
             ),
+            Self::CausesFencing { node, reason } => {
+                write!(f, "this change makes the cluster fence {node}")?;
+                reason.iter().try_for_each(|reason| write!(f, ": {reason}"))
+            }
             Self::NoSystemd { resource } => write!(
                 f,
                 "systemd does not run on this node, so '{resource}' can only run on others; use an \
