@@ -126,7 +126,12 @@ fn lost(world: &mut World) -> TestResult {
     world.wait_started_on(0, "one", REMOTE)?;
     world.expect_failure(REMOTE, "attrd_updater -Q -n score", &[])?;
     let history = world.run_ok(0, "pcs stonith history")?.stdout;
-    ensure(history.matches("of ser4 successful").count() == 1, || history.clone())
+    ensure(history.matches("of ser4 successful").count() == 1, || history.clone())?;
+
+    // The removal of a fenced node does not wait for the attempt to connect, which takes a minute.
+    world.host(REMOTE).cut(0)?;
+    world.wait_moved(0, "one", REMOTE)?;
+    world.run_ok(0, "timeout 30 pcs cluster node remove-remote ser4 --skip-offline").map(drop)
 }
 
 fn orderly(world: &mut World) -> TestResult {
@@ -156,6 +161,10 @@ fn orderly(world: &mut World) -> TestResult {
     world.wait_started_on(0, "one", REMOTE)?;
 
     world.expect_failure(0, "pcs cluster node add ser4 --force", &["remote or guest node"])?;
+    let stops = world.journal.count("one", "stop begin")?;
+    world.expect_failure(0, "pcs resource delete ser4", &["remove-remote"])?;
+    let is_kept = world.journal.count("one", "stop begin")? == stops;
+    ensure(is_kept, || "a refused deletion has emptied the node".to_owned())?;
     world.run_ok(0, "pcs resource unmanage one")?;
     world.expect_failure(
         0,
