@@ -1,6 +1,7 @@
 //! The configuration file and cluster resources of booth, the ticket manager for multi-site
 //! clusters.
 
+mod syntax;
 mod timing;
 
 use cib::Element;
@@ -70,44 +71,7 @@ pub struct Config {
     pub tickets: Vec<Ticket>,
 }
 
-fn unquoted(value: &str) -> &str {
-    let inner = |quote| value.strip_prefix(quote)?.strip_suffix(quote);
-    inner('"').or_else(|| inner('\'')).unwrap_or(value)
-}
-
 impl Config {
-    /// Parses a configuration file.
-    ///
-    /// # Errors
-    /// Returns an error if a line is neither `name = value` nor a comment.
-    pub fn parse(text: &str) -> Result<Self, BoothMessage> {
-        if text.starts_with('\u{feff}') {
-            return Err(BoothMessage::ByteOrderMark);
-        }
-        let mut config = Self::default();
-        for (number, line) in text.lines().enumerate() {
-            let line = line.trim();
-            if line.is_empty() || line.starts_with('#') {
-                continue;
-            }
-            let Some((name, value)) = line.split_once('=') else {
-                return Err(BoothMessage::UnexpectedLine {
-                    line: number + 1,
-                    text: line.to_owned(),
-                });
-            };
-            let (name, value) = (name.trim(), unquoted(value.trim()).to_owned());
-            match (name, config.tickets.last_mut()) {
-                ("ticket", _) => config.tickets.push(Ticket { name: value, options: Vec::new() }),
-                (_, Some(ticket)) if !GLOBAL_OPTIONS.contains(&name) => {
-                    ticket.options.push((name.to_owned(), value));
-                }
-                _ => config.global.push((name.to_owned(), value)),
-            }
-        }
-        Ok(config)
-    }
-
     /// Returns the values of a global option, such as the address of each `site`.
     pub fn values<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a str> {
         self.global.iter().filter(move |(key, _)| key == name).map(|(_, value)| value.as_str())
@@ -127,32 +91,25 @@ impl Config {
         self.ticket_names().any(|known| known == name)
     }
 
-    /// Returns an option of a ticket, or else that of the section `__defaults__`.
+    /// Returns the name that boothd writes into its tickets, given the name of the file without
+    /// `.conf`. boothd passes it through a shell without quotes, so only the first word arrives.
+    pub fn daemon_name<'a>(&'a self, file: &'a str) -> &'a str {
+        let name = self.values("name").last().unwrap_or(file);
+        name.split_whitespace().next().unwrap_or_default()
+    }
+
+    /// Returns an option of a ticket, or else that of the sections `__defaults__` before it.
     pub fn ticket_option(&self, ticket: &str, name: &str) -> Option<&str> {
-        [ticket, DEFAULTS].into_iter().find_map(|section| {
-            let options = &self.tickets.iter().find(|one| one.name == section)?.options;
-            options.iter().rfind(|(key, _)| key == name).map(|(_, value)| value.as_str())
-        })
+        let position = self.tickets.iter().position(|one| one.name == ticket)?;
+        let sections = self.tickets.iter().take(position + 1);
+        let sections = sections.filter(|one| one.name == ticket || one.name == DEFAULTS);
+        let found = sections.flat_map(|one| &one.options).rfind(|(key, _)| key == name);
+        found.map(|(_, value)| value.as_str())
     }
 
     /// Returns `true` if a ticket has `mode = manual`, so that it never expires or moves by itself.
     pub fn is_manual(&self, ticket: &str) -> bool {
         self.ticket_option(ticket, "mode").is_some_and(|mode| mode.eq_ignore_ascii_case("manual"))
-    }
-
-    /// Formats the configuration as file contents.
-    pub fn to_text(&self) -> String {
-        let mut text = String::new();
-        for (name, value) in &self.global {
-            text.push_str(&format!("{name} = {value}\n"));
-        }
-        for ticket in &self.tickets {
-            text.push_str(&format!("ticket = \"{}\"\n", ticket.name));
-            for (name, value) in &ticket.options {
-                text.push_str(&format!("  {name} = {value}\n"));
-            }
-        }
-        text
     }
 
     /// Creates a booth configuration for the given sites and arbitrators.
@@ -229,6 +186,7 @@ impl Config {
             let modes = ["manual", "automatic"];
             let expected = match option.as_str() {
                 _ if value.contains(char::is_control) => "one line of text",
+                _ if syntax::read_value(value).is_none() => "text with matching quotes",
                 _ if value.len() > VALUE_MAX => "at most 64 bytes, which is booth's limit",
                 // booth takes any other word for `automatic`.
                 "mode" if !modes.iter().any(|mode| mode.eq_ignore_ascii_case(value)) => {
@@ -242,7 +200,9 @@ impl Config {
             ));
         }
         checked(reports)?;
-        let mut options = options.clone();
+        let read = |value: &str| syntax::read_value(value).unwrap_or_default().to_owned();
+        let mut options: Pairs =
+            options.iter().map(|(name, value)| (name.clone(), read(value))).collect();
         options.sort();
         let mut changed = self.clone();
         changed.tickets.push(Ticket { name: name.clone(), options });

@@ -1,57 +1,42 @@
 //! Finds out whether booth manages a ticket in manual mode.
-//!
-//! boothd grants a manual ticket with the same arguments as an automatic one, but with an `expires`
-//! that has no meaning, and never renews it.
 
-use std::fs;
-use std::path::Path;
-
+use admin::booth::{DAEMON_ATTRIBUTE, TicketModes};
+use model::Paths;
 use model::ticket::{EXPIRES, TicketEdit};
-use pcs::booth::Config;
 
-/// Returns `true` if the `expires` in this edit belongs to a manual ticket.
+/// Returns `true` if booth's files prove that the `expires` in this edit belongs to a manual ticket.
 pub(crate) fn is_manual(edit: &TicketEdit) -> bool {
-    is_manual_in(&client::hosts::paths().booth_dir(), edit)
+    is_manual_on(&client::hosts::paths(), edit)
 }
 
-fn is_manual_in(directory: &Path, edit: &TicketEdit) -> bool {
-    if edit.set.get(EXPIRES).is_none() {
-        return false;
-    }
-    // booth 1.0 does not name its configuration, so all files count then.
-    let name = edit.set.get("booth-cfg-name");
-    let files = fs::read_dir(directory).into_iter().flatten().flatten().map(|file| file.path());
-    let configs: Vec<Config> = files
-        .filter(|path| path.extension().is_some_and(|extension| extension == "conf"))
-        .filter(|path| name.is_none_or(|name| path.file_stem().is_some_and(|stem| stem == name)))
-        .filter_map(|path| Config::parse(&fs::read_to_string(path).ok()?).ok())
-        .filter(|config| config.has_ticket(&edit.ticket))
-        .collect();
-    if configs.is_empty() {
-        // The configuration is elsewhere. Only a manual ticket is granted without an election.
-        return edit.set.get("term") == Some("0") && edit.set.get("owner").is_some();
-    }
-    configs.iter().all(|config| config.is_manual(&edit.ticket))
+fn is_manual_on(paths: &Paths, edit: &TicketEdit) -> bool {
+    edit.set.get(EXPIRES).is_some()
+        && TicketModes::read(paths).is_manual(edit.set.get(DAEMON_ATTRIBUTE), &edit.ticket)
 }
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
 
     #[test]
-    fn the_configuration_of_booth_decides_and_the_term_stands_in_for_it() {
-        let directory = tempfile::tempdir().unwrap();
-        let write = |name, text| fs::write(directory.path().join(name), text).unwrap();
-        write("booth.conf", "ticket = \"M\"\n  mode = manual\nticket = \"A\"\n");
+    fn only_the_configuration_of_booth_makes_a_ticket_manual() {
+        let root = tempfile::tempdir().unwrap();
+        let paths = Paths::under(Some(root.path().into()));
+        fs::create_dir_all(paths.booth_dir()).unwrap();
+        let write = |name, text| fs::write(paths.booth_dir().join(name), text).unwrap();
+        write("booth.conf", "ticket = \"M\"\n  mode = manual\nticket = \"A\"  # the shop\n");
         write("geo.conf", "ticket = \"A\"\n  mode = manual\n");
         let is_manual = |ticket, more: &[(&str, &str)]| {
             let pairs = [&[("granted", "true"), ("owner", "7"), (EXPIRES, "1")], more].concat();
-            is_manual_in(directory.path(), &TicketEdit::setting(ticket, &pairs))
+            is_manual_on(&paths, &TicketEdit::setting(ticket, &pairs))
         };
         assert!(is_manual("M", &[("term", "3")]));
         assert!(is_manual("A", &[("booth-cfg-name", "geo")]));
         assert!(!is_manual("A", &[("booth-cfg-name", "booth"), ("term", "0")]));
         assert!(!is_manual("A", &[]), "in doubt, a grant expires");
-        assert!(is_manual("X", &[("term", "0")]) && !is_manual("X", &[("term", "1")]));
+        assert!(!is_manual("X", &[("term", "0")]), "an automatic ticket also begins with term 0");
+        assert!(!is_manual("X", &[("term", "1")]));
     }
 }

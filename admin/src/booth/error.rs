@@ -21,6 +21,8 @@ pub enum BoothError {
     NotSetUp { path: PathBuf },
     #[error("Unable to read '{}': {}", path.display(), reason(error))]
     Read { path: PathBuf, error: io::Error },
+    #[error("booth's user {user} cannot read '{}'", path.display())]
+    ClosedToDaemon { path: PathBuf, user: String },
     #[error("Unable to write '{}': {}", path.display(), reason(error))]
     Write { path: PathBuf, error: io::Error },
     #[error("Unable to remove '{}': {}", path.display(), reason(error))]

@@ -96,7 +96,7 @@ impl Instance {
 
     fn text(&self) -> Result<String, BoothError> {
         let path = self.config_path();
-        std::fs::read_to_string(&path).map_err(|error| match error.kind() {
+        read_text(&path).map_err(|error| match error.kind() {
             ErrorKind::NotFound if self.given.is_none() => BoothError::NotSetUp { path },
             _ => BoothError::Read { path, error },
         })
@@ -170,7 +170,12 @@ impl Instance {
     }
 }
 
-fn parse(text: &str, origin: &dyn std::fmt::Display) -> Result<Config, BoothError> {
+/// Reads a configuration file. Its comments may have any encoding.
+pub(super) fn read_text(path: &Path) -> io::Result<String> {
+    Ok(String::from_utf8_lossy(&std::fs::read(path)?).into_owned())
+}
+
+pub(super) fn parse(text: &str, origin: &dyn std::fmt::Display) -> Result<Config, BoothError> {
     Config::parse(text)
         .map_err(|message| BoothError::Syntax { origin: origin.to_string(), message })
 }

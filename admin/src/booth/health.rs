@@ -15,7 +15,7 @@ use tokio::task::JoinSet;
 use super::members::{Member, members};
 use super::program::{CallError, NOT_RUNNING, Output, QUERY_TIMEOUT, program, run};
 use super::settings::{self, command};
-use super::{BoothError, Instance, Role};
+use super::{BoothError, Instance, Role, mode};
 use crate::{Result, Session};
 
 /// The state of an instance of booth, as this host sees it.
@@ -138,6 +138,27 @@ fn counters(text: &str) -> BTreeMap<&str, Counters> {
 }
 
 impl MemberStatus {
+    /// Finds a ticket in the member's `list` whose mode differs from that in this host's file.
+    fn other_mode(&self, name: &str, config: &Config, list: &str) -> Option<Problem> {
+        let (ticket, is_manual) = list.lines().find_map(|line| {
+            let (ticket, rest) = line.strip_prefix("ticket: ")?.split_once(", leader: ")?;
+            let is_manual = rest.contains("[manual mode]");
+            (config.has_ticket(ticket) && config.is_manual(ticket) != is_manual)
+                .then_some((ticket, is_manual))
+        })?;
+        let (running, written) =
+            if is_manual { ("manual", "automatic") } else { ("automatic", "manual") };
+        let message = format!(
+            "booth's {} {} runs ticket {ticket} in {running} mode, but this host's file has it in \
+             {written} mode",
+            self.role.name(),
+            self.address
+        );
+        let remedy = settings::edit_advice(name, "Revoke the ticket, check its mode");
+        let kind = ProblemKind::BoothSetting;
+        Some(Problem::new(kind, Severity::Warning, Subject::Cluster, message).with_remedy(remedy))
+    }
+
     fn problem(&self, name: &str, config: &Config) -> Option<Problem> {
         use ProblemKind::{BoothInvalidMessages, BoothKeyMismatch, BoothUnreachable};
         let who = match (self.local, self.role) {
@@ -270,6 +291,11 @@ impl Session {
         let name = instance.name();
         let mut problems = settings::problems(name, &config);
         problems.extend(members.iter().filter_map(|member| member.problem(name, &config)));
+        problems.extend(mode::problems(&self.host().paths, name, &config));
+        for (member, list) in members.iter().zip(&results) {
+            let Ok(list) = list else { continue };
+            problems.extend(member.other_mode(name, &config, &list.stdout));
+        }
         // A host that is no member shows the tickets of the first member that responds.
         let lists = members.iter().zip(results).filter(|(one, _)| one.local || local.is_none());
         let ticket_text = lists.filter_map(|(_, list)| list.ok()).map(|list| list.stdout).next();
@@ -332,6 +358,21 @@ mod tests {
     #[test]
     fn a_corrected_key_ends_the_warning_although_the_counter_stays() {
         assert_eq!(message(&Ok(listed(LIST)), "pkts:7 error:0 authfail:2 invalid:0"), "");
+    }
+
+    #[test]
+    fn a_daemon_that_runs_a_ticket_in_another_mode_than_the_file_is_named() {
+        let member = MemberStatus {
+            address: "10.9.0.1".to_owned(),
+            role: Role::Site,
+            local: true,
+            state: MemberState::NotRunning,
+            counters: None,
+        };
+        let found = |text| member.other_mode("booth", &Config::parse(text).unwrap(), LIST);
+        assert!(found("ticket = A\nticket = M\nmode = manual").is_none());
+        let problem = found("ticket = A\nmode = manual").unwrap();
+        assert!(problem.message.contains("runs ticket A in automatic mode"), "{}", problem.message);
     }
 
     #[test]

@@ -40,6 +40,18 @@ pub(crate) fn problems(name: &str, config: &Config) -> Vec<Problem> {
             "Create a key of 8 to 64 bytes with mode 0600, and name it as 'authfile'",
         ));
     }
+    problems.extend(config.validate().err().map(|error| {
+        warning(format!("booth does not start with its configuration: {error}"), "Correct that")
+    }));
+    for ticket in config.ticket_names().filter(|ticket| !config.is_manual(ticket)) {
+        let mode = config.ticket_option(ticket, "mode");
+        if let Some(mode) = mode.filter(|mode| !mode.eq_ignore_ascii_case("automatic")) {
+            problems.push(warning(
+                format!("booth takes mode '{mode}' for 'automatic', so ticket {ticket} expires"),
+                "Write only 'manual' or 'automatic' after 'mode ='",
+            ));
+        }
+    }
     let invalid = config.ticket_names().filter_map(|ticket| config.timing(ticket).err());
     problems.extend(invalid.map(|error| warning(error.to_string(), "Correct the ticket")));
     problems
@@ -61,5 +73,13 @@ mod tests {
         assert!(messages("authfile = /k\nticket = T").contains("no arbitrator"));
         assert!(messages("arbitrator = c").contains("no key"));
         assert!(messages("authfile = /k\nsite = c\nticket = T\nexpire = 9").contains("not start"));
+    }
+
+    #[test]
+    fn a_comment_that_booth_takes_for_a_part_of_the_value_is_reported() {
+        let found = |ticket| messages(&format!("authfile = /k\narbitrator = c\n{ticket}"));
+        assert_eq!(found("ticket = 'T' # shop\nmode = 'manual' # by hand"), "");
+        assert!(found("ticket = T\nmode = manual # by hand").contains("so ticket T expires"));
+        assert!(found("ticket = T # shop").contains("name 'T # shop' is not valid"));
     }
 }

@@ -1,17 +1,20 @@
 //! Grants and revokes tickets through booth, and adds booth's knowledge to their states.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
+use cib::Element;
 use client::cib_source::Cluster as _;
 use model::Paths;
-use model::ticket::{STANDBY, TicketEdit};
+use model::ticket::{STANDBY, TicketEdit, VALID_UNTIL};
 use pcs::message::BoothMessage;
+use status::problem::Problem;
 use status::tickets::dependents::constraints;
 use status::tickets::{Ticket, site_id};
 
 use super::members::members;
 use super::program::{program, run};
-use super::{BoothError, Instance};
+use super::{BoothError, DAEMON_ATTRIBUTE, Instance, TicketModes};
 use crate::{DEFAULT_WAIT_TIMEOUT, Error, Result, Session};
 
 /// The timeout of a grant or a revocation. booth's client waits some seconds for the result, and
@@ -118,34 +121,91 @@ fn unknown(ticket: &str) -> Error {
 
 /// Adds the address of each ticket's holder from booth's configuration, and removes the expiry time
 /// of manual tickets. Does not run booth.
-pub(crate) fn add_details(paths: &Paths, tickets: &mut [Ticket]) {
+pub(crate) fn add_details(paths: &Paths, cib: &Element, tickets: &mut [Ticket]) {
     if tickets.is_empty() {
         return;
     }
-    for instance in Instance::all(paths) {
-        let Ok(config) = instance.read() else { continue };
-        let sites = std::cell::LazyCell::new(|| members(&config));
-        for ticket in tickets.iter_mut().filter(|ticket| config.has_ticket(&ticket.id)) {
-            if ticket.booth.get_or_insert_with(|| instance.name().to_owned()) != instance.name() {
-                continue;
-            }
-            if config.is_manual(&ticket.id) {
-                ticket.set_manual();
-            }
-            let Some(holder) = ticket.holder.as_mut().filter(|one| one.address.is_none()) else {
-                continue;
-            };
-            let site = sites
-                .iter()
-                .find(|one| one.ip.is_some_and(|ip| Some(site_id(ip)) == holder.site_id));
-            holder.address = site.map(|site| site.name.clone());
+    let modes = TicketModes::read(paths);
+    let instances = Instance::all(paths);
+    let configs: Vec<_> =
+        instances.iter().filter_map(|one| Some((one.name(), one.read().ok()?))).collect();
+    let mut sites = BTreeMap::new();
+    for ticket in tickets {
+        let state = cib::tickets::find(cib, &ticket.id).unwrap_or_default();
+        let daemon = state.get(DAEMON_ATTRIBUTE);
+        // A grant that was taken for an automatic one expires, whatever the files say now.
+        let is_limited = state.is_expired() || state.get(VALID_UNTIL).is_some();
+        if !is_limited && modes.is_manual(daemon, &ticket.id) {
+            ticket.set_manual();
         }
+        let found = configs.iter().find(|(name, config)| {
+            config.has_ticket(&ticket.id)
+                && daemon.is_none_or(|daemon| daemon == config.daemon_name(name))
+        });
+        let Some((name, config)) = found else { continue };
+        ticket.booth = Some((*name).to_owned());
+        let Some(holder) = ticket.holder.as_mut().filter(|one| one.address.is_none()) else {
+            continue;
+        };
+        let all = sites.entry(*name).or_insert_with(|| members(config));
+        let site =
+            all.iter().find(|one| one.ip.is_some_and(|ip| Some(site_id(ip)) == holder.site_id));
+        holder.address = site.map(|site| site.name.clone());
     }
+}
+
+/// Returns a warning for each grant of booth that has expired here, and that may be manual.
+pub(crate) fn expired_in_doubt(paths: &Paths, cib: &Element) -> Vec<Problem> {
+    let modes = std::cell::LazyCell::new(|| TicketModes::read_as_daemon(paths));
+    let problem = |element: &Element| {
+        let (id, state) = (element.id()?, cib::tickets::attributes(element));
+        if !state.is_expired() || state.get("owner").is_none() {
+            return None;
+        }
+        Some(modes.mode(state.get(DAEMON_ATTRIBUTE), id).err()?.problem(id))
+    };
+    cib::tickets::states(cib).filter_map(problem).collect()
 }
 
 #[cfg(test)]
 mod tests {
-    use super::check_name;
+    use super::*;
+
+    const CONFIG: &str = "name = geo\nsite = \"10.9.0.1\" # north\nticket = T\nmode = manual\n";
+
+    /// Returns the ticket and the warnings on a host with `config`, for booth's grant to 10.9.0.1.
+    fn shown(config: &str, state: &str) -> (Ticket, Vec<Problem>) {
+        let root = tempfile::tempdir().unwrap();
+        let paths = Paths::under(Some(root.path().into()));
+        std::fs::create_dir_all(paths.booth_dir()).unwrap();
+        std::fs::write(paths.booth_dir().join("booth.conf"), config).unwrap();
+        let cib = cib::parse(&format!(
+            "<cib><configuration><resources>\
+             <primitive id='db' class='ocf' provider='heartbeat' type='Dummy'/></resources>\
+             <constraints><rsc_ticket id='k' rsc='db' ticket='T'/></constraints></configuration>\
+             <status><tickets><ticket_state id='T' granted='false' owner='909063265' expires='5' \
+             booth-cfg-name='geo' {state}/></tickets></status></cib>"
+        ));
+        let cib = cib.unwrap();
+        let mut tickets = status::tickets::of_document(&cib);
+        add_details(&paths, &cib, &mut tickets);
+        (tickets.remove(0), expired_in_doubt(&paths, &cib))
+    }
+
+    #[test]
+    fn a_ticket_belongs_to_the_file_that_names_its_daemon() {
+        let (ticket, _) = shown(CONFIG, "");
+        assert_eq!(ticket.summary(), "held by site 10.9.0.1, does not expire");
+        assert_eq!(ticket.booth.as_deref(), Some("booth"));
+    }
+
+    #[test]
+    fn a_manual_ticket_that_has_expired_here_is_shown_with_the_cause() {
+        let (ticket, _) = shown(CONFIG, "expired='true'");
+        assert_eq!(ticket.state, status::tickets::TicketState::Expired);
+        let (_, problems) = shown(&format!("\u{feff}{CONFIG}"), "expired='true'");
+        assert!(problems[0].message.contains("byte-order mark"), "{problems:?}");
+    }
 
     #[test]
     fn a_ticket_name_cannot_become_an_option_of_booth() {

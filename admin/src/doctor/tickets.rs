@@ -57,6 +57,9 @@ impl Session {
             }
         }
         problems.extend(config.iter().flat_map(|one| crate::booth::settings::problems(&name, one)));
+        let paths = &self.host().paths;
+        problems
+            .extend(config.iter().flat_map(|one| crate::booth::mode::problems(paths, &name, one)));
         BoothInstance { name, config, problems }
     }
 }

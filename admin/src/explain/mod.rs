@@ -129,7 +129,7 @@ impl Session {
         let mut cib = IndexedCib::new(&document).with_fenced(fenced).with_hold(hold);
         if is_live {
             let mut tickets = status::tickets::of_document(&document);
-            crate::booth::add_details(&self.host().paths, &mut tickets);
+            crate::booth::add_details(&self.host().paths, &document, &mut tickets);
             cib = cib.with_tickets(tickets);
         }
         let subjects = match &request.id {

@@ -67,7 +67,7 @@ impl Session {
         let mut snapshot = ClusterSnapshot::of(&cib, now, &options);
         if let Some(info) = &live {
             facts::add_live(&mut snapshot, info);
-            crate::booth::add_details(&self.host().paths, &mut snapshot.tickets);
+            crate::booth::add_details(&self.host().paths, &cib, &mut snapshot.tickets);
             last_known::add(&mut snapshot.status, &cib, now, &options);
         }
         Ok(ClusterState { time: Time::from_unix_secs(now.secs()), cib, is_whole, snapshot, live })
@@ -115,6 +115,7 @@ impl Session {
             Diagnosis::of(&Observation { cib, snapshot, live, hosts: &hosts, now: *time });
         if live.is_some() {
             diagnosis.add(servers::problems(state), Listing::Plain);
+            diagnosis.add(crate::booth::expired_in_doubt(&self.host().paths, cib), Listing::Plain);
             let unfenceable = crate::fencing::unfenceable_remote_nodes(state);
             if !unfenceable.is_empty() && !self.is_filtered() {
                 diagnosis.add(unfenceable, Listing::Abridged);

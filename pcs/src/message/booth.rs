@@ -47,6 +47,10 @@ pub enum BoothMessage {
         "line {line} of the booth configuration is neither 'name = value' nor a comment: '{text}'"
     )]
     UnexpectedLine { line: usize, text: String },
+    #[error("line {line} of the booth configuration is too long for booth, use at most 1022 bytes")]
+    LineTooLong { line: usize },
+    #[error("booth does not know the option '{name}' at its place in the configuration")]
+    UnexpectedOption { name: String },
     #[error("the booth configuration begins with a byte-order mark, which booth cannot read")]
     ByteOrderMark,
     #[error("'{value}' is not a valid {name} value, use {expected}")]
