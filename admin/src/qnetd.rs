@@ -1,9 +1,11 @@
 //! The server of a quorum device on this host, which is the external program corosync-qnetd.
 
+use std::fmt;
 use std::fs::{self, Permissions};
 use std::io::{self, ErrorKind};
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
 
 use model::Paths;
 use nix::unistd::User;
@@ -20,6 +22,38 @@ const TOOL: &str = "corosync-qnetd-tool";
 
 /// The file in the database's directory with the certificate of the certificate authority.
 const CA_FILE: &str = "qnetd-cacert.crt";
+
+/// The first version that drops a silent client after an exact time.
+const VERSION_MIN: [u32; 3] = [3, 0, 1];
+
+/// The warning about a server that is older than version 3.0.1.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct OutdatedServer;
+
+impl fmt::Display for OutdatedServer {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(
+            "corosync-qnetd is older than 3.0.1 and notices a lost node late, so a failover is \
+             slower, and a watchdog can reset the surviving nodes",
+        )
+    }
+}
+
+impl OutdatedServer {
+    /// Examines the corosync-qnetd of this host. Returns `None` if it is recent, or does not run.
+    pub fn installed() -> Option<Self> {
+        // This option only prints, and exits with 1.
+        let output = Command::new(PACKAGE).arg("-v").stdin(Stdio::null()).output().ok()?;
+        Self::from_banner(&String::from_utf8_lossy(&output.stdout))
+    }
+
+    fn from_banner(text: &str) -> Option<Self> {
+        let (version, _) = text.split_once("version '")?.1.split_once('\'')?;
+        let numbers: Vec<u32> =
+            version.split(['.', '-', '+']).map_while(|number| number.parse().ok()).collect();
+        (!numbers.is_empty() && numbers.into_iter().lt(VERSION_MIN)).then_some(Self)
+    }
+}
 
 /// An error of an operation on the quorum device of this host.
 #[derive(Debug, thiserror::Error)]
@@ -184,6 +218,16 @@ mod tests {
     fn the_clusters_are_read_from_the_list_of_clients() {
         let list = "Cluster \"a\":\n    Node ID 1:\nCluster \"b c\":\n    Algorithm:\t\tLMS\n";
         assert_eq!(connected_clusters(list), ["a", "b c"]);
+    }
+
+    #[test]
+    fn only_a_version_below_the_minimum_is_outdated() {
+        let is_outdated = |version| {
+            let banner = format!("Corosync Qdevice Network Daemon, version '{version}'\n");
+            OutdatedServer::from_banner(&banner).is_some()
+        };
+        assert_eq!(["2.4.6", "3.0.0", "3.0.0.12-ab3"].map(is_outdated), [true; 3]);
+        assert_eq!(["3.0.1", "3.0.10", "3.1.0", "UNKNOWN"].map(is_outdated), [false; 4]);
     }
 
     #[test]

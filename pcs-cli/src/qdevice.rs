@@ -1,10 +1,10 @@
 //! `pcs qdevice`: manages the quorum device server on this host, the external program
 //! `corosync-qnetd`.
 
-use admin::qnetd::{Qnetd, QnetdError};
+use admin::qnetd::{OutdatedServer, Qnetd, QnetdError};
 use pcs::cluster::service::{Service, ServiceAction};
 
-use crate::context::{Cli, Context, Failure, fail};
+use crate::context::{Cli, Context, Failure, fail, print_error};
 use crate::hosts::progress;
 
 fn usage<T>(command: &'static str) -> Cli<T> {
@@ -46,6 +46,12 @@ fn server(context: &Context, model: &str) -> Cli<Qnetd> {
     Ok(Qnetd::new(&context.session.host().paths))
 }
 
+fn warn_if_outdated() {
+    if let Some(warning) = OutdatedServer::installed() {
+        print_error(&format!("Warning: {warning}; upgrade it"));
+    }
+}
+
 fn control(context: &Context, model: &str, action: ServiceAction) -> Cli {
     context.supports(&["--force"])?;
     let server = server(context, model)?;
@@ -73,6 +79,7 @@ pub(crate) fn status(context: &mut Context, words: &[String]) -> Cli {
     };
     let text = server(context, model)?.status(context.has("--full"), cluster)?;
     context.print(text.trim_end());
+    warn_if_outdated();
     Ok(())
 }
 
@@ -85,6 +92,7 @@ fn setup(context: &mut Context, model: &str) -> Cli {
         server.initialize()?;
         progress("Quorum device 'net' initialized");
     }
+    warn_if_outdated();
     for (option, action) in [("--enable", ServiceAction::Enable), ("--start", ServiceAction::Start)]
     {
         if context.has(option) {

@@ -1,6 +1,6 @@
 //! Handlers for the certificates of a quorum device, on its host and on the nodes.
 
-use admin::qnetd::{Qnetd, QnetdError};
+use admin::qnetd::{OutdatedServer, Qnetd, QnetdError};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use model::Paths;
@@ -37,6 +37,9 @@ pub(crate) fn sign(paths: &Paths, form: &Form) -> Result<String, RequestError> {
     let (cluster, request) = (form.get("cluster_name"), decode(form, "certificate_request")?);
     let certificate = Qnetd::new(paths).sign(cluster, &request)?;
     tracing::info!("the quorum device has issued a certificate for the cluster '{cluster}'");
+    if let Some(warning) = OutdatedServer::installed() {
+        tracing::warn!("{warning}; upgrade it");
+    }
     Ok(STANDARD.encode(certificate))
 }
 

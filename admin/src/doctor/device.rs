@@ -9,6 +9,7 @@ use pcs::cluster::protocol::DeviceCertificate;
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 
 use super::facts::Facts;
+use crate::qnetd::OutdatedServer;
 
 /// The time before its expiry from which a certificate is reported.
 const EXPIRY_NOTICE_SECS: i64 = 60 * 86_400;
@@ -17,6 +18,7 @@ pub(super) fn check(facts: &Facts) -> Vec<Problem> {
     let Some(device) = &facts.info.membership.device else { return Vec::from_iter(advice(facts)) };
     let single = [
         denial(facts, device),
+        outdated(device),
         without_tls(device),
         odd_split(facts, device),
         on_node(facts, device),
@@ -75,6 +77,13 @@ fn denial(facts: &Facts, device: &DeviceStatus) -> Option<Problem> {
             format!("On its host, see which nodes it votes for: pcs qdevice status net {cluster}");
         Problem::new(ProblemKind::QuorumDeviceError, Severity::Warning, Subject::Cluster, message)
             .with_remedy(Remedy::manual(advice))
+    })
+}
+
+fn outdated(device: &DeviceStatus) -> Option<Problem> {
+    device.outdated.then(|| {
+        let message = format!("the quorum device at {}: {OutdatedServer}", device.address());
+        setting(message, Remedy::manual(format!("Upgrade corosync-qnetd on {}", device.host)))
     })
 }
 

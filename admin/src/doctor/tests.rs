@@ -426,6 +426,7 @@ fn a_quorum_device_must_vote_use_tls_and_run_outside_the_cluster() {
         [QuorumDeviceError]
     );
     assert_eq!(kinds(&with_quorum_device(|one| one.tls_active = false)), [QuorumDeviceSetting]);
+    assert_eq!(kinds(&with_quorum_device(|one| one.outdated = true)), [QuorumDeviceSetting]);
     let on_node = texts(&with_quorum_device(|one| one.host = "10.0.1.2".to_owned()));
     assert!(on_node[0].contains("runs on the node ser2"), "{on_node:?}");
 }

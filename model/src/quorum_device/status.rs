@@ -139,6 +139,8 @@ pub struct DeviceStatus {
     pub tls_active: bool,
     /// `true` if the device asked for this node's certificate on the current connection.
     pub client_certificate_sent: bool,
+    /// `true` if the connected server is older than corosync-qnetd 3.0.1.
+    pub outdated: bool,
     /// The vote on the current membership view, or `None` while the device decides.
     pub vote: Option<DeviceVote>,
     /// The start of the current connection.

@@ -206,6 +206,7 @@ impl Client {
             },
             tls_active: is_connected && link.tls,
             client_certificate_sent: is_connected && link.client_certificate,
+            outdated: matches!(&link.stage, Stage::Open(session) if session.is_outdated()),
             vote: self.answer.filter(|vote| !is_connected || *vote != DeviceVote::Unreachable),
             connected_since: link.connected_since.map(&wall),
             last_answer: link.last_answer.map(&wall),
@@ -337,7 +338,7 @@ impl Client {
                 if mode != HeuristicsMode::Off && !reply.has_heuristics {
                     return Err(DeviceFailure::Unsupported { feature: "heuristics".to_owned() });
                 }
-                session.accepted = Some(reply);
+                session.accept(reply);
                 return Ok(());
             }
             _ if !is_accepted => return Err(out_of_order()),

@@ -94,6 +94,14 @@ pub struct InitReply {
     pub has_keep_active_partition: bool,
 }
 
+impl InitReply {
+    /// Returns `true` if the server is older than 3.0.1. The protocol tells no version, but that
+    /// release added both `keep_active_partition_tie_breaker` and the exact timeout of a client.
+    pub(super) fn is_outdated(&self) -> bool {
+        !self.has_keep_active_partition
+    }
+}
+
 /// A message from the server to a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ServerMessage {

@@ -3,7 +3,8 @@
 //! The server drops a client 1.5 heartbeat intervals after the last message that it received, and
 //! may then vote for another partition. A reply proves that the server received the request, which
 //! was not before the request was sent. The lease therefore counts from the sending of the last
-//! answered request.
+//! answered request. A server older than 3.0.1 can drop a client after 1.2 intervals, and gets a
+//! lease of that length.
 
 use std::collections::VecDeque;
 
@@ -12,7 +13,7 @@ use model::{Monotonic, NodeId};
 
 use super::event::Effect;
 use super::message::{ClientMessage, InitReply, NodeList, RingId};
-use super::settings::{Settings, drop_ms};
+use super::settings::{Settings, drop_ms, outdated_drop_ms};
 
 /// The time by which the lease ends before the server's timeout, so that membership learns of it
 /// first.
@@ -91,7 +92,7 @@ impl Session {
             last_sent: now,
             last_sent_heartbeat_ms: heartbeat_ms,
             round_trip_ms: 0,
-            lease_end: lease_end(now, heartbeat_ms),
+            lease_end: lease_end(now, drop_ms(heartbeat_ms)),
             accepted: None,
             requested_ms: heartbeat_ms,
             heartbeat_ms,
@@ -116,6 +117,22 @@ impl Session {
         session
     }
 
+    /// Records the server's reply to the init message, which is the only request so far.
+    pub(super) fn accept(&mut self, reply: InitReply) {
+        self.accepted = Some(reply);
+        self.limit_lease(self.last_sent);
+    }
+
+    /// Returns `true` if the server has shown that it is older than 3.0.1.
+    pub(super) fn is_outdated(&self) -> bool {
+        self.accepted.as_ref().is_some_and(InitReply::is_outdated)
+    }
+
+    /// Returns the shortest silence after which this server drops a client.
+    fn drop_ms(&self, heartbeat_ms: u64) -> u64 {
+        if self.is_outdated() { outdated_drop_ms(heartbeat_ms) } else { drop_ms(heartbeat_ms) }
+    }
+
     fn request(
         &mut self,
         now: Monotonic,
@@ -124,7 +141,7 @@ impl Session {
     ) {
         self.seq = self.seq.wrapping_add(1);
         (self.last_sent, self.last_sent_heartbeat_ms) = (now, self.heartbeat_ms);
-        let lease_end = lease_end(now, self.heartbeat_ms);
+        let lease_end = lease_end(now, self.drop_ms(self.heartbeat_ms));
         self.requests.push_back(Request { seq: self.seq, sent_at: now, lease_end });
         out.push(Effect::Send(message(self.seq)));
     }
@@ -164,7 +181,7 @@ impl Session {
     }
 
     fn limit_lease(&mut self, now: Monotonic) {
-        let limit = lease_end(now, self.heartbeat_ms);
+        let limit = lease_end(now, self.drop_ms(self.heartbeat_ms));
         self.lease_end = self.lease_end.min(limit);
         for request in &mut self.requests {
             request.lease_end = request.lease_end.min(limit);
@@ -284,7 +301,7 @@ impl Session {
             POLL_MS
         } else {
             let heartbeat_ms = self.heartbeat_ms.min(self.last_sent_heartbeat_ms);
-            settings.echo_ms(heartbeat_ms, question.members.len(), self.round_trip_ms)
+            settings.echo_ms(self.drop_ms(heartbeat_ms), question.members.len(), self.round_trip_ms)
         };
         Some(self.last_sent + wait_ms.max(1))
     }
@@ -309,8 +326,8 @@ impl Session {
     }
 }
 
-fn lease_end(sent_at: Monotonic, heartbeat_ms: u64) -> Monotonic {
-    sent_at + drop_ms(heartbeat_ms).saturating_sub(LEASE_MARGIN_MS)
+fn lease_end(sent_at: Monotonic, drop_ms: u64) -> Monotonic {
+    sent_at + drop_ms.saturating_sub(LEASE_MARGIN_MS)
 }
 
 fn on_wire(ms: u64) -> u32 {

@@ -42,6 +42,12 @@ pub(super) fn drop_ms(heartbeat_ms: u64) -> u64 {
     heartbeat_ms * 3 / 2
 }
 
+/// Returns the shortest silence after which a server older than 3.0.1 drops a client. It looks only
+/// periodically, so the drop can also come much later.
+pub(super) fn outdated_drop_ms(heartbeat_ms: u64) -> u64 {
+    heartbeat_ms * 6 / 5
+}
+
 impl Settings {
     /// Returns the settings of node `me`, or `None` if `conf` has no device or lacks the node.
     pub fn new(conf: &Conf, me: NodeId, token_ms: u64) -> Option<Self> {
@@ -132,13 +138,12 @@ impl Settings {
         self.needs_vote(members) && (members == 1 || !self.is_lms())
     }
 
-    /// Returns the time between the last request and an echo.
+    /// Returns the time between the last request and an echo, for a server with the timeout `drop_ms`.
     ///
     /// Frequent echoes tolerate the longest delay. But if the server's timeout exceeds the token,
     /// each echo also postpones the drop after a failure of this node. A partition that does not
     /// need the vote then sends as seldom as it can.
-    pub(super) fn echo_ms(&self, heartbeat_ms: u64, members: usize, round_trip_ms: u64) -> u64 {
-        let drop_ms = drop_ms(heartbeat_ms);
+    pub(super) fn echo_ms(&self, drop_ms: u64, members: usize, round_trip_ms: u64) -> u64 {
         let frequent = drop_ms / 5;
         if drop_ms <= self.token_ms || self.device.timeout_ms.is_some() || self.needs_vote(members)
         {

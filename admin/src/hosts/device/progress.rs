@@ -5,6 +5,8 @@ use std::fmt;
 use model::quorum_device::{DeviceStatus, DeviceVote};
 use pcs::text::quoted;
 
+use crate::qnetd::OutdatedServer;
+
 /// A progress message or warning about the quorum device. Its text is what `pcs` prints.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DeviceProgress {
@@ -23,6 +25,8 @@ pub enum DeviceProgress {
     Votes {
         address: String,
     },
+    /// The device's server is too old to decide in time.
+    Outdated,
     /// The device does not vote for this node. `status` is `None` if the node does not use the new
     /// settings.
     NoVote {
@@ -54,6 +58,9 @@ impl fmt::Display for DeviceProgress {
                 quoted(nodes)
             ),
             Self::Votes { address } => write!(f, "The quorum device at {address} votes."),
+            Self::Outdated => {
+                write!(f, "Warning: {OutdatedServer}; upgrade it on the device's host")
+            }
             Self::NoVote { node, status: None } => write!(
                 f,
                 "Warning: {node} does not use the new settings of the quorum device yet; see 'pcs \

@@ -69,6 +69,9 @@ impl Session {
                     status.as_ref().is_some_and(|one| one.vote == Some(DeviceVote::Granted))
                 });
             if others.is_empty() {
+                if granted.iter().flat_map(|(_, status)| status).any(|status| status.outdated) {
+                    self.report_device(DeviceProgress::Outdated);
+                }
                 self.report_device(match granted.into_iter().find_map(|(_, status)| status) {
                     Some(status) => DeviceProgress::Votes { address: status.address() },
                     None => DeviceProgress::ClusterStopped,

@@ -40,6 +40,8 @@ struct Bench {
     /// The number of effects that the server has seen.
     served: usize,
     is_up: bool,
+    /// `true` if the server is older than 3.0.1.
+    is_outdated: bool,
     /// The server's reply to a view.
     vote: Vote,
     ring: RingId,
@@ -53,6 +55,7 @@ impl Bench {
             effects: Vec::new(),
             served: 0,
             is_up: true,
+            is_outdated: false,
             vote: Vote::Ack,
             ring: RingId { node: 0, seq: 0 },
         };
@@ -102,7 +105,7 @@ impl Bench {
             },
             ClientMessage::Init { seq, ring, .. } => {
                 self.ring = ring;
-                let (has_heuristics, has_keep_active_partition) = (true, true);
+                let (has_heuristics, has_keep_active_partition) = (true, !self.is_outdated);
                 let reply =
                     InitReply { seq, error: None, has_heuristics, has_keep_active_partition };
                 ServerMessage::InitReply(reply)
@@ -218,6 +221,26 @@ fn the_vote_ends_before_the_server_can_drop_the_client() {
         let lost = bench.position(|e| matches!(e, Effect::Answer(a) if a.vote == Unreachable));
         assert!(lost < bench.position(|e| *e == Effect::Close));
     }
+}
+
+#[test]
+fn the_vote_of_an_outdated_server_ends_before_its_earliest_drop() {
+    for (held_ms, heartbeat_ms) in [(5_000, 1_000), (70_000, 8_000)] {
+        let mut bench = Bench::new(settings(|_| {}));
+        bench.is_outdated = true;
+        bench.ask(1, &[1, 2]);
+        bench.run(10_000);
+        bench.ask(2, &[1]);
+        bench.run(held_ms);
+        assert_eq!(bench.answers(), [(0, 1, Granted), (10_000, 2, Granted)]);
+        let status = bench.status();
+        assert_eq!((status.outdated, status.heartbeat_ms), (true, heartbeat_ms));
+        let last_sent = *bench.times(is_echo).last().expect("an echo");
+        bench.is_up = false;
+        bench.run(20_000);
+        assert_eq!(bench.answers()[2], (last_sent + heartbeat_ms * 6 / 5 - 40, 2, Unreachable));
+    }
+    assert!(!Bench::connected(|_| {}).status().outdated);
 }
 
 #[test]
