@@ -301,6 +301,11 @@ impl Remote {
             Request::InitDeviceStorage => self.on_disk(form, quorum_device::trust).await,
             Request::ImportDeviceCertificate => self.on_disk(form, quorum_device::import).await,
             Request::DestroyDeviceStorage => self.on_disk(form, quorum_device::destroy).await,
+            Request::CheckDevice => {
+                let (paths, check) = (self.paths.clone(), form.json()?);
+                let result = blocking(move || admin::hosts::check_device(&paths, &check)).await?;
+                json(&result.map_err(RequestError::host)?)
+            }
             Request::EnableDeviceClient
             | Request::DisableDeviceClient
             | Request::StartDeviceClient

@@ -8,4 +8,4 @@ pub mod core;
 mod shell;
 
 pub use shell::Handle;
-pub use shell::probe::probe;
+pub use shell::probe::{probe, probe_registration};

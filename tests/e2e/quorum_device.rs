@@ -27,7 +27,9 @@ fn commands(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs cluster start --all --wait=90")?;
     world.run_ok(0, "pcs property set stonith-enabled=false")?;
     world.run_ok(0, "pcs resource create web ocf:heartbeat:Dummy --wait=60")?;
-    [ADD, SHOW, UPDATE, NODES, REMOVE].iter().try_for_each(|steps| execute(world, steps))?;
+    [ADD, SHOW, REFUSED_UPDATES, UPDATE, NODES, REMOVE]
+        .iter()
+        .try_for_each(|steps| execute(world, steps))?;
     let history = world.expect_output(0, "pcs status history web", &["start"])?.combined();
     ensure(!history.contains("stop"), || format!("a change has stopped the resource:\n{history}"))?;
     execute(world, STOPPED)
@@ -110,6 +112,33 @@ const SHOW: &[Step] = &[
     ),
     fails(0, "pcs cluster doctor", &["gives no vote", "without the quorum device, the next loss"]),
     fails(0, "pcs cluster stop ser2", &["loss of the quorum"]),
+    succeeds(2, "pcs qdevice start net", &[]).then(0, "pcs status", &[GRANTED]),
+];
+
+/// The server gets stricter options for these steps. No step changes a node.
+const REFUSED_UPDATES: &[Step] = &[
+    succeeds(
+        2,
+        "echo 'COROSYNC_QNETD_OPTIONS=\"-s req -S heartbeat_interval_max=9000\"' \
+         > /etc/default/corosync-qnetd && pcs qdevice stop net --force && pcs qdevice start net; \
+         rm /etc/default/corosync-qnetd",
+        &["started"],
+    )
+    .then(2, "pcs qdevice status net", &["Node ID 1", "Node ID 2"]),
+    fails(0, "pcs quorum device update model port=5404", &["from 'ser1', 'ser2': it refuses"]),
+    fails(0, "pcs quorum device update model tls=off", &["it requires TLS", "--force"]),
+    fails(0, "pcs quorum device update timeout=20000", &["the heartbeat interval", "--force"]),
+    // Only ser2 fails at the device's other address, and it is not the node that takes the command.
+    succeeds(2, "ip address add 172.25.0.33/32 dev lo", &[]),
+    succeeds(1, "ip route add unreachable 172.25.0.33", &[]),
+    fails(0, "pcs quorum device update model host=172.25.0.33", &["from 'ser2': it is unreach"])
+        .then(1, CONF, &["host: ser3", "tls: required"]),
+    // The cluster's own nodes at that address are no obstacle.
+    succeeds(1, "ip route del unreachable 172.25.0.33", &[]),
+    succeeds(0, "pcs quorum device update model host=172.25.0.33 --plan", &["172.25.0.33"]),
+    // A device that is down does not block a change of its settings.
+    succeeds(2, "pcs qdevice stop net --force", &[]),
+    succeeds(0, "pcs quorum device update timeout=20000 --plan", &["20000"]),
     succeeds(2, "pcs qdevice start net", &[]).then(0, "pcs status", &[GRANTED]),
 ];
 

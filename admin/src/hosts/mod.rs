@@ -38,7 +38,7 @@ pub use client::hosts::node_names;
 pub use client::peers::{Fields, PcsdError, RemoteHost};
 pub use conf::ConfChange;
 pub use device::{
-    DeviceChange, DeviceCredentials, DeviceError, DeviceProgress, device_certificate,
+    DeviceChange, DeviceCredentials, DeviceError, DeviceProgress, check_device, device_certificate,
 };
 pub use error::HostsError;
 pub use external::ProgramError;

@@ -61,6 +61,11 @@ impl ServerError {
     pub const BAD_CONFIGURED_NODES: Self = Self(18);
     pub const BAD_MEMBERS: Self = Self(19);
 
+    /// Returns `true` if the cause is another client with the same cluster name.
+    pub fn is_conflict(self) -> bool {
+        [Self::TIE_BREAKER_DIFFERS, Self::ALGORITHM_DIFFERS, Self::DUPLICATE_NODE].contains(&self)
+    }
+
     fn meaning(self) -> &'static str {
         match self.0 {
             1 => "it needs a message that this node does not know",

@@ -73,7 +73,7 @@ pub(crate) const COMMANDS: &[Row] = &[
     ("quorum", "device add", "[<options>] model net host=<address> algorithm=<name> [<model options>] [heuristics <options>] [--corosync_conf=<file>] [--force] [--skip-offline]", "Add a quorum device, and give the nodes a certificate for it. Its host must be authenticated and have 'pcs qdevice setup'. Algorithms are ffsplit and lms"),
     ("quorum", "device delete", "[--corosync_conf=<file>] [--force] [--skip-offline]", "Remove the quorum device and the nodes' certificates for it"),
     ("quorum", "device remove", "[--corosync_conf=<file>] [--force] [--skip-offline]", "Remove the quorum device and the nodes' certificates for it"),
-    ("quorum", "device update", "[<options>] [model <options>] [heuristics <options>] [--corosync_conf=<file>] [--force] [--skip-offline]", "Change the quorum device's options; an empty value removes one. Naming the host also renews the certificates"),
+    ("quorum", "device update", "[<options>] [model <options>] [heuristics <options>] [--corosync_conf=<file>] [--force] [--skip-offline]", "Change the quorum device's options; an empty value removes one. Naming the host also renews the certificates. Without --force, the nodes must be able to use the device with the new options"),
     ("quorum", "device heuristics", "delete [--corosync_conf=<file>]", "Remove the quorum device's heuristics"),
     ("quorum", "device status", "[--full] [--output-format=json|text]", "Show this node's connection to the quorum device"),
     ("qdevice", "status", "net [--full] [<cluster>]", "Show the clients of the quorum device on this host"),

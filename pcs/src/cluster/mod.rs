@@ -6,6 +6,7 @@
 pub mod arbitrator;
 pub mod config;
 pub mod device;
+pub mod device_check;
 pub mod members;
 mod message;
 pub mod options;

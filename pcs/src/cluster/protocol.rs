@@ -128,6 +128,9 @@ requests! {
     ImportDeviceCertificate = "qdevice_net_client_import_certificate" needs Full;
     /// Removes a node's key and certificates for the quorum device.
     DestroyDeviceStorage = "qdevice_net_client_destroy" needs Full;
+    /// Connects to the quorum device of a [`DeviceCheck`](super::device_check::DeviceCheck), and
+    /// returns the failure or null. Systole extension.
+    CheckDevice = "check_quorum_device" needs Full;
     /// Does nothing, because the client of the quorum device is a part of the node daemon. The
     /// original pcs sends this request and the next three.
     EnableDeviceClient = "qdevice_client_enable" needs Write;

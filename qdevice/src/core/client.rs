@@ -16,7 +16,7 @@ use std::mem::{Discriminant, discriminant};
 use corosync_conf::DEVICE_TIMEOUT_MS_DEFAULT;
 use model::quorum_device::{
     DeviceAnswer, DeviceConnection, DeviceFailure, DeviceQuestion, DeviceStatus, DeviceTls,
-    DeviceVote, HeuristicsMode, HeuristicsStatus, ServerError,
+    DeviceVote, HeuristicsStatus, ServerError,
 };
 use model::{Monotonic, WallTime};
 
@@ -334,10 +334,7 @@ impl Client {
                 if let Some(code) = reply.error {
                     return Err(server_error(code));
                 }
-                let mode = link.settings.device.heuristics.mode;
-                if mode != HeuristicsMode::Off && !reply.has_heuristics {
-                    return Err(DeviceFailure::Unsupported { feature: "heuristics".to_owned() });
-                }
+                link.settings.require_support(&reply)?;
                 session.accept(reply);
                 return Ok(());
             }

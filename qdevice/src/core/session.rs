@@ -106,14 +106,7 @@ impl Session {
             heuristics: None,
             decision: Decision::Open,
         };
-        session.request(now, out, |seq| ClientMessage::Init {
-            seq,
-            node: settings.me,
-            algorithm: settings.algorithm(),
-            heartbeat_ms: on_wire(heartbeat_ms),
-            ring: RingId::of(question),
-            tie_breaker: settings.device.tie_breaker,
-        });
+        session.request(now, out, |seq| settings.init_message(seq, RingId::of(question)));
         session
     }
 

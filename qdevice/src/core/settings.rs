@@ -5,7 +5,9 @@
 
 use corosync_conf::{Conf, DeviceSettings};
 use model::NodeId;
-use model::quorum_device::DeviceAlgorithm;
+use model::quorum_device::{DeviceAlgorithm, DeviceFailure, HeuristicsMode};
+
+use super::message::{ClientMessage, InitReply, RingId};
 
 /// The range of heartbeat intervals that corosync-qnetd accepts by default.
 const HEARTBEAT_MS_MIN: u64 = 1_000;
@@ -94,6 +96,26 @@ impl Settings {
                 DeviceAlgorithm::LastManStanding
             }
         }
+    }
+
+    /// Returns the message that registers this node at the server.
+    pub(crate) fn init_message(&self, seq: u32, ring: RingId) -> ClientMessage {
+        ClientMessage::Init {
+            seq,
+            node: self.me,
+            algorithm: self.algorithm(),
+            heartbeat_ms: u32::try_from(self.heartbeat_ms()).unwrap_or(u32::MAX),
+            ring,
+            tie_breaker: self.device.tie_breaker,
+        }
+    }
+
+    /// Fails if the server that has sent `reply` lacks something that these settings need.
+    pub(crate) fn require_support(&self, reply: &InitReply) -> Result<(), DeviceFailure> {
+        if self.device.heuristics.mode != HeuristicsMode::Off && !reply.has_heuristics {
+            return Err(DeviceFailure::Unsupported { feature: "heuristics".to_owned() });
+        }
+        Ok(())
     }
 
     pub(super) fn is_lms(&self) -> bool {

@@ -50,6 +50,13 @@ impl DeviceCredentials {
     }
 }
 
+/// Creates a private directory for a certificate database that is needed only briefly.
+pub(super) fn scratch_directory() -> Result<tempfile::TempDir, DeviceError> {
+    tempfile::tempdir().map_err(|error| {
+        DeviceError::Certificate(format!("cannot create a temporary directory: {error}"))
+    })
+}
+
 /// Returns the state of this node's certificate for the quorum device.
 pub fn device_certificate(paths: &Paths) -> DeviceCertificate {
     let unusable = |reason: String| DeviceCertificate::Unusable { reason };
@@ -76,18 +83,20 @@ impl Session {
         }
     }
 
-    /// Gives the nodes a new certificate from `issuer` for the cluster name in `conf`. If a node
-    /// fails, all nodes get back what this node had.
+    /// Gives the nodes a new certificate from `issuer` for the cluster name in `conf`, if `check`
+    /// accepts it. If a node fails, all nodes get back what this node had.
     pub(super) fn set_up_certificates(
         &self,
         issuer: &RemoteHost,
         conf: &Conf,
         peers: &[RemoteHost],
+        check: impl FnOnce(&DeviceCredentials) -> Result<(), HostsError>,
     ) -> Result<(), HostsError> {
         self.require_real_run()?;
         self.report_device(DeviceProgress::SettingUpCertificates);
         let credentials =
             self.issue(issuer, conf.totem.cluster_name.as_deref().unwrap_or_default())?;
+        check(&credentials)?;
         let had_device = self.host().corosync_conf()?.quorum.device.is_some();
         let previous = DeviceCredentials::read(&self.host().paths).ok().flatten();
         let Err(error) = self.install_credentials(peers, &credentials) else { return Ok(()) };
@@ -103,9 +112,7 @@ impl Session {
     /// Creates a key, and makes the device sign its certificate. No node is changed.
     fn issue(&self, issuer: &RemoteHost, cluster: &str) -> Result<DeviceCredentials, HostsError> {
         let ca = self.ask_issuer(issuer, Request::GetDeviceCa, &Fields::new())?;
-        let scratch = tempfile::tempdir().map_err(|error| {
-            DeviceError::Certificate(format!("cannot create a temporary directory: {error}"))
-        })?;
+        let scratch = scratch_directory()?;
         let database = scratch.path().join("nssdb");
         certificates::initialize(&database, &ca)?;
         let request = STANDARD.encode(certificates::request(&database, cluster)?);

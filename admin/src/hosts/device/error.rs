@@ -31,12 +31,15 @@ pub enum DeviceError {
         quoted(missing)
     )]
     QuorumLoss { missing: Vec<String> },
-    /// The device cannot be used at its new address.
+    /// The device cannot be used with the new settings. `nodes` is empty if the failure concerns the
+    /// whole cluster.
     #[error(
-        "The quorum device on '{host}', port {port}, cannot be used: {failure}. Nothing was changed. \
-         Check the address and that corosync-qnetd runs there, or use --force to override"
+        "The quorum device on '{host}', port {port}, cannot be used{}: {failure}. Nothing was \
+         changed. {}, or use --force to override",
+        if nodes.is_empty() { String::new() } else { format!(" from {}", quoted(nodes)) },
+        advice(failure)
     )]
-    Unusable { host: String, port: u16, failure: DeviceFailure },
+    Unusable { host: String, port: u16, nodes: Vec<String>, failure: DeviceFailure },
     /// The host of the device did not issue a certificate.
     #[error(
         "Unable to get a certificate from the quorum device: {0}\nNothing was changed. The \
@@ -46,4 +49,34 @@ pub enum DeviceError {
     /// A key or certificate cannot be created or read.
     #[error("Unable to handle the certificates for the quorum device: {0}")]
     Certificate(String),
+}
+
+fn advice(failure: &DeviceFailure) -> &'static str {
+    match failure {
+        DeviceFailure::Unresolved { .. }
+        | DeviceFailure::Refused
+        | DeviceFailure::Unreachable { .. }
+        | DeviceFailure::Silent
+        | DeviceFailure::Malformed { .. } => {
+            "Check the address, the firewall and that corosync-qnetd runs there"
+        }
+        DeviceFailure::NoCredentials { .. }
+        | DeviceFailure::ServerCertificate { .. }
+        | DeviceFailure::ClientCertificate { .. } => {
+            "To get new certificates, run 'pcs host auth' for the device's host, and name the host \
+             in this command"
+        }
+        DeviceFailure::Server { code } if code.is_conflict() => {
+            "Check with 'pcs qdevice status net' there that no other cluster has this name"
+        }
+        DeviceFailure::Misconfigured { .. }
+        | DeviceFailure::Closed
+        | DeviceFailure::Tls { .. }
+        | DeviceFailure::TlsRequiredByServer
+        | DeviceFailure::TlsNotOffered
+        | DeviceFailure::Unsupported { .. }
+        | DeviceFailure::Server { .. } => {
+            "Compare the settings with the options and the log of corosync-qnetd there"
+        }
+    }
 }

@@ -1,6 +1,7 @@
 //! Adds, changes and removes the quorum device of a cluster.
 
 mod certificates;
+mod check;
 pub(super) mod error;
 pub(super) mod progress;
 mod votes;
@@ -9,14 +10,16 @@ use corosync_conf::{Conf, Document};
 use model::feature::Feature;
 use model::quorum_device::DeviceTls;
 use pcs::cluster::device::{self, DeviceRequest};
+use pcs::cluster::device_check::CheckCredentials;
 use pcs::{Outcome, Report};
 
 pub use self::certificates::{DeviceCredentials, device_certificate};
+pub use self::check::check_device;
 pub use self::error::DeviceError;
 pub use self::progress::DeviceProgress;
 use super::conf::update_steps;
 use super::requests::names;
-use super::{ConfChange, HostProgress, HostsError, Offline, RemoteHost, run};
+use super::{ConfChange, HostProgress, HostsError, Offline, RemoteHost};
 use crate::plan::HostStep;
 use crate::{Result, Session};
 
@@ -52,8 +55,8 @@ impl Session {
     ///
     /// # Errors
     /// Unless `force` is set, fails if the running nodes could lose quorum by the change, or if
-    /// the device does not answer at its new address. An error before corosync.conf is sent leaves
-    /// the nodes as they were.
+    /// they cannot use the device after an update. An error before corosync.conf is sent leaves the
+    /// nodes as they were.
     pub fn change_quorum_device(
         &mut self,
         change: &DeviceChange,
@@ -82,14 +85,25 @@ impl Session {
         let after = load(&document)?;
         if !force {
             self.require_quorum_under(&after, &peers)?;
-            self.check_new_address(&before, &after, issuer.is_none())?;
+        }
+        let is_checked = !force && matches!(change, DeviceChange::Update(_));
+        if is_checked {
+            let credentials =
+                if issuer.is_some() { CheckCredentials::Pending } else { CheckCredentials::Stored };
+            self.require_usable_device(&before, &after, &peers, &credentials)?;
         }
         let removes = *change == DeviceChange::Remove;
         if self.plan_on_hosts(|| steps(issuer.as_ref(), removes, &peers, &before, &after)) {
             return Ok(ConfChange::Distributed(names(&peers)));
         }
         if let Some(issuer) = &issuer {
-            self.set_up_certificates(issuer, &after, &peers)?;
+            self.set_up_certificates(issuer, &after, &peers, |new| {
+                if !is_checked {
+                    return Ok(());
+                }
+                let new = CheckCredentials::New { ca: new.ca.clone(), pkcs12: new.pkcs12.clone() };
+                self.require_usable_device(&before, &after, &peers, &new)
+            })?;
         }
         self.update_conf(&peers, &mut document)?;
         match &after.quorum.device {
@@ -115,7 +129,7 @@ impl Session {
         let Some(device) = device else { return Ok(()) };
         let peers = self.reachable(self.host().cluster_peers()?, offline)?;
         self.require_newest_conf(&peers, renamed)?;
-        Ok(self.set_up_certificates(&self.device_host(&device.host)?, &conf, &peers)?)
+        Ok(self.set_up_certificates(&self.device_host(&device.host)?, &conf, &peers, |_| Ok(()))?)
     }
 
     pub(super) fn report_device(&self, progress: DeviceProgress) {
@@ -150,26 +164,6 @@ impl Session {
             }
             found => found.map(Some),
         }
-    }
-
-    /// Fails if the device moves to an address at which this node gets no connection.
-    fn check_new_address(
-        &self,
-        before: &Conf,
-        after: &Conf,
-        keeps_certificates: bool,
-    ) -> Result<(), HostsError> {
-        let (Some(old), Some(new)) = (&before.quorum.device, &after.quorum.device) else {
-            return Ok(());
-        };
-        if (&old.host, old.port, old.ip_version) == (&new.host, new.port, new.ip_version) {
-            return Ok(());
-        }
-        let cluster = after.totem.cluster_name.as_deref().unwrap_or_default();
-        let database = keeps_certificates.then(|| self.host().paths.qdevice_nssdb());
-        run(qdevice::probe(new, cluster, database))?.map_err(|failure| {
-            DeviceError::Unusable { host: new.host.clone(), port: new.port, failure }.into()
-        })
     }
 
     fn require_device_support(&self, peers: &[RemoteHost]) -> Result<(), HostsError> {

@@ -16,6 +16,10 @@ pub enum DeviceProgress {
     CertificatesKept {
         host: String,
     },
+    /// The pcsd of this node is too old to check the device.
+    NotChecked {
+        node: String,
+    },
     /// These nodes did not get the certificate for the device on `host`.
     NodesSkipped {
         nodes: Vec<String>,
@@ -50,6 +54,10 @@ impl fmt::Display for DeviceProgress {
                 f,
                 "Warning: Host '{host}' is not known to pcs, so the nodes keep their certificates. \
                  If it is another machine, run 'pcs host auth {host}' and repeat this command"
+            ),
+            Self::NotChecked { node } => write!(
+                f,
+                "Warning: the version on {node} cannot check whether {node} reaches the quorum device"
             ),
             Self::NodesSkipped { nodes, host } => write!(
                 f,

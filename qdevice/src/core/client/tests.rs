@@ -2,7 +2,9 @@
 
 use corosync_conf::DeviceSettings;
 use model::NodeId;
-use model::quorum_device::{DeviceAlgorithm, FailedHeuristic, HeuristicFailure, HeuristicsResult};
+use model::quorum_device::{
+    DeviceAlgorithm, FailedHeuristic, HeuristicFailure, HeuristicsMode, HeuristicsResult,
+};
 
 use super::*;
 use crate::core::{InitReply, NodeList};
