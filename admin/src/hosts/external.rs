@@ -44,6 +44,19 @@ pub(crate) fn run_program(
     }
 }
 
+fn systemctl_arguments(service: &Service, action: ServiceAction) -> Vec<String> {
+    let verb = action.to_string();
+    let words = if action == ServiceAction::Kill {
+        vec!["kill", "--signal=SIGKILL"]
+    } else if action == ServiceAction::Enable && matches!(service, Service::Booth(_)) {
+        // `enable` fails, because booth's template has an alias that is not valid for an instance.
+        vec!["add-wants", "multi-user.target"]
+    } else {
+        vec![verb.as_str()]
+    };
+    words.into_iter().map(str::to_owned).chain([service.to_string()]).collect()
+}
+
 impl Host {
     /// Carries out an action on a service of this host: through systemd if it is process 1, and
     /// otherwise through pcsd, which then supervises the daemon.
@@ -52,15 +65,12 @@ impl Host {
         service: &Service,
         action: ServiceAction,
     ) -> Result<(), HostsError> {
-        let (unit, verb) = (service.to_string(), action.to_string());
         let result = if self.paths.at("/run/systemd/system").is_dir() {
-            let arguments: &[&str] = match action {
-                ServiceAction::Kill => &["kill", "--signal=SIGKILL", &unit],
-                _ => &[&verb, &unit],
-            };
-            run_program("systemctl", "systemd", arguments).map_err(HostsError::from)
+            let arguments = systemctl_arguments(service, action);
+            let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
+            run_program("systemctl", "systemd", &arguments).map_err(HostsError::from)
         } else {
-            let fields = vec![("service", unit), ("action", verb)];
+            let fields = vec![("service", service.to_string()), ("action", action.to_string())];
             self.request_local(Request::ControlService, &fields, self.timeout())
         };
         result.map(drop).map_err(|cause| HostsError::Service {
@@ -68,5 +78,19 @@ impl Host {
             action,
             cause: Box::new(cause),
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_arbitrator_is_enabled_without_the_alias_of_its_unit() {
+        let line = |service: &Service, action| systemctl_arguments(service, action).join(" ");
+        let booth = Service::Booth("geo".into());
+        assert_eq!(line(&booth, ServiceAction::Enable), "add-wants multi-user.target booth@geo");
+        assert_eq!(line(&booth, ServiceAction::Disable), "disable booth@geo");
+        assert_eq!(line(&Service::Qnetd, ServiceAction::Enable), "enable corosync-qnetd");
     }
 }
