@@ -8,7 +8,7 @@ use lab::LabError;
 use lab::console::{own_arguments, report_error, run_in_lab};
 use trials::kernels::{
     balancer, imported_servers, keepalived, make_system, missing, package, power, quorum_device,
-    remote_upgrade, services, shared, storage, watchdog,
+    remote_upgrade, services, shared, sites, storage, watchdog,
 };
 
 /// Tries on hosts with kernels of their own what namespaces cannot show. Needs root.
@@ -69,6 +69,8 @@ enum KernelTest {
         #[command(flatten)]
         options: shared::Options,
     },
+    /// Two sites with booth: a reboot of the arbitrator, and a power loss of the holder
+    Sites(Hosts),
     /// A database on a replicated disk, whose host fails again and again
     Storage {
         #[command(flatten)]
@@ -135,6 +137,7 @@ fn run(test: KernelTest) -> Result<(), LabError> {
         KernelTest::SharedStorage { hosts, options } => {
             shared::run_test(&hosts.directory, &hosts.package, &options)
         }
+        KernelTest::Sites(hosts) => sites::run_test(&hosts.directory, &hosts.package),
         KernelTest::Storage { hosts, times } => {
             storage::run_test(&hosts.directory, &hosts.package, times)
         }

@@ -27,6 +27,9 @@ for unit in apt-daily.timer apt-daily-upgrade.timer dpkg-db-backup.timer e2scrub
     systemd-update-utmp-runlevel.service systemd-update-utmp.service systemd-user-sessions.service; do
     ln -sf /dev/null "$system/etc/systemd/system/$unit"
 done
+# booth-pacemaker needs Pacemaker or Systole, so a host installs it later.
+mkdir -p "$system/var/local/booth"
+chroot "$system" sh -c 'apt-get -qq update && cd /var/local/booth && apt-get download booth booth-pacemaker'
 mkdir -p "$system/etc/systemd/system-generators"
 for generator in "$system"/lib/systemd/system-generators/*; do
     ln -sf /dev/null "$system/etc/systemd/system-generators/$(basename "$generator")"

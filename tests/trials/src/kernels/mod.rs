@@ -14,6 +14,7 @@ pub mod quorum_device;
 pub mod remote_upgrade;
 pub mod services;
 pub mod shared;
+pub mod sites;
 pub mod storage;
 mod traced;
 pub mod watchdog;
