@@ -17,6 +17,7 @@ use crate::core::in_flight::{OperationKey, executing_node};
 use crate::core::interface::Now;
 use crate::core::journal::base_id;
 use crate::core::runner::ActionState;
+use crate::core::scheduler_input::is_active;
 use crate::core::state::Remote;
 use crate::core::status::RemoteMark;
 use crate::core::task::Task;
