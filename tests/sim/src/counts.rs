@@ -76,7 +76,7 @@ pub struct Counts {
 
 impl Counts {
     /// Returns the name and the value of each count.
-    pub fn columns(&self) -> [(&'static str, u64); 34] {
+    pub fn columns(&self) -> [(&'static str, u64); 35] {
         [
             ("elections", self.elections),
             ("fencings", self.fencings),

@@ -69,7 +69,7 @@ impl World {
                 // A log that is given up can forget a withdrawal.
                 let may_withdraw = !self.calm && !self.setting.may_promote();
                 if may_withdraw && self.random.permille(300) {
-                    self.withdraw(node, name);
+                    self.withdraw_mount(node, name);
                 } else {
                     self.leave_lockspace(node, name);
                 }
@@ -85,7 +85,7 @@ impl World {
     }
 
     /// Lets a program release a lockspace with changes that are only in its journal.
-    fn withdraw(&mut self, node: NodeId, name: &str) {
+    fn withdraw_mount(&mut self, node: NodeId, name: &str) {
         self.note(|| format!("FAULT n{node} a program withdraws from {name}"));
         self.counts.withdrawals += 1;
         let is_new = self.setting.has_new_kernel(node);
