@@ -4,6 +4,7 @@
 # packaging/tree has compressed the manual pages.
 %global __brp_compress %{nil}
 %global units /usr/lib/systemd/system
+%global library_suffix %{lua: if rpm.expand("%{?__isa_bits}") ~= "32" then print("()(64bit)") end}
 
 Name:           systole
 Version:        0.1.0
@@ -21,6 +22,9 @@ Recommends:     dbus
 Recommends:     kmod
 Recommends:     (nss-tools or mozilla-nss-tools)
 Recommends:     (fence-agents-all or fence-agents)
+# mdadm loads these for a clustered array. Their packages have other names on each distribution.
+Recommends:     libcmap.so.4%{library_suffix}
+Recommends:     libdlm_lt.so.3%{library_suffix}
 # Agents and tools ask for these. There is no Obsoletes: an update of the system must not exchange a running cluster.
 Provides:       corosync = 3.1.9
 Provides:       corosync-qdevice = 3.0.3
