@@ -13,6 +13,7 @@ pub mod booth;
 pub mod builtin;
 pub mod cluster;
 pub mod constraint;
+pub mod daemon_units;
 pub mod defaults;
 pub mod description;
 pub mod desired;

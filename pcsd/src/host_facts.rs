@@ -50,6 +50,7 @@ pub(crate) fn collect(paths: &Paths, agents: &str) -> HostFacts {
         storage: None,
         remote_key_digest: Some(file_digest(&lrmd::remote::key_file(paths))),
         unreachable: BTreeMap::new(),
+        units: BTreeMap::new(),
     }
 }
 

@@ -30,6 +30,7 @@ mod store;
 mod stored_log;
 mod supervisor;
 mod systemd;
+mod unit_facts;
 mod users;
 mod web;
 mod write_timeout;

@@ -225,7 +225,9 @@ impl Remote {
                     None => host_facts::unreachable(form.get("remote_nodes")).await,
                     Some(_) => facts.unreachable,
                 };
-                json(&HostFacts { slow_operations: operations, storage, unreachable, ..facts })
+                let units = crate::unit_facts::collect(&self.services, form.get("agents")).await;
+                let facts = HostFacts { storage, unreachable, units, ..facts };
+                json(&HostFacts { slow_operations: operations, ..facts })
             }
             Request::Repetitions => {
                 let mut all = executor::repetitions(&self.paths, form.get("resource")).await?;

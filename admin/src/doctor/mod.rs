@@ -20,6 +20,7 @@ mod shared_storage;
 mod tests;
 mod tickets;
 mod timeouts;
+mod units;
 
 use std::cmp::Reverse;
 
@@ -41,12 +42,13 @@ impl Session {
 /// Runs all checks, and returns their findings together with the problems that `pcs status` shows,
 /// most severe first.
 fn examine(facts: &Facts) -> Vec<Problem> {
-    let checks: [fn(&Facts) -> Vec<Problem>; 12] = [
+    let checks: [fn(&Facts) -> Vec<Problem>; 13] = [
         nodes::check,
         device::check,
         fencing::check,
         sbd::check,
         hosts::check,
+        units::check,
         files::check,
         remote_nodes::check,
         resources::check,

@@ -325,15 +325,28 @@ pub struct HostFacts {
     /// The remote nodes of the request whose port the host cannot reach, each with the reason.
     #[serde(default)]
     pub unreachable: BTreeMap<String, String>,
+    /// The enabled or active units that run the same daemon as one of the requested agents, by
+    /// their names without `.service`.
+    #[serde(default)]
+    pub units: BTreeMap<String, UnitFacts>,
 }
 
-/// The kernel modules and programs for shared storage that are not installed on a host.
+/// The state of a systemd unit on a host.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UnitFacts {
+    pub is_enabled: bool,
+    pub is_active: bool,
+}
+
+/// The kernel modules, programs and libraries for shared storage that are not installed on a host.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StorageFacts {
     /// The release of the running kernel.
     pub kernel: String,
     pub missing_modules: Vec<String>,
     pub missing_programs: Vec<String>,
+    #[serde(default)]
+    pub missing_libraries: Vec<String>,
 }
 
 /// The files of one instance of booth on a host.

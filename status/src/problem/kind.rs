@@ -213,6 +213,8 @@ pub enum ProblemKind {
     RemotePortUnreachable,
     /// The cluster does not start when a host boots.
     NotEnabledAtBoot,
+    /// systemd starts or stops a daemon that an OCF resource manages.
+    UnitConflict,
     NodeInStandby,
     NodeInMaintenance,
     /// `stop-all-resources` is set.
@@ -248,7 +250,7 @@ pub enum ProblemKind {
     /// The controld resource is missing or is no interleaved clone, or a resource that needs it is
     /// not ordered after it and colocated with it.
     SharedStorageDependency,
-    /// A host lacks a kernel module or a program that shared storage needs.
+    /// A host lacks a kernel module, a program or a library that shared storage needs.
     SharedStorageSoftware,
     /// A file system was made for another cluster or for a single host.
     FileSystemMismatch,

@@ -1,5 +1,6 @@
 //! Checks the set-up of GFS2, OCFS2, shared volume groups and cluster MD.
 
+mod arrays;
 mod dependencies;
 #[cfg(test)]
 mod tests;
@@ -34,6 +35,7 @@ pub(super) fn check(facts: &Facts) -> Vec<Problem> {
     }
     problems.extend(properties(facts));
     problems.extend(limits(facts));
+    problems.extend(arrays::check(facts));
     // Access lists can hide the resources and constraints that these checks look for.
     if !facts.is_filtered {
         problems.extend(dependencies(facts, &users));

@@ -95,6 +95,7 @@ fn only_the_software_and_links_of_a_cluster_with_shared_storage_count() {
             kernel: "6.1".to_owned(),
             missing_modules: ["dlm", "gfs2", "ocfs2"].map(str::to_owned).into(),
             missing_programs: ["lvmlockd", "mount.ocfs2"].map(str::to_owned).into(),
+            missing_libraries: vec!["libcmap.so.4".to_owned()],
         });
         check(&facts).into_iter().map(|problem| problem.message).collect::<Vec<_>>()
     };
@@ -108,4 +109,20 @@ fn only_the_software_and_links_of_a_cluster_with_shared_storage_count() {
         ]
     );
     assert_eq!(with(&GOOD.replace(r#"class="ocf""#, r#"class="lsb""#)), [""; 0]);
+}
+
+#[test]
+fn only_a_cloned_array_needs_the_libraries_of_mdadm() {
+    let with = |text: &str| {
+        let mut facts = facts(text);
+        facts.hosts.get_mut("ser2").unwrap().as_mut().unwrap().facts.storage = Some(StorageFacts {
+            missing_libraries: vec!["libcmap.so.4".to_owned()],
+            ..StorageFacts::default()
+        });
+        remedies(&facts)
+    };
+    let cloned = GOOD.replace("LVM-activate", "Raid1");
+    assert_eq!(with(&cloned), ["Install its package on ser2; on Debian that is libcmap4"]);
+    let local = r#"<resources><primitive id="md" class="ocf" provider="heartbeat" type="Raid1"/>"#;
+    assert_eq!(with(&GOOD.replace("<resources>", local)), [""; 0]);
 }
