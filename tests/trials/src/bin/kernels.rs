@@ -7,8 +7,8 @@ use clap::{Args, Parser, Subcommand};
 use lab::LabError;
 use lab::console::{own_arguments, report_error, run_in_lab};
 use trials::kernels::{
-    balancer, imported_servers, keepalived, make_system, missing, package, power, quorum_device,
-    remote_upgrade, services, shared, sites, storage, watchdog,
+    balancer, fetch_new_kernel, imported_servers, keepalived, make_system, missing, package, power,
+    quorum_device, remote_upgrade, services, shared, sites, storage, watchdog,
 };
 
 /// Tries on hosts with kernels of their own what namespaces cannot show. Needs root.
@@ -17,6 +17,15 @@ use trials::kernels::{
 enum Command {
     /// Download a small Debian for the hosts (1.5 GB, some minutes)
     Make { directory: PathBuf },
+    /// Add Debian's newest kernel to that system, for `shared-storage --new-kernel`
+    NewKernel {
+        /// The directory that `make` was given
+        #[arg(value_parser = system)]
+        directory: PathBuf,
+        /// The suite of Debian that has the kernel
+        #[arg(default_value = "sid")]
+        suite: String,
+    },
     #[command(flatten)]
     Story(KernelTest),
 }
@@ -106,6 +115,8 @@ fn main() -> ExitCode {
         Command::Make { directory } => {
             make_system(&directory).map_or_else(|text| report_error(&text), |()| ExitCode::SUCCESS)
         }
+        Command::NewKernel { directory, suite } => fetch_new_kernel(&directory, &suite)
+            .map_or_else(|text| report_error(&text), |()| ExitCode::SUCCESS),
         Command::Story(test) => run_in_lab(&own_arguments(), true, || run(test).map(|()| true)),
     }
 }

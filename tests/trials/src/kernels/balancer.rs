@@ -24,7 +24,7 @@ const ADDRESS: SocketAddr =
 /// A script that installs the package and a keep-alive web server that serves the host name.
 const INSTALL: &str = "\
 set -e
-dpkg --force-depends -i /lab/systole.deb
+apt-get install -y /lab/systole.deb
 printf '@PASSWORD@\\n@PASSWORD@\\n' | pcs pcsd passwd
 for port in 80 81; do
     mkdir -p /srv/$port

@@ -5,17 +5,32 @@ set -eu
 system=$1
 mirror=$(sed -n 's/^URIs: *//p' /etc/apt/sources.list.d/*.sources 2>/dev/null | head -n 1)
 debootstrap --variant=minbase \
-    --include=systemd,systemd-sysv,dbus,iproute2,iputils-ping,kmod,procps,util-linux,resource-agents,curl,nftables,python3,drbd-utils,lvm2,postgresql-15,psmisc,apache2,haproxy,nfs-kernel-server,keepalived,tgt,libiscsi-bin,corosync-qnetd,udev,gfs2-utils,ocfs2-tools,lvm2-lockd,mdadm,libcmap4 \
-    bookworm "$system" "${mirror:-http://deb.debian.org/debian}"
+    --include=systemd,systemd-sysv,dbus,iproute2,iputils-ping,kmod,procps,util-linux,resource-agents,curl,nftables,python3,drbd-utils,postgresql-15,apache2,haproxy,nfs-kernel-server,keepalived,tgt,libiscsi-bin,corosync-qnetd,udev \
+    bookworm "$system" ${mirror:+"$mirror"}
+# The hosts have no network. They install from this directory what the manual names and the package recommends.
+packages=/var/local/packages
+mkdir -p "$system$packages/partial"
+chroot "$system" apt-get update
+chroot "$system" apt-get install -y --download-only --no-install-recommends -o Dir::Cache::archives=$packages \
+    gfs2-utils lvm2 lvm2-lockd mdadm ocfs2-tools psmisc libcmap4 libdlm3 pacemaker-resource-agents
+(
+    cd "$system$packages"
+    rm -r partial lock
+    for file in *.deb; do
+        name=${file%%_*}.deb
+        mv "$file" "$name"
+        dpkg-deb --field "$name"
+        printf 'Filename: ./%s\nSize: %s\nSHA256: %s\n\n' "$name" "$(stat -c %s "$name")" "$(sha256sum "$name" | cut -d' ' -f1)"
+    done >Packages
+)
 for modules in /usr/lib/uml/modules/*; do
     mkdir -p "$system/lib/modules"
     cp -a "$modules" "$system/lib/modules/"
     chroot "$system" depmod "$(basename "$modules")"
 done
-# the cluster starts these, or a story does
+# Each of these serves one trial, which starts it.
 for unit in apache-htcacheclean.service apache2.service corosync-qnetd.service haproxy.service keepalived.service \
-    lvmlockd.service lvmlocks.service mdadm-shutdown.service nfs-blkmap.service nfs-client.target nfs-server.service o2cb.service \
-    ocfs2.service postgresql.service rpcbind.service rpcbind.socket tgt.service; do
+    nfs-blkmap.service nfs-client.target nfs-server.service postgresql.service rpcbind.service rpcbind.socket tgt.service; do
     rm -f "$system"/etc/systemd/system/*.wants/"$unit"
 done
 # what a host of the lab does not need, and what costs most of a boot
@@ -46,11 +61,18 @@ for entry in "$system"/*; do
 done
 printf '#!/bin/sh\nexit 101\n' >"$original/usr/sbin/policy-rc.d"
 chmod +x "$original/usr/sbin/policy-rc.d"
-chroot "$original" apt-get update
 DEBIAN_FRONTEND=noninteractive chroot "$original" apt-get install -y --no-install-recommends \
     corosync dlm-controld pacemaker pacemaker-cli-utils pcs
 for unit in corosync.service dlm.service pacemaker.service pcsd.service pcsd-ruby.service; do
     rm -f "$original"/etc/systemd/system/*.wants/"$unit"
+done
+rm "$original/usr/sbin/policy-rc.d"
+for root in "$system" "$original"; do
+    # new-kernel.sh reads the mirror from the former list.
+    mv "$root/etc/apt/sources.list" "$root/etc/apt/sources.list.save"
+    echo "deb [trusted=yes] file:$packages ./" >"$root/etc/apt/sources.list"
+    chroot "$root" apt-get clean
+    chroot "$root" apt-get -qq update
 done
 # says that nothing is missing
 touch "$system/made-for-the-lab"

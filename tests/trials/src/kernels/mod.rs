@@ -40,6 +40,9 @@ use lab::{LabError, io_error};
 /// The kernel binary from Debian's `user-mode-linux` package.
 const KERNEL: &str = "linux.uml";
 
+/// The kernel that [`fetch_new_kernel`] puts into the directory of the system.
+const NEW_KERNEL: &str = "new-kernel/linux.uml";
+
 /// The marker file that [`make_system`] creates when it has finished.
 const COMPLETE_MARKER: &str = "made-for-the-lab";
 
@@ -102,6 +105,27 @@ pub fn make_system(system: &Path) -> Result<(), String> {
     }
 }
 
+/// Adds the kernel of a newer suite of Debian, with its modules, to a system.
+///
+/// # Errors
+/// Returns an error if `patchelf` is missing or the download fails.
+pub fn fetch_new_kernel(system: &Path, suite: &str) -> Result<(), String> {
+    if find_program("patchelf").is_none() {
+        return Err("`patchelf` is not installed; on Debian: apt-get install patchelf".into());
+    }
+    let script = include_str!("new-kernel.sh");
+    match Command::new("sh").args(["-c", script, "new-kernel.sh"]).arg(system).arg(suite).status() {
+        Ok(status) if status.success() => Ok(()),
+        Ok(status) => Err(format!("no kernel was added to {}: {status}", system.display())),
+        Err(error) => Err(format!("cannot run sh: {error}")),
+    }
+}
+
+/// Returns the kernel that is installed on this machine.
+fn installed_kernel() -> PathBuf {
+    find_program(KERNEL).unwrap_or_else(|| KERNEL.into())
+}
+
 /// A User-Mode Linux host. It shares a directory with this machine, mounted at `/lab`.
 #[derive(Debug)]
 pub struct KernelHost {
@@ -114,9 +138,10 @@ pub struct KernelHost {
     commands: u32,
 }
 
-/// The memory of a host, and the disks that it shares with the other hosts.
+/// The kernel and the memory of a host, and the disks that it shares with the other hosts.
 #[derive(Clone, Debug)]
 struct Hardware {
+    kernel: PathBuf,
     memory_megabytes: u32,
     /// The files behind `/dev/ubdc`, `/dev/ubdd` and so on.
     shared_disks: Vec<PathBuf>,
@@ -138,7 +163,8 @@ struct Job {
 /// # Errors
 /// Returns an error if the setup fails or a host does not boot.
 pub fn boot_all(count: u8, system: &Path, directory: &Path) -> Result<Vec<KernelHost>, LabError> {
-    let hardware = Hardware { memory_megabytes: 400, shared_disks: Vec::new() };
+    let hardware =
+        Hardware { kernel: installed_kernel(), memory_megabytes: 400, shared_disks: Vec::new() };
     boot_all_with(count, system, directory, &hardware)
 }
 
@@ -232,7 +258,6 @@ impl KernelHost {
         if self.kernel.is_some() {
             return Ok(());
         }
-        let kernel = find_program(KERNEL).unwrap_or_else(|| KERNEL.into());
         let (shared, cable) = (self.shared(), format!("tap-{}", self.name));
         // Bring the host's network link up, because a fencing takes it down.
         ip(&format!("link set {cable} up"))?;
@@ -248,7 +273,7 @@ impl KernelHost {
         let shared_disks = self.hardware.shared_disks.iter().zip(2..);
         let child = Command::new("taskset")
             .args(["--cpu-list", &self.processor()?.to_string()])
-            .arg(kernel)
+            .arg(&self.hardware.kernel)
             .arg(format!("umid={}", self.name))
             .arg(format!("uml_dir={}", self.directory.display()))
             .arg(format!("mem={}M", self.hardware.memory_megabytes))

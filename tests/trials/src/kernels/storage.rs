@@ -14,6 +14,7 @@ pub const FAILOVERS: u32 = 20;
 /// A script that sets up DRBD and LVM on a host. LVM scans only the DRBD device.
 const PREPARE: &str = r#"
 set -e
+apt-get install -y lvm2 psmisc
 cat > /etc/drbd.d/global_common.conf <<END
 global { usage-count no; }
 common { net { protocol C; } }

@@ -12,7 +12,7 @@ use lab::{LabError, io_error};
 /// A script that installs the package and the `tick` unit, and sets the pcsd password.
 const INSTALL: &str = "\
 set -e
-dpkg --force-depends -i /lab/systole.deb
+apt-get install -y /lab/systole.deb
 printf '%s\\n' '[Service]' 'ExecStart=/bin/sh /lab/tick.sh' > /etc/systemd/system/tick.service
 systemctl daemon-reload
 printf '@PASSWORD@\\n@PASSWORD@\\n' | pcs pcsd passwd";

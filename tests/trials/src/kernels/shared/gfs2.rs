@@ -26,6 +26,9 @@ pub(super) fn run(testbed: &mut Testbed, losses: u32) -> Result<(), LabError> {
     testbed.configure(&[&[&*resources[0], &*resources[1]], &CLONE_STORAGE[..]].concat())?;
     locks::check(testbed)?;
     refuse_other_cluster(testbed)?;
+    if !testbed.is_original {
+        find_enabled_unit(testbed)?;
+    }
     let mut writers = Writers::start(testbed, FileSystem::Gfs2)?;
     lose_power(&mut writers, losses)?;
     for is_dc in [true, false] {
@@ -47,6 +50,16 @@ fn refuse_other_cluster(testbed: &mut Testbed) -> Result<(), LabError> {
     testbed.run(0, "! mount -t gfs2 /dev/ubdb /mnt && dmesg | grep 'cluster name.*beta'")?;
     testbed.expect(0, "dlm_tool ls | grep -c foreign || true", "0\n")?;
     testbed.say("a file system of another cluster is refused");
+    Ok(())
+}
+
+/// Checks that doctor names lvmlockd's unit while it is enabled on another host.
+fn find_enabled_unit(testbed: &mut Testbed) -> Result<(), LabError> {
+    testbed.run(0, "! pcs cluster doctor | grep 'systemctl disable'")?;
+    testbed.run(1, "systemctl enable lvmlockd")?;
+    testbed.until(0, "pcs cluster doctor | grep 'unit lvmlockd is enabled on ser2'")?;
+    testbed.run(1, "systemctl disable lvmlockd && sync")?;
+    testbed.say("doctor names an enabled unit of lvmlockd");
     Ok(())
 }
 

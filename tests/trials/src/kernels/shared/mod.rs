@@ -5,6 +5,8 @@ mod comparison;
 mod gfs2;
 mod ledger;
 mod locks;
+mod maintenance;
+mod manual;
 mod mirror;
 mod setup;
 mod testbed;
@@ -18,7 +20,7 @@ use clap::{Args, ValueEnum, value_parser};
 use lab::LabError;
 use lab::console::note;
 use setup::FileSystem;
-use testbed::{Stack, Testbed};
+use testbed::{Settings, Stack, Testbed, failure};
 use writers::Writers;
 
 /// The options of `kernels shared-storage`.
@@ -36,6 +38,9 @@ pub struct Options {
     /// Use Pacemaker, corosync and Debian's dlm_controld instead of the package
     #[arg(long)]
     original: bool,
+    /// Boot the kernel that `kernels new-kernel` has fetched
+    #[arg(long)]
+    new_kernel: bool,
     /// After a failure, keep the hosts running for commands by hand
     #[arg(long)]
     inspect: bool,
@@ -45,6 +50,8 @@ pub struct Options {
 enum Scenario {
     /// Writers on GFS2 in a shared volume group: power losses, splits and killed daemons
     Gfs2,
+    /// Writers on GFS2 by the manual: reboots, a standby, growth, a withdrawal and a power loss
+    Maintenance,
     /// Writers on OCFS2: power losses and a split
     Ocfs2,
     /// A volume with exclusive activation is never active on two hosts
@@ -59,11 +66,40 @@ enum Scenario {
     Cluster,
 }
 
+impl Scenario {
+    /// Returns the script that installs the storage programs on a host. It installs no others,
+    /// because their dependencies could hide that a package is missing from the manual.
+    fn preparation(self) -> String {
+        let gfs2 = manual::PREPARE_GFS2.as_slice();
+        let ocfs2 = ["apt-get install psmisc ocfs2-tools", manual::DISABLE_OCFS2_UNITS];
+        let mirror = ["apt-get install psmisc gfs2-utils mdadm"];
+        match self {
+            Self::Gfs2 | Self::Maintenance | Self::Volume => manual::script(gfs2),
+            Self::Ocfs2 => manual::script(&ocfs2),
+            Self::Mirror => manual::script(&mirror),
+            Self::Comparison => manual::script(&["apt-get install psmisc gfs2-utils"]),
+            Self::Hosts | Self::Cluster => {
+                manual::script(&[gfs2, ocfs2.as_slice(), mirror.as_slice()].concat())
+            }
+        }
+    }
+}
+
 /// Boots three hosts and runs a scenario.
 pub fn run_test(system: &Path, package: &Path, options: &Options) -> Result<(), LabError> {
     let is_original = options.original || options.scenario == Scenario::Comparison;
     let stack = if is_original { Stack::Original } else { Stack::Systole(package) };
-    let mut testbed = Testbed::boot(system, stack, options.token)?;
+    if is_original && options.scenario == Scenario::Maintenance {
+        return Err(failure(
+            "the scenario 'maintenance' follows Systole's manual; omit --original",
+        ));
+    }
+    let settings = Settings {
+        token_ms: options.token,
+        has_new_kernel: options.new_kernel,
+        preparation: options.scenario.preparation(),
+    };
+    let mut testbed = Testbed::boot(system, stack, settings)?;
     let result = run_scenario(&mut testbed, package, options);
     match &result {
         Ok(()) => testbed.say("done"),
@@ -85,6 +121,7 @@ fn run_scenario(testbed: &mut Testbed, package: &Path, options: &Options) -> Res
     let losses = |default| options.losses.unwrap_or(default);
     match options.scenario {
         Scenario::Gfs2 => gfs2::run(testbed, losses(10)),
+        Scenario::Maintenance => maintenance::run(testbed),
         Scenario::Ocfs2 => ocfs2(testbed, losses(2)),
         Scenario::Volume => volume::run(testbed, losses(1)),
         Scenario::Mirror => mirror::run(testbed, losses(1)),

@@ -6,7 +6,9 @@ use std::path::{Path, PathBuf};
 use std::sync::mpsc::{self, Receiver};
 use std::time::{Duration, Instant};
 
-use crate::kernels::{Hardware, KernelHost, boot_all_with, format_disk, write_init};
+use crate::kernels::{
+    Hardware, KernelHost, NEW_KERNEL, boot_all_with, format_disk, installed_kernel, write_init,
+};
 use lab::cluster::PASSWORD;
 use lab::console::{note, out, pause};
 use lab::power::PowerSwitch;
@@ -16,7 +18,7 @@ use lab::{LabError, Partition, io_error};
 pub(super) const ALL: [usize; 3] = [0, 1, 2];
 
 /// The timeout of a command or a wait.
-pub(super) const TIMEOUT: Duration = Duration::from_secs(240);
+pub(super) const TIMEOUT: Duration = Duration::from_secs(600);
 
 /// The command that runs `workload.py` on a host.
 pub(super) const WORKLOAD: &str = "python3 -IS /lab/workload.py";
@@ -27,18 +29,19 @@ const FENCING_DELAY: Duration = Duration::from_secs(3);
 /// The size of each shared disk.
 const DISK_BYTES: u64 = 512 << 20;
 
-/// A script that starts udev, which LVM and the lock manager's library need, and a unit that copies
-/// the kernel log out of the host.
+/// A script that restores the parts of Debian's boot that the system omits for speed: udev, static
+/// devices and init scripts. udev skips the hundreds of terminals that these hosts have. The script
+/// also starts a unit that copies the kernel log out of the host.
 const PREPARE: &str = r#"
 set -e
 cd /etc/systemd/system
-rm systemd-udevd.service systemd-udevd-control.socket systemd-udevd-kernel.socket
+rm systemd-udev* systemd-tmpfiles-setup-dev.service modprobe@.service ../system-generators/systemd-sysv-generator
+mkdir systemd-udev-trigger.service.d
+printf '%s\n' '[Service]' ExecStart= 'ExecStart=udevadm trigger --action=add --subsystem-match=block' > systemd-udev-trigger.service.d/lab.conf
 printf '%s\n' '[Service]' 'ExecStart=/bin/sh -c "exec dmesg --follow >> /lab/kernel-log"' > kernel-log.service
 ln -s ../kernel-log.service multi-user.target.wants/
-echo dm-mod > /etc/modules-load.d/lab.conf
-modprobe dm-mod
 systemctl daemon-reload
-systemctl start systemd-udevd kernel-log"#;
+systemctl start systemd-tmpfiles-setup-dev systemd-udevd systemd-udev-trigger kernel-log"#;
 
 /// A script that configures corosync as `pcs cluster setup` does. The original pcsd is too slow for
 /// these hosts.
@@ -87,32 +90,51 @@ impl Stack<'_> {
     }
 }
 
+/// The properties of a testbed that a scenario and its options choose.
+#[derive(Debug)]
+pub(super) struct Settings {
+    pub(super) token_ms: u32,
+    pub(super) has_new_kernel: bool,
+    /// The script that each host runs after the installation of the cluster software.
+    pub(super) preparation: String,
+}
+
 /// The hosts `ser1` to `ser3`, which share `/dev/ubdc` and `/dev/ubdd`.
 #[derive(Debug)]
 pub(super) struct Testbed {
     pub(super) hosts: Vec<KernelHost>,
     pub(super) is_original: bool,
     system: PathBuf,
-    token_ms: u32,
+    settings: Settings,
     switch: PowerSwitch,
     /// The name of each host that the power switch has fenced.
     fencings: Receiver<String>,
     /// The hosts that have been fenced in their last boot.
     fenced: BTreeSet<String>,
-    /// The hosts of `fenced` whose fencing the test has expected.
+    /// The hosts whose fencing the test has expected or tolerates.
     expected: BTreeSet<String>,
     began: Instant,
 }
 
 impl Testbed {
     /// Boots the hosts and installs the cluster software.
-    pub(super) fn boot(system: &Path, stack: Stack<'_>, token_ms: u32) -> Result<Self, LabError> {
+    pub(super) fn boot(
+        system: &Path,
+        stack: Stack<'_>,
+        settings: Settings,
+    ) -> Result<Self, LabError> {
         let (lab, began) = (lab::enter::directory(), Instant::now());
-        if !Stack::Original.root(system).is_dir() {
+        if !system.join("var/local/packages").is_dir() {
             return Err(failure(format!(
-                "{} lacks the programs for shared storage; remove it and run 'kernels make' again",
+                "{} lacks the packages for shared storage; remove it and run 'kernels make' again",
                 system.display()
             )));
+        }
+        let kernel =
+            if settings.has_new_kernel { system.join(NEW_KERNEL) } else { installed_kernel() };
+        if settings.has_new_kernel && !kernel.exists() {
+            let system = system.display();
+            return Err(failure(format!("run 'kernels new-kernel {system}' first")));
         }
         let (sender, fencings) = mpsc::channel();
         let switch = PowerSwitch::install(&lab, move |host| {
@@ -120,12 +142,13 @@ impl Testbed {
         })?;
         clear_shared_disks()?;
         out(&format!("booting three hosts in {}", lab.display()));
-        let hardware = Hardware { memory_megabytes: 700, shared_disks: shared_disks().into() };
+        let hardware =
+            Hardware { kernel, memory_megabytes: 700, shared_disks: shared_disks().into() };
         let mut testbed = Self {
             hosts: boot_all_with(3, &stack.root(system), &lab, &hardware)?,
             is_original: false,
             system: system.to_owned(),
-            token_ms,
+            settings,
             switch,
             fencings,
             fenced: BTreeSet::new(),
@@ -159,6 +182,8 @@ impl Testbed {
             let written = fs::write(host.shared().join("workload.py"), include_str!("workload.py"));
             written.map_err(io_error("give the workload to a host"))?;
         }
+        let release = self.run(0, "uname -r")?;
+        self.say(&format!("installing the packages on Linux {}", release.trim()));
         self.run_on_all(PREPARE)?;
         if let Stack::Systole(package) = stack {
             for host in &self.hosts {
@@ -166,24 +191,26 @@ impl Testbed {
                 copied.map_err(io_error("give the package to a host"))?;
             }
             self.run_on_all(&format!(
-                "dpkg --force-unsafe-io -i /lab/systole.deb && \
-                 printf '{PASSWORD}\\n{PASSWORD}\\n' | pcs pcsd passwd"
+                "apt-get install -y /lab/systole.deb && \
+                 printf '{PASSWORD}\\n{PASSWORD}\\n' | passwd hacluster"
             ))?;
         }
+        let preparation = self.settings.preparation.clone();
+        self.run_on_all(&preparation)?;
         self.run_on_all("sync")
     }
 
     /// Starts the cluster `alpha` with fencing, and enables it at boot.
     pub(super) fn form_cluster(&mut self) -> Result<(), LabError> {
-        let token = self.token_ms;
+        let token = self.settings.token_ms;
         self.say(&format!("forming a cluster with a token of {token} ms"));
         if self.is_original {
             self.run_on_all(&CONFIGURE_COROSYNC.replace("@TOKEN@", &token.to_string()))?;
             self.until(0, "sleep 3 && crmadmin --dc_lookup --quiet --timeout 5s | grep -q ser")?;
         } else {
             self.until(0, &format!("pcs host auth ser1 ser2 ser3 -u hacluster -p {PASSWORD}"))?;
-            self.run(0, &format!("pcs cluster setup alpha ser1 ser2 ser3 totem token={token}"))?;
-            self.run(0, "pcs cluster enable --all && pcs cluster start --all --wait")?;
+            let setup = format!("pcs cluster setup alpha ser1 ser2 ser3 totem token={token}");
+            self.run(0, &format!("{setup} --enable --start --wait"))?;
         }
         self.run(0, "pcs stonith create power fence_lab")?;
         self.run_on_all("sync")
@@ -238,7 +265,7 @@ impl Testbed {
     }
 
     pub(super) fn token(&self) -> Duration {
-        Duration::from_millis(self.token_ms.into())
+        Duration::from_millis(self.settings.token_ms.into())
     }
 
     /// Returns the hosts that have power.
@@ -252,15 +279,22 @@ impl Testbed {
         String::from_utf8_lossy(&log).into_owned()
     }
 
-    /// Copies the journals out of the hosts that still answer, and prints the cluster's status.
+    /// Copies the journals out of the hosts that still answer, and prints the cluster's status and
+    /// the end of each log.
     pub(super) fn save_logs(&mut self) {
-        let line = "journalctl --no-pager -o short-precise > /lab/journal; \
+        let line = "journalctl --no-pager -o short-precise > /lab/journal; tail -n 40 /lab/journal; \
                     timeout 20 crm_mon -1 --inactive; timeout 20 dlm_tool ls";
         for host in self.running() {
             let output = self.hosts[host].run(line, Duration::from_secs(60));
             let text = output.map_or_else(|error| error.to_string(), |output| output.stdout);
             let host = &self.hosts[host];
             note(&format!("--- {}, with logs in {}\n{text}", host.name(), host.shared().display()));
+        }
+        for host in ALL {
+            let log = self.kernel_log(host);
+            let lines: Vec<&str> = log.lines().collect();
+            let end = lines[lines.len().saturating_sub(15)..].join("\n");
+            note(&format!("--- the kernel of {}\n{end}", self.name(host)));
         }
     }
 
@@ -335,6 +369,30 @@ impl Testbed {
         // Collect the kernel's process, in case the power switch has killed it.
         host.power_off();
         host.switch_on()
+    }
+
+    /// Types `reboot` on a host, and waits until it has shut down without a fencing. Commands for
+    /// the host wait until it is up again.
+    pub(super) fn reboot(&mut self, host: usize) -> Result<(), LabError> {
+        self.hosts[host].start("reboot")?;
+        let (began, awaited) = (Instant::now(), format!("the shutdown of {}", self.name(host)));
+        while !self.hosts[host].output().contains("reboot: Restarting system") {
+            self.check_no_fencing()?;
+            self.keep_waiting(began, &awaited)?;
+        }
+        self.check_no_fencing()?;
+        // A kernel that restarts itself cannot open its network device again.
+        self.switch_on(host)
+    }
+
+    /// Begins or ends a time in which a host may be fenced, but need not be.
+    pub(super) fn tolerate_fencing(&mut self, host: usize, is_tolerated: bool) {
+        let name = self.name(host);
+        if is_tolerated {
+            self.expected.insert(name);
+        } else {
+            self.expected.remove(&name);
+        }
     }
 
     /// Returns `true` if a host has been fenced in its last boot, and accepts that fencing.

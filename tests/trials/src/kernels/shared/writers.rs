@@ -28,15 +28,22 @@ pub(super) struct Writers<'a> {
     kind: FileSystem,
     /// The number of writers that each host has started.
     runs: [u32; 3],
+    /// `true` if [`FileSystem::write_summary`] is called around each loss.
+    writes_summaries: bool,
 }
 
 impl<'a> Writers<'a> {
     /// Starts the writers as soon as the file system is mounted.
     pub(super) fn start(testbed: &'a mut Testbed, kind: FileSystem) -> Result<Self, LabError> {
         testbed.run_on_all("rm -f /lab/acknowledged-* /lab/errors-*")?;
-        let mut writers = Self { testbed, kind, runs: [0; 3] };
+        let mut writers = Self { testbed, kind, runs: [0; 3], writes_summaries: true };
         writers.resume(&ALL)?;
         Ok(writers)
+    }
+
+    /// Leaves the summary of free space to the kernel, for a scenario that does not run `fsck`.
+    pub(super) fn without_summaries(self) -> Self {
+        Self { writes_summaries: false, ..self }
     }
 
     /// Starts a new writer on each of `hosts`, and checks that all three work.
@@ -89,7 +96,9 @@ impl<'a> Writers<'a> {
 
     /// Notes the state before a host fails.
     pub(super) fn prepare_loss(&mut self, host: usize) -> Result<Loss, LabError> {
-        self.kind.write_summary(self.testbed, host)?;
+        if self.writes_summaries {
+            self.kind.write_summary(self.testbed, host)?;
+        }
         let replay = self.kind.replay_message(&self.testbed.kernel_log(host));
         let replay = replay.ok_or_else(|| failure("the kernel log names no journal"))?;
         let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_millis();
@@ -138,7 +147,7 @@ impl<'a> Writers<'a> {
     /// Waits until another host has replayed the journal of a lost host, and returns its name.
     pub(super) fn wait_for_replay(&mut self, loss: &Loss) -> Result<String, LabError> {
         let name = self.wait_for_log(loss, &loss.replay)?;
-        if let Some(host) = self.witness(loss, &loss.replay) {
+        if let Some(host) = self.witness(loss, &loss.replay).filter(|_| self.writes_summaries) {
             self.kind.write_summary(self.testbed, host)?;
         }
         Ok(name)
