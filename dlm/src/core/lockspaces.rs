@@ -14,7 +14,7 @@ use super::link::{Cluster, FromNode, Message, Refusal, ToNode};
 use super::report::{LocalLockspace, Pause, Phase, Report};
 use super::saved::{Saved, SavedLockspace};
 use super::table::{Action, Instance, Lockspace, Request};
-use super::withdrawals::Departure;
+use super::withdrawals::{Admission, Departure};
 use super::{hosts, lockspace_id};
 
 /// The interval at which requests and confirmations are repeated.
@@ -339,6 +339,11 @@ impl Lockspaces {
 
     fn refused(&mut self, request: &Request, reason: Refusal, out: &mut Vec<Effect>) {
         let name = &request.lockspace;
+        if reason == Refusal::NotMember
+            && self.saved.withdrawals.note_absence(name, request.instance)
+        {
+            self.save(out);
+        }
         let Some(saved) = self.saved.lockspaces.get(name) else { return };
         if !self.requests.contains(request) || saved.instance != request.instance {
             return;
@@ -451,13 +456,18 @@ impl Lockspaces {
                 Some(leave)
             }
             _ if progress.pause == Some(Pause::Expelled) => None,
-            None if has_never_run(saved) => {
-                let awaited = self.saved.withdrawals.awaited(name);
-                if !awaited.is_empty() {
+            None if has_never_run(saved) => match self.saved.withdrawals.admission(name, cluster) {
+                Admission::Join => Some(request(Action::Join { address: cluster.address })),
+                Admission::Inquire(inquiry) => Some(inquiry),
+                Admission::Wait(awaited) => {
                     pause(progress, obstacle.unwrap_or(Pause::Members(awaited)));
                     return None;
                 }
-                Some(request(Action::Join { address: cluster.address }))
+            },
+            // The join was too early. With a new instance, it is left like a released lockspace.
+            Some(_) if has_never_run(saved) && self.saved.withdrawals.awaits_member(name) => {
+                self.insert(name, Phase::Joining, out);
+                return self.advance(name, cluster, is_due, out);
             }
             // The response tells an outdated table from an expulsion.
             None => Some(restart),

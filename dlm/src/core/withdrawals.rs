@@ -10,6 +10,9 @@
 //!   node stays in the table and asks to be fenced.
 //! - The kernel ignores `release_recover` if the member is back at the next start. So the withdrawn
 //!   node joins again only after each member has started without it.
+//! - A table that is older than the withdrawal is outdated, or stems from another log. Only a join
+//!   tells the two apart, because a table that contains it is current. If a member is still awaited
+//!   then, the node leaves again before it has confirmed the join, so no kernel starts with it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -32,11 +35,22 @@ pub enum Departure {
     Withdrawal,
 }
 
+/// The next step of a node that wants to join a lockspace.
+#[derive(Debug)]
+pub(super) enum Admission {
+    Join,
+    /// Wait until these members have started without this node.
+    Wait(Vec<NodeId>),
+    /// Send this request. Its refusal proves that the log no longer has the former membership.
+    Inquire(Request),
+}
+
 /// A membership of this node that has not ended in order.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Withdrawal {
     pub(super) instance: Instance,
-    /// The last change that this node has confirmed. An older table proves nothing.
+    /// The last change that this node has confirmed. An older table proves nothing, unless it has
+    /// a later join of this node.
     pub(super) confirmed: u64,
     /// The members that may still run with this node, with the change that added each.
     pub(super) members: BTreeMap<NodeId, u64>,
@@ -59,6 +73,9 @@ impl Withdrawal {
     /// Forgets the members that the table has removed. Returns `false` if nothing is left to do.
     fn update(&mut self, name: &str, cluster: &Cluster) -> bool {
         self.members.remove(&cluster.me);
+        if cluster.table.instance(name, cluster.me, cluster.boot) > Some(self.instance) {
+            self.confirmed = self.confirmed.min(cluster.table.change());
+        }
         let Some(is_logged) = self.is_logged(name, cluster) else { return true };
         let logged = cluster.table.lockspaces().get(name);
         self.members.retain(|node, since| {
@@ -104,6 +121,16 @@ impl Withdrawals {
         withdrawal.is_some_and(|one| one.members.remove(&node).is_some())
     }
 
+    /// Records that the log does not have `instance`, so that no fencing can cause its replay.
+    /// Returns `false` if that changes nothing.
+    pub(super) fn note_absence(&mut self, name: &str, instance: Instance) -> bool {
+        let withdrawal = self.0.get_mut(name).filter(|one| one.instance == instance);
+        let Some(Withdrawal { members, replayers, .. }) = withdrawal else { return false };
+        let before = members.len();
+        members.retain(|node, _| replayers.contains(node));
+        members.len() != before
+    }
+
     /// Returns the request that ends a membership, or `None` if only a fencing may end it.
     pub(super) fn leave(&self, name: &str, instance: Instance) -> Option<Request> {
         let withdrawal = self.0.get(name).filter(|one| one.instance == instance);
@@ -114,9 +141,25 @@ impl Withdrawals {
         Some(Request { lockspace: name.to_owned(), instance, action: Action::Leave, is_orderly })
     }
 
-    /// Returns the members that must start a lockspace without this node before it joins again.
-    pub(super) fn awaited(&self, name: &str) -> Vec<NodeId> {
-        self.0.get(name).into_iter().flat_map(|one| one.members.keys().copied()).collect()
+    /// Returns `true` if a member must start a lockspace without this node before it starts with it.
+    pub(super) fn awaits_member(&self, name: &str) -> bool {
+        self.0.get(name).is_some_and(|one| !one.members.is_empty())
+    }
+
+    /// Returns the next step towards a new membership in a lockspace.
+    pub(super) fn admission(&self, name: &str, cluster: &Cluster) -> Admission {
+        let withdrawal = self.0.get(name).filter(|one| !one.members.is_empty());
+        let Some(withdrawal) = withdrawal else { return Admission::Join };
+        if withdrawal.is_logged(name, cluster).is_some() {
+            return Admission::Wait(withdrawal.members.keys().copied().collect());
+        }
+        if withdrawal.blockers().next().is_none() {
+            return Admission::Join;
+        }
+        // A join would end the former membership, which only a fencing may do.
+        let (lockspace, instance) = (name.to_owned(), withdrawal.instance);
+        let action = Action::Restart { after: withdrawal.confirmed };
+        Admission::Inquire(Request { lockspace, instance, action, is_orderly: false })
     }
 
     /// Returns the questions for the awaited members. Older versions get none.

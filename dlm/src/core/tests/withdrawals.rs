@@ -14,6 +14,21 @@ impl Node {
         self.cluster.table.apply(&Entry::Request { node: PEER, boot: BOOT, request }).unwrap();
     }
 
+    /// Returns a node that has withdrawn in change 51, has left, and wants to join again with an empty
+    /// table. Also returns the table that it had before.
+    fn remounting_with_empty_table() -> (Self, Table) {
+        let mut node = Self::running_with_kernels(true, true);
+        node.peer(Action::Restart { after: 50 });
+        node.peer_confirms();
+        node.offline(Departure::Withdrawal);
+        node.commit();
+        let former = std::mem::take(&mut node.cluster.table);
+        node.publish();
+        node.handle(Event::Online("g".to_owned()));
+        node.kernel.clear();
+        (node, former)
+    }
+
     fn restart(&mut self, can_replay: bool, found: &[&str]) {
         self.core = Lockspaces::open(self.saved.clone(), can_replay, &mut Vec::new());
         self.handle(Event::Found(found.iter().map(|name| ((*name).to_owned(), true)).collect()));
@@ -96,6 +111,45 @@ fn a_withdrawn_node_joins_again_only_after_the_others_have_started_without_it() 
     assert_eq!((node.pause(), &node.request), (Some(Pause::Members(vec![PEER])), &None));
     node.receive(removed(1));
     assert!(matches!(node.request, Some(Request { action: Action::Join { .. }, .. })));
+}
+
+#[test]
+fn a_member_from_a_log_that_was_replaced_is_not_awaited() {
+    let (mut node, _) = Node::remounting_with_empty_table();
+    node.commit();
+    assert_eq!(node.kernel, ["start with 1", "finish Ok(())"]);
+    assert_eq!(node.core.next_deadline(), None);
+}
+
+#[test]
+fn a_join_with_an_outdated_table_is_taken_back_until_the_others_have_started_without_it() {
+    let (mut node, current) = Node::remounting_with_empty_table();
+    node.cluster.table = current;
+    node.commit();
+    node.peer_confirms();
+    assert_eq!(node.core.report().lockspaces["g"].change, 0, "the join is not confirmed");
+    assert!(node.leave().is_some());
+    node.commit();
+    assert_eq!((node.pause(), &node.request), (Some(Pause::Members(vec![PEER])), &None));
+    assert!(!node.kernel.iter().any(|effect| effect.starts_with("start")), "{:?}", node.kernel);
+    node.receive(removed(1));
+    node.commit();
+    node.peer_confirms();
+    assert_eq!(node.kernel.last().unwrap(), "finish Ok(())");
+}
+
+#[test]
+fn a_membership_that_needs_a_fencing_is_forgotten_only_if_the_dc_does_not_know_it() {
+    let mut node = Node::running_with_kernels(true, false);
+    node.restart(true, &[]);
+    node.cluster.table = Table::default();
+    node.publish();
+    node.handle(Event::Online("g".to_owned()));
+    let inquiry = node.request.as_ref().map(|one| (one.instance, one.action));
+    assert_eq!(inquiry, Some((Instance(1), Action::Restart { after: 2 })));
+    node.refuse(Refusal::NotMember);
+    node.commit();
+    assert_eq!(node.kernel.last().unwrap(), "finish Ok(())");
 }
 
 #[test]
