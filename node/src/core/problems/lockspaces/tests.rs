@@ -228,3 +228,13 @@ fn a_withdrawn_member_is_fenced_if_another_one_cannot_replay_its_journal() {
     assert!(!cluster.fenced.is_empty());
     assert!(cluster.fenced.iter().all(|one| one.ends_with(&format!(" n{node}"))));
 }
+
+#[test]
+fn a_withdrawn_member_is_still_fenced_after_the_one_that_cannot_replay_has_left() {
+    let mut cluster = Cluster::mounted(&ALL);
+    let (dc, node) = (cluster.dc(), cluster.follower());
+    cluster.devices_work = false;
+    cluster.amend_report(node, |one| one.unreplayable = [("web".to_owned(), vec![dc])].into());
+    cluster.amend_report(node, |one| one.unreplayable.clear());
+    assert_eq!(cluster.core(dc).attributes.get(node, crmd::core::TERMINATE), Some("true"));
+}

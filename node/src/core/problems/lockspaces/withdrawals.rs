@@ -38,6 +38,8 @@ impl NodeCore {
         self.request_fencing_for_replay(now, out);
     }
 
+    /// The request stays even if those members leave first. The fencing may have begun, and the
+    /// attribute may stand for another request, too.
     fn request_fencing_for_replay(&mut self, now: Now, out: &mut Vec<Output>) {
         let (me, boot) = (self.settings.me, self.settings.boot);
         let first = self.dlm.report().and_then(|report| report.unreplayable.first_key_value());
