@@ -6,6 +6,7 @@ use std::net::IpAddr;
 use model::NodeId;
 
 use super::link::{FromNode, Refusal, ToNode};
+use super::report::StaleVolume;
 use super::saved::Saved;
 use super::withdrawals::Departure;
 
@@ -31,6 +32,8 @@ pub enum Event {
     LeaveLost,
     /// The lockspaces whose GFS2 has withdrawn and is still mounted. They are only reported.
     Withdrawn(BTreeSet<String>),
+    /// The volumes that have not got their new size. They are only reported.
+    Stale(Vec<StaleVolume>),
     /// A message from the node daemon. Messages about POSIX locks are ignored.
     Node(FromNode),
     /// The connection to the node daemon broke.

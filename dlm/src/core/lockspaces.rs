@@ -11,7 +11,7 @@ use model::{Monotonic, NodeId, Safeguard};
 
 use super::interface::{Effect, Event};
 use super::link::{Cluster, FromNode, Message, Refusal, ToNode};
-use super::report::{LocalLockspace, Pause, Phase, Report};
+use super::report::{LocalLockspace, Pause, Phase, Report, StaleVolume};
 use super::saved::{Saved, SavedLockspace};
 use super::table::{Action, Instance, Lockspace, Request};
 use super::withdrawals::{Admission, Departure};
@@ -60,6 +60,8 @@ pub struct Lockspaces {
     can_replay: bool,
     /// The last [`Event::Withdrawn`].
     withdrawn: BTreeSet<String>,
+    /// The last [`Event::Stale`].
+    stale: Vec<StaleVolume>,
     /// Has the same keys as the saved lockspaces.
     progress: BTreeMap<String, Progress>,
     /// `None` without a connection to the node daemon.
@@ -86,6 +88,7 @@ impl Lockspaces {
             saved,
             can_replay,
             withdrawn: BTreeSet::new(),
+            stale: Vec::new(),
             progress,
             cluster: None,
             requests,
@@ -106,6 +109,7 @@ impl Lockspaces {
             Event::Found(found) => self.found(&found, out),
             Event::LeaveLost => self.finish_lost_leave(now, out),
             Event::Withdrawn(names) => self.withdrawn = names,
+            Event::Stale(volumes) => self.stale = volumes,
             Event::Node(FromNode::Cluster(cluster)) => self.cluster = Some(*cluster),
             Event::Node(FromNode::Message {
                 from,
@@ -209,6 +213,7 @@ impl Lockspaces {
             lockspaces: lockspaces.map(describe).collect(),
             withdrawn: self.withdrawn.clone(),
             unreplayable: unreplayable.unwrap_or_default(),
+            stale: self.stale.clone(),
         }
     }
 

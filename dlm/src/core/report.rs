@@ -7,6 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use model::NodeId;
 
+use super::volume::Volume;
+
 /// The lockspaces in the kernel of one node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Report {
@@ -19,6 +21,26 @@ pub struct Report {
     /// its journal otherwise.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub unreplayable: BTreeMap<String, Vec<NodeId>>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub stale: Vec<StaleVolume>,
+}
+
+/// A shared volume that has grown, and may still have its old size on a node.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StaleVolume {
+    pub volume: Volume,
+    pub cause: StaleCause,
+}
+
+/// The reason why a [`StaleVolume`] is reported.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum StaleCause {
+    /// The volume is too small on this node, and its refresh has failed for this reason.
+    Failure(String),
+    /// The volume is too small on this node, and its refresh has not ended in time.
+    Delay,
+    /// This other member has not responded.
+    Silence(NodeId),
 }
 
 /// One lockspace in the kernel of a node.

@@ -8,12 +8,14 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD_NO_PAD as BASE64;
 use serde::{Deserialize, Serialize};
 
-use super::volume::Volume;
+use crate::core::volume::Volume;
 
 /// The bytes 128, 0, 0 in Base64.
 const PREFIX: &str = "gAAA";
-/// A message has at most one volume or one reason, which are far shorter.
-const TEXT_MAX: usize = 4096;
+/// The number of volumes in one [`Message::Sizes`].
+pub(super) const SIZES_MAX: usize = 64;
+/// A message has one reason, or at most [`SIZES_MAX`] volumes of less than 400 characters each.
+const TEXT_MAX: usize = 32 << 10;
 
 /// The random number of a request. It differs between nodes and between runs of a daemon.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -78,6 +80,8 @@ pub enum Rejection {
 pub enum Message {
     Request(RequestId, Refresh),
     Response(RequestId, Outcome),
+    /// The sectors of volumes that are active on the sender. It expects no response.
+    Sizes(Vec<(Volume, u64)>),
 }
 
 impl Message {
@@ -126,6 +130,13 @@ mod tests {
         let error = locks.receive(NodeId(1), &request().encode()).unwrap_err();
         assert_eq!(error.to_string(), "it has the unknown version 128; upgrade this node");
         assert!(locks.take_outputs().is_empty());
+    }
+
+    #[test]
+    fn the_longest_announcement_is_accepted() {
+        let volume: Volume = format!("{0}/{0}", "x".repeat(127)).parse().unwrap();
+        let message = Message::Sizes(vec![(volume, u64::MAX); SIZES_MAX]);
+        assert_eq!(Message::decode(&message.encode()), Some(message));
     }
 
     #[test]

@@ -6,21 +6,27 @@
 //!
 //! Nothing is saved. A refresh can be repeated safely, so a restarted receiver runs it again, and
 //! the client of a restarted requester makes a new request or gets a failure.
+//!
+//! After the end of a request, a node whose volume is too small repeats the refresh (`sizes`), and a
+//! member that has not responded is asked again (`silences`). Both are reported meanwhile.
 
 #![warn(clippy::wildcard_enum_match_arm)]
 
 mod message;
+mod silences;
+mod sizes;
 #[cfg(test)]
 mod tests;
-mod volume;
 
 use std::collections::{BTreeMap, VecDeque};
 
 use model::{Monotonic, NodeId};
 
-use super::report::Report;
+use super::report::{Report, StaleVolume};
+pub use super::volume::{InvalidVolume, LOCKSPACE_PREFIX, Volume};
 pub use message::{Message, Outcome, Refresh, Rejection, RequestId};
-pub use volume::{InvalidVolume, Volume};
+use silences::Silences;
+use sizes::Sizes;
 
 /// The time that the members get to respond. udev ends a program after three times as long.
 pub const TIMEOUT_MS: u64 = 60_000;
@@ -40,13 +46,17 @@ const OUTCOMES_MAX: usize = 256;
 pub enum Event {
     /// The current state of this node. `me` is `None` without a connection to the node daemon.
     Lockspaces { me: Option<NodeId>, report: Report },
+    /// The sectors of all volumes that are active on this node. They must be measured after the
+    /// arrival of the events that follow.
+    Measured(BTreeMap<Volume, u64>),
     /// A local client has made a request, and waits for [`Effect::Finish`].
     Requested(RequestId, Refresh),
     /// Another node has sent a message.
     Received(NodeId, Message),
     /// An [`Effect::Run`] has ended.
     Ran(Volume, Outcome),
-    /// The time of [`Refreshes::next_deadline`] has come.
+    /// The time of [`Refreshes::next_deadline`] has come, or other events have been handled. While a
+    /// volume group is shared, it is also needed every few seconds.
     Tick,
 }
 
@@ -89,10 +99,12 @@ pub struct Refreshes {
     me: Option<NodeId>,
     report: Report,
     requests: BTreeMap<RequestId, Request>,
-    /// The running refreshes, each with the request that it serves.
-    runs: BTreeMap<Volume, (NodeId, RequestId)>,
+    /// The running refreshes, each with the request that it serves, if any.
+    runs: BTreeMap<Volume, Option<(NodeId, RequestId)>>,
     /// The outcomes of the last runs, oldest first.
     outcomes: VecDeque<(RequestId, Outcome)>,
+    sizes: Sizes,
+    silences: Silences,
 }
 
 impl Refreshes {
@@ -100,10 +112,14 @@ impl Refreshes {
     pub fn handle(&mut self, now: Monotonic, event: Event, out: &mut Vec<Effect>) {
         match event {
             Event::Lockspaces { me, report } => (self.me, self.report) = (me, report),
+            Event::Measured(mut sizes) => {
+                sizes.retain(|volume, _| members_of(&self.report, volume).is_some());
+                self.sizes.set_local(sizes);
+            }
             Event::Requested(id, refresh) => self.open(now, id, refresh, out),
-            Event::Received(from, message) => self.receive(from, message, out),
-            Event::Ran(volume, outcome) => self.respond(&volume, outcome, out),
-            Event::Tick => {}
+            Event::Received(from, message) => self.receive(now, from, message, out),
+            Event::Ran(volume, outcome) => self.respond(now, &volume, outcome, out),
+            Event::Tick => self.catch_up(now, out),
         }
         self.excuse_nodes();
         self.repeat(now, out);
@@ -113,6 +129,11 @@ impl Refreshes {
     /// Returns the time at which the next [`Event::Tick`] is needed.
     pub fn next_deadline(&self) -> Option<Monotonic> {
         self.requests.values().map(|one| one.repeat_at.min(one.deadline())).min()
+    }
+
+    /// Returns the volumes that are too small on this node, or may be so on a silent member.
+    pub fn stale(&self, now: Monotonic) -> Vec<StaleVolume> {
+        self.sizes.stale(now).into_iter().chain(self.silences.stale()).collect()
     }
 
     fn open(&mut self, now: Monotonic, id: RequestId, refresh: Refresh, out: &mut Vec<Effect>) {
@@ -139,54 +160,109 @@ impl Refreshes {
         self.requests.insert(id, Request { refresh, began: now, repeat_at: now, outcomes });
     }
 
-    fn receive(&mut self, from: NodeId, message: Message, out: &mut Vec<Effect>) {
+    fn receive(&mut self, now: Monotonic, from: NodeId, message: Message, out: &mut Vec<Effect>) {
         match message {
-            Message::Request(id, refresh) => self.serve(from, id, refresh, out),
+            Message::Request(id, refresh) => self.serve(now, (from, id), refresh, out),
             Message::Response(id, outcome) => {
+                self.silences.note_response(from, id);
                 let request = self.requests.get_mut(&id);
                 if let Some(known) = request.and_then(|one| one.outcomes.get_mut(&from)) {
                     *known = outcome;
                 }
             }
+            Message::Sizes(sizes) => {
+                self.silences.hasten(now, from);
+                for (volume, sectors) in sizes {
+                    self.sizes.note_remote(now, &volume, sectors);
+                }
+            }
         }
     }
 
-    fn serve(&mut self, from: NodeId, id: RequestId, refresh: Refresh, out: &mut Vec<Effect>) {
+    fn serve(
+        &mut self,
+        now: Monotonic,
+        (from, id): (NodeId, RequestId),
+        refresh: Refresh,
+        out: &mut Vec<Effect>,
+    ) {
         let known = self.outcomes.iter().find(|(served, _)| *served == id);
         if let Some(outcome) = known.map(|(_, outcome)| outcome.clone()) {
-            return self.send(from, Message::Response(id, outcome), out);
+            return self.send(now, from, Message::Response(id, outcome), out);
         }
         // A local volume group can have the name of a group that other nodes share.
         if members_of(&self.report, &refresh.volume).is_none() {
-            return self.send(from, Message::Response(id, Outcome::Inactive), out);
+            return self.send(now, from, Message::Response(id, Outcome::Inactive), out);
+        }
+        if let Some(sectors) = refresh.sectors {
+            // A run can wait for udev, and udev for the requesting node. So this must need no run.
+            if self.sizes.get(&refresh.volume).is_some_and(|own| own >= sectors) {
+                return self.send(now, from, Message::Response(id, Outcome::Refreshed), out);
+            }
+            self.sizes.note_remote(now, &refresh.volume, sectors);
         }
         // A running refresh may have read older metadata, so a repetition of this request gets a
         // run of its own.
+        self.try_run(refresh, Some((from, id)), out);
+    }
+
+    fn try_run(
+        &mut self,
+        refresh: Refresh,
+        request: Option<(NodeId, RequestId)>,
+        out: &mut Vec<Effect>,
+    ) {
         if !self.runs.contains_key(&refresh.volume) && self.runs.len() < RUNS_MAX {
-            self.runs.insert(refresh.volume.clone(), (from, id));
+            self.runs.insert(refresh.volume.clone(), request);
             out.push(Effect::Run(refresh));
         }
     }
 
-    fn respond(&mut self, volume: &Volume, outcome: Outcome, out: &mut Vec<Effect>) {
-        let Some((from, id)) = self.runs.remove(volume) else { return };
+    fn respond(
+        &mut self,
+        now: Monotonic,
+        volume: &Volume,
+        outcome: Outcome,
+        out: &mut Vec<Effect>,
+    ) {
+        self.sizes.note_outcome(now, volume, &outcome);
+        let Some((from, id)) = self.runs.remove(volume).flatten() else { return };
         if self.outcomes.len() >= OUTCOMES_MAX {
             self.outcomes.pop_front();
         }
         self.outcomes.push_back((id, outcome.clone()));
-        self.send(from, Message::Response(id, outcome), out);
+        self.send(now, from, Message::Response(id, outcome), out);
     }
 
-    fn send(&mut self, to: NodeId, message: Message, out: &mut Vec<Effect>) {
+    fn send(&mut self, now: Monotonic, to: NodeId, message: Message, out: &mut Vec<Effect>) {
         match self.me {
-            Some(me) if me == to => self.receive(me, message, out),
+            Some(me) if me == to => self.receive(now, me, message, out),
             Some(_) => out.push(Effect::Send(to, message)),
             None => {}
         }
     }
 
+    /// Refreshes the volumes that are too small here, and lets the other members find theirs.
+    fn catch_up(&mut self, now: Monotonic, out: &mut Vec<Effect>) {
+        for refresh in self.sizes.due(now) {
+            self.try_run(refresh, None, out);
+        }
+        let Some(me) = self.me else { return };
+        let announcements = self.sizes.announce(me, &self.report);
+        out.extend(announcements.into_iter().map(|(to, message)| Effect::Send(to, message)));
+        for (to, volume, id) in self.silences.take_due(now) {
+            // The volume may have been reduced since the request.
+            let sectors = self.sizes.get(&volume);
+            self.send(now, to, Message::Request(id, Refresh { volume, sectors }), out);
+        }
+    }
+
     /// Forgets the nodes that are no longer members, and this node if it has reported the size.
     fn excuse_nodes(&mut self) {
+        let report = &self.report;
+        self.silences.retain(|node, volume| {
+            members_of(report, volume).is_some_and(|members| members.contains(&node))
+        });
         for request in self.requests.values_mut() {
             if let Some(members) = members_of(&self.report, &request.refresh.volume) {
                 request.outcomes.retain(|node, _| members.contains(node));
@@ -209,7 +285,7 @@ impl Refreshes {
             }
         }
         for (to, message) in due {
-            self.send(to, message, out);
+            self.send(now, to, message, out);
         }
     }
 
@@ -218,6 +294,9 @@ impl Refreshes {
             let is_open = now < request.deadline() && request.awaited().next().is_some();
             if !is_open {
                 let (volume, outcomes) = (request.refresh.volume.clone(), request.outcomes.clone());
+                for node in request.awaited().filter(|_| request.refresh.sectors.is_some()) {
+                    self.silences.begin(now, node, volume.clone(), *id);
+                }
                 out.push(Effect::Finish { id: *id, volume, result: Ok(outcomes) });
             }
             is_open

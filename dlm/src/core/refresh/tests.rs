@@ -8,7 +8,7 @@ use super::{
     Effect, Event, Message, Outcome, REQUESTS_MAX, RUNS_MAX, Refresh, Refreshes, Rejection,
     RequestId, TIMEOUT_MS, Volume,
 };
-use crate::core::report::Report;
+use crate::core::report::{Report, StaleCause};
 
 const ID: RequestId = RequestId(7);
 
@@ -21,7 +21,11 @@ fn resized() -> Refresh {
 }
 
 fn members(nodes: &[u32]) -> Event {
-    let lockspace = serde_json::json!({ "phase": "Joined", "change": 1, "members": nodes });
+    change(1, nodes, None)
+}
+
+fn change(number: u64, nodes: &[u32], pause: Option<&str>) -> Event {
+    let lockspace = serde_json::json!({ "phase": "Joined", "change": number, "members": nodes, "pause": pause });
     let report = serde_json::json!({ "lockspaces": { "lvm_shared": lockspace } });
     Event::Lockspaces { me: Some(NodeId(1)), report: serde_json::from_value(report).unwrap() }
 }
@@ -52,6 +56,26 @@ fn response(node: u32, outcome: Outcome) -> Event {
 
 fn responds(node: u32, id: RequestId, outcome: Outcome) -> Effect {
     Effect::Send(NodeId(node), Message::Response(id, outcome))
+}
+
+fn measured(sectors: u64) -> Event {
+    Event::Measured([(volume(), sectors)].into())
+}
+
+fn sizes(sectors: u64) -> Message {
+    Message::Sizes(vec![(volume(), sectors)])
+}
+
+fn causes(core: &Refreshes, now: u64) -> Vec<StaleCause> {
+    core.stale(Monotonic(now)).into_iter().map(|stale| stale.cause).collect()
+}
+
+/// Returns a node on which the volume has 4 sectors, and that has announced this.
+fn with_small_volume() -> Refreshes {
+    let mut core = with_members(&[1, 2]);
+    step(&mut core, 0, measured(4));
+    assert_eq!(step(&mut core, 0, Event::Tick), [Effect::Send(NodeId(2), sizes(4))]);
+    core
 }
 
 fn finished<const N: usize>(outcomes: [(u32, Outcome); N]) -> Effect {
@@ -166,4 +190,78 @@ fn requests_and_runs_are_limited() {
     assert_eq!(runs, RUNS_MAX);
     let rejected = Effect::Finish { id: ID, volume: volume(), result: Err(Rejection::Busy) };
     assert_eq!(step(&mut core, 0, Event::Requested(ID, resized())), [rejected]);
+}
+
+#[test]
+fn a_size_is_announced_when_it_is_new_and_for_each_change_of_the_running_lockspace() {
+    let mut core = with_small_volume();
+    let with_local_group = [(volume(), 4), ("local/root".parse().unwrap(), 4)];
+    for (event, announced) in [
+        (Event::Measured(with_local_group.into()), None),
+        (measured(8), Some(8)),
+        (change(2, &[1, 2], Some("Log")), None),
+        (change(2, &[1, 2], None), Some(8)),
+        (Event::Received(NodeId(2), sizes(8)), None),
+        (Event::Received(NodeId(2), sizes(4)), None),
+    ] {
+        assert_eq!(step(&mut core, 0, event), []);
+        let expected = announced.map(|sectors| Effect::Send(NodeId(2), sizes(sectors)));
+        assert_eq!(step(&mut core, 0, Event::Tick), Vec::from_iter(expected));
+    }
+}
+
+#[test]
+fn a_node_that_has_missed_the_request_catches_up() {
+    let mut core = with_small_volume();
+    step(&mut core, 0, Event::Received(NodeId(2), sizes(8)));
+    assert_eq!(step(&mut core, 0, Event::Tick), [Effect::Run(resized())]);
+    assert_eq!(step(&mut core, 10_000, Event::Tick), []);
+    assert_eq!((causes(&core, 9_999), causes(&core, 10_000)), (vec![], vec![StaleCause::Delay]));
+    step(&mut core, 10_001, measured(8));
+    assert_eq!(step(&mut core, 10_001, Event::Ran(volume(), Outcome::Refreshed)), []);
+    assert_eq!(causes(&core, 10_001), []);
+}
+
+#[test]
+fn a_failed_refresh_is_repeated_and_reported_until_the_volume_has_grown_or_is_inactive() {
+    for end in [measured(8), Event::Measured(BTreeMap::new())] {
+        let (mut core, failed) = (with_small_volume(), Outcome::Failed("no disk".into()));
+        assert_eq!(step(&mut core, 0, request(2, ID)), [Effect::Run(resized())]);
+        step(&mut core, 0, Event::Ran(volume(), failed.clone()));
+        for at in [5_000, 10_000, 20_000, 40_000, 80_000, 140_000] {
+            step(&mut core, at - 1, measured(4));
+            assert_eq!(causes(&core, at - 1), [StaleCause::Failure("no disk".into())]);
+            assert_eq!(step(&mut core, at - 1, Event::Tick), []);
+            assert_eq!(step(&mut core, at, Event::Tick), [Effect::Run(resized())]);
+            assert_eq!(step(&mut core, at, Event::Ran(volume(), failed.clone())), []);
+        }
+        step(&mut core, 140_001, end);
+        assert_eq!(causes(&core, 140_001), []);
+    }
+}
+
+#[test]
+fn a_node_that_has_the_size_responds_although_a_run_waits_for_udev() {
+    let mut core = with_small_volume();
+    let check = Message::Request(RequestId(8), Refresh { volume: volume(), sectors: None });
+    step(&mut core, 0, Event::Received(NodeId(2), check));
+    step(&mut core, 0, measured(8));
+    assert_eq!(step(&mut core, 0, request(2, ID)), [responds(2, ID, Outcome::Refreshed)]);
+}
+
+#[test]
+fn a_silent_member_is_reported_and_asked_until_it_responds_or_leaves() {
+    for end in [response(2, Outcome::Inactive), members(&[1])] {
+        let mut core = with_members(&[1, 2]);
+        step(&mut core, 0, measured(8));
+        step(&mut core, 0, Event::Requested(ID, resized()));
+        step(&mut core, TIMEOUT_MS, Event::Tick);
+        assert_eq!(step(&mut core, 119_999, Event::Tick), []);
+        assert_eq!(step(&mut core, 120_000, Event::Tick), [asks(2, ID, resized())]);
+        step(&mut core, 120_001, Event::Received(NodeId(2), sizes(4)));
+        assert_eq!(step(&mut core, 120_001, Event::Tick), [asks(2, ID, resized())]);
+        assert_eq!(causes(&core, 120_001), [StaleCause::Silence(NodeId(2))]);
+        step(&mut core, 120_002, end);
+        assert_eq!(causes(&core, 120_002), []);
+    }
 }

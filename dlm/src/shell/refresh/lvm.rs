@@ -1,5 +1,6 @@
 //! Refreshes a volume on this host.
 
+use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, Read as _, Seek as _};
 use std::process::{Command, Stdio};
@@ -14,17 +15,25 @@ use crate::shell::error::{cannot, file_error};
 /// The number of bytes of LVM's messages that a failure quotes.
 const REASON_MAX: u64 = 400;
 
+/// Returns the sectors of each volume that is active on this host.
+pub(super) fn sizes(paths: &Paths) -> io::Result<BTreeMap<Volume, u64>> {
+    let measure = |device: fs::DirEntry| {
+        // A device can disappear at any time.
+        let read = |file: &str| fs::read_to_string(device.path().join(file)).ok();
+        let volume = Volume::from_device_name(read("dm/name")?.trim_end())?;
+        let sectors: u64 = read("size")?.trim_end().parse().ok()?;
+        // LVM is still activating an empty device, and a refresh would interfere with that.
+        (sectors > 0).then_some((volume, sectors))
+    };
+    let directory = paths.at("/sys/block");
+    let devices = fs::read_dir(&directory).and_then(Iterator::collect::<io::Result<Vec<_>>>);
+    let devices = devices.map_err(|error| file_error("list", &directory, error))?;
+    Ok(devices.into_iter().filter_map(measure).collect())
+}
+
 /// Returns the size of a volume in sectors, or `None` if it is not active on this host.
 pub(crate) fn sectors(paths: &Paths, volume: &Volume) -> io::Result<Option<u64>> {
-    let (directory, name) = (paths.at("/sys/block"), volume.device_name());
-    for device in fs::read_dir(&directory).map_err(|error| file_error("list", &directory, error))? {
-        let device = device?.path();
-        if fs::read_to_string(device.join("dm/name")).is_ok_and(|text| text.trim_end() == name) {
-            let size = fs::read_to_string(device.join("size"))?;
-            return size.trim_end().parse().map(Some).map_err(io::Error::other);
-        }
-    }
-    Ok(None)
+    Ok(sizes(paths)?.remove(volume))
 }
 
 /// Refreshes the volume if it is active and needs that. Blocks for as long as LVM runs.
@@ -49,8 +58,8 @@ fn try_run(paths: &Paths, Refresh { volume, sectors: wanted }: &Refresh) -> io::
 
 /// Runs `lvchange --refresh`.
 ///
-/// The requesting node holds the group's lock, so this takes none. `--partial` is left out: it
-/// would map a disk that this host cannot see to I/O errors, and report success.
+/// The requesting node may hold the group's lock, so this takes none. `--partial` is left out:
+/// it would map a disk that this host cannot see to I/O errors, and report success.
 ///
 /// The timeout of a request does not kill LVM, because that could leave the volume suspended. For
 /// the same reason its messages go to a file, which outlives the worker as a pipe would not.

@@ -23,14 +23,16 @@ use model::{Monotonic, NodeId, Paths};
 use super::narration::{Narration, log_error};
 use crate::core::link::{self, ToNode};
 use crate::core::refresh::{
-    Effect, Event, Message, Outcome, Refresh, Refreshes, RequestId, Volume,
+    Effect, Event, LOCKSPACE_PREFIX, Message, Outcome, Refresh, Refreshes, RequestId, Volume,
 };
-use crate::core::report::Report;
+use crate::core::report::{Report, StaleVolume};
 pub(crate) use clients::ask;
 use inbox::{Inbox, Input, Poster, Response};
 pub(crate) use lvm::sectors;
 
 const ROOT: u32 = 0;
+/// The interval at which the sizes of the volumes are read.
+const MEASURE_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The refreshes of volumes with their clients.
 #[derive(Debug)]
@@ -41,6 +43,8 @@ pub(super) struct Refresher {
     poster: Poster,
     /// The clients that wait for the end of their request.
     clients: BTreeMap<RequestId, Sender<Response>>,
+    /// `None` while lvmlockd has no lockspace.
+    measure_at: Option<Instant>,
     began: Instant,
 }
 
@@ -48,7 +52,7 @@ impl Refresher {
     pub(super) fn new(paths: &Paths) -> io::Result<Self> {
         let (inbox, poster) = Inbox::open()?;
         let (paths, core, began) = (paths.clone(), Refreshes::default(), Instant::now());
-        Ok(Self { paths, core, inbox, poster, clients: BTreeMap::new(), began })
+        Ok(Self { paths, core, inbox, poster, clients: BTreeMap::new(), measure_at: None, began })
     }
 
     /// Opens the sockets and installs the udev rule. A failure must not keep locking paused, so it
@@ -79,8 +83,23 @@ impl Refresher {
         }
     }
 
+    /// Makes [`Self::advance`] due, because a lockspace has started.
+    pub(super) fn note_start(&mut self) {
+        self.measure_at = Some(Instant::now());
+    }
+
     pub(super) fn next_deadline(&self) -> Option<Instant> {
-        self.core.next_deadline().map(|at| self.began + Duration::from_millis(at.0))
+        let core = self.core.next_deadline().map(|at| self.began + Duration::from_millis(at.0));
+        core.into_iter().chain(self.measure_at).min()
+    }
+
+    /// Returns the volumes that have not got their new size, as of the last [`Self::advance`].
+    pub(super) fn stale(&self) -> Vec<StaleVolume> {
+        self.core.stale(self.now())
+    }
+
+    fn now(&self) -> Monotonic {
+        Monotonic(u64::try_from(self.began.elapsed().as_millis()).unwrap_or(u64::MAX))
     }
 
     /// Handles all inputs, and returns the messages for the node daemon. Call this when the
@@ -91,10 +110,15 @@ impl Refresher {
         report: Report,
         narration: &Narration,
     ) -> Vec<ToNode> {
-        let now = Monotonic(u64::try_from(self.began.elapsed().as_millis()).unwrap_or(u64::MAX));
-        let mut effects = Vec::new();
+        let (now, inputs, mut effects) = (self.now(), self.inbox.take(), Vec::new());
+        let is_shared = report.lockspaces.keys().any(|name| name.starts_with(LOCKSPACE_PREFIX));
+        self.measure_at = is_shared.then(|| Instant::now() + MEASURE_INTERVAL);
         self.core.handle(now, Event::Lockspaces { me, report }, &mut effects);
-        for input in self.inbox.take() {
+        match if is_shared { lvm::sizes(&self.paths) } else { Ok(BTreeMap::new()) } {
+            Ok(sizes) => self.core.handle(now, Event::Measured(sizes), &mut effects),
+            Err(error) => tracing::debug!("cannot read the sizes of the volumes: {error}"),
+        }
+        for input in inputs {
             let event = match input {
                 Input::Request(id, refresh, client) => {
                     self.clients.insert(id, client);
@@ -104,6 +128,7 @@ impl Refresher {
             };
             self.core.handle(now, event, &mut effects);
         }
+        self.core.handle(now, Event::Tick, &mut effects);
         let mut messages = Vec::new();
         for effect in effects {
             match effect {
@@ -130,6 +155,9 @@ impl Refresher {
         let volume = refresh.volume.clone();
         let spawned = thread::Builder::new().spawn(move || {
             let outcome = lvm::run(&paths, &refresh);
+            if let Outcome::Failed(reason) = &outcome {
+                tracing::warn!("cannot refresh volume {} on this node: {reason}", refresh.volume);
+            }
             poster.post(Input::Event(Event::Ran(refresh.volume, outcome)));
         });
         if let Err(error) = spawned {

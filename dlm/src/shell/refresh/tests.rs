@@ -5,7 +5,7 @@ use std::fs;
 use std::os::unix::net::UnixStream;
 use std::path::Path;
 use std::thread;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use model::{NodeId, Paths};
 
@@ -13,6 +13,7 @@ use super::{Refresher, clients, udev};
 use crate::control;
 use crate::core::link::{Message, ToNode};
 use crate::core::refresh::{Outcome, Volume};
+use crate::core::report::{Report, StaleCause};
 use crate::shell::narration::Narration;
 use crate::shell::process::sleep;
 
@@ -76,6 +77,58 @@ fn grow(second: &mut Host) -> (Outcome, String) {
     let outcome = outcomes.remove("node 2").unwrap();
     assert_eq!((outcomes.len(), first.read("/calls").as_str()), (0, ""));
     (outcome, first.read("/dev/kmsg"))
+}
+
+/// Lets two hosts talk without a client until the second one is in the wanted state.
+fn settle(first: &mut Host, second: &mut Host, is_done: impl Fn(&Host) -> bool) {
+    let deadline = Instant::now() + Duration::from_secs(30);
+    while !is_done(second) {
+        assert!(Instant::now() < deadline, "{:?}", second.refresher);
+        first.advance(1, second);
+        second.advance(2, first);
+        sleep(Duration::from_millis(2));
+    }
+}
+
+#[test]
+fn a_node_that_has_missed_the_request_gets_the_new_size() {
+    let mut first = Host::new("shared-data", "16", "");
+    let mut second = Host::new("shared-data", "8", "echo 16 >sys/block/dm-0/size");
+    settle(&mut first, &mut second, |host| host.read(SIZE) == "16\n");
+    assert_eq!(first.read("/calls"), "");
+}
+
+#[test]
+fn a_failure_is_reported_until_the_volume_is_deactivated() {
+    let mut first = Host::new("shared-data", "16", "");
+    let mut second = Host::new("shared-data", "8", "echo 'PV is missing' >&2; exit 5");
+    settle(&mut first, &mut second, |host| {
+        host.refresher.stale().iter().any(
+            |one| matches!(&one.cause, StaleCause::Failure(text) if text.contains("PV is missing")),
+        )
+    });
+    fs::remove_dir_all(second.paths.at("/sys/block/dm-0")).unwrap();
+    second.advance(2, &first);
+    assert_eq!(second.refresher.stale(), []);
+}
+
+#[test]
+fn sizes_are_read_from_the_start_of_a_lockspace_until_lvmlockd_has_none() {
+    let (mut first, second) = (Host::new("shared-data", "8", ""), Host::new("", "0", ""));
+    assert_eq!(first.refresher.next_deadline(), None);
+    first.refresher.note_start();
+    assert!(first.refresher.next_deadline().is_some_and(|at| at <= Instant::now()));
+    first.advance(1, &second);
+    assert!(first.refresher.next_deadline().is_some());
+    first.refresher.advance(None, Report::default(), &Narration::default());
+    assert_eq!(first.refresher.next_deadline(), None);
+}
+
+#[test]
+fn a_volume_that_is_being_activated_is_not_refreshed() {
+    let mut second = Host::new("shared-data", "0", "");
+    assert_eq!(grow(&mut second), (Outcome::Inactive, String::new()));
+    assert_eq!(second.read("/calls"), "");
 }
 
 #[test]

@@ -98,7 +98,7 @@ impl Worker {
                 self.steering.read_plock()?;
             }
             self.steering.tick()?;
-            self.steering.advance_refreshes(readable.refreshes);
+            self.steering.advance_refreshes(readable.refreshes)?;
             self.respond(readable.status);
             match if readable.signals { self.signals.take()? } else { None } {
                 Some(Order::Stop) if self.steering.try_close()? => break,

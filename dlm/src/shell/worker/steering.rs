@@ -157,11 +157,13 @@ impl Steering {
     }
 
     /// Advances the refreshes of volumes if they have inputs or are due.
-    pub(super) fn advance_refreshes(&mut self, is_readable: bool) {
+    pub(super) fn advance_refreshes(&mut self, is_readable: bool) -> io::Result<()> {
         if is_readable || self.refresher.next_deadline().is_some_and(|at| Instant::now() >= at) {
             let me = self.core.cluster().map(|cluster| cluster.me);
             self.messages.extend(self.refresher.advance(me, self.core.report(), &self.narration));
+            self.handle(Event::Stale(self.refresher.stale()))?;
         }
+        Ok(())
     }
 
     pub(super) fn next_deadline(&self) -> Option<Instant> {
@@ -443,6 +445,7 @@ impl Steering {
                 let me = self.core.cluster().map(|cluster| cluster.me);
                 let me = me.ok_or_else(|| io::Error::other("a start needs the cluster"))?;
                 self.kernel.start(&lockspace)?;
+                self.refresher.note_start();
                 self.plocks.started(lockspace_id(&lockspace), change, me, &members)
             }
             Effect::Finish { lockspace, result } => {

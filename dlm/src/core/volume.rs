@@ -8,6 +8,9 @@ use serde::{Deserialize, Serialize};
 /// LVM's limit for the name of a volume or of a volume group.
 const NAME_MAX: usize = 127;
 
+/// The beginning of the name of each lockspace of lvmlockd.
+pub const LOCKSPACE_PREFIX: &str = "lvm_";
+
 /// A logical volume, written as `VG/LV`. No program can mistake that text for an option.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
@@ -24,12 +27,16 @@ pub struct InvalidVolume(String);
 impl Volume {
     /// Returns the lockspace that lvmlockd uses for the volume's group.
     pub fn lockspace(&self) -> String {
-        format!("lvm_{}", self.group)
+        format!("{LOCKSPACE_PREFIX}{}", self.group)
     }
 
-    /// Returns the name of the active volume in the kernel's device mapper.
-    pub fn device_name(&self) -> String {
-        format!("{}-{}", self.group.replace('-', "--"), self.name.replace('-', "--"))
+    /// Returns the volume that has this name in the kernel's device mapper. LVM doubles each hyphen
+    /// of a name there, and adds a third part for an internal layer of a volume.
+    pub fn from_device_name(text: &str) -> Option<Self> {
+        let masked = text.replace("--", "/");
+        let (group, name) = masked.split_once('-').filter(|(_, name)| !name.contains('-'))?;
+        let (group, name) = (group.replace('/', "-"), name.replace('/', "-"));
+        (is_name(&group) && is_name(&name)).then_some(Self { group, name })
     }
 }
 
@@ -82,7 +89,11 @@ mod tests {
             let volume: Volume = text.parse().unwrap();
             assert_eq!(volume.to_string(), "sha-red/da-ta");
             assert_eq!(volume.lockspace(), "lvm_sha-red");
-            assert_eq!(volume.device_name(), "sha--red-da--ta");
+            assert_eq!(Volume::from_device_name("sha--red-da--ta"), Some(volume));
+        }
+        assert_eq!(Volume::from_device_name("a---b--").unwrap().to_string(), "a-/b-");
+        for other in ["mpatha", "shared-data-real", "a--b", "--a-b", "a b-c"] {
+            assert_eq!(Volume::from_device_name(other), None, "{other}");
         }
     }
 
