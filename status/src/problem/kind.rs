@@ -75,6 +75,8 @@ pub enum ProblemKind {
     LockspaceRefused,
     /// A GFS2 file system has withdrawn on a node after an error, and is still mounted there.
     FileSystemWithdrawn,
+    /// A shared volume has grown, and has or may have its old size on a node.
+    VolumeNotRefreshed,
 
     // The following kinds, and `NoQuorum`, are reported by the controller as conditions that it
     // waits for.

@@ -6,6 +6,7 @@
 mod events;
 #[cfg(test)]
 mod tests;
+mod volumes;
 mod withdrawals;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -3,9 +3,9 @@
 use std::net::Ipv4Addr;
 
 use dlm::core::link::ToNode;
-use dlm::core::report::LocalLockspace;
+use dlm::core::report::{LocalLockspace, StaleCause, StaleVolume};
 use dlm::core::table::{Action, Instance, Request};
-use status::problem::ProblemKind;
+use status::problem::{ProblemKind, Subject};
 
 use super::*;
 use crate::core::Input;
@@ -237,4 +237,28 @@ fn a_withdrawn_member_is_still_fenced_after_the_one_that_cannot_replay_has_left(
     cluster.amend_report(node, |one| one.unreplayable = [("web".to_owned(), vec![dc])].into());
     cluster.amend_report(node, |one| one.unreplayable.clear());
     assert_eq!(cluster.core(dc).attributes.get(node, crmd::core::TERMINATE), Some("true"));
+}
+
+#[test]
+fn a_volume_with_its_old_size_is_shown_everywhere_with_its_node_and_remedy() {
+    let mut cluster = Cluster::mounted(&ALL);
+    for (reporter, cause) in [
+        (ALL[2], StaleCause::Failure("no disk".into())),
+        (ALL[2], StaleCause::Delay),
+        (ALL[1], StaleCause::Silence(ALL[2])),
+    ] {
+        let mut shown = |stale: Vec<StaleVolume>| {
+            cluster.amend_report(reporter, |report| report.stale = stale);
+            cluster.problem_kinds(reporter);
+            cluster.run(100);
+            let problems = cluster.core(ALL[0]).problems(cluster.clocks());
+            problems.into_iter().find(|one| one.kind == ProblemKind::VolumeNotRefreshed)
+        };
+        let stale = StaleVolume { volume: "shared/data".parse().unwrap(), cause };
+        let problem = shown(vec![stale]).unwrap();
+        assert_eq!(problem.subject, Subject::Node("n3".into()));
+        let text = problem.to_string();
+        assert!(text.ends_with("(on n3): lvchange --refresh shared/data"), "{text}");
+        assert_eq!(shown(Vec::new()), None);
+    }
 }
