@@ -59,7 +59,7 @@ impl NodeCore {
     }
 
     pub(super) fn shares_log(&self, node: NodeId) -> bool {
-        node == self.settings.me || self.consensus.has_met(node)
+        self.roster().shares_log(node)
     }
 
     fn continuity(&self, member: &Member) -> Continuity {

@@ -581,7 +581,7 @@ impl NodeCore {
 
     /// Returns the current members other than this node.
     pub(super) fn others(&self) -> Vec<NodeId> {
-        self.view.members.keys().copied().filter(|node| *node != self.settings.me).collect()
+        self.roster().others()
     }
 
     pub(super) fn send(&self, to: NodeId, message: PeerMessage, out: &mut Vec<Output>) {
@@ -604,11 +604,7 @@ impl NodeCore {
 
     /// Returns a node's name, or `node <ID>` if the name is unknown.
     pub fn name_of(&self, node: NodeId) -> String {
-        let removed = || self.controller.seen_nodes().find(|seen| seen.0 == node);
-        match self.settings.nodelist.get(&node).or_else(|| self.controller.remote_name(node)) {
-            Some(name) => name.to_string(),
-            None => removed().map_or_else(|| format!("node {node}"), |(_, name)| name.to_owned()),
-        }
+        self.roster().name_of(node)
     }
 }
 

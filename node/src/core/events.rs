@@ -55,18 +55,9 @@ impl NodeCore {
             node: self.target(target).name.as_str().into(),
             action: action.to_owned(),
             user: caller.user.clone(),
-            client: self.recorded_client(self.settings.me, caller),
+            client: self.roster().recorded_client(self.settings.me, caller),
         };
         self.record_event(JournalEntry { time: now.wall, what }, out);
-    }
-
-    /// Returns `HOST/TOOL` for a request that the member `from` has received. The client of a
-    /// caller on a remote node has its host already.
-    pub(super) fn recorded_client(&self, from: NodeId, caller: &Caller) -> String {
-        match caller.client.contains('/') {
-            true => caller.client.clone(),
-            false => format!("{}/{}", self.name_of(from), caller.client),
-        }
     }
 
     /// Records a journal event if the changed node attribute reports that a backend server of a

@@ -13,10 +13,10 @@ use crmd::core::entry::Entry;
 use crmd::core::interface::Duty;
 use membership::raft;
 use model::NodeId;
-use model::feature::{Feature, Levels, NodeLevel};
+use model::feature::Levels;
 
 use super::interface::Output;
-use super::message::{Ask, Change, Outcome, ToolId};
+use super::message::{Ask, Change, ToolId};
 use super::node_core::NodeCore;
 use super::state::Pending;
 use super::store::{self, FEATURE_LEVEL};
@@ -29,20 +29,12 @@ const RETRY_MS: u64 = 2_000;
 impl NodeCore {
     /// Returns the last level that a node has announced, or `None` if it has not responded yet.
     pub fn level_of(&self, node: NodeId) -> Option<u32> {
-        if node == self.settings.me {
-            return Some(FEATURE_LEVEL);
-        }
-        self.peer_reports.get(node).map(|report| report.level)
+        self.roster().level_of(node)
     }
 
     /// Returns the levels of the log and of all nodes of corosync.conf.
     pub(super) fn levels(&self) -> Levels {
-        let node = |id: &NodeId| NodeLevel {
-            name: self.name_of(*id),
-            level: self.level_of(*id),
-            is_member: self.view.members.contains_key(id),
-        };
-        Levels::new(self.store.feature_level(), self.settings.nodelist.keys().map(node).collect())
+        self.roster().levels()
     }
 
     /// Proposes a higher feature level if this node is the DC and all nodes support it.
@@ -57,15 +49,6 @@ impl NodeCore {
             let data = store::encode(&Entry::FeatureLevel(level));
             self.notify_consensus(now, raft::Event::Propose { id, data });
         }
-    }
-
-    /// Checks that the cluster may begin to use `feature`.
-    ///
-    /// # Errors
-    /// Returns an error that names the nodes to upgrade or to start.
-    pub(super) fn require_feature(&self, feature: Feature) -> Result<(), Outcome> {
-        let checked = self.levels().require(feature);
-        checked.map_err(|refusal| Outcome::refused(refusal.exit_code(), refusal.to_string()))
     }
 
     /// Routes a local tool's change. If another node is the DC and the cluster lacks a feature, the

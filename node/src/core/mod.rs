@@ -54,6 +54,7 @@ mod peer_reports;
 mod problems;
 mod remote_io;
 mod remotes;
+mod roster;
 pub mod sbd_report;
 mod size;
 mod stalemate;

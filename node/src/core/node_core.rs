@@ -26,6 +26,7 @@ use super::message::PeerMessage;
 use super::names::Nodelist;
 use super::peer_reports::PeerReports;
 use super::remotes::Terms;
+use super::roster::Roster;
 use super::state::{
     Admitted, AlertedFencings, DlmClient, GoingAlone, KeptAttributes, Leaving, Listening,
     LogRequests, Mandate, OwnExecutor, PendingDecisions, PendingRequests, Pings, Policy, Postponed,
@@ -471,6 +472,17 @@ impl NodeCore {
     /// cannot be written) or ordinary member.
     pub(super) fn duty(&self) -> Duty {
         self.mandate.duty()
+    }
+
+    pub(super) fn roster(&self) -> Roster<'_> {
+        Roster {
+            settings: &self.settings,
+            view: &self.view,
+            store: &self.store,
+            consensus: &self.consensus,
+            controller: &self.controller,
+            peer_reports: &self.peer_reports,
+        }
     }
 
     /// Returns this node's copy of the complete CIB.

@@ -243,7 +243,7 @@ impl NodeCore {
         if let Err(outcome) = is_allowed {
             return self.respond(requester, outcome, out);
         }
-        let client = self.recorded_client(from, &change.caller);
+        let client = self.roster().recorded_client(from, &change.caller);
         let (time, levels) = (now.wall, self.levels());
         self.start_task(now, Task::Change { requester, change, from, client, time, levels }, out);
     }

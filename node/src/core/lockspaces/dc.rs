@@ -58,7 +58,7 @@ impl NodeCore {
 
     /// Checks that no node may run an older version. Returns `false` if that will soon be known.
     pub(super) fn check_versions(&self) -> Result<bool, Refusal> {
-        match self.require_feature(model::feature::Feature::Lockspaces) {
+        match self.roster().require_feature(model::feature::Feature::Lockspaces) {
             Ok(()) => Ok(true),
             Err(outcome) if outcome.code == model::ExitCode::TempFail => Ok(false),
             Err(outcome) => Err(Refusal::OlderNodes(outcome.message)),

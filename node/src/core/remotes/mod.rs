@@ -84,7 +84,7 @@ impl NodeCore {
 
     /// Takes a remote node over, which only a node that may start resources does.
     fn claim(&mut self, id: u64, name: NodeName, endpoint: Endpoint, out: &mut Vec<Output>) {
-        let refusal = if let Err(outcome) = self.require_feature(Feature::RemoteNodes) {
+        let refusal = if let Err(outcome) = self.roster().require_feature(Feature::RemoteNodes) {
             let is_final = outcome.code != ExitCode::TempFail;
             Some(if is_final { LinkError::Rejected } else { LinkError::Unreachable }(
                 outcome.message,

@@ -104,7 +104,7 @@ impl NodeCore {
         edit.validate().map_err(|error| Outcome::refused(ExitCode::Usage, error.to_string()))?;
         self.check_ticket_access(now, &change.caller, &edit)?;
         if self.store.tickets().is_empty() {
-            self.require_feature(model::feature::Feature::Tickets)?;
+            self.roster().require_feature(model::feature::Feature::Tickets)?;
         }
         if edit.revokes() && !edit.only_if_new {
             let is_known = self.revoke(now, &change.caller, &edit, out);
@@ -167,7 +167,7 @@ impl NodeCore {
     ) -> bool {
         let before = self.tickets.state_of(self.store.tickets(), &edit.ticket, now.monotonic);
         if let Some(before) = before.filter(|before| before.is_granted()) {
-            let client = self.recorded_client(self.settings.me, caller);
+            let client = self.roster().recorded_client(self.settings.me, caller);
             for event in differences(Some(&before), edit.apply(Some(&before), now.wall).as_ref()) {
                 self.record_ticket_event(now, &edit.ticket, event, (&caller.user, &client), out);
             }
@@ -279,7 +279,7 @@ impl NodeCore {
             edit,
             lease,
             author: change.caller.user.clone(),
-            client: self.recorded_client(from, &change.caller),
+            client: self.roster().recorded_client(from, &change.caller),
             time: now.wall,
         })
     }
