@@ -13,6 +13,7 @@ use status::problem::ProblemKind;
 
 use super::alerts::AlertEvent;
 use super::interface::Output;
+use super::lockspaces;
 use super::message::{Outcome, PeerMessage, Requester, ReunionMessage};
 use super::node_core::NodeCore;
 use super::state::{Pending, Policy, Withdrawal};
@@ -126,7 +127,7 @@ impl NodeCore {
                 }
                 if matches!(reason, raft::ResetReason::GivenUp { .. } | raft::ResetReason::Diverged)
                 {
-                    self.surrender_locks(now, out);
+                    self.notify_lockspaces(now, lockspaces::Event::LogGivenUp, out);
                 }
                 self.reset(now, winner, reason, out);
             }
@@ -239,8 +240,8 @@ impl NodeCore {
             Ok(Applied::Node(_)) => self.publish_node_records(now),
             Ok(Applied::Level | Applied::Lockspace(None)) => {}
             Ok(Applied::Lockspace(Some(transition))) => {
-                self.publish_lock_holders(now);
-                self.handle_lockspace_applied(now, &transition, out);
+                self.notify_lockspaces(now, lockspaces::Event::PublishHolders, out);
+                self.notify_lockspaces(now, lockspaces::Event::Applied(transition), out);
             }
             Ok(Applied::Ticket(transition)) => self.handle_ticket_applied(now, *transition, out),
             Err(error) => {

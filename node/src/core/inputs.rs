@@ -10,6 +10,7 @@ use model::{ExecutorCommand, ExecutorPolicy, ExecutorReport, NodeId, View};
 
 use super::alerts::AlertEvent;
 use super::interface::Output;
+use super::lockspaces;
 use super::message::{PING_ID, PeerMessage, ReunionMessage};
 use super::node_core::NodeCore;
 use super::tickets::Receiver;
@@ -165,7 +166,7 @@ impl NodeCore {
             }
             PeerMessage::TicketLeases(leases) => self.receive_leases(now, from, leases, out),
             PeerMessage::Lockspaces(message) => {
-                self.handle_lockspace_message(now, from, message, out);
+                self.notify_lockspaces(now, lockspaces::Event::Message { from, message }, out);
             }
             PeerMessage::Remotes(message) => self.handle_remote_message(now, from, message, out),
             PeerMessage::Report(report) => {
@@ -301,7 +302,7 @@ impl NodeCore {
 
     pub(super) fn handle_peer_up(&mut self, now: Now, node: NodeId, out: &mut Vec<Output>) {
         self.links.insert(node);
-        self.tell_dlm(dlm::core::link::FromNode::Interrupted(node), out);
+        self.notify_lockspaces(now, lockspaces::Event::PeerUp(node), out);
         self.send_leases(now, node, out);
         self.send(node, PeerMessage::ping(), out);
         if self.pings.take_unanswered(node) {

@@ -288,7 +288,7 @@ impl NodeCore {
     pub(super) fn handle_release(&mut self, now: Now, out: &mut Vec<Output>) {
         // The log may have accepted a join of which this node has not heard.
         let is_joining =
-            !self.is_recorded_clean(self.settings.me) && self.dlm.has_reported_lockspace();
+            !self.is_recorded_clean(self.settings.me) && self.lockspaces.has_reported_lockspace();
         if (self.has_lockspace() || is_joining) && Safeguard::LockHolderNeverClean.is_enabled() {
             return self.leave_as_lost(now, out);
         }

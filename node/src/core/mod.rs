@@ -45,6 +45,7 @@ pub mod journal;
 mod leader_check;
 mod leave;
 mod liveness;
+mod lockspace_adapter;
 mod lockspaces;
 mod meetings;
 pub mod message;

@@ -22,15 +22,16 @@ use stonithd::core::Fencer;
 use super::alerts::AlertEvent;
 use super::interface::{DocumentParts, Input, Output, Settings};
 use super::journal::Journal;
+use super::lockspaces::{self, Lockspaces};
 use super::message::PeerMessage;
 use super::names::Nodelist;
 use super::peer_reports::PeerReports;
 use super::remotes::Terms;
 use super::roster::Roster;
 use super::state::{
-    Admitted, AlertedFencings, DlmClient, GoingAlone, KeptAttributes, Leaving, Listening,
-    LogRequests, Mandate, OwnExecutor, PendingDecisions, PendingRequests, Pings, Policy, Postponed,
-    Problems, RemoteLinks, Repetitions, Sightings, SmallQuorum, StoppedLog, Succession, Withdrawal,
+    Admitted, AlertedFencings, GoingAlone, KeptAttributes, Leaving, Listening, LogRequests,
+    Mandate, OwnExecutor, PendingDecisions, PendingRequests, Pings, Policy, Postponed, Problems,
+    RemoteLinks, Repetitions, Sightings, SmallQuorum, StoppedLog, Succession, Withdrawal,
 };
 use super::store::Store;
 use super::tickets::Tickets;
@@ -85,7 +86,7 @@ pub struct NodeCore {
     /// yet.
     pub(super) unwritten: PendingDecisions,
     pub(super) tickets: Tickets,
-    pub(super) dlm: DlmClient,
+    pub(super) lockspaces: Lockspaces,
     pub(super) remote_links: RemoteLinks,
     /// The settings last sent to this node's remote nodes.
     pub(super) remote_terms: Terms,
@@ -190,7 +191,7 @@ impl NodeCore {
             listening: Listening::new(),
             unwritten: PendingDecisions::default(),
             tickets: Tickets::default(),
-            dlm: DlmClient::default(),
+            lockspaces: Lockspaces::default(),
             remote_links: RemoteLinks::default(),
             remote_terms: Terms::default(),
             remote_boots: BTreeMap::new(),
@@ -336,7 +337,7 @@ impl NodeCore {
                 self.register_watchdog(now, watchdog_ms, ends_after_ms);
             }
             Input::WatchdogExpected => self.expect_watchdog(now),
-            Input::Dlm(input) => self.handle_dlm_input(now, input, out),
+            Input::Dlm(input) => self.notify_lockspaces(now, lockspaces::Event::Daemon(input), out),
             Input::Remote(input) => self.handle_remote_input(now, input, out),
             Input::Tick => {
                 self.notify_consensus(now, raft::Event::Tick);
@@ -399,8 +400,8 @@ impl NodeCore {
             self.update_duty(now, out);
             // A new DC must write them first, because any other change would discard them.
             self.write_decisions(now, out);
-            self.update_lockspaces(now, out);
-            self.watch_lockspaces(now, out);
+            self.notify_lockspaces(now, lockspaces::Event::Update, out);
+            self.notify_lockspaces(now, lockspaces::Event::Watch, out);
             self.update_remote_links(now, out);
             self.update_grants(now, out);
             self.publish_remote_boots(now);

@@ -3,38 +3,56 @@
 //! A node joins only while its node record says that it may run resources, so that it is fenced if
 //! it is lost. It is expelled only when the log shows that its boot has ended.
 
-use crmd::core::Now;
-use crmd::core::entry::{Entry as LogEntry, RecordState};
-use crmd::core::interface::Duty;
+use crmd::core::entry::RecordState;
+use crmd::core::{Now, TERMINATE};
 use dlm::core::link::Refusal;
 use dlm::core::table::{Action, Entry, Request, Table};
-use membership::raft;
 use model::{BootId, NodeId, Safeguard};
 
-use crate::core::node_core::NodeCore;
-use crate::core::state::Pending;
-use crate::core::store;
+use super::Lockspaces;
+use super::interface::{Effect, Event, Facts};
 
-impl NodeCore {
-    /// Returns `true` if this node is the DC and no background job holds back its store.
-    fn decides_lockspaces(&self) -> bool {
-        self.duty() == Duty::Dc && !self.jobs.is_behind() && !self.is_dc_unconfirmed()
+impl Lockspaces {
+    /// Removes the nodes from all lockspaces whose boot has ended.
+    pub(super) fn expel_ended_boots(&mut self, now: Now, facts: &Facts<'_>, out: &mut Vec<Effect>) {
+        if !facts.decides_lockspaces {
+            return;
+        }
+        let hosts = facts.store.lockspaces().hosts().iter().map(|(node, host)| (*node, host.boot));
+        for (node, boot) in hosts.filter(|host| facts.has_boot_ended(*host)) {
+            if self.dlm.may_propose_expulsion(now.monotonic, node, boot) {
+                out.push(Effect::Continue(Event::Expel { node, boot }));
+            }
+        }
+    }
+}
+
+impl Facts<'_> {
+    /// Begins to decide on a node's request. A request that cannot be decided now is dropped,
+    /// because the node repeats it.
+    pub(super) fn receive_request(
+        &self,
+        (node, boot): (NodeId, BootId),
+        request: Request,
+        out: &mut Vec<Effect>,
+    ) {
+        if self.decides_lockspaces && self.view.has_boot(node, boot) {
+            out.push(Effect::CheckDoubts { from: (node, boot), request });
+        }
     }
 
-    /// Proposes a node's request to the log. A request that cannot be decided now is dropped,
-    /// because the node repeats it.
+    /// Proposes a node's request to the log, or drops it if it cannot be decided now. `has_doubt` is
+    /// `true` if the record of any node is doubted.
     ///
     /// # Errors
     /// Returns the reason why the request can never succeed.
     pub(super) fn decide_request(
-        &mut self,
-        now: Now,
+        &self,
         (node, boot): (NodeId, BootId),
         request: &Request,
+        has_doubt: bool,
+        out: &mut Vec<Effect>,
     ) -> Result<(), Refusal> {
-        if !self.decides_lockspaces() || !self.view.has_boot(node, boot) {
-            return Ok(());
-        }
         let known = self.store.lockspaces().instance(&request.lockspace, node, boot);
         let is_member = known == Some(request.instance);
         if !is_member && request.action != Action::Leave && self.awaits_surrender() {
@@ -42,18 +60,32 @@ impl NodeCore {
         }
         // The other nodes can commit and apply a join while the DC's disk is still writing it.
         // A node with another log may have joined there.
-        let is_current =
-            self.consensus.applied_index() >= self.consensus.last_index() && self.shares_log(node);
+        let is_current = self.consensus.applied_index() >= self.consensus.last_index()
+            && self.roster().shares_log(node);
         let may_propose = match request.action {
-            Action::Join { address } => !is_member && self.may_join((node, boot), address)?,
+            Action::Join { address } => {
+                !is_member && self.may_join((node, boot), address, has_doubt)?
+            }
             Action::Restart { .. } if !is_member && is_current => return Err(Refusal::NotMember),
             Action::Restart { .. } => is_member,
             Action::Leave => true,
         };
         if may_propose {
-            self.propose_lockspace(now, Entry::Request { node, boot, request: request.clone() });
+            self.propose_lockspace(Entry::Request { node, boot, request: request.clone() }, out);
         }
         Ok(())
+    }
+
+    /// Returns `true` if a node has asked to be fenced, and the log does not show that yet.
+    fn awaits_surrender(&self) -> bool {
+        let mut nodes = self.settings.nodelist.keys().filter(|_| self.policy.fencing);
+        nodes.any(|node| {
+            let member = self.view.members.get(node);
+            let boot = member.map_or_else(|| self.controller.boot_to_fence(*node), |one| one.boot);
+            let record = self.store.records().get(node).filter(|one| one.boot == boot);
+            self.attributes.get(*node, TERMINATE).is_some_and(model::is_true)
+                && record.is_none_or(|one| one.state != RecordState::Fenced)
+        })
     }
 
     /// Checks that no node may run an older version. Returns `false` if that will soon be known.
@@ -69,6 +101,7 @@ impl NodeCore {
         &self,
         (node, boot): (NodeId, BootId),
         address: std::net::IpAddr,
+        has_doubt: bool,
     ) -> Result<bool, Refusal> {
         let is_current = self.check_versions()?;
         let table = self.store.lockspaces();
@@ -78,10 +111,6 @@ impl NodeCore {
                 .hosts()
                 .get(&node)
                 .is_some_and(|one| one.boot == boot && one.address != address);
-        // A node that may have continued alone may hold locks that this log does not show.
-        let mut records =
-            self.settings.nodelist.keys().filter_map(|node| self.store.records().get(node));
-        let has_doubt = records.any(|record| self.is_doubted(record));
         match record.map(|record| record.state) {
             _ if !self.policy.fencing => Err(Refusal::FencingDisabled),
             _ if self.controller.is_arbitrator(node) => Err(Refusal::Arbitrator),
@@ -89,23 +118,9 @@ impl NodeCore {
             _ if has_moved => Err(Refusal::AddressChanged),
             Some(RecordState::Condemned | RecordState::Fenced) => Err(Refusal::Fenced),
             Some(RecordState::Clean) | None => Ok(false),
+            // A node that may have continued alone may hold locks that this log does not show.
             Some(RecordState::Active) if has_doubt => Ok(false),
             Some(RecordState::Active) => Ok(is_current && !self.controller.is_becoming_clean(node)),
-        }
-    }
-
-    /// Removes the nodes from all lockspaces whose boot has ended.
-    pub(super) fn expel_ended_boots(&mut self, now: Now) {
-        if !self.decides_lockspaces() {
-            return;
-        }
-        let hosts = self.store.lockspaces().hosts().iter().map(|(node, host)| (*node, host.boot));
-        let ended: Vec<(NodeId, BootId)> =
-            hosts.filter(|host| self.has_boot_ended(*host)).collect();
-        for (node, boot) in ended {
-            if self.dlm.may_propose_expulsion(now.monotonic, node, boot) {
-                self.propose_lockspace(now, Entry::Expel { node, boot });
-            }
         }
     }
 
@@ -128,14 +143,11 @@ impl NodeCore {
     }
 
     /// Proposes an entry, unless it would change nothing or is already proposed.
-    fn propose_lockspace(&mut self, now: Now, entry: Entry) {
+    pub(super) fn propose_lockspace(&self, entry: Entry, out: &mut Vec<Effect>) {
         let mut table = Table::clone(self.store.lockspaces());
         self.requests.lockspace_entries().for_each(|pending| drop(table.apply(pending)));
         if table.apply(&entry).is_some() {
-            let data = store::encode(&LogEntry::Lockspace(entry.clone()));
-            let id = self.requests.open(Pending::Lockspace(entry));
-            self.publish_lock_holders(now);
-            self.notify_consensus(now, raft::Event::Propose { id, data });
+            out.push(Effect::Propose(entry));
         }
     }
 }

@@ -1,75 +1,166 @@
-//! Connects the local `dlm_controld` to the cluster.
+//! The members of lockspaces, and the connection of the local `dlm_controld` to the cluster.
 //!
-//! This module tells it about the view and the members of all lockspaces, and passes on its requests
-//! and its messages for other nodes. [`dc`] decides what is written to the log.
+//! This module tells that daemon about the view and the members of all lockspaces, and passes on its
+//! requests and its messages for other nodes. [`dc`] decides what is written to the log. [`overview`],
+//! [`events`], [`volumes`] and [`withdrawals`] report to the status and the journal.
 
 mod dc;
+mod dlm_client;
+mod events;
+mod interface;
+mod overview;
+mod pauses;
+mod refused_joins;
 #[cfg(test)]
 mod tests;
+mod volumes;
+mod withdrawals;
 
-use crmd::core::entry::RecordState;
+use crmd::core::Now;
 use crmd::core::interface::Duty;
-use crmd::core::{self as controller, Now, TERMINATE};
 use dlm::core::link::{Cluster, FromNode, Refusal, ToNode};
 use dlm::core::report::Report;
-use dlm::core::table::{Action, Entry, Request, Transition};
+use dlm::core::table::{Action, Entry, Request};
 use model::{BootId, NodeId};
 
-use super::interface::Output;
-use super::message::{DlmInput, LockspaceMessage, PeerMessage};
-use super::node_core::NodeCore;
+use super::interface::Settings;
+use super::message::{DlmInput, LockspaceMessage};
+use super::store::Store;
+use dlm_client::DlmClient;
+use pauses::LockspacePauses;
+use refused_joins::RefusedJoins;
 
-impl NodeCore {
+pub(super) use interface::{Effect, Event, Facts};
+
+/// Returns `true` if this node is a member of a lockspace in this boot.
+pub(super) fn has_lockspace(store: &Store, settings: &Settings) -> bool {
+    store.lockspaces().holders().any(|holder| holder == (settings.me, settings.boot))
+}
+
+/// The node daemon's state machine for lockspaces.
+#[derive(Debug, Default)]
+pub(super) struct Lockspaces {
+    dlm: DlmClient,
+    pauses: LockspacePauses,
+    refused_joins: RefusedJoins,
+}
+
+impl Lockspaces {
+    /// Handles one event and appends the resulting effects to `out`.
+    pub(super) fn handle(
+        &mut self,
+        now: Now,
+        facts: &Facts<'_>,
+        event: Event,
+        out: &mut Vec<Effect>,
+    ) {
+        match event {
+            Event::Daemon(input) => self.handle_dlm_input(now, facts, input, out),
+            Event::Message { from, message } => {
+                self.handle_lockspace_message(now, facts, from, message, out)
+            }
+            Event::PeerUp(node) => self.tell_dlm(FromNode::Interrupted(node), out),
+            Event::DoubtsChecked { from: (node, boot), request, has_doubt } => {
+                match facts.decide_request((node, boot), &request, has_doubt, out) {
+                    Ok(()) => {}
+                    Err(reason) if node == facts.settings.me => {
+                        self.refuse(now, facts, request, reason, out)
+                    }
+                    Err(reason) => {
+                        let message = LockspaceMessage::Refused { boot, request, reason };
+                        out.push(Effect::Send { to: node, message });
+                    }
+                }
+            }
+            Event::Applied(transition) => self.record_transition(facts, &transition, out),
+            Event::LogGivenUp => self.surrender_locks(facts, out),
+            Event::Update => {
+                self.expel_ended_boots(now, facts, out);
+                out.push(Effect::Continue(Event::Publish));
+            }
+            Event::Expel { node, boot } => {
+                facts.propose_lockspace(Entry::Expel { node, boot }, out)
+            }
+            Event::Publish => {
+                self.publish_lock_holders(facts, out);
+                self.publish_cluster(facts, out);
+            }
+            Event::PublishHolders => self.publish_lock_holders(facts, out),
+            Event::Watch => self.watch_lockspaces(now, facts, out),
+            Event::RecordPauses { first } => self.record_pauses(now, facts, first, out),
+        }
+    }
+
     /// Returns the last report of the local `dlm_controld`, or `None` if it is not connected.
-    pub fn dlm_report(&self) -> Option<&Report> {
+    pub(super) fn dlm_report(&self) -> Option<&Report> {
         self.dlm.report()
     }
 
-    pub(super) fn handle_dlm_input(&mut self, now: Now, input: DlmInput, out: &mut Vec<Output>) {
+    /// Returns `true` if the kernel had or was joining a lockspace at the last report.
+    pub(super) fn has_reported_lockspace(&self) -> bool {
+        self.dlm.has_reported_lockspace()
+    }
+
+    fn handle_dlm_input(
+        &mut self,
+        now: Now,
+        facts: &Facts<'_>,
+        input: DlmInput,
+        out: &mut Vec<Effect>,
+    ) {
         if !matches!(input, DlmInput::Message(ToNode::Send { .. })) {
-            self.problems.pauses.make_due();
+            self.pauses.make_due();
         }
         match input {
             DlmInput::Up { address } => self.dlm.connect(address),
             DlmInput::Down => self.dlm.disconnect(),
             DlmInput::Message(ToNode::Report(report)) => self.dlm.set_report(report),
             DlmInput::Message(ToNode::Send { to, message }) => {
-                self.send(to, PeerMessage::Lockspaces(LockspaceMessage::Daemon(message)), out);
+                out.push(Effect::Send { to, message: LockspaceMessage::Daemon(message) });
             }
-            DlmInput::Message(ToNode::Request(request)) => self.submit_request(now, request, out),
+            DlmInput::Message(ToNode::Request(request)) => {
+                self.submit_request(now, facts, request, out)
+            }
         }
     }
 
     /// Sends a request of the local `dlm_controld` to the DC. Without a DC it is dropped.
-    fn submit_request(&mut self, now: Now, request: Request, out: &mut Vec<Output>) {
-        let (me, boot) = (self.settings.me, self.settings.boot);
+    fn submit_request(
+        &mut self,
+        now: Now,
+        facts: &Facts<'_>,
+        request: Request,
+        out: &mut Vec<Effect>,
+    ) {
+        let (me, boot) = (facts.settings.me, facts.settings.boot);
         // A DC of an older version could not even refuse the request. Any other DC decides, because
         // this node may not have the log yet.
-        let dc_level = self.dc().and_then(|dc| self.peer_reports.get(dc)).map(|one| one.level);
+        let dc_level = facts.dc.and_then(|dc| facts.peer_reports.get(dc)).map(|one| one.level);
         if matches!(request.action, Action::Join { .. })
-            && self.duty() != Duty::Dc
+            && facts.duty != Duty::Dc
             && dc_level < Some(model::feature::Feature::Lockspaces.level())
         {
-            if let (Some(_), Err(reason)) = (dc_level, self.check_versions()) {
-                self.refuse(now, request, reason, out);
+            if let (Some(_), Err(reason)) = (dc_level, facts.check_versions()) {
+                self.refuse(now, facts, request, reason, out);
             }
             return;
         }
-        if self.duty() == Duty::Dc {
-            if let Err(reason) = self.decide_request(now, (me, boot), &request) {
-                self.refuse(now, request, reason, out);
-            }
-        } else if let Some(dc) = self.dc().filter(|dc| *dc != me) {
-            self.send(
-                dc,
-                PeerMessage::Lockspaces(LockspaceMessage::Request { boot, request }),
-                out,
-            );
+        if facts.duty == Duty::Dc {
+            facts.receive_request((me, boot), request, out);
+        } else if let Some(dc) = facts.dc.filter(|dc| *dc != me) {
+            out.push(Effect::Send { to: dc, message: LockspaceMessage::Request { boot, request } });
         }
     }
 
-    fn refuse(&mut self, now: Now, request: Request, reason: Refusal, out: &mut Vec<Output>) {
-        self.note_refusal(now, &request, &reason, out);
+    fn refuse(
+        &mut self,
+        now: Now,
+        facts: &Facts<'_>,
+        request: Request,
+        reason: Refusal,
+        out: &mut Vec<Effect>,
+    ) {
+        self.note_refusal(now, facts, &request, &reason, out);
         self.tell_dlm(FromNode::Refused { request, reason }, out);
     }
 
@@ -77,135 +168,103 @@ impl NodeCore {
     fn note_refusal(
         &mut self,
         now: Now,
+        facts: &Facts<'_>,
         request: &Request,
         reason: &Refusal,
-        out: &mut Vec<Output>,
+        out: &mut Vec<Effect>,
     ) {
         if matches!(request.action, Action::Join { .. }) {
-            return self.record_refused_join(now, request, reason, out);
+            return self.record_refused_join(now, facts, request, reason, out);
         }
-        out.push(Output::Warn(format!("cannot use the lockspace {}: {reason}", request.lockspace)));
+        out.push(Effect::Warn(format!("cannot use the lockspace {}: {reason}", request.lockspace)));
     }
 
-    pub(super) fn handle_lockspace_message(
+    fn handle_lockspace_message(
         &mut self,
         now: Now,
+        facts: &Facts<'_>,
         from: NodeId,
         message: LockspaceMessage,
-        out: &mut Vec<Output>,
+        out: &mut Vec<Effect>,
     ) {
         match message {
             LockspaceMessage::Daemon(message) => {
                 self.tell_dlm(FromNode::Message { from, message }, out);
             }
             LockspaceMessage::Request { boot, request } => {
-                if let Err(reason) = self.decide_request(now, (from, boot), &request) {
-                    let refusal = LockspaceMessage::Refused { boot, request, reason };
-                    self.send(from, PeerMessage::Lockspaces(refusal), out);
-                }
+                facts.receive_request((from, boot), request, out);
             }
             LockspaceMessage::Refused { boot, request, reason } => {
-                if boot == self.settings.boot && self.dc() == Some(from) {
-                    self.refuse(now, request, reason, out);
+                if boot == facts.settings.boot && facts.dc == Some(from) {
+                    self.refuse(now, facts, request, reason, out);
                 }
             }
-            LockspaceMessage::MayLeaveAsLost => self.leave_as_lost(now, out),
+            LockspaceMessage::MayLeaveAsLost => out.push(Effect::LeaveAsLost),
         }
-    }
-
-    /// Records a committed change of the members of a lockspace.
-    pub(super) fn handle_lockspace_applied(
-        &mut self,
-        now: Now,
-        transition: &Transition,
-        out: &mut Vec<Output>,
-    ) {
-        self.record_transition(now, transition, out);
     }
 
     /// Sends a message to the local `dlm_controld`, or drops it if that is not connected.
-    pub(super) fn tell_dlm(&self, message: FromNode, out: &mut Vec<Output>) {
+    fn tell_dlm(&self, message: FromNode, out: &mut Vec<Effect>) {
         if self.dlm.address().is_some() {
-            out.push(Output::Dlm(message));
+            out.push(Effect::Dlm(message));
         }
-    }
-
-    /// Returns `true` if this node is a member of a lockspace in this boot.
-    pub(super) fn has_lockspace(&self) -> bool {
-        let own = (self.settings.me, self.settings.boot);
-        self.store.lockspaces().holders().any(|holder| holder == own)
     }
 
     /// Asks to be fenced if this node holds locks under a log that was given up. The other log does
     /// not know them, so they can neither be kept nor released.
-    pub(super) fn surrender_locks(&mut self, now: Now, out: &mut Vec<Output>) {
+    fn surrender_locks(&self, facts: &Facts<'_>, out: &mut Vec<Effect>) {
         let is_reported = self
             .dlm
             .report()
             .is_some_and(|report| report.lockspaces.values().any(|one| !one.members.is_empty()));
-        if self.has_lockspace() || is_reported {
+        if has_lockspace(facts.store, facts.settings) || is_reported {
             let message =
                 "this node was given up and has used shared storage since, so it is fenced";
-            self.record_local_warning(now, message.to_owned(), out);
-            self.request_termination(now, self.settings.me);
+            out.push(Effect::RequestFencing { warning: message.to_owned() });
         }
     }
 
-    /// Returns `true` if a node has asked to be fenced, and the log does not show that yet.
-    fn awaits_surrender(&self) -> bool {
-        let mut nodes = self.settings.nodelist.keys().filter(|_| self.policy.fencing);
-        nodes.any(|node| {
-            let member = self.view.members.get(node);
-            let boot = member.map_or_else(|| self.controller.boot_to_fence(*node), |one| one.boot);
-            let record = self.store.records().get(node).filter(|one| one.boot == boot);
-            self.attributes.get(*node, TERMINATE).is_some_and(model::is_true)
-                && record.is_none_or(|one| one.state != RecordState::Fenced)
-        })
-    }
-
-    /// Acts on changes of the table, the node records and the view.
-    pub(super) fn update_lockspaces(&mut self, now: Now, out: &mut Vec<Output>) {
-        self.expel_ended_boots(now);
-        self.publish_lock_holders(now);
+    /// Tells `dlm_controld` about changes of the table and the view.
+    fn publish_cluster(&mut self, facts: &Facts<'_>, out: &mut Vec<Effect>) {
         let Some(address) = self.dlm.address() else { return };
-        let table = self.store.lockspaces();
-        if self.dlm.note_published(table, &self.view) {
-            let members = self.view.members.values().map(|member| (member.id, member.boot));
+        let table = facts.store.lockspaces();
+        if self.dlm.note_published(table, facts.view) {
+            let members = facts.view.members.values().map(|member| (member.id, member.boot));
             let cluster = Cluster {
-                name: self.settings.cluster_name.clone(),
-                me: self.settings.me,
-                boot: self.settings.boot,
+                name: facts.settings.cluster_name.clone(),
+                me: facts.settings.me,
+                boot: facts.settings.boot,
                 address,
-                quorate: self.view.quorate,
+                quorate: facts.view.quorate,
                 members: members.collect(),
                 table: (**table).clone(),
             };
-            out.push(Output::Dlm(FromNode::Cluster(Box::new(cluster))));
+            out.push(Effect::Dlm(FromNode::Cluster(Box::new(cluster))));
         }
     }
 
     /// Tells the controller which nodes may hold locks. They are fenced if they leave, and are not
     /// unfenced.
-    pub(super) fn publish_lock_holders(&mut self, now: Now) {
-        let joining = self.requests.lockspace_entries().filter_map(|entry| match entry {
+    fn publish_lock_holders(&mut self, facts: &Facts<'_>, out: &mut Vec<Effect>) {
+        let joining = facts.requests.lockspace_entries().filter_map(|entry| match entry {
             Entry::Request { node, request, .. } => {
                 matches!(request.action, Action::Join { .. }).then_some(*node)
             }
             Entry::Expel { .. } => None,
         });
         let may_still_run = |(node, boot): &(NodeId, BootId)| {
-            self.store.records().get(node).is_some_and(|record| record.boot == *boot)
-                && self.view.members.get(node).is_none_or(|member| member.boot == *boot)
+            facts.store.records().get(node).is_some_and(|record| record.boot == *boot)
+                && facts.view.members.get(node).is_none_or(|member| member.boot == *boot)
         };
         // A proposed leave counts, because a record of the node's shutdown would follow it in the log.
-        let mut table = std::sync::Arc::clone(self.store.lockspaces());
-        for entry in self.requests.lockspace_entries() {
+        let mut table = std::sync::Arc::clone(facts.store.lockspaces());
+        for entry in facts.requests.lockspace_entries() {
             std::sync::Arc::make_mut(&mut table).apply(entry);
         }
         let holders = table.holders().chain(table.expelled().filter(may_still_run));
         let holders = holders.map(|(node, _)| node);
         if let Some(nodes) = self.dlm.note_holders(holders.chain(joining).collect()) {
-            self.notify_controller(now, controller::Event::LockHolders(nodes));
+            out.push(Effect::LockHolders(nodes));
         }
     }
 }

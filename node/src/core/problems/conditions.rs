@@ -27,8 +27,8 @@ impl NodeCore {
         all.extend(facts.write_failures.iter().map(|failure| write_problem(&me, failure)));
         all.extend(self.executor_problem(&me));
         all.extend(self.pending_arbitrator(&me));
-        all.extend(self.withdrawal_problems());
-        all.extend(self.volume_problems());
+        all.extend(self.lockspaces.withdrawal_problems(&me));
+        all.extend(self.lockspaces.volume_problems(&self.roster()));
         all.extend(self.may_lack_storage().then(|| {
             let message = "a storage fence device has failed on this node, which may have been cut off \
                            from its storage. It is unfenced when it runs nothing";

@@ -8,7 +8,6 @@
 mod conditions;
 mod conf_mismatch;
 mod incidents;
-mod lockspaces;
 mod network;
 mod obstacle;
 mod older_nodes;
@@ -18,4 +17,4 @@ mod sharing;
 mod splits;
 mod update;
 mod waits;
-mod wording;
+pub(super) mod wording;

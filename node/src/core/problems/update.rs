@@ -24,7 +24,7 @@ impl NodeCore {
         }
         self.problems.host.update(now, of_host);
         self.expire_alert_failures(now);
-        self.problems.refused_joins.expire(now.monotonic);
+        self.lockspaces.expire_refusals(now.monotonic);
 
         let mut of_partition = self.partition_conditions();
         of_partition.extend(self.conf_mismatch(now, facts));
@@ -68,13 +68,13 @@ impl NodeCore {
     }
 
     fn host_problems(&self) -> Vec<SharedProblem> {
-        let tracked = self.problems.host.current().chain(self.problems.refused_joins.problems());
+        let tracked = self.problems.host.current().chain(self.lockspaces.refusal_problems());
         tracked.cloned().chain(self.alert_problems()).map(SharedProblem::from).collect()
     }
 
     /// Sets or deletes a private node attribute (one that is not written to the CIB), unless it
     /// already has that value.
-    pub(super) fn set_private_attribute(
+    pub(in crate::core) fn set_private_attribute(
         &mut self,
         now: Now,
         node: NodeId,

@@ -6,16 +6,20 @@ use status::problem::{Problem, ProblemKind, Severity, Subject};
 const NAMES_MAX: usize = 10;
 
 /// Creates a problem about `node`, with the severity [`Severity::Warning`].
-pub(super) fn node_warning(kind: ProblemKind, node: &str, message: impl Into<String>) -> Problem {
+pub(in crate::core) fn node_warning(
+    kind: ProblemKind,
+    node: &str,
+    message: impl Into<String>,
+) -> Problem {
     Problem::new(kind, Severity::Warning, Subject::Node(node.to_owned()), message)
 }
 
-pub(super) fn critical(problem: Problem) -> Problem {
+pub(in crate::core) fn critical(problem: Problem) -> Problem {
     Problem { severity: Severity::Critical, ..problem }
 }
 
 /// Formats names as "a, b and c". A long list ends with the number of omitted names.
-pub(super) fn list<S: AsRef<str>>(names: impl IntoIterator<Item = S>) -> String {
+pub(in crate::core) fn list<S: AsRef<str>>(names: impl IntoIterator<Item = S>) -> String {
     let mut names: Vec<String> = names.into_iter().map(|name| name.as_ref().to_owned()).collect();
     if names.len() > NAMES_MAX {
         let omitted = names.split_off(NAMES_MAX).len();

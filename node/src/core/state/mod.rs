@@ -2,13 +2,11 @@
 
 mod admitted;
 mod alerted_fencings;
-mod dlm_client;
 mod going_alone;
 mod kept_attributes;
 mod lease_bridge;
 mod leaving;
 mod listening;
-mod lockspace_pauses;
 mod mandate;
 mod own_executor;
 mod pending_requests;
@@ -17,7 +15,6 @@ mod policy;
 mod postponed;
 mod problem_tracker;
 mod problems;
-mod refused_joins;
 mod remote_links;
 mod remote_tokens;
 mod repetitions;
@@ -32,7 +29,6 @@ mod withdrawal;
 
 pub(super) use admitted::Admitted;
 pub(super) use alerted_fencings::AlertedFencings;
-pub(super) use dlm_client::DlmClient;
 pub(super) use going_alone::GoingAlone;
 pub(super) use kept_attributes::KeptAttributes;
 pub(super) use leaving::Leaving;
@@ -43,7 +39,7 @@ pub(super) use pending_requests::PendingRequests;
 pub(super) use pings::{FAILURE_TIMEOUT_MS, Pings};
 pub(super) use policy::Policy;
 pub(super) use postponed::Postponed;
-pub(super) use problem_tracker::Condition;
+pub(super) use problem_tracker::{Condition, EVENT_SHOWN_MS};
 pub(super) use problems::{AlertFailure, Problems};
 pub(super) use remote_links::{RemoteLink, RemoteLinks, Standing};
 pub(super) use repetitions::Repetitions;

@@ -4,9 +4,7 @@ use std::collections::BTreeMap;
 
 use crmd::core::Now;
 
-use super::lockspace_pauses::LockspacePauses;
 use super::problem_tracker::{EVENT_SHOWN_MS, ProblemTracker, WaitStarts};
-use super::refused_joins::RefusedJoins;
 
 /// A node's problems, by source.
 #[derive(Debug, Default)]
@@ -17,8 +15,6 @@ pub(in crate::core) struct Problems {
     pub(in crate::core) partition: ProblemTracker,
     pub(in crate::core) wait_starts: WaitStarts,
     pub(in crate::core) alert_failures: AlertFailures,
-    pub(in crate::core) pauses: LockspacePauses,
-    pub(in crate::core) refused_joins: RefusedJoins,
 }
 
 /// The last failure of an alert agent for one recipient.

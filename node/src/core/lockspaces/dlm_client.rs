@@ -21,7 +21,7 @@ struct Connection {
 
 /// The node daemon's state about lockspaces, apart from the log.
 #[derive(Debug, Default)]
-pub(in crate::core) struct DlmClient {
+pub(super) struct DlmClient {
     connection: Option<Connection>,
     /// `true` if the last report of any connection had a lockspace.
     has_reported_lockspace: bool,
@@ -36,30 +36,30 @@ pub(in crate::core) struct DlmClient {
 }
 
 impl DlmClient {
-    pub(in crate::core) fn connect(&mut self, address: IpAddr) {
+    pub(super) fn connect(&mut self, address: IpAddr) {
         self.connection = Some(Connection { address, report: Report::default(), published: None });
     }
 
-    pub(in crate::core) fn disconnect(&mut self) {
+    pub(super) fn disconnect(&mut self) {
         self.connection = None;
     }
 
     /// Returns this node's address for the kernel, or `None` without a connection.
-    pub(in crate::core) fn address(&self) -> Option<IpAddr> {
+    pub(super) fn address(&self) -> Option<IpAddr> {
         self.connection.as_ref().map(|connection| connection.address)
     }
 
-    pub(in crate::core) fn report(&self) -> Option<&Report> {
+    pub(super) fn report(&self) -> Option<&Report> {
         self.connection.as_ref().map(|connection| &connection.report)
     }
 
     /// Returns `true` if the kernel had or was joining a lockspace at the last report, even if
     /// `dlm_controld` has ended since.
-    pub(in crate::core) fn has_reported_lockspace(&self) -> bool {
+    pub(super) fn has_reported_lockspace(&self) -> bool {
         self.has_reported_lockspace
     }
 
-    pub(in crate::core) fn set_report(&mut self, report: Report) {
+    pub(super) fn set_report(&mut self, report: Report) {
         self.has_reported_lockspace = !report.lockspaces.is_empty();
         self.new_withdrawals.extend(report.withdrawn.difference(&self.withdrawn).cloned());
         self.withdrawn.clone_from(&report.withdrawn);
@@ -69,12 +69,12 @@ impl DlmClient {
     }
 
     /// Returns the file systems that have withdrawn since the last call.
-    pub(in crate::core) fn take_new_withdrawals(&mut self) -> Vec<String> {
+    pub(super) fn take_new_withdrawals(&mut self) -> Vec<String> {
         std::mem::take(&mut self.new_withdrawals).into_iter().collect()
     }
 
     /// Records the state that is sent to `dlm_controld`. Returns `false` if it already has it.
-    pub(in crate::core) fn note_published(&mut self, table: &Arc<Table>, view: &View) -> bool {
+    pub(super) fn note_published(&mut self, table: &Arc<Table>, view: &View) -> bool {
         let Some(Connection { published, .. }) = &mut self.connection else { return false };
         let is_known =
             published.as_ref().is_some_and(|(old, seen)| Arc::ptr_eq(old, table) && seen == view);
@@ -85,10 +85,7 @@ impl DlmClient {
     }
 
     /// Records the lock holders, and returns them if they have changed.
-    pub(in crate::core) fn note_holders(
-        &mut self,
-        nodes: BTreeSet<NodeId>,
-    ) -> Option<BTreeSet<NodeId>> {
+    pub(super) fn note_holders(&mut self, nodes: BTreeSet<NodeId>) -> Option<BTreeSet<NodeId>> {
         (nodes != self.holders).then(|| {
             self.holders.clone_from(&nodes);
             nodes
@@ -96,7 +93,7 @@ impl DlmClient {
     }
 
     /// Records an attempt to expel a boot. Returns `false` if the last one is too recent.
-    pub(in crate::core) fn may_propose_expulsion(
+    pub(super) fn may_propose_expulsion(
         &mut self,
         now: Monotonic,
         node: NodeId,

@@ -2,48 +2,60 @@
 
 use crmd::core::Now;
 use crmd::core::interface::Duty;
-use crmd::core::journal::{JournalEntry, JournalEvent, LockspaceChange, LockspaceEvent};
+use crmd::core::journal::{LockspaceChange, LockspaceEvent};
 use dlm::core::link::Refusal;
 use dlm::core::table::{Request, Transition};
-use model::NodeId;
+use model::{Monotonic, NodeId};
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 use status::time::Time;
 
-use crate::core::interface::Output;
-use crate::core::node_core::NodeCore;
+use super::Lockspaces;
+use super::interface::{Effect, Event, Facts};
 
-impl NodeCore {
+impl Lockspaces {
     /// Shares the local report, and records the pauses that have begun or ended.
-    pub(in crate::core) fn watch_lockspaces(&mut self, now: Now, out: &mut Vec<Output>) {
-        let (me, table) = (self.settings.me, self.store.lockspaces());
-        let Some(lowest) = self.view.lowest() else { return };
-        if !self.problems.pauses.take_due(now.monotonic, (self.view.number, table.change())) {
+    pub(super) fn watch_lockspaces(&mut self, now: Now, facts: &Facts<'_>, out: &mut Vec<Effect>) {
+        let table = facts.store.lockspaces();
+        let Some(lowest) = facts.view.lowest() else { return };
+        if !self.pauses.take_due(now.monotonic, (facts.view.number, table.change())) {
             return;
         }
         // Prefer a member of a lockspace, because any other node may have booted during the pause.
-        let present = table.holders().find(|(node, boot)| self.view.has_boot(*node, *boot));
+        let present = table.holders().find(|(node, boot)| facts.view.has_boot(*node, *boot));
         let first = present.map_or(lowest, |(node, _)| node);
-        self.share_dlm_report(now);
-        self.watch_withdrawals(now, out);
-        let lockspaces = self.lockspaces_with_changes(now);
-        for (recorder, event) in self.problems.pauses.update(now, &lockspaces, first) {
-            if recorder == me || (first == me && !self.view.members.contains_key(&recorder)) {
-                self.record_lockspace_event(now, event, out);
+        self.share_dlm_report(facts, out);
+        self.watch_withdrawals(facts, out);
+        out.push(Effect::Continue(Event::RecordPauses { first }));
+    }
+
+    /// Records the pauses that have begun or ended, if that is this node's task.
+    pub(super) fn record_pauses(
+        &mut self,
+        now: Now,
+        facts: &Facts<'_>,
+        first: NodeId,
+        out: &mut Vec<Effect>,
+    ) {
+        let me = facts.settings.me;
+        let lockspaces = self.lockspaces_with_changes(now, facts);
+        for (recorder, event) in self.pauses.update(now, &lockspaces, first) {
+            if recorder == me || (first == me && !facts.view.members.contains_key(&recorder)) {
+                out.push(Effect::Record(event));
             }
         }
     }
 
     /// Records a committed change of the members, if this node is the DC.
-    pub(in crate::core) fn record_transition(
+    pub(super) fn record_transition(
         &mut self,
-        now: Now,
+        facts: &Facts<'_>,
         transition: &Transition,
-        out: &mut Vec<Output>,
+        out: &mut Vec<Effect>,
     ) {
         let (change, node, lockspaces) = match transition {
             Transition::Joined { node, lockspace } => {
-                if *node == self.settings.me {
-                    self.problems.refused_joins.remove(lockspace);
+                if *node == facts.settings.me {
+                    self.refused_joins.remove(lockspace);
                 }
                 (LockspaceChange::Joined, node, vec![lockspace.clone()])
             }
@@ -55,22 +67,23 @@ impl NodeCore {
             }
             Transition::Restarted { .. } => return,
         };
-        if self.duty() == Duty::Dc && !lockspaces.is_empty() {
-            self.record_lockspace_event(now, self.event_of(*node, change, lockspaces), out);
+        if facts.duty == Duty::Dc && !lockspaces.is_empty() {
+            out.push(Effect::Record(facts.event_of(*node, change, lockspaces)));
         }
     }
 
     /// Shows a refused join in the status and in the journal. The program that wanted to join gets
     /// only an error number.
-    pub(in crate::core) fn record_refused_join(
+    pub(super) fn record_refused_join(
         &mut self,
         now: Now,
+        facts: &Facts<'_>,
         request: &Request,
         refusal: &Refusal,
-        out: &mut Vec<Output>,
+        out: &mut Vec<Effect>,
     ) {
-        let (me, name) = (self.settings.me, request.lockspace.as_str());
-        let (reason, remedy) = explain(refusal, &self.name_of(me));
+        let (me, name) = (facts.settings.me, request.lockspace.as_str());
+        let (reason, remedy) = explain(refusal, &facts.name_of(me));
         let message = format!("joining lockspace {name} was refused: {reason}");
         let subject = Subject::Lockspace(name.to_owned());
         let problem =
@@ -78,12 +91,24 @@ impl NodeCore {
                 .with_time(Time::from_unix_ms(now.wall.0))
                 .with_remedy(remedy);
         let problem = Problem { is_event: true, ..problem };
-        if self.problems.refused_joins.record(now.monotonic, (name, request.instance), problem) {
-            let event = self.event_of(me, LockspaceChange::Refused, vec![name.to_owned()]);
-            self.record_lockspace_event(now, LockspaceEvent { reason: Some(reason), ..event }, out);
+        if self.refused_joins.record(now.monotonic, (name, request.instance), problem) {
+            let event = facts.event_of(me, LockspaceChange::Refused, vec![name.to_owned()]);
+            out.push(Effect::Record(LockspaceEvent { reason: Some(reason), ..event }));
         }
     }
 
+    /// Returns a problem for each recent refusal of a join.
+    pub(in crate::core) fn refusal_problems(&self) -> impl Iterator<Item = &Problem> {
+        self.refused_joins.problems()
+    }
+
+    /// Forgets the refusals that have been shown for long enough.
+    pub(in crate::core) fn expire_refusals(&mut self, now: Monotonic) {
+        self.refused_joins.expire(now);
+    }
+}
+
+impl Facts<'_> {
     pub(super) fn event_of(
         &self,
         node: NodeId,
@@ -91,18 +116,6 @@ impl NodeCore {
         names: Vec<String>,
     ) -> LockspaceEvent {
         LockspaceEvent::new(change, names, vec![self.name_of(node).into()])
-    }
-
-    pub(super) fn record_lockspace_event(
-        &mut self,
-        now: Now,
-        event: LockspaceEvent,
-        out: &mut Vec<Output>,
-    ) {
-        self.record_event(
-            JournalEntry { time: now.wall, what: JournalEvent::Lockspace(event) },
-            out,
-        );
     }
 }
 

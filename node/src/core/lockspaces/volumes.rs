@@ -3,19 +3,20 @@
 use dlm::core::report::{StaleCause, StaleVolume};
 use status::problem::{Problem, ProblemKind, Remedy};
 
-use crate::core::node_core::NodeCore;
+use super::Lockspaces;
 use crate::core::problems::wording::{critical, node_warning};
+use crate::core::roster::Roster;
 
-impl NodeCore {
+impl Lockspaces {
     /// Returns a problem for each stale volume in the report of the local `dlm_controld`.
-    pub(in crate::core) fn volume_problems(&self) -> Vec<Problem> {
-        let me = self.name_of(self.settings.me);
+    pub(in crate::core) fn volume_problems(&self, roster: &Roster<'_>) -> Vec<Problem> {
+        let me = roster.name_of(roster.settings.me);
         let problem = |stale: &StaleVolume| match &stale.cause {
             StaleCause::Failure(reason) => too_small(&me, stale, reason),
             StaleCause::Delay => too_small(&me, stale, "its refresh has not ended"),
-            StaleCause::Silence(node) => unconfirmed(&self.name_of(*node), stale),
+            StaleCause::Silence(node) => unconfirmed(&roster.name_of(*node), stale),
         };
-        self.dlm_report().into_iter().flat_map(|report| &report.stale).map(problem).collect()
+        self.dlm.report().into_iter().flat_map(|report| &report.stale).map(problem).collect()
     }
 }
 

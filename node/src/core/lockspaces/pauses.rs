@@ -49,7 +49,7 @@ struct Ended {
 ///
 /// All members observe the same pauses, and only one of them records each.
 #[derive(Debug, Default)]
-pub(in crate::core) struct LockspacePauses {
+pub(super) struct LockspacePauses {
     pauses: BTreeMap<String, Pause>,
     ended: Vec<Ended>,
     /// The numbers of the view and of the table's change at the last examination.
@@ -59,7 +59,7 @@ pub(in crate::core) struct LockspacePauses {
 
 impl LockspacePauses {
     /// Returns `true` if the lockspaces must be examined now.
-    pub(in crate::core) fn take_due(&mut self, now: Monotonic, numbers: (u64, u64)) -> bool {
+    pub(super) fn take_due(&mut self, now: Monotonic, numbers: (u64, u64)) -> bool {
         let is_due =
             std::mem::replace(&mut self.examined, numbers) != numbers || now >= self.next_at;
         if is_due {
@@ -68,16 +68,16 @@ impl LockspacePauses {
         is_due
     }
 
-    pub(in crate::core) fn make_due(&mut self) {
+    pub(super) fn make_due(&mut self) {
         self.next_at = Monotonic::default();
     }
 
-    pub(in crate::core) fn since(&self, lockspace: &str) -> Option<Now> {
+    pub(super) fn since(&self, lockspace: &str) -> Option<Now> {
         self.pauses.get(lockspace).map(|pause| pause.since)
     }
 
     /// Returns `true` if the lockspace has been trying to start `change` for too long.
-    pub(in crate::core) fn is_stalled(&self, now: Monotonic, lockspace: &str, change: u64) -> bool {
+    pub(super) fn is_stalled(&self, now: Monotonic, lockspace: &str, change: u64) -> bool {
         self.pauses.get(lockspace).is_some_and(|pause| {
             pause.phase == (LockspaceState::Changing, change)
                 && now.since(pause.phase_since) >= STALL_MS
@@ -86,7 +86,7 @@ impl LockspacePauses {
 
     /// Takes in the current lockspaces, each with its last change. Returns the new events, each
     /// with the node that should record it. `recorder` is the node that records new pauses.
-    pub(in crate::core) fn update(
+    pub(super) fn update(
         &mut self,
         now: Now,
         lockspaces: &[(Lockspace, u64)],

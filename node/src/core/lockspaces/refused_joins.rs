@@ -6,18 +6,18 @@ use dlm::core::table::Instance;
 use model::Monotonic;
 use status::problem::Problem;
 
-use super::problem_tracker::EVENT_SHOWN_MS;
+use crate::core::state::EVENT_SHOWN_MS;
 
 /// The maximum number of refusals that `pcs status` shows.
 const REFUSALS_MAX: usize = 8;
 
 /// The last refusal of each lockspace that this node has not joined since.
 #[derive(Debug, Default)]
-pub(in crate::core) struct RefusedJoins(BTreeMap<String, (Instance, Monotonic, Problem)>);
+pub(super) struct RefusedJoins(BTreeMap<String, (Instance, Monotonic, Problem)>);
 
 impl RefusedJoins {
     /// Records a refusal. Returns `false` if the same request was refused before.
-    pub(in crate::core) fn record(
+    pub(super) fn record(
         &mut self,
         now: Monotonic,
         (lockspace, instance): (&str, Instance),
@@ -31,15 +31,15 @@ impl RefusedJoins {
         former.is_none_or(|(former, ..)| former != instance)
     }
 
-    pub(in crate::core) fn remove(&mut self, lockspace: &str) {
+    pub(super) fn remove(&mut self, lockspace: &str) {
         self.0.remove(lockspace);
     }
 
-    pub(in crate::core) fn expire(&mut self, now: Monotonic) {
+    pub(super) fn expire(&mut self, now: Monotonic) {
         self.0.retain(|_, (_, at, _)| now.since(*at) < EVENT_SHOWN_MS);
     }
 
-    pub(in crate::core) fn problems(&self) -> impl Iterator<Item = &Problem> {
+    pub(super) fn problems(&self) -> impl Iterator<Item = &Problem> {
         self.0.values().map(|(_, _, problem)| problem)
     }
 }

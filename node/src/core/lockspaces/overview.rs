@@ -3,11 +3,8 @@
 //! Each node shares the report of its `dlm_controld` in a private attribute. So every member of a
 //! partition derives the same state from the table, the view and these reports, without a DC.
 
-mod events;
 #[cfg(test)]
 mod tests;
-mod volumes;
-mod withdrawals;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,7 +18,8 @@ use status::lockspaces::{
 use status::time::Time;
 use stonithd::core::State;
 
-use crate::core::node_core::NodeCore;
+use super::interface::{Effect, Facts};
+use super::{Lockspaces, has_lockspace};
 
 /// The private node attribute that holds the report of a node's `dlm_controld` as JSON. It is absent
 /// if that daemon does not run, or if the node has no lockspace.
@@ -29,27 +27,34 @@ const ATTRIBUTE: &str = "#dlm-report";
 
 type Reports = BTreeMap<NodeId, Report>;
 
-impl NodeCore {
+impl Lockspaces {
     /// Returns the lockspaces, sorted by name.
-    pub fn lockspaces(&self, now: Now) -> Vec<Lockspace> {
-        self.lockspaces_with_changes(now).into_iter().map(|(lockspace, _)| lockspace).collect()
+    pub(in crate::core) fn overview(&self, now: Now, facts: &Facts<'_>) -> Vec<Lockspace> {
+        self.lockspaces_with_changes(now, facts)
+            .into_iter()
+            .map(|(lockspace, _)| lockspace)
+            .collect()
     }
 
-    fn lockspaces_with_changes(&self, now: Now) -> Vec<(Lockspace, u64)> {
-        let shared = |node: &NodeId| match *node == self.settings.me {
-            true => Some((*node, self.dlm_report()?.clone())),
+    pub(super) fn lockspaces_with_changes(
+        &self,
+        now: Now,
+        facts: &Facts<'_>,
+    ) -> Vec<(Lockspace, u64)> {
+        let shared = |node: &NodeId| match *node == facts.settings.me {
+            true => Some((*node, self.dlm.report()?.clone())),
             false => {
-                Some((*node, serde_json::from_str(self.attributes.get(*node, ATTRIBUTE)?).ok()?))
+                Some((*node, serde_json::from_str(facts.attributes.get(*node, ATTRIBUTE)?).ok()?))
             }
         };
-        let reports: Reports = self.view.members.keys().filter_map(shared).collect();
-        let logged = self.store.lockspaces().lockspaces();
+        let reports: Reports = facts.view.members.keys().filter_map(shared).collect();
+        let logged = facts.store.lockspaces().lockspaces();
         let reported = reports.values().flat_map(|report| report.lockspaces.keys());
         let names: BTreeSet<&String> = logged.keys().chain(reported).collect();
         let unlogged = table::Lockspace::default();
         let describe = |name: &String| {
             let logged = logged.get(name).unwrap_or(&unlogged);
-            Some((self.describe_lockspace(now, name, logged, &reports)?, logged.change))
+            Some((self.describe_lockspace(now, facts, name, logged, &reports)?, logged.change))
         };
         names.into_iter().filter_map(describe).collect()
     }
@@ -57,11 +62,12 @@ impl NodeCore {
     fn describe_lockspace(
         &self,
         now: Now,
+        facts: &Facts<'_>,
         name: &str,
         logged: &table::Lockspace,
         reports: &Reports,
     ) -> Option<Lockspace> {
-        let mut lost = self.lost_lock_holders();
+        let mut lost = facts.lost_lock_holders();
         // A member that awaits its fencing after a withdrawal counts as lost.
         let awaits_replay = |node: &NodeId| {
             reports.get(node).is_some_and(|report| report.unreplayable.contains_key(name))
@@ -76,33 +82,45 @@ impl NodeCore {
             LockspaceState::Running
         } else if !is_used && logged.members.is_empty() {
             LockspaceState::Expelled
-        } else if !is_used && !self.view.quorate {
+        } else if !is_used && !facts.view.quorate {
             // Leave out the members that are known to have rebooted.
             members.retain(|(node, state)| {
-                *state != MemberState::Lost || !self.view.members.contains_key(node)
+                *state != MemberState::Lost || !facts.view.members.contains_key(node)
             });
             LockspaceState::Unknown
-        } else if !self.view.quorate {
+        } else if !facts.view.quorate {
             LockspaceState::NoQuorum
         } else if !lost.is_empty() {
             LockspaceState::AwaitsFencing
-        } else if self.problems.pauses.is_stalled(now.monotonic, name, logged.change) {
+        } else if self.pauses.is_stalled(now.monotonic, name, logged.change) {
             LockspaceState::Stalled
         } else {
             LockspaceState::Changing
         };
-        let since = self.problems.pauses.since(name).filter(|_| !is_running);
+        let since = self.pauses.since(name).filter(|_| !is_running);
         let awaited = lost.iter().filter(|_| state == LockspaceState::AwaitsFencing);
-        let member = |(node, state)| LockspaceMember { node: self.name_of(node), state };
+        let member = |(node, state)| LockspaceMember { node: facts.name_of(node), state };
         (!members.is_empty()).then(|| Lockspace {
             name: name.to_owned(),
             state,
             members: members.into_iter().map(member).collect(),
-            awaited: awaited.map(|node| self.awaited_node(*node, since.unwrap_or(now))).collect(),
+            awaited: awaited.map(|node| facts.awaited_node(*node, since.unwrap_or(now))).collect(),
             pause_time: since.map(|since| Time::from_unix_ms(since.wall.0)),
         })
     }
 
+    /// Shares the report of the local `dlm_controld` with the other members.
+    pub(super) fn share_dlm_report(&self, facts: &Facts<'_>, out: &mut Vec<Effect>) {
+        let is_of_use = |report: &&Report| {
+            !report.lockspaces.is_empty() || has_lockspace(facts.store, facts.settings)
+        };
+        let report = self.dlm.report().filter(is_of_use);
+        let value = report.and_then(|report| serde_json::to_string(report).ok());
+        out.push(Effect::Share { name: ATTRIBUTE, value });
+    }
+}
+
+impl Facts<'_> {
     /// Returns the members of any lockspace that are absent or have rebooted.
     fn lost_lock_holders(&self) -> Vec<NodeId> {
         let holders = self.store.lockspaces().holders();
@@ -127,7 +145,7 @@ impl NodeCore {
         let has_rebooted = self.view.members.contains_key(&node)
             && !host.is_some_and(|host| self.view.has_boot(node, host.boot));
         let (fencing, reason) = match failure {
-            _ if has_rebooted || self.fencing_proof(node).is_some() => {
+            _ if has_rebooted || self.fenced_holders.contains(&node) => {
                 (FencingState::Confirmed, None)
             }
             _ if !self.policy.fencing => (FencingState::Disabled, None),
@@ -136,14 +154,6 @@ impl NodeCore {
             None => (FencingState::Running, None),
         };
         AwaitedNode { node: name, fencing, reason }
-    }
-
-    /// Shares the report of the local `dlm_controld` with the other members, if it has changed.
-    fn share_dlm_report(&mut self, now: Now) {
-        let is_of_use = |report: &&Report| !report.lockspaces.is_empty() || self.has_lockspace();
-        let report = self.dlm_report().filter(is_of_use);
-        let value = report.and_then(|report| serde_json::to_string(report).ok());
-        self.set_private_attribute(now, self.settings.me, ATTRIBUTE, value);
     }
 }
 
