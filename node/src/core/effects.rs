@@ -16,6 +16,7 @@ use super::interface::Output;
 use super::lockspaces;
 use super::message::{Outcome, PeerMessage, Requester, ReunionMessage};
 use super::node_core::NodeCore;
+use super::remotes;
 use super::state::{Pending, Policy, Withdrawal};
 use super::store::{Applied, Store, StoreError};
 use super::work::{StoreOperation, Task};
@@ -389,7 +390,9 @@ impl NodeCore {
             controller::Effect::RemoteWatchdog { node, command } => {
                 self.send_through_router(now, node, ToRemote::Watchdog(command), out);
             }
-            controller::Effect::Survey { node } => self.begin_survey(now, node, out),
+            controller::Effect::Survey { node } => {
+                self.notify_remotes(now, remotes::Event::Survey(node), out)
+            }
             controller::Effect::MayLeave { node } if self.is_remote(node) => {
                 self.send_through_router(now, node, ToRemote::MayLeave, out);
             }

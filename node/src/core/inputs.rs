@@ -13,6 +13,7 @@ use super::interface::Output;
 use super::lockspaces;
 use super::message::{PING_ID, PeerMessage, ReunionMessage};
 use super::node_core::NodeCore;
+use super::remotes;
 use super::tickets::Receiver;
 use super::work::StoreOperation;
 
@@ -65,7 +66,7 @@ impl NodeCore {
     pub(super) fn awaits_grace_period(&self) -> bool {
         self.fencer.targets().next().is_some()
             || self.lost_voters().is_some()
-            || self.remote_links.links.values().any(|link| !link.is_up())
+            || self.remotes.has_broken_link()
     }
 
     /// Holds back the fencing of absent nodes for `ms`. Without fencing, it holds back the starts.
@@ -147,7 +148,7 @@ impl NodeCore {
                 if matches!(command, ExecutorCommand::Join { .. }) {
                     // A DC treats a lease as forgotten if no member that has joined knows it.
                     self.send_leases(now, from, out);
-                    self.send_links(now, from, out);
+                    self.notify_remotes(now, remotes::Event::LinksWanted(from), out);
                     if !self.view.quorate {
                         // The sender must learn of a newer configuration before it can plan.
                         self.respond_to_ping(from, out);
@@ -168,7 +169,9 @@ impl NodeCore {
             PeerMessage::Lockspaces(message) => {
                 self.notify_lockspaces(now, lockspaces::Event::Message { from, message }, out);
             }
-            PeerMessage::Remotes(message) => self.handle_remote_message(now, from, message, out),
+            PeerMessage::Remotes(message) => {
+                self.notify_remotes(now, remotes::Event::Message { from, message }, out)
+            }
             PeerMessage::Report(report) => {
                 if matches!(report, ExecutorReport::History { .. }) {
                     // An executor sends its history in response to this node's join command, so the
@@ -308,7 +311,7 @@ impl NodeCore {
         if self.pings.take_unanswered(node) {
             self.respond_to_ping(node, out);
         }
-        self.send_links(now, node, out);
+        self.notify_remotes(now, remotes::Event::LinksWanted(node), out);
         self.notify_fencer(now, stonithd::core::Event::Connected { node });
         // A response may confirm one of these changes.
         self.send_decisions(node, out);

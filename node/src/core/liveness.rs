@@ -16,6 +16,7 @@ use model::{ExitCode, NodeId, Safeguard};
 use super::interface::Output;
 use super::message::{Outcome, PING_ID, PeerMessage};
 use super::node_core::NodeCore;
+use super::remotes;
 
 impl NodeCore {
     /// Sends the pings that are due, and acts on missing responses.
@@ -135,7 +136,7 @@ impl NodeCore {
         self.cancel_needless_withdrawal(out);
         self.peer_reports.note(from, outcome);
         self.note_peer_clock(now, from);
-        self.remote_links.links.values_mut().for_each(|link| link.note_witness(from));
+        self.notify_remotes(now, remotes::Event::PeerResponded(from), out);
         if outcome.code == ExitCode::Unavailable {
             self.report_fault(now, from, Fault::Executor);
         }

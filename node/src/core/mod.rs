@@ -53,6 +53,7 @@ mod names;
 pub mod node_core;
 mod peer_reports;
 mod problems;
+mod remote_adapter;
 mod remote_io;
 mod remotes;
 mod roster;

@@ -16,7 +16,7 @@ use crmd::core::{Controller, Now};
 use membership::core::quorum::EvenSplit;
 use membership::raft::record::Base;
 use membership::raft::{self, Consensus, Leadership};
-use model::{BootId, NodeId, NodeName, View};
+use model::{NodeId, NodeName, View};
 use stonithd::core::Fencer;
 
 use super::alerts::AlertEvent;
@@ -26,12 +26,12 @@ use super::lockspaces::{self, Lockspaces};
 use super::message::PeerMessage;
 use super::names::Nodelist;
 use super::peer_reports::PeerReports;
-use super::remotes::Terms;
+use super::remotes::{self, Remotes};
 use super::roster::Roster;
 use super::state::{
     Admitted, AlertedFencings, GoingAlone, KeptAttributes, Leaving, Listening, LogRequests,
     Mandate, OwnExecutor, PendingDecisions, PendingRequests, Pings, Policy, Postponed, Problems,
-    RemoteLinks, Repetitions, Sightings, SmallQuorum, StoppedLog, Succession, Withdrawal,
+    Repetitions, Sightings, SmallQuorum, StoppedLog, Succession, Withdrawal,
 };
 use super::store::Store;
 use super::tickets::Tickets;
@@ -87,11 +87,7 @@ pub struct NodeCore {
     pub(super) unwritten: PendingDecisions,
     pub(super) tickets: Tickets,
     pub(super) lockspaces: Lockspaces,
-    pub(super) remote_links: RemoteLinks,
-    /// The settings last sent to this node's remote nodes.
-    pub(super) remote_terms: Terms,
-    /// The boots of remote nodes that the attribute store knows.
-    pub(super) remote_boots: BTreeMap<NodeId, BootId>,
+    pub(super) remotes: Remotes,
     pub(super) peer_reports: PeerReports,
     /// The earliest time at which this node, as the DC, proposes a higher feature level.
     pub(super) raise_level_at: model::Monotonic,
@@ -192,9 +188,7 @@ impl NodeCore {
             unwritten: PendingDecisions::default(),
             tickets: Tickets::default(),
             lockspaces: Lockspaces::default(),
-            remote_links: RemoteLinks::default(),
-            remote_terms: Terms::default(),
-            remote_boots: BTreeMap::new(),
+            remotes: Remotes::default(),
             peer_reports: PeerReports::default(),
             raise_level_at: now.monotonic,
             offers_refused: BTreeSet::new(),
@@ -338,7 +332,7 @@ impl NodeCore {
             }
             Input::WatchdogExpected => self.expect_watchdog(now),
             Input::Dlm(input) => self.notify_lockspaces(now, lockspaces::Event::Daemon(input), out),
-            Input::Remote(input) => self.handle_remote_input(now, input, out),
+            Input::Remote(input) => self.notify_remotes(now, remotes::Event::Input(input), out),
             Input::Tick => {
                 self.notify_consensus(now, raft::Event::Tick);
                 self.notify_controller(now, crmd::core::Event::Tick);
@@ -402,10 +396,10 @@ impl NodeCore {
             self.write_decisions(now, out);
             self.notify_lockspaces(now, lockspaces::Event::Update, out);
             self.notify_lockspaces(now, lockspaces::Event::Watch, out);
-            self.update_remote_links(now, out);
+            self.notify_remotes(now, remotes::Event::Update, out);
             self.update_grants(now, out);
-            self.publish_remote_boots(now);
-            self.publish_guarded_remotes(now);
+            self.notify_remotes(now, remotes::Event::PublishBoots, out);
+            self.notify_remotes(now, remotes::Event::PublishGuarded, out);
             self.watch_unjoined_boots(now);
 
             self.update_dispensable(now);

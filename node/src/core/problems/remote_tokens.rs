@@ -27,18 +27,15 @@ impl NodeCore {
     /// Returns a problem for each remote node of this router that only its `remote-token` keeps from
     /// being lost.
     pub(super) fn tolerated_silences(&self, now: Now) -> Vec<Condition> {
-        let broken = self.remote_links.links.iter().filter(|(_, link)| link.is_resuming());
-        let problems = broken.filter_map(|(name, link)| {
+        let problems = self.remotes.silences(now.monotonic).filter_map(|(name, silent_ms)| {
             let timing = self.timing_of(name);
-            (timing.token_ms..timing.silence_ms).contains(&link.silent_ms(now.monotonic)).then(
-                || {
-                    let message = format!(
-                        "{name} does not respond; it counts as lost after its {ATTRIBUTE} of {}",
-                        Interval(timing.silence_ms)
-                    );
-                    node_warning(ProblemKind::NodeUnresponsive, name.as_str(), message)
-                },
-            )
+            (timing.token_ms..timing.silence_ms).contains(&silent_ms).then(|| {
+                let message = format!(
+                    "{name} does not respond; it counts as lost after its {ATTRIBUTE} of {}",
+                    Interval(timing.silence_ms)
+                );
+                node_warning(ProblemKind::NodeUnresponsive, name.as_str(), message)
+            })
         });
         problems.map(Condition::from).collect()
     }

@@ -27,72 +27,75 @@
 
 use crmd::core::Now;
 use crmd::core::interface::Duty;
-use membership::core::rules::Fate;
 use model::NodeId;
 
-use crate::core::interface::Output;
-use crate::core::node_core::NodeCore;
+use super::Remotes;
+use super::interface::{Effect, Facts};
 use crate::core::remote_io::{Errand, RemoteOutput};
 
 /// The time limit of a visit. A later stamp would be worth little.
 const VISIT_MS: u64 = 3_000;
 
-impl NodeCore {
-    /// Returns `true` if this node extends leases by visits. See [`RemoteInput::Sound`].
-    ///
-    /// [`RemoteInput::Sound`]: crate::core::RemoteInput::Sound
-    pub fn bridges_leases(&self) -> bool {
-        self.remote_links.bridge.is_open()
-            && self.duty() == Duty::Coordinator
-            && self.is_survivor()
-            && !self.policy.unfencing
-            && self.store.records().values().any(|one| one.name.is_some() && one.watchdog.is_some())
-            && self.lost_voters().is_some_and(|missing| {
-                let mut all = missing.iter().chain(self.view.members.keys());
-                all.all(|node| self.knows_visits(*node))
-                    && missing.iter().any(|node| self.fate(*node) != Fate::Ended)
+impl Remotes {
+    /// Returns `true` if this node extends leases by visits.
+    pub(in crate::core) fn bridges_leases(&self, facts: &Facts<'_>) -> bool {
+        self.bridge.is_open()
+            && facts.duty == Duty::Coordinator
+            && facts.awaits_lost_voter
+            && !facts.policy.unfencing
+            && facts
+                .store
+                .records()
+                .values()
+                .any(|one| one.name.is_some() && one.watchdog.is_some())
+            && facts.lost_voters.as_ref().is_some_and(|missing| {
+                let mut all = missing.iter().chain(facts.view.members.keys());
+                all.all(|node| facts.knows_visits(*node))
             })
     }
 
-    /// Returns `true` if the coordinator of this half, or of the other one, may extend leases.
-    pub(super) fn may_be_bridged(&self) -> bool {
-        let is_half = 2 * self.view.members.len() <= self.settings.nodelist.len();
-        self.lost_voters().is_some()
-            || (is_half && self.view.quorate && !self.consensus.has_voter_majority())
-    }
-
     /// Updates this node's right to bridge.
-    pub(super) fn update_bridge(&mut self) {
-        self.remote_links.bridge.note_view(&self.view);
-        let is_followed =
-            |leader: NodeId| self.view.members.contains_key(&leader) && self.shares_log(leader);
-        if let Some(missing) = self.lost_voters() {
-            self.remote_links.bridge.note_loss(missing);
-        } else if !self.remote_links.bridge.is_ready()
-            && self.leadership.leader.is_some_and(is_followed)
-            && self.consensus.has_voter_majority()
-            && self.consensus.voters().contains(&self.settings.me)
+    pub(super) fn update_bridge(&mut self, facts: &Facts<'_>) {
+        self.bridge.note_view(facts.view);
+        let is_followed = |leader: NodeId| {
+            facts.view.members.contains_key(&leader) && facts.roster().shares_log(leader)
+        };
+        if let Some(missing) = facts.lost_voters.clone() {
+            self.bridge.note_loss(missing);
+        } else if !self.bridge.is_ready()
+            && facts.leadership.leader.is_some_and(is_followed)
+            && facts.consensus.has_voter_majority()
+            && facts.consensus.voters().contains(&facts.settings.me)
         {
-            self.remote_links.bridge.note_leader();
+            self.bridge.note_leader();
         }
     }
 
     /// Visits each remote node that has a watchdog and is not being fenced, if that is due.
-    pub(super) fn bridge_leases(&mut self, now: Now, out: &mut Vec<Output>) {
-        if !self.bridges_leases() {
+    pub(super) fn bridge_leases(&mut self, now: Now, facts: &Facts<'_>, out: &mut Vec<Effect>) {
+        if !self.bridges_leases(facts) {
             return;
         }
-        let Some(mut stamps) = self.remote_links.bridge.take_due(now.monotonic) else { return };
-        for record in self.store.records().values() {
+        let Some(mut stamps) = self.bridge.take_due(now.monotonic) else { return };
+        for record in facts.store.records().values() {
             let Some(name) = record.watchdog.and(record.name.as_ref()) else { continue };
-            if !record.may_run() || self.fencer.targets().any(|one| one.name == name.as_str()) {
+            if !record.may_run() || facts.fencer.targets().any(|one| one.name == name.as_str()) {
                 continue;
             }
-            let Some(endpoint) = self.endpoint_of(now, name) else { continue };
+            let Some(endpoint) = facts.endpoint_of(now, name) else { continue };
             let grant = stamps.remove(name).filter(|stamp| stamp.boot == record.boot);
             let errand = Errand::Lease(name.clone());
             let visit = RemoteOutput::Visit { errand, endpoint, grant, limit_ms: VISIT_MS };
-            out.push(Output::Remote(visit));
+            out.push(Effect::Remote(visit));
         }
+    }
+}
+
+impl Facts<'_> {
+    /// Returns `true` if the coordinator of this half, or of the other one, may extend leases.
+    pub(super) fn may_be_bridged(&self) -> bool {
+        let is_half = 2 * self.view.members.len() <= self.settings.nodelist.len();
+        self.lost_voters.is_some()
+            || (is_half && self.view.quorate && !self.consensus.has_voter_majority())
     }
 }

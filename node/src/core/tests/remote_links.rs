@@ -28,7 +28,7 @@ fn connecting() -> Cluster {
 }
 
 fn link_input(cluster: &Cluster, event: LinkEvent) -> Input {
-    let attempt = cluster.core(ROUTER).remote_links.links["far"].attempt;
+    let attempt = cluster.core(ROUTER).remotes.links()["far"].attempt;
     Input::Remote(RemoteInput::Link { name: "far".into(), attempt, event })
 }
 
@@ -89,7 +89,7 @@ fn a_remote_token_reaches_the_open_connection_and_postpones_the_loss() {
         link_event(&mut cluster, LinkEvent::Up(GREETING));
         cluster.run(TOKEN_MS);
         set_remote_token(&mut cluster, "20s");
-        let link = &cluster.core(ROUTER).remote_links.links["far"];
+        let link = &cluster.core(ROUTER).remotes.links()["far"];
         assert!(link.is_up());
         assert_eq!(link.timing, Timing { silence_ms: 20_000, ..Timing::of_token(TOKEN_MS) });
 
@@ -119,7 +119,7 @@ fn an_invalid_remote_token_leaves_the_token_and_a_warning() {
 fn a_connected_remote_node_whose_executor_stops_responding_is_fenced() {
     let mut cluster = connecting();
     link_event(&mut cluster, LinkEvent::Up(GREETING));
-    let (authority, _) = cluster.core(ROUTER).remote_links.links["far"].joined_by.unwrap();
+    let (authority, _) = cluster.core(ROUTER).remotes.links()["far"].joined_by.unwrap();
     let (boot, executor) = (GREETING.boot, ExecutorId(1));
     let history = ExecutorReport::History { authority, boot, executor, records: Vec::new() };
     link_event(&mut cluster, LinkEvent::Message(FromRemote::Report(history)));
@@ -162,7 +162,7 @@ fn a_node_that_loses_the_quorum_ends_the_attempts_to_connect_for_good() {
     let mut cluster = connecting();
     cluster.view(&[ROUTER], false);
     cluster.run(100);
-    assert!(cluster.core(ROUTER).remote_links.links.is_empty());
+    assert!(cluster.core(ROUTER).remotes.links().is_empty());
     let endpoint = Endpoint { host: "far".to_owned(), port: 3121 };
     let request = Request::Connect { name: "far".into(), endpoint };
     let sent = outputs(&mut cluster, Input::Remote(RemoteInput::Request { id: 2, request }));
@@ -176,7 +176,7 @@ fn a_node_that_loses_the_quorum_ends_the_attempts_to_connect_for_good() {
 fn the_dc_gets_the_reports_although_another_member_has_asked_to_join_later() {
     let mut cluster = connecting();
     link_event(&mut cluster, LinkEvent::Up(GREETING));
-    let links = &mut cluster.host(ROUTER).core.as_mut().unwrap().remote_links.links;
+    let links = cluster.host(ROUTER).core.as_mut().unwrap().remotes.links_mut();
     let (authority, sender) = links.get_mut("far").unwrap().joined_by.as_mut().unwrap();
     *sender = NodeId(2);
     let (authority, boot, executor) = (*authority, GREETING.boot, ExecutorId(1));

@@ -28,7 +28,7 @@ fn connecting() -> (Cluster, NodeId, NodeId) {
 }
 
 fn link_input(cluster: &Cluster, router: NodeId, event: LinkEvent) -> Input {
-    let attempt = cluster.core(router).remote_links.links["far"].attempt;
+    let attempt = cluster.core(router).remotes.links()["far"].attempt;
     Input::Remote(RemoteInput::Link { name: "far".into(), attempt, event })
 }
 
@@ -38,7 +38,7 @@ fn surviving(prepare: impl FnOnce(&mut Cluster, NodeId, NodeId)) -> (Cluster, No
     let (mut cluster, router, survivor) = connecting();
     let up = link_input(&cluster, router, LinkEvent::Up(GREETING));
     cluster.input(router, up);
-    let (authority, _) = cluster.core(router).remote_links.links["far"].joined_by.unwrap();
+    let (authority, _) = cluster.core(router).remotes.links()["far"].joined_by.unwrap();
     let armed = Armed { by: authority, watchdog_ms: 5_000, ends_after_ms: 16_500 };
     let (boot, executor) = (GREETING.boot, ExecutorId(1));
     let history = ExecutorReport::History { authority, boot, executor, records: Vec::new() };

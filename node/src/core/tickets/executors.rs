@@ -35,10 +35,10 @@ impl NodeCore {
     pub(in crate::core) fn update_grants(&mut self, now: Now, out: &mut Vec<Output>) {
         let (has_grants, is_connected) =
             (self.policy.executor_limits.has_grants, self.is_executor_connected);
-        let links = &self.remote_links.links;
+        let remotes = &self.remotes;
         let has_receivers = self.tickets.feed_mut().retain(|receiver| match receiver {
             Receiver::Own => has_grants && is_connected,
-            Receiver::Remote(name) => has_grants && links.get(name).is_some_and(|one| one.is_up()),
+            Receiver::Remote(name) => has_grants && remotes.is_up(name),
         });
         if !has_receivers {
             return;

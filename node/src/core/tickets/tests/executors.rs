@@ -130,7 +130,7 @@ fn a_remote_executor_gets_the_end_on_its_own_clock_and_only_after_it_has_told_it
     let request = Request::Connect { name: "far".into(), endpoint };
     cluster.input(router, Input::Remote(RemoteInput::Request { id: 1, request }));
     let mut pass = |event| {
-        let attempt = cluster.core(router).remote_links.links["far"].attempt;
+        let attempt = cluster.core(router).remotes.links()["far"].attempt;
         let input = Input::Remote(RemoteInput::Link { name: "far".into(), attempt, event });
         ends_sent(&mut cluster, router, input)
     };

@@ -7,9 +7,6 @@ use model::remote::{Armed, Connection, Endpoint, Greeting, LinkError, Session};
 use model::remote_token::{self, Timing};
 use model::{Authority, Interval, Monotonic, NodeId, NodeName};
 
-use super::lease_bridge::LeaseBridge;
-use super::surveys::Surveys;
-
 /// The pause between two attempts to resume a connection that has just broken.
 const RESUME_PAUSE_MS: u64 = 50;
 /// The pause between two attempts to resume a connection that has failed.
@@ -63,34 +60,34 @@ impl Doubt {
 
 /// The state of this node that decides whether a broken connection counts as failed.
 #[derive(Clone, Copy, Debug)]
-pub(in crate::core) struct Standing {
-    pub(in crate::core) token_ms: u64,
-    pub(in crate::core) has_quorum: bool,
+pub(super) struct Standing {
+    pub(super) token_ms: u64,
+    pub(super) has_quorum: bool,
     /// `true` if this node was paused recently, or the `remote-token` of the link has not passed.
-    pub(in crate::core) is_listening: bool,
+    pub(super) is_listening: bool,
     /// The number of other members that must respond to show that this node is not isolated.
-    pub(in crate::core) witnesses: usize,
+    pub(super) witnesses: usize,
 }
 
 /// The connection to one remote node.
 #[derive(Debug)]
 pub(in crate::core) struct RemoteLink {
-    pub(in crate::core) endpoint: Endpoint,
+    pub(super) endpoint: Endpoint,
     /// The number of the latest attempt to connect. Events of other attempts are stale.
     pub(in crate::core) attempt: u64,
     /// The times that were last sent to the remote node.
     pub(in crate::core) timing: Timing,
-    pub(in crate::core) is_leaving: bool,
+    pub(super) is_leaving: bool,
     /// The newest join request, and its sender, which gets the reports.
     pub(in crate::core) joined_by: Option<(Authority, NodeId)>,
     /// The sender of the last command, which gets a refusal.
-    pub(in crate::core) commander: Option<NodeId>,
+    pub(super) commander: Option<NodeId>,
     /// The number of the last result that was checked for alerts.
-    pub(in crate::core) alerted: u64,
+    pub(super) alerted: u64,
     /// The last confirmation on this connection that the watchdog is armed.
-    pub(in crate::core) watchdog: Option<Armed>,
+    pub(super) watchdog: Option<Armed>,
     /// The request for a lease that has no response yet.
-    pub(in crate::core) lease_request: Option<Monotonic>,
+    pub(super) lease_request: Option<Monotonic>,
     phase: Phase,
     session: Option<Session>,
     /// The last greeting, and the number of the connection.
@@ -121,25 +118,25 @@ impl RemoteLink {
     }
 
     /// Creates the link of a connection that an earlier run of the daemon held.
-    pub(in crate::core) fn restored(now: Monotonic, token_ms: u64, connection: Connection) -> Self {
+    pub(super) fn restored(now: Monotonic, token_ms: u64, connection: Connection) -> Self {
         let phase = Doubt::phase("it has not responded yet".to_owned(), now + token_ms);
         let (session, redial_at) = (Some(connection.session), Some(now));
         Self { session, redial_at, heard_at: now, ..Self::new(connection.endpoint, phase) }
     }
 
     /// Creates a link for the agent's request `id`. It continues what is known of `former`.
-    pub(in crate::core) fn claiming(id: u64, endpoint: Endpoint, former: Option<Self>) -> Self {
+    pub(super) fn claiming(id: u64, endpoint: Endpoint, former: Option<Self>) -> Self {
         let (session, greeting) = former.map_or((None, None), |one| (one.session, one.greeting));
         Self { session, greeting, ..Self::new(endpoint, Phase::Claiming(id)) }
     }
 
     /// Returns the request of the agent that waits for this link.
-    pub(in crate::core) fn request(&self) -> Option<u64> {
+    pub(super) fn request(&self) -> Option<u64> {
         if let Phase::Claiming(id) = self.phase { Some(id) } else { None }
     }
 
     /// Returns `true` if the remote node has never accepted this link.
-    pub(in crate::core) fn is_new(&self) -> bool {
+    pub(super) fn is_new(&self) -> bool {
         self.session.is_none()
     }
 
@@ -148,11 +145,11 @@ impl RemoteLink {
     }
 
     /// Returns `true` if the connection is up and leads to `boot`.
-    pub(in crate::core) fn reaches(&self, boot: model::BootId) -> bool {
+    pub(super) fn reaches(&self, boot: model::BootId) -> bool {
         self.is_up() && self.greeting.is_some_and(|(greeting, _)| greeting.boot == boot)
     }
 
-    pub(in crate::core) fn connected(&mut self, greeting: Greeting) {
+    pub(super) fn connected(&mut self, greeting: Greeting) {
         self.phase = Phase::Up;
         (self.session, self.greeting) = (Some(greeting.session), Some((greeting, self.attempt)));
         (self.is_leaving, self.alerted) = (false, 0);
@@ -160,7 +157,7 @@ impl RemoteLink {
     }
 
     /// Handles the end of the connection, or a failed attempt.
-    pub(in crate::core) fn ended(&mut self, now: Monotonic, token_ms: u64, error: &LinkError) {
+    pub(super) fn ended(&mut self, now: Monotonic, token_ms: u64, error: &LinkError) {
         self.redial_at = Some(now + RESUME_PAUSE_MS);
         match (&mut self.phase, error) {
             (_, LinkError::Displaced) => (self.phase, self.redial_at) = (Phase::Displaced, None),
@@ -185,22 +182,22 @@ impl RemoteLink {
     }
 
     /// Returns the time for which a node without a working connection has been silent.
-    pub(in crate::core) fn silent_ms(&self, now: Monotonic) -> u64 {
+    pub(super) fn silent_ms(&self, now: Monotonic) -> u64 {
         now.since(self.heard_at)
     }
 
     /// Returns `true` if the connection is broken, but does not count as failed yet.
-    pub(in crate::core) fn is_resuming(&self) -> bool {
+    pub(super) fn is_resuming(&self) -> bool {
         matches!(self.phase, Phase::Resuming(_))
     }
 
     /// Returns the session to resume, if the next attempt is due.
-    pub(in crate::core) fn take_redial(&mut self, now: Monotonic) -> Option<Session> {
+    pub(super) fn take_redial(&mut self, now: Monotonic) -> Option<Session> {
         self.redial_at.take_if(|at| now >= *at).and(self.session)
     }
 
     /// Records that a member has responded to a ping.
-    pub(in crate::core) fn note_witness(&mut self, node: NodeId) {
+    pub(super) fn note_witness(&mut self, node: NodeId) {
         if let Phase::Resuming(Doubt { step: Step::Polling(heard), .. }) = &mut self.phase {
             heard.insert(node);
         }
@@ -210,7 +207,7 @@ impl RemoteLink {
     ///
     /// A node that is itself cut off or paused loses all its remote nodes. So a loss counts only if
     /// a majority responds promptly afterwards, and one more attempt fails then.
-    pub(in crate::core) fn judge(&mut self, now: Monotonic, standing: Standing) -> bool {
+    pub(super) fn judge(&mut self, now: Monotonic, standing: Standing) -> bool {
         let later = now + standing.token_ms;
         let doubt = match &mut self.phase {
             Phase::Failed(reason) if !standing.has_quorum => {
@@ -250,7 +247,7 @@ impl RemoteLink {
     }
 
     /// Returns what the other members are told about this link.
-    pub(in crate::core) fn report(&self) -> Option<Link> {
+    pub(super) fn report(&self) -> Option<Link> {
         let state = match &self.phase {
             Phase::Claiming(_) | Phase::Up | Phase::Resuming(_) => LinkState::Alive,
             Phase::Failed(reason) if self.timing.is_custom() => {
@@ -279,10 +276,8 @@ impl RemoteLink {
 
 /// All connections of this node, and what was last said about them.
 #[derive(Debug, Default)]
-pub(in crate::core) struct RemoteLinks {
-    pub(in crate::core) links: BTreeMap<NodeName, RemoteLink>,
-    pub(in crate::core) surveys: Surveys,
-    pub(in crate::core) bridge: LeaseBridge,
+pub(super) struct RemoteLinks {
+    pub(super) links: BTreeMap<NodeName, RemoteLink>,
     attempts: u64,
     /// The last report to the members, or `None` if this daemon has never had a link.
     reported: Option<BTreeMap<NodeName, Link>>,
@@ -292,7 +287,7 @@ pub(in crate::core) struct RemoteLinks {
 
 impl RemoteLinks {
     /// Returns a number for a new attempt to connect.
-    pub(in crate::core) fn next_attempt(&mut self) -> u64 {
+    pub(super) fn next_attempt(&mut self) -> u64 {
         self.attempts += 1;
         self.attempts
     }
@@ -301,7 +296,7 @@ impl RemoteLinks {
     ///
     /// With another token it gets a new number, so that the DC asks again how soon the watchdog ends
     /// the node.
-    pub(in crate::core) fn change_timing(&mut self, name: &NodeName, timing: Timing) {
+    pub(super) fn change_timing(&mut self, name: &NodeName, timing: Timing) {
         let Some(link) = self.links.get_mut(name) else { return };
         let former = std::mem::replace(&mut link.timing, timing);
         if (former.token_ms, former.silence_ms) != (timing.token_ms, timing.silence_ms) {
@@ -312,12 +307,12 @@ impl RemoteLinks {
     }
 
     /// Records that a link may have changed.
-    pub(in crate::core) fn touch(&mut self) {
+    pub(super) fn touch(&mut self) {
         self.is_stale = true;
     }
 
     /// Updates the report to the members. Returns `true` if it has changed.
-    pub(in crate::core) fn update_report(&mut self) -> bool {
+    pub(super) fn update_report(&mut self) -> bool {
         if !std::mem::take(&mut self.is_stale) {
             return false;
         }
@@ -331,7 +326,7 @@ impl RemoteLinks {
         is_new
     }
 
-    pub(in crate::core) fn reported(&self) -> Option<&BTreeMap<NodeName, Link>> {
+    pub(super) fn reported(&self) -> Option<&BTreeMap<NodeName, Link>> {
         self.reported.as_ref()
     }
 }

@@ -21,31 +21,31 @@ enum Phase {
 
 /// The state of the visits that extend leases.
 #[derive(Debug, Default)]
-pub(in crate::core) struct LeaseBridge(Phase);
+pub(super) struct LeaseBridge(Phase);
 
 impl LeaseBridge {
-    pub(in crate::core) fn is_ready(&self) -> bool {
+    pub(super) fn is_ready(&self) -> bool {
         matches!(self.0, Phase::Ready)
     }
 
-    pub(in crate::core) fn is_open(&self) -> bool {
+    pub(super) fn is_open(&self) -> bool {
         matches!(self.0, Phase::Open { .. })
     }
 
     /// Records that this node is a voter and follows a leader.
-    pub(in crate::core) fn note_leader(&mut self) {
+    pub(super) fn note_leader(&mut self) {
         self.0 = Phase::Ready;
     }
 
     /// Records that this node has quorum, and has lost half of the voters.
-    pub(in crate::core) fn note_loss(&mut self, missing: BTreeSet<NodeId>) {
+    pub(super) fn note_loss(&mut self, missing: BTreeSet<NodeId>) {
         if self.is_ready() {
             self.0 = Phase::Open { missing, next_at: Monotonic(0), stamps: BTreeMap::new() };
         }
     }
 
     /// Ends the right if a lost voter has returned, because its log may have continued alone.
-    pub(in crate::core) fn note_view(&mut self, view: &View) {
+    pub(super) fn note_view(&mut self, view: &View) {
         if let Phase::Open { missing, .. } = &self.0
             && missing.iter().any(|node| view.members.contains_key(node))
         {
@@ -53,17 +53,14 @@ impl LeaseBridge {
         }
     }
 
-    pub(in crate::core) fn note_stamp(&mut self, name: NodeName, stamp: Stamp) {
+    pub(super) fn note_stamp(&mut self, name: NodeName, stamp: Stamp) {
         if let Phase::Open { stamps, .. } = &mut self.0 {
             stamps.insert(name, stamp);
         }
     }
 
     /// Returns the stamps since the last visits, if the next ones are due.
-    pub(in crate::core) fn take_due(
-        &mut self,
-        now: Monotonic,
-    ) -> Option<BTreeMap<NodeName, Stamp>> {
+    pub(super) fn take_due(&mut self, now: Monotonic) -> Option<BTreeMap<NodeName, Stamp>> {
         let Phase::Open { next_at, stamps, .. } = &mut self.0 else { return None };
         if now < *next_at {
             return None;

@@ -15,35 +15,30 @@ struct Survey {
 
 /// The result of a survey about the remote node `node`.
 #[derive(Debug, PartialEq, Eq)]
-pub(in crate::core) struct SurveyResult {
-    pub(in crate::core) node: NodeId,
-    pub(in crate::core) reached: BTreeSet<NodeId>,
+pub(super) struct SurveyResult {
+    pub(super) node: NodeId,
+    pub(super) reached: BTreeSet<NodeId>,
     /// The members whose visit has failed, or that have not responded.
-    pub(in crate::core) missed: BTreeSet<NodeId>,
+    pub(super) missed: BTreeSet<NodeId>,
 }
 
 /// The running surveys, by remote node.
 #[derive(Debug, Default)]
-pub(in crate::core) struct Surveys {
+pub(super) struct Surveys {
     running: BTreeMap<NodeId, Survey>,
     last_number: u64,
 }
 
 impl Surveys {
     /// Begins a survey in place of any other about the same remote node, and returns its number.
-    pub(in crate::core) fn begin(
-        &mut self,
-        node: NodeId,
-        asked: &[NodeId],
-        until: Monotonic,
-    ) -> u64 {
+    pub(super) fn begin(&mut self, node: NodeId, asked: &[NodeId], until: Monotonic) -> u64 {
         self.last_number += 1;
         let responses = asked.iter().map(|member| (*member, None)).collect();
         self.running.insert(node, Survey { number: self.last_number, until, responses });
         self.last_number
     }
 
-    pub(in crate::core) fn note_response(&mut self, number: u64, from: NodeId, is_reached: bool) {
+    pub(super) fn note_response(&mut self, number: u64, from: NodeId, is_reached: bool) {
         let survey = self.running.values_mut().find(|survey| survey.number == number);
         if let Some(response) = survey.and_then(|survey| survey.responses.get_mut(&from)) {
             *response = Some(is_reached);
@@ -51,11 +46,7 @@ impl Surveys {
     }
 
     /// Removes a survey whose time is up, or that waits for no member of `view`.
-    pub(in crate::core) fn take_ended(
-        &mut self,
-        now: Monotonic,
-        view: &View,
-    ) -> Option<SurveyResult> {
+    pub(super) fn take_ended(&mut self, now: Monotonic, view: &View) -> Option<SurveyResult> {
         let has_ended = |survey: &Survey| {
             let mut open = survey.responses.iter().filter(|(_, response)| response.is_none());
             now >= survey.until || open.all(|(member, _)| !view.members.contains_key(member))
