@@ -19,6 +19,7 @@ use super::node_core::NodeCore;
 use super::remotes;
 use super::state::{Pending, Policy, Withdrawal};
 use super::store::{Applied, Store, StoreError};
+use super::tickets;
 use super::work::{StoreOperation, Task};
 
 impl NodeCore {
@@ -244,7 +245,9 @@ impl NodeCore {
                 self.notify_lockspaces(now, lockspaces::Event::PublishHolders, out);
                 self.notify_lockspaces(now, lockspaces::Event::Applied(transition), out);
             }
-            Ok(Applied::Ticket(transition)) => self.handle_ticket_applied(now, *transition, out),
+            Ok(Applied::Ticket(transition)) => {
+                self.notify_tickets(now, tickets::Event::Applied(*transition), out)
+            }
             Err(error) => {
                 self.stop_log(now, &error.to_string(), out);
                 return;
@@ -271,7 +274,7 @@ impl NodeCore {
         );
         let options = crmd::core::options::Options::read(&config, now.wall);
         let before = std::mem::replace(&mut self.policy, Policy::from(&options));
-        self.policy.executor_limits.has_grants = super::tickets::needs_tickets(&config);
+        self.policy.executor_limits.has_grants = tickets::needs_tickets(&config);
         if !before.has_fence_device && !self.doubted_nodes().is_empty() {
             // The first device makes old doubts count. The nodes' pcsd may clear them.
             self.await_absent_nodes(now, self.policy.dc_deadtime_ms);

@@ -14,7 +14,7 @@ use super::lockspaces;
 use super::message::{PING_ID, PeerMessage, ReunionMessage};
 use super::node_core::NodeCore;
 use super::remotes;
-use super::tickets::Receiver;
+use super::tickets::{self, Receiver};
 use super::work::StoreOperation;
 
 impl NodeCore {
@@ -45,7 +45,7 @@ impl NodeCore {
             // missing nodes may be only one heartbeat behind.
             self.await_absent_nodes(now, self.settings.token_ms);
         }
-        self.drop_leases_of_lost_site(now, &view, out);
+        self.notify_tickets(now, tickets::Event::NextView(view.clone()), out);
         self.notify_consensus(now, raft::Event::View(view.clone()));
         self.notify_attributes(now, attributes::Event::View(view.clone()));
         self.install_view(now, view, out);
@@ -56,7 +56,7 @@ impl NodeCore {
         self.clear_condemned_members(now);
         for node in self.others() {
             self.send_decisions(node, out);
-            self.send_leases(now, node, out);
+            self.notify_tickets(now, tickets::Event::LeasesWanted(node), out);
         }
         self.going_alone.enter_view(now.monotonic);
     }
@@ -147,7 +147,7 @@ impl NodeCore {
             PeerMessage::Command(command) => {
                 if matches!(command, ExecutorCommand::Join { .. }) {
                     // A DC treats a lease as forgotten if no member that has joined knows it.
-                    self.send_leases(now, from, out);
+                    self.notify_tickets(now, tickets::Event::LeasesWanted(from), out);
                     self.notify_remotes(now, remotes::Event::LinksWanted(from), out);
                     if !self.view.quorate {
                         // The sender must learn of a newer configuration before it can plan.
@@ -163,9 +163,11 @@ impl NodeCore {
                 self.handle_executor_command(from, command, out);
             }
             PeerMessage::TicketLeases(leases) if leases.is_empty() => {
-                self.send_leases(now, from, out);
+                self.notify_tickets(now, tickets::Event::LeasesWanted(from), out);
             }
-            PeerMessage::TicketLeases(leases) => self.receive_leases(now, from, leases, out),
+            PeerMessage::TicketLeases(leases) => {
+                self.notify_tickets(now, tickets::Event::Leases { from, leases }, out)
+            }
             PeerMessage::Lockspaces(message) => {
                 self.notify_lockspaces(now, lockspaces::Event::Message { from, message }, out);
             }
@@ -306,7 +308,7 @@ impl NodeCore {
     pub(super) fn handle_peer_up(&mut self, now: Now, node: NodeId, out: &mut Vec<Output>) {
         self.links.insert(node);
         self.notify_lockspaces(now, lockspaces::Event::PeerUp(node), out);
-        self.send_leases(now, node, out);
+        self.notify_tickets(now, tickets::Event::LeasesWanted(node), out);
         self.send(node, PeerMessage::ping(), out);
         if self.pings.take_unanswered(node) {
             self.respond_to_ping(node, out);
@@ -396,7 +398,7 @@ impl NodeCore {
     ) {
         self.pings.executor_responded();
         if let ExecutorReport::Clock(time) = report {
-            return self.note_executor_clock(now, Receiver::Own, time);
+            return self.note_executor_clock(now, Receiver::Own, time, out);
         }
         let log = (self.leadership.generation, self.leadership.term);
         if let ExecutorReport::Refused { authority, highest, .. } = &report

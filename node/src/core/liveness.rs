@@ -16,7 +16,9 @@ use model::{ExitCode, NodeId, Safeguard};
 use super::interface::Output;
 use super::message::{Outcome, PING_ID, PeerMessage};
 use super::node_core::NodeCore;
-use super::remotes;
+use super::peer_reports::PeerReport;
+use super::store::FEATURE_LEVEL;
+use super::{remotes, tickets};
 
 impl NodeCore {
     /// Sends the pings that are due, and acts on missing responses.
@@ -110,6 +112,26 @@ impl NodeCore {
         }
     }
 
+    /// Returns the facts that this node sends with its responses to pings.
+    pub(super) fn own_report(&self) -> PeerReport {
+        let has_log = self.log_stopped().is_none();
+        PeerReport {
+            level: FEATURE_LEVEL,
+            is_leaderless: self.duty() != Duty::Dc
+                && !(has_log && self.leadership.leader.is_some()),
+            has_log,
+            has_unlogged_loss: self.tickets.has_unlogged_loss(),
+            guarded_view: self.guarded_view(),
+            candidacy: self.mandate.candidacy(),
+            is_giving_way: self.executor.is_giving_way(),
+            may_serve: self.may_serve_without_log(self.settings.me),
+            is_held: self.serving_node().is_some(),
+            first_silent: self.pings.silent_peers().next(),
+            clock: Some(self.tickets.stamp(self.settings.incarnation)),
+            knows_visits: true,
+        }
+    }
+
     /// Responds to the ping of another member.
     pub(super) fn respond_to_ping(&mut self, from: NodeId, out: &mut Vec<Output>) {
         if !self.links.contains(&from) {
@@ -135,7 +157,7 @@ impl NodeCore {
         self.pings.peer_responded(from);
         self.cancel_needless_withdrawal(out);
         self.peer_reports.note(from, outcome);
-        self.note_peer_clock(now, from);
+        self.notify_tickets(now, tickets::Event::PeerResponded(from), out);
         self.notify_remotes(now, remotes::Event::PeerResponded(from), out);
         if outcome.code == ExitCode::Unavailable {
             self.report_fault(now, from, Fault::Executor);

@@ -70,6 +70,7 @@ pub mod take_over;
 pub(crate) mod testing;
 #[cfg(test)]
 mod tests;
+mod ticket_adapter;
 pub mod tickets;
 mod tool_requests;
 mod unjoined_boots;

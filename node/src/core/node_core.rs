@@ -34,7 +34,7 @@ use super::state::{
     Repetitions, Sightings, SmallQuorum, StoppedLog, Succession, Withdrawal,
 };
 use super::store::Store;
-use super::tickets::Tickets;
+use super::tickets::{self, Tickets};
 use super::work::Jobs;
 
 /// The state machine of one node daemon.
@@ -239,7 +239,7 @@ impl NodeCore {
             self.notify_consensus(now, raft::Event::Tick);
             self.drain_queue(now, out);
         }
-        self.update_tickets(now, out);
+        self.notify_tickets(now, tickets::Event::Update, out);
         match input {
             Input::View(view) => self.handle_view(now, view, out),
             Input::SmallestQuorum(size) => self.small_quorum.set_size(size),
@@ -345,7 +345,7 @@ impl NodeCore {
                 self.check_leader(now, out);
                 self.check_liveness(now, out);
                 self.raise_feature_level(now);
-                self.watch_for_standstill(now);
+                self.watch_for_standstill(now, out);
                 if !self.is_leaving() {
                     let copy = self.kept_attributes.update(
                         now.monotonic,
@@ -388,7 +388,7 @@ impl NodeCore {
             self.publish_kept_off(now);
             self.publish_unproven(now);
             self.offer_leadership(now);
-            self.update_tickets(now, out);
+            self.notify_tickets(now, tickets::Event::Update, out);
             self.publish_candidacy(out);
             self.publish_coordinator_boot(now);
             self.update_duty(now, out);
@@ -397,7 +397,7 @@ impl NodeCore {
             self.notify_lockspaces(now, lockspaces::Event::Update, out);
             self.notify_lockspaces(now, lockspaces::Event::Watch, out);
             self.notify_remotes(now, remotes::Event::Update, out);
-            self.update_grants(now, out);
+            self.notify_tickets(now, tickets::Event::UpdateGrants, out);
             self.notify_remotes(now, remotes::Event::PublishBoots, out);
             self.notify_remotes(now, remotes::Event::PublishGuarded, out);
             self.watch_unjoined_boots(now);

@@ -57,7 +57,7 @@ impl NodeCore {
             Effect::Controller(event) => self.notify_controller(now, event),
             Effect::Alert(event) => self.alert(now, &event, out),
             Effect::ExecutorClock { name, time } => {
-                self.note_executor_clock(now, Receiver::Remote(name), time);
+                self.note_executor_clock(now, Receiver::Remote(name), time, out);
             }
             Effect::Booted { node, boot } => {
                 self.notify_attributes(now, attributes::Event::RemoteBoot { node, boot });

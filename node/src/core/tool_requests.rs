@@ -233,7 +233,8 @@ impl NodeCore {
             return self.respond(requester, outcome, out);
         }
         if change.action == model::ticket::CHANGE_ACTION {
-            return self.change_ticket(now, requester, &change, from, out);
+            let event = super::tickets::Event::Decide { requester, change, from };
+            return self.notify_tickets(now, event, out);
         }
         let is_allowed = if change.action == take_over::ACTION {
             self.may_take_over(from)

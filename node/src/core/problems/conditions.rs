@@ -52,7 +52,7 @@ impl NodeCore {
         }));
         all.extend(self.unwritten_decisions());
         all.extend(self.refuted_fencings());
-        all.extend(self.expired_tickets());
+        all.extend(self.tickets.expired_tickets());
         all.into_iter().map(Condition::from).collect()
     }
 

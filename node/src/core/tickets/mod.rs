@@ -24,6 +24,7 @@
 mod clocks;
 mod executors;
 mod feed;
+mod interface;
 mod leases;
 mod requests;
 mod stand_in;
@@ -33,11 +34,53 @@ mod table;
 mod tests;
 mod upkeep;
 
+use crmd::core::Now;
+
 pub(super) use clocks::Stamp;
 pub(super) use executors::needs_tickets;
 pub(super) use feed::Receiver;
+pub(super) use interface::{Effect, Event, Facts};
 pub use leases::LeaseReport;
 pub use requests::ticket_change;
 pub(super) use state::Tickets;
 pub use state::{SAVED_LEASES_MAX_AGE_MS, SavedTickets, TicketFile};
 pub(super) use table::{TicketTable, TicketTransition};
+
+impl Tickets {
+    /// Handles one event and appends the resulting effects to `out`.
+    pub(super) fn handle(
+        &mut self,
+        now: Now,
+        facts: &Facts<'_>,
+        event: Event,
+        out: &mut Vec<Effect>,
+    ) {
+        match event {
+            Event::Restore(saved) => {
+                self.restore(now.monotonic, &saved, facts.settings.boot);
+                self.update_tickets(now, facts, out);
+            }
+            Event::Update => self.update_tickets(now, facts, out),
+            Event::UpdateGrants => self.update_grants(now, facts, out),
+            Event::ExecutorClock { from, time } => {
+                self.feed_mut().note_clock(now.monotonic, from, time)
+            }
+            Event::Leases { from, leases } => self.receive_leases(now, facts, from, leases, out),
+            Event::LeasesWanted(node) => self.send_leases(now, facts, node, out),
+            Event::PeerResponded(node) => self.note_peer_clock(now, facts, node),
+            Event::NextView(next) => self.drop_leases_of_lost_site(now, facts, &next, out),
+            Event::Leaderless(is_leaderless) => self.note_leaderless(now.monotonic, is_leaderless),
+            Event::Change { id, change, document } => {
+                self.route_change(now, facts, (id, change), &document, out)
+            }
+            Event::Revoked { id, change, edit, is_known } => match facts.is_log_writable() {
+                true => self.prepare_ticket_change(now, facts, (id, change), edit, out),
+                false => self.keep_revocation(facts, id, &edit, is_known, out),
+            },
+            Event::Decide { requester, change, from } => {
+                self.change_ticket(now, facts, requester, &change, from, out)
+            }
+            Event::Applied(transition) => self.handle_ticket_applied(now, facts, transition, out),
+        }
+    }
+}

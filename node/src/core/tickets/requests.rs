@@ -11,11 +11,12 @@ use crmd::core::ticket_entry::{LeaseId, TicketEntry};
 use model::ticket::{CHANGE_ACTION, EXPIRES, GRANTED, TicketEdit};
 use model::{ExitCode, NodeId, WallTime};
 
+use super::interface::{Effect, Event, Facts, ticket_event};
 use super::leases::LeaseReport;
+use super::state::{TicketFile, Tickets};
 use super::table::differences;
-use crate::core::interface::Output;
+use crate::core::interface::DocumentParts;
 use crate::core::message::{Caller, Change, Outcome, Requester, ToolId};
-use crate::core::node_core::NodeCore;
 use crate::core::state::Pending;
 use crate::core::store;
 
@@ -61,79 +62,205 @@ fn remaining_ms(expires: &str, now: WallTime) -> u64 {
     u64::try_from(end.0.saturating_sub(now.0)).unwrap_or(0)
 }
 
-impl NodeCore {
+fn reply(id: ToolId, outcome: Outcome) -> Effect {
+    Effect::Respond { requester: Requester::Tool(id), outcome }
+}
+
+impl Tickets {
     /// Handles a local tool's change request, which may be one for a ticket.
-    pub(in crate::core) fn route_change(
+    pub(super) fn route_change(
         &mut self,
         now: Now,
-        id: ToolId,
-        change: Change,
-        out: &mut Vec<Output>,
+        facts: &Facts<'_>,
+        (id, change): (ToolId, Change),
+        document: &DocumentParts,
+        out: &mut Vec<Effect>,
     ) {
-        let change = if change.action == CHANGE_ACTION {
-            self.prepare_ticket_change(now, change, out)
-        } else if edits_ticket_states(&change) {
+        if change.action != CHANGE_ACTION && edits_ticket_states(&change) {
             let text = "the states of tickets in a running cluster can only be changed with \
                         crm_ticket; nothing was done";
-            Err(Outcome::refused(ExitCode::UnimplementFeature, text))
-        } else {
-            Ok(change)
-        };
-        match change {
-            Ok(change) => self.route_checked(now, id, change, out),
-            Err(outcome) => out.push(Output::Reply { id, outcome }),
+            return out.push(reply(id, Outcome::refused(ExitCode::UnimplementFeature, text)));
+        }
+        if change.action != CHANGE_ACTION {
+            return out.push(Effect::Route { id, change });
+        }
+        match facts.check_ticket_change(now, document, &change) {
+            Ok(edit) if edit.revokes() && !edit.only_if_new => {
+                let is_known = self.revoke(now, facts, &change.caller, &edit, out);
+                out.push(Effect::Continue(Event::Revoked { id, change, edit, is_known }));
+            }
+            Ok(edit) => self.prepare_ticket_change(now, facts, (id, change), edit, out),
+            Err(outcome) => out.push(reply(id, outcome)),
         }
     }
 
-    /// Does the part of a ticket change that needs no DC, and returns the request for the DC.
-    ///
-    /// # Errors
-    /// Returns the response if the request ends on this node. It is a success for a revocation that
-    /// cannot be written to the log now.
-    fn prepare_ticket_change(
+    /// Responds to a revocation that cannot be written to the log now.
+    pub(super) fn keep_revocation(
+        &mut self,
+        facts: &Facts<'_>,
+        id: ToolId,
+        edit: &TicketEdit,
+        is_known: bool,
+        out: &mut Vec<Effect>,
+    ) {
+        // The file is written even if it is unchanged, because an earlier write may have failed.
+        out.push(Effect::Keep { file: TicketFile::Revocations, text: self.take_revocations() });
+        out.push(reply(id, facts.unlogged_revocation(edit, is_known)));
+    }
+
+    /// Creates the lease for a change of a ticket, and passes the change on to the DC.
+    pub(super) fn prepare_ticket_change(
         &mut self,
         now: Now,
-        change: Change,
-        out: &mut Vec<Output>,
-    ) -> Result<Change, Outcome> {
+        facts: &Facts<'_>,
+        (id, change): (ToolId, Change),
+        mut edit: TicketEdit,
+        out: &mut Vec<Effect>,
+    ) {
+        if facts.duty == Duty::Coordinator || facts.dc.is_none() {
+            return out.push(Effect::RefuseWithoutDc(id));
+        }
+        let remaining_ms = self.lease_time(now, facts, &mut edit);
+        let lease = self.new_lease_id(facts.settings.salt);
+        let state = self.state_of(facts.store.tickets(), &edit.ticket, now.monotonic);
+        let renews = edit.touches(EXPIRES) && state.is_some_and(|state| state.is_granted());
+        let grants_nothing = edit.revokes() || !(edit.grants() || renews);
+        let report = LeaseReport::new(lease, &edit.ticket, remaining_ms);
+        self.merge_leases(now, facts, vec![LeaseReport { grants_nothing, ..report }], out);
+        let xml = serde_json::to_string(&Prepared { edit, lease }).unwrap_or_default();
+        out.push(Effect::Route { id, change: Change { xml, ..change } });
+    }
+
+    /// Ends the leases of a ticket on all members, without waiting for the log. Returns `false` if
+    /// this node knows nothing of the ticket.
+    fn revoke(
+        &mut self,
+        now: Now,
+        facts: &Facts<'_>,
+        caller: &Caller,
+        edit: &TicketEdit,
+        out: &mut Vec<Effect>,
+    ) -> bool {
+        let before = self.state_of(facts.store.tickets(), &edit.ticket, now.monotonic);
+        if let Some(before) = before.filter(|before| before.is_granted()) {
+            let client = facts.roster().recorded_client(facts.settings.me, caller);
+            for event in differences(Some(&before), edit.apply(Some(&before), now.wall).as_ref()) {
+                out.push(ticket_event(&edit.ticket, event, (&caller.user, &client)));
+            }
+        }
+        let record = facts.store.tickets().get(&edit.ticket);
+        let applied = record.filter(|one| one.attributes.is_granted()).map(|one| one.lease);
+        // After a boot, this node does not know which of its last entries are committed.
+        let unapplied = facts.consensus.unapplied().filter_map(|data| match store::decode(data) {
+            Ok(Entry::Ticket(entry)) if entry.edit.ticket == edit.ticket => Some(entry.lease),
+            Ok(_) | Err(_) => None,
+        });
+        let logged = applied.into_iter().chain(unapplied);
+        let revocations = self.leases().revocations(now.monotonic, edit, logged);
+        let is_known = record.is_some() || !revocations.is_empty();
+        self.merge_leases(now, facts, revocations, out);
+        is_known
+    }
+
+    /// Returns the duration of the lease for `edit`, or `None` if the lease never expires.
+    ///
+    /// A new grant without `expires` is the decision of an operator. It lasts until it is revoked,
+    /// so the `expires` of an earlier grant is deleted.
+    fn lease_time(&self, now: Now, facts: &Facts<'_>, edit: &mut TicketEdit) -> Option<u64> {
+        let table = facts.store.tickets();
+        let state = self.state_of(table, &edit.ticket, now.monotonic).unwrap_or_default();
+        let lease = table.get(&edit.ticket).map(|record| record.lease);
+        let deadline = lease.and_then(|lease| self.leases().deadline(lease));
+        let current = deadline.map(|deadline| deadline.since(now.monotonic));
+        match edit.set.get(EXPIRES) {
+            Some(_) if edit.manual => None,
+            // Repeating a time cannot extend the grant, even if the wall clock was set back.
+            Some(expires) if state.get(EXPIRES) == Some(expires) && current.is_some() => current,
+            Some(expires) => Some(remaining_ms(expires, now.wall)),
+            None if edit.touches(EXPIRES) => None,
+            None if state.is_granted() => current,
+            None => {
+                if edit.grants() {
+                    edit.delete.push(EXPIRES.to_owned());
+                }
+                None
+            }
+        }
+    }
+
+    /// Proposes a ticket change to the log. Runs on the DC.
+    pub(super) fn change_ticket(
+        &mut self,
+        now: Now,
+        facts: &Facts<'_>,
+        requester: Requester,
+        change: &Change,
+        from: NodeId,
+        out: &mut Vec<Effect>,
+    ) {
+        match self.ticket_entry(now, facts, change, from) {
+            Ok(entry) => {
+                let (outcome, also, digest) = (Outcome::done(), Vec::new(), String::new());
+                let pending = Pending::Change { requester, outcome, also, digest };
+                out.push(Effect::Propose { entry, pending });
+            }
+            Err(outcome) => out.push(Effect::Respond { requester, outcome }),
+        }
+    }
+
+    fn ticket_entry(
+        &self,
+        now: Now,
+        facts: &Facts<'_>,
+        change: &Change,
+        from: NodeId,
+    ) -> Result<TicketEntry, Outcome> {
+        let Prepared { edit, lease } = parse(change)?;
+        let (leases, record) = (self.leases(), facts.store.tickets().get(&edit.ticket));
+        let ended = record.and_then(|one| Some((one.lease, leases.end_of(one, now.monotonic)?)));
+        let is_open = ended.as_ref().is_some_and(|(_, end)| !facts.is_certain(now, end));
+        let needs_state = edit.only_if_new || !edit.touches(GRANTED);
+        if !leases.knows(lease) || (is_open && needs_state) {
+            let text = "nodes are still joining; nothing was done, try again in a moment";
+            return Err(Outcome::refused(ExitCode::TempFail, text));
+        }
+        Ok(TicketEntry {
+            ended: ended.filter(|_| !is_open),
+            edit,
+            lease,
+            author: change.caller.user.clone(),
+            client: facts.roster().recorded_client(from, &change.caller),
+            time: now.wall,
+        })
+    }
+}
+
+impl Facts<'_> {
+    /// Parses a tool's change of a ticket, and checks that the caller and the cluster may make it.
+    fn check_ticket_change(
+        &self,
+        now: Now,
+        document: &DocumentParts,
+        change: &Change,
+    ) -> Result<TicketEdit, Outcome> {
         if change.xml.len() > EDIT_BYTES_MAX {
             let text = format!("a change of a ticket is limited to {EDIT_BYTES_MAX} bytes");
             return Err(Outcome::refused(ExitCode::DataErr, text));
         }
-        let mut edit: TicketEdit = parse(&change)?;
+        let edit: TicketEdit = parse(change)?;
         edit.validate().map_err(|error| Outcome::refused(ExitCode::Usage, error.to_string()))?;
-        self.check_ticket_access(now, &change.caller, &edit)?;
+        self.check_ticket_access(now, document, &change.caller, &edit)?;
         if self.store.tickets().is_empty() {
             self.roster().require_feature(model::feature::Feature::Tickets)?;
         }
-        if edit.revokes() && !edit.only_if_new {
-            let is_known = self.revoke(now, &change.caller, &edit, out);
-            if !self.is_log_writable() {
-                // The file is written even if it is unchanged, because an earlier write may have
-                // failed.
-                let text = self.tickets.take_revocations();
-                out.push(Output::KeepTickets { file: super::TicketFile::Revocations, text });
-                return Err(self.unlogged_revocation(&edit, is_known));
-            }
-        }
-        if self.duty() == Duty::Coordinator || self.dc().is_none() {
-            return Err(self.no_dc_outcome());
-        }
-        let remaining_ms = self.lease_time(now, &mut edit);
-        let lease = self.tickets.new_lease_id(self.settings.salt);
-        let state = self.tickets.state_of(self.store.tickets(), &edit.ticket, now.monotonic);
-        let renews = edit.touches(EXPIRES) && state.is_some_and(|state| state.is_granted());
-        let grants_nothing = edit.revokes() || !(edit.grants() || renews);
-        let report = LeaseReport::new(lease, &edit.ticket, remaining_ms);
-        self.merge_leases(now, vec![LeaseReport { grants_nothing, ..report }], out);
-        let xml = serde_json::to_string(&Prepared { edit, lease }).unwrap_or_default();
-        Ok(Change { xml, ..change })
+        Ok(edit)
     }
 
     /// Checks that the access lists let the caller write the state of the ticket.
     fn check_ticket_access(
         &self,
         now: Now,
+        document: &DocumentParts,
         caller: &Caller,
         edit: &TicketEdit,
     ) -> Result<(), Outcome> {
@@ -142,7 +269,7 @@ impl NodeCore {
         }
         // Check a change that is sure to alter the element. The real one may only alter the lease.
         let marker = TicketEdit::setting(&edit.ticket, &[(model::ticket::EXPIRED, "checked")]);
-        let mut before = self.document();
+        let mut before = document.to_document();
         before.child_or_insert("status").child_or_insert("tickets");
         let mut after = before.clone();
         cib::tickets::apply(&mut after, &marker, now.wall);
@@ -154,36 +281,6 @@ impl NodeCore {
             );
             Outcome::refused(ExitCode::InsufficientPriv, text)
         })
-    }
-
-    /// Ends the leases of a ticket on all members, without waiting for the log. Returns `false` if
-    /// this node knows nothing of the ticket.
-    fn revoke(
-        &mut self,
-        now: Now,
-        caller: &Caller,
-        edit: &TicketEdit,
-        out: &mut Vec<Output>,
-    ) -> bool {
-        let before = self.tickets.state_of(self.store.tickets(), &edit.ticket, now.monotonic);
-        if let Some(before) = before.filter(|before| before.is_granted()) {
-            let client = self.roster().recorded_client(self.settings.me, caller);
-            for event in differences(Some(&before), edit.apply(Some(&before), now.wall).as_ref()) {
-                self.record_ticket_event(now, &edit.ticket, event, (&caller.user, &client), out);
-            }
-        }
-        let record = self.store.tickets().get(&edit.ticket);
-        let applied = record.filter(|one| one.attributes.is_granted()).map(|one| one.lease);
-        // After a boot, this node does not know which of its last entries are committed.
-        let unapplied = self.consensus.unapplied().filter_map(|data| match store::decode(data) {
-            Ok(Entry::Ticket(entry)) if entry.edit.ticket == edit.ticket => Some(entry.lease),
-            Ok(_) | Err(_) => None,
-        });
-        let logged = applied.into_iter().chain(unapplied);
-        let revocations = self.tickets.leases().revocations(now.monotonic, edit, logged);
-        let is_known = record.is_some() || !revocations.is_empty();
-        self.merge_leases(now, revocations, out);
-        is_known
     }
 
     fn unlogged_revocation(&self, edit: &TicketEdit, is_known: bool) -> Outcome {
@@ -212,75 +309,5 @@ impl NodeCore {
             if here.is_empty() { "this node".to_owned() } else { here.join(", ") }
         );
         Outcome { message, ..Outcome::done() }
-    }
-
-    /// Returns the duration of the lease for `edit`, or `None` if the lease never expires.
-    ///
-    /// A new grant without `expires` is the decision of an operator. It lasts until it is revoked,
-    /// so the `expires` of an earlier grant is deleted.
-    fn lease_time(&self, now: Now, edit: &mut TicketEdit) -> Option<u64> {
-        let table = self.store.tickets();
-        let state = self.tickets.state_of(table, &edit.ticket, now.monotonic).unwrap_or_default();
-        let lease = table.get(&edit.ticket).map(|record| record.lease);
-        let deadline = lease.and_then(|lease| self.tickets.leases().deadline(lease));
-        let current = deadline.map(|deadline| deadline.since(now.monotonic));
-        match edit.set.get(EXPIRES) {
-            Some(_) if edit.manual => None,
-            // Repeating a time cannot extend the grant, even if the wall clock was set back.
-            Some(expires) if state.get(EXPIRES) == Some(expires) && current.is_some() => current,
-            Some(expires) => Some(remaining_ms(expires, now.wall)),
-            None if edit.touches(EXPIRES) => None,
-            None if state.is_granted() => current,
-            None => {
-                if edit.grants() {
-                    edit.delete.push(EXPIRES.to_owned());
-                }
-                None
-            }
-        }
-    }
-
-    /// Proposes a ticket change to the log. Runs on the DC.
-    pub(in crate::core) fn change_ticket(
-        &mut self,
-        now: Now,
-        requester: Requester,
-        change: &Change,
-        from: NodeId,
-        out: &mut Vec<Output>,
-    ) {
-        match self.ticket_entry(now, change, from) {
-            Ok(entry) => {
-                let (outcome, also, digest) = (Outcome::done(), Vec::new(), String::new());
-                let pending = Pending::Change { requester, outcome, also, digest };
-                self.propose_ticket_entry(now, entry, pending);
-            }
-            Err(outcome) => self.respond(requester, outcome, out),
-        }
-    }
-
-    fn ticket_entry(
-        &self,
-        now: Now,
-        change: &Change,
-        from: NodeId,
-    ) -> Result<TicketEntry, Outcome> {
-        let Prepared { edit, lease } = parse(change)?;
-        let (leases, record) = (self.tickets.leases(), self.store.tickets().get(&edit.ticket));
-        let ended = record.and_then(|one| Some((one.lease, leases.end_of(one, now.monotonic)?)));
-        let is_open = ended.as_ref().is_some_and(|(_, end)| !self.is_certain(now, end));
-        let needs_state = edit.only_if_new || !edit.touches(GRANTED);
-        if !leases.knows(lease) || (is_open && needs_state) {
-            let text = "nodes are still joining; nothing was done, try again in a moment";
-            return Err(Outcome::refused(ExitCode::TempFail, text));
-        }
-        Ok(TicketEntry {
-            ended: ended.filter(|_| !is_open),
-            edit,
-            lease,
-            author: change.caller.user.clone(),
-            client: self.roster().recorded_client(from, &change.caller),
-            time: now.wall,
-        })
     }
 }

@@ -63,7 +63,7 @@ struct SavedLeases {
     leases: Vec<LeaseReport>,
 }
 
-/// The leases of one node daemon, and the states of the tickets that result from them.
+/// The node daemon's state machine for tickets: its leases, and the states that result from them.
 #[derive(Debug, Default)]
 pub(in crate::core) struct Tickets {
     leases: Leases,
@@ -110,7 +110,7 @@ impl Tickets {
     }
 
     /// Returns the current time of `daemon`, which is this one, for a message to another node.
-    pub(super) fn stamp(&self, daemon: Incarnation) -> Stamp {
+    pub(in crate::core) fn stamp(&self, daemon: Incarnation) -> Stamp {
         Stamp { daemon, at: self.now }
     }
 
@@ -217,7 +217,7 @@ impl Tickets {
     }
 
     /// Returns `true` if a grant has ended and the log does not say so yet.
-    pub(super) fn has_unlogged_loss(&self) -> bool {
+    pub(in crate::core) fn has_unlogged_loss(&self) -> bool {
         self.has_unlogged_loss
     }
 
