@@ -266,12 +266,16 @@ impl NodeCore {
                 fenced.insert(node);
                 // A recovery command has repeated the fencings of the nodes that it gave up.
                 if self.duty() == Duty::Dc && !self.is_promoted_without(node) {
-                    self.repetitions.note_proof(node);
+                    self.fencings.repetitions.note_proof(node);
                 }
             }
         }
-        self.repetitions.update(&doubted, fenced);
-        let early = if self.view.quorate { self.repetitions.take_early() } else { BTreeSet::new() };
+        self.fencings.repetitions.update(&doubted, fenced);
+        let early = if self.view.quorate {
+            self.fencings.repetitions.take_early()
+        } else {
+            BTreeSet::new()
+        };
         if !early.is_empty() {
             self.notify_fencer(now, stonithd::core::Event::VoidProofs(early));
             self.publish_unproven(now);
@@ -280,13 +284,13 @@ impl NodeCore {
 
     /// Returns `true` if a doubted node must be fenced again, because its first proof was too early.
     pub fn repeats_fencing(&self, node: NodeId) -> bool {
-        self.repetitions.is_due(node)
+        self.fencings.repetitions.is_due(node)
     }
 
     /// Returns `true` if the log must keep the doubt about a fenced node, so that a daemon without
     /// the proof fences it again, too.
     fn awaits_repetition(&self, node: NodeId) -> bool {
-        (self.repetitions.is_early(node) || self.repetitions.is_due(node))
+        (self.fencings.repetitions.is_early(node) || self.fencings.repetitions.is_due(node))
             && !self.view.members.contains_key(&node)
     }
 
@@ -423,7 +427,7 @@ impl NodeCore {
         let is_open = |one: &&NodeRecord| self.is_doubted(one) || self.awaits_repetition(one.node);
         let doubted: Vec<_> = absent.filter(is_open).map(|one| one.node).collect();
         // A node that is about to be fenced again would boot in vain.
-        let repeats = self.view.quorate && self.repetitions.is_pending();
+        let repeats = self.view.quorate && self.fencings.repetitions.is_pending();
         let nodes = self.settings.nodelist.keys().copied();
         let mut kept_off: BTreeSet<NodeId> =
             nodes.filter(|node| repeats || doubted.iter().any(|other| other != node)).collect();

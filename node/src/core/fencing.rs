@@ -76,7 +76,7 @@ impl NodeCore {
     pub(super) fn admit_members(&mut self, now: Now) {
         let targets: BTreeSet<NodeId> = self.fencer.targets().filter_map(|one| one.node).collect();
         let must_wait = |member: &Member| self.fencer.delays_join(member.id, member.boot);
-        let view = self.admitted.filter(self.view.clone(), self.settings.me, must_wait);
+        let view = self.fencings.admitted.filter(self.view.clone(), self.settings.me, must_wait);
         if self.consensus.voters().len() <= 2 || self.small_quorum.size().is_some() {
             // Block the raft messages of a member that is hidden from the controller because it is
             // being fenced. Otherwise it could sync with this log and continue alone, and this node
@@ -85,7 +85,7 @@ impl NodeCore {
                 self.notify_consensus(now, raft::Event::Condemned { node, condemned: true });
             }
         }
-        if self.admitted.replace(&view) {
+        if self.fencings.admitted.replace(&view) {
             self.notify_controller(now, controller::Event::View(view));
         }
         self.notify_controller(now, controller::Event::BeingFenced(targets));
@@ -233,7 +233,7 @@ impl NodeCore {
             self.notify_consensus(now, raft::Event::Condemned { node, condemned: true });
         }
         let target = Target { name: self.name_of(node), node: Some(node), boot: Some(boot) };
-        let reason = self.fence_reasons.get(&target.name).cloned().unwrap_or_default();
+        let reason = self.fencings.reason(&target.name);
         let request = Request {
             target,
             action,
@@ -355,7 +355,7 @@ impl NodeCore {
         // Do not alert again for a repeated result, or for old history received from other members.
         let is_recent = record.ended.is_some_and(|at| at + RECENT_MS > now.wall);
         let is_done = record.state == State::Done;
-        let is_new = self.alerted_fencings.insert(record.id, is_done) && is_recent;
+        let is_new = self.fencings.mark_alerted(record.id, is_done) && is_recent;
         let failure = match &record.state {
             State::Failed(why) => Some(why.clone()),
             State::Done => None,

@@ -29,9 +29,9 @@ use super::peer_reports::PeerReports;
 use super::remotes::{self, Remotes};
 use super::roster::Roster;
 use super::state::{
-    Admitted, AlertedFencings, GoingAlone, KeptAttributes, Leaving, Listening, LogRequests,
-    Mandate, OwnExecutor, PendingDecisions, PendingRequests, Pings, Policy, Postponed, Problems,
-    Repetitions, Sightings, SmallQuorum, StoppedLog, Succession, Withdrawal,
+    Fencings, GoingAlone, KeptAttributes, Leaving, Listening, LogRequests, Mandate, OwnExecutor,
+    PendingDecisions, PendingRequests, Pings, Policy, Postponed, Problems, Sightings, SmallQuorum,
+    StoppedLog, Succession, Withdrawal,
 };
 use super::store::Store;
 use super::tickets::{self, Tickets};
@@ -52,10 +52,8 @@ pub struct NodeCore {
     pub(super) attributes: Attributes,
     kept_attributes: KeptAttributes,
     pub(super) fencer: Fencer,
-    /// The scheduler's last reason for fencing each node, by node name.
-    pub(super) fence_reasons: BTreeMap<String, String>,
-    pub(super) alerted_fencings: AlertedFencings,
     pub(super) journal: Journal,
+    pub(super) fencings: Fencings,
     pub(super) executor: OwnExecutor,
     pub(super) is_executor_connected: bool,
     pub(super) problems: Problems,
@@ -78,10 +76,8 @@ pub struct NodeCore {
     pub(super) leaving: Leaving,
     pub(super) going_alone: GoingAlone,
     pub(super) sightings: Sightings,
-    pub(super) repetitions: Repetitions,
     pub(super) small_quorum: SmallQuorum,
     pub(super) listening: Listening,
-    pub(super) admitted: Admitted,
     /// The standby and maintenance changes that were made without quorum and are not in the CIB
     /// yet.
     pub(super) unwritten: PendingDecisions,
@@ -159,9 +155,8 @@ impl NodeCore {
             kept_attributes: KeptAttributes::default(),
             fencer: Fencer::new(settings.me, settings.incarnation, settings.salt)
                 .with_token(settings.token_ms),
-            fence_reasons: BTreeMap::new(),
-            alerted_fencings: AlertedFencings::default(),
             journal: Journal::default(),
+            fencings: Fencings::default(),
             executor: OwnExecutor::default(),
             is_executor_connected: false,
             problems: Problems::default(),
@@ -179,10 +174,8 @@ impl NodeCore {
             pending_requests: PendingRequests::new(settings.salt),
             postponed: Postponed::default(),
             leaving: Leaving::default(),
-            admitted: Admitted::default(),
             going_alone: GoingAlone::default(),
             sightings: Sightings::default(),
-            repetitions: Repetitions::default(),
             small_quorum: SmallQuorum::default(),
             listening: Listening::new(),
             unwritten: PendingDecisions::default(),
@@ -310,7 +303,7 @@ impl NodeCore {
             Input::Planned { plan, graph, severity } => {
                 self.notify_controller(now, crmd::core::Event::Planned { plan, graph, severity });
             }
-            Input::FenceReasons(reasons) => self.fence_reasons = reasons,
+            Input::FenceReasons(reasons) => self.fencings.set_reasons(reasons),
             Input::PlanFailed { plan, reason } => {
                 self.notify_controller(now, crmd::core::Event::PlanFailed { plan, reason });
             }

@@ -99,7 +99,7 @@ impl NodeCore {
             return;
         };
         if self.withdrawal == Withdrawal::None && self.pings.take_fencing() {
-            self.fence_reasons.insert(self.name_of(peer), reason.to_owned());
+            self.fencings.set_reason(self.name_of(peer), reason.to_owned());
             // After a fast reboot it would be a member again before this node has continued.
             self.fence_for_plan(now, (peer, self.controller.boot_to_fence(peer)), "off", 0);
         }

@@ -1,7 +1,7 @@
 //! State types of the node daemon, each with private fields. No module here depends on `NodeCore`.
 
 mod admitted;
-mod alerted_fencings;
+mod fencings;
 mod going_alone;
 mod kept_attributes;
 mod leaving;
@@ -24,8 +24,7 @@ mod succession;
 mod unwritten;
 mod withdrawal;
 
-pub(super) use admitted::Admitted;
-pub(super) use alerted_fencings::AlertedFencings;
+pub(super) use fencings::Fencings;
 pub(super) use going_alone::GoingAlone;
 pub(super) use kept_attributes::KeptAttributes;
 pub(super) use leaving::Leaving;
@@ -38,7 +37,6 @@ pub(super) use policy::Policy;
 pub(super) use postponed::Postponed;
 pub(super) use problem_tracker::{Condition, EVENT_SHOWN_MS};
 pub(super) use problems::{AlertFailure, Problems};
-pub(super) use repetitions::Repetitions;
 pub(super) use requests::{ContinueRequest, LogRequests, Pending};
 pub(super) use sightings::{Met, Return, Sightings};
 pub(super) use small_quorum::SmallQuorum;
