@@ -29,9 +29,9 @@ use super::peer_reports::PeerReports;
 use super::remotes::{self, Remotes};
 use super::roster::Roster;
 use super::state::{
-    Fencings, GoingAlone, KeptAttributes, Leaving, Listening, LogRequests, Mandate, OwnExecutor,
-    PendingDecisions, PendingRequests, Pings, Policy, Postponed, Problems, Sightings, SmallQuorum,
-    StoppedLog, Succession, Withdrawal,
+    Fencings, GoingAlone, KeptAttributes, Leaving, Listening, LogRequests, Mandate, Offers,
+    OwnExecutor, PendingDecisions, PendingRequests, Pings, Policy, Postponed, Problems, Sightings,
+    SmallQuorum, StoppedLog, Succession, Withdrawal,
 };
 use super::store::Store;
 use super::tickets::{self, Tickets};
@@ -84,15 +84,10 @@ pub struct NodeCore {
     pub(super) tickets: Tickets,
     pub(super) lockspaces: Lockspaces,
     pub(super) remotes: Remotes,
+    pub(super) offers: Offers,
     pub(super) peer_reports: PeerReports,
     /// The earliest time at which this node, as the DC, proposes a higher feature level.
     pub(super) raise_level_at: model::Monotonic,
-    /// The nodes whose existing `cib.xml` was refused as the cluster's initial configuration
-    /// because it cannot be used.
-    pub(super) offers_refused: BTreeSet<NodeId>,
-    /// The time since which configuration changes have waited for a node to offer its existing
-    /// `cib.xml` as the cluster's initial configuration.
-    pub(super) offer_awaited_since: Option<model::Monotonic>,
     /// The state of a log that has given way, until the winner's has arrived.
     pub(super) former_store: Option<Store>,
     /// `true` while the log is replayed at startup. Only the final configuration is published.
@@ -182,10 +177,9 @@ impl NodeCore {
             tickets: Tickets::default(),
             lockspaces: Lockspaces::default(),
             remotes: Remotes::default(),
+            offers: Offers::default(),
             peer_reports: PeerReports::default(),
             raise_level_at: now.monotonic,
-            offers_refused: BTreeSet::new(),
-            offer_awaited_since: None,
             former_store: None,
             is_opening: true,
             queue: VecDeque::new(),

@@ -105,7 +105,7 @@ impl NodeCore {
                     );
                 }
                 if outcome.code == ExitCode::DataErr {
-                    self.offers_refused.extend(offered_by);
+                    self.offers.refuse(offered_by);
                 }
                 self.respond(requester, outcome, out);
             }

@@ -516,14 +516,12 @@ impl NodeCore {
         let head = self.store.head();
         let present = Some(take_over::offer(cib::Version::of(head)));
         let has_offer = |node: &&NodeId| {
-            !self.offers_refused.contains(node) && self.offer_of(**node).flatten() > present
+            !self.offers.is_refused(**node) && self.offer_of(**node).flatten() > present
         };
         let awaited =
             self.view.members.keys().find(has_offer).filter(|_| take_over::awaits_import(head));
         let Some(name) = awaited.map(|node| self.name_of(*node)) else { return Ok(()) };
-        if now.monotonic.since(*self.offer_awaited_since.get_or_insert(now.monotonic))
-            >= take_over::TIMEOUT_MS
-        {
+        if self.offers.note_wait(now.monotonic) >= take_over::TIMEOUT_MS {
             return Ok(());
         }
         let text = format!(
@@ -547,7 +545,7 @@ impl NodeCore {
     fn newer_offer(&self, from: NodeId) -> Option<String> {
         let own = self.offer_of(from).flatten();
         let others = self.view.members.keys().filter(|node| **node != from);
-        others.filter(|node| !self.offers_refused.contains(node)).find_map(|node| {
+        others.filter(|node| !self.offers.is_refused(**node)).find_map(|node| {
             let name = self.name_of(*node);
             match self.offer_of(*node) {
                 None => Some(format!("{name} has not said yet which configuration it has")),
