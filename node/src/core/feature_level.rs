@@ -41,10 +41,10 @@ impl NodeCore {
     pub(super) fn raise_feature_level(&mut self, now: Now) {
         if self.duty() == Duty::Dc
             && self.store.feature_level() < FEATURE_LEVEL
-            && now.monotonic >= self.raise_level_at
+            && self.peer_reports.may_raise_level(now.monotonic)
             && let Some(level) = self.levels().next_recorded()
         {
-            self.raise_level_at = now.monotonic + RETRY_MS;
+            self.peer_reports.note_raise(now.monotonic + RETRY_MS);
             let id = self.requests.open(Pending::FeatureLevel);
             let data = store::encode(&Entry::FeatureLevel(level));
             self.notify_consensus(now, raft::Event::Propose { id, data });

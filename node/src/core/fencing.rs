@@ -318,7 +318,7 @@ impl NodeCore {
             return Outcome::refused(ExitCode::NoSuch, text);
         };
         if self.view.members.contains_key(&node)
-            || self.unlisted_senders.contains(&node)
+            || self.sightings.is_unlisted_sender(node)
             || self.controller.remote_boots().any(|one| one.0 == node)
         {
             let text = format!(

@@ -353,7 +353,7 @@ impl NodeCore {
     }
 
     pub(super) fn handle_executor_up(&mut self, now: Now, out: &mut Vec<Output>) {
-        self.is_executor_connected = true;
+        self.executor.set_connected(true);
         self.executor.restarted();
         self.pings.executor_responded();
         out.push(Output::Executor(self.executor_policy()));

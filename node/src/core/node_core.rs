@@ -13,7 +13,6 @@ use crmd::core::attributes::{self, Attributes};
 
 use crmd::core::interface::{Duty, Identity};
 use crmd::core::{Controller, Now};
-use membership::core::quorum::EvenSplit;
 use membership::raft::record::Base;
 use membership::raft::{self, Consensus, Leadership};
 use model::{NodeId, NodeName, View};
@@ -55,17 +54,13 @@ pub struct NodeCore {
     pub(super) journal: Journal,
     pub(super) fencings: Fencings,
     pub(super) executor: OwnExecutor,
-    pub(super) is_executor_connected: bool,
     pub(super) problems: Problems,
     pub(super) pings: Pings,
     pub(super) succession: Succession,
     pub(super) withdrawal: Withdrawal,
-    pub(super) even_split: EvenSplit,
     pub(super) view: View,
     /// The peers to which this node has a working connection.
     pub(super) links: BTreeSet<NodeId>,
-    /// The nodes that send heartbeats although corosync.conf does not list them.
-    pub(super) unlisted_senders: BTreeSet<NodeId>,
     pub(super) leadership: Leadership,
     pub(super) mandate: Mandate,
     pub(super) policy: Policy,
@@ -86,8 +81,6 @@ pub struct NodeCore {
     pub(super) remotes: Remotes,
     pub(super) offers: Offers,
     pub(super) peer_reports: PeerReports,
-    /// The earliest time at which this node, as the DC, proposes a higher feature level.
-    pub(super) raise_level_at: model::Monotonic,
     /// The state of a log that has given way, until the winner's has arrived.
     pub(super) former_store: Option<Store>,
     /// `true` while the log is replayed at startup. Only the final configuration is published.
@@ -153,15 +146,12 @@ impl NodeCore {
             journal: Journal::default(),
             fencings: Fencings::default(),
             executor: OwnExecutor::default(),
-            is_executor_connected: false,
             problems: Problems::default(),
             pings: Pings::default(),
             succession: Succession::default(),
             withdrawal: Withdrawal::default(),
-            even_split: EvenSplit::Neither,
             view: View::default(),
             links: BTreeSet::new(),
-            unlisted_senders: BTreeSet::new(),
             leadership: Leadership::default(),
             mandate: Mandate::default(),
             policy: Policy::default(),
@@ -179,7 +169,6 @@ impl NodeCore {
             remotes: Remotes::default(),
             offers: Offers::default(),
             peer_reports: PeerReports::default(),
-            raise_level_at: now.monotonic,
             former_store: None,
             is_opening: true,
             queue: VecDeque::new(),
@@ -231,7 +220,7 @@ impl NodeCore {
             Input::View(view) => self.handle_view(now, view, out),
             Input::SmallestQuorum(size) => self.small_quorum.set_size(size),
             Input::StartsAlone(starts_alone) => self.going_alone.set_starts_alone(starts_alone),
-            Input::EvenSplit(rule) => self.even_split = rule,
+            Input::EvenSplit(rule) => self.small_quorum.set_even_split(rule),
             Input::NeverContinued { node, left_running } => {
                 self.note_never_continued(node, &left_running)
             }
@@ -265,7 +254,7 @@ impl NodeCore {
             }
             Input::Incident(incident) => self.handle_incident(now, incident, out),
             Input::HostFacts(facts) => {
-                self.unlisted_senders = facts.unlisted_senders();
+                self.sightings.set_unlisted_senders(facts.unlisted_senders());
                 self.update_problems(now, &facts);
             }
             Input::AlertEnded { id, path, result } => {
@@ -278,7 +267,7 @@ impl NodeCore {
             Input::PeerUp(node) => self.handle_peer_up(now, node, out),
             Input::PeerDown(node) => self.handle_peer_down(now, node),
             Input::ExecutorUp => self.handle_executor_up(now, out),
-            Input::ExecutorDown => self.is_executor_connected = false,
+            Input::ExecutorDown => self.executor.set_connected(false),
             Input::Executor(report) => self.handle_executor_report(now, report, out),
             Input::ExecutorResponded => self.pings.executor_responded(),
             Input::OwnPortTested { is_open } => self.own_port_tested(now.monotonic, is_open, out),
@@ -539,7 +528,7 @@ impl NodeCore {
     }
 
     pub fn is_executor_connected(&self) -> bool {
-        self.is_executor_connected
+        self.executor.is_connected()
     }
 
     /// Returns `true` if this node is shutting down gracefully.

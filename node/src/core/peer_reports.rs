@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use model::NodeId;
+use model::{Monotonic, NodeId};
 
 use super::message::Outcome;
 use super::tickets::Stamp;
@@ -48,18 +48,32 @@ pub(super) struct Candidacy {
     pub(super) version: (u64, u64, u64),
 }
 
-/// The last report of each other node.
+/// The last report of each other node, and the attempts to record the level that they announce.
 #[derive(Debug, Default)]
-pub(super) struct PeerReports(BTreeMap<NodeId, PeerReport>);
+pub(super) struct PeerReports {
+    reports: BTreeMap<NodeId, PeerReport>,
+    /// The earliest time at which this node, as the DC, proposes a higher feature level.
+    raise_level_at: Monotonic,
+}
 
 impl PeerReports {
     /// Records the report in a response to a ping.
     pub(super) fn note(&mut self, from: NodeId, response: &Outcome) {
-        self.0.insert(from, serde_json::from_str(&response.xml).unwrap_or_default());
+        self.reports.insert(from, serde_json::from_str(&response.xml).unwrap_or_default());
     }
 
     /// Returns a node's last report, or `None` if the node has never responded to this daemon.
     pub(super) fn get(&self, node: NodeId) -> Option<PeerReport> {
-        self.0.get(&node).copied()
+        self.reports.get(&node).copied()
+    }
+
+    /// Returns `true` if a higher feature level may be proposed now.
+    pub(super) fn may_raise_level(&self, now: Monotonic) -> bool {
+        now >= self.raise_level_at
+    }
+
+    /// Records the proposal of a higher feature level, which may be repeated from `retry_at`.
+    pub(super) fn note_raise(&mut self, retry_at: Monotonic) {
+        self.raise_level_at = retry_at;
     }
 }

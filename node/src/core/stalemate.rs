@@ -219,7 +219,7 @@ impl NodeCore {
     pub(super) fn has_quorum_without(&self, leaving: &BTreeSet<NodeId>) -> bool {
         let members: BTreeSet<NodeId> = self.view.members.keys().copied().collect();
         let (rest, nodes) = (&members - leaving, self.settings.nodelist.len());
-        let wins_tie = match &self.even_split {
+        let wins_tie = match self.small_quorum.even_split() {
             EvenSplit::Neither => false,
             EvenSplit::Both | EvenSplit::ByDevice => true,
             EvenSplit::ByTieBreaker(breaker) => {

@@ -247,7 +247,7 @@ impl NodeCore {
         }
         self.save_meetings(claim.as_ref().map(|one| (one.position.0, one.met.clone())), out);
         let Some(mut claim) = claim else { return };
-        if matches!(self.even_split, EvenSplit::ByTieBreaker(_)) {
+        if matches!(self.small_quorum.even_split(), EvenSplit::ByTieBreaker(_)) {
             for record in claim.voters.iter().filter_map(|node| self.store.records().get(node)) {
                 if record.state == RecordState::Clean {
                     claim.stopped.insert(record.node);

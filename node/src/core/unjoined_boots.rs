@@ -66,7 +66,7 @@ impl NodeCore {
             self.peer_reports.get(*node).and_then(|one| one.guarded_view) == Some(self.view.number)
         };
         let is_only_half = || {
-            self.even_split != EvenSplit::Both
+            *self.small_quorum.even_split() != EvenSplit::Both
                 && self.is_survivor()
                 && self.others().iter().all(agrees)
         };

@@ -16,6 +16,7 @@ const REFUSED_MS: u64 = 10_000;
 /// The node daemon's view of its local executor.
 #[derive(Debug, Default)]
 pub(in crate::core) struct OwnExecutor {
+    is_connected: bool,
     /// Results that the DC has not acknowledged.
     unacknowledged: BTreeMap<u64, ExecutorReport>,
     /// The sequence number of the last report that was checked for alerts. It keeps a resent report
@@ -53,6 +54,14 @@ impl OwnExecutor {
     pub(in crate::core) fn restarted(&mut self) {
         self.unacknowledged.clear();
         self.alerted = 0;
+    }
+
+    pub(in crate::core) fn is_connected(&self) -> bool {
+        self.is_connected
+    }
+
+    pub(in crate::core) fn set_connected(&mut self, is_connected: bool) {
+        self.is_connected = is_connected;
     }
 
     /// Records that the DC must be asked to take control of the executor.

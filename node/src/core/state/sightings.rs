@@ -53,9 +53,19 @@ pub(in crate::core) struct Sightings {
     displaced: BTreeSet<NodeId>,
     /// The fencings that have shown that this node lacks its storage.
     lost_access: BTreeSet<FencingId>,
+    /// The nodes that send heartbeats although corosync.conf does not list them.
+    unlisted_senders: BTreeSet<NodeId>,
 }
 
 impl Sightings {
+    pub(in crate::core) fn set_unlisted_senders(&mut self, nodes: BTreeSet<NodeId>) {
+        self.unlisted_senders = nodes;
+    }
+
+    pub(in crate::core) fn is_unlisted_sender(&self, node: NodeId) -> bool {
+        self.unlisted_senders.contains(&node)
+    }
+
     pub(in crate::core) fn note_view(&mut self, view: &View, has_all_nodes: bool) {
         if has_all_nodes {
             self.companions = view.members.keys().copied().collect();

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use membership::core::log_claim::LogClaim;
+use membership::core::quorum::EvenSplit;
 use membership::raft::Dispensable;
 use model::{Monotonic, NodeId};
 
@@ -10,10 +11,12 @@ use model::{Monotonic, NodeId};
 /// cluster is being stopped, all nodes then keep theirs, and any majority can start it again.
 const STOPPED_VOTER_MS: u64 = 5_000;
 
-/// The size of the smallest quorum, and what membership and the log were last told because of it.
+/// The rules for a quorum without a majority, and what membership and the log were last told
+/// because of them.
 #[derive(Debug, Default)]
 pub(in crate::core) struct SmallQuorum {
     size: Option<usize>,
+    even_split: EvenSplit,
     claim: Option<LogClaim>,
     dispensable: Dispensable,
     stopped_since: BTreeMap<NodeId, Monotonic>,
@@ -27,6 +30,15 @@ impl SmallQuorum {
 
     pub(in crate::core) fn set_size(&mut self, size: Option<usize>) {
         self.size = size;
+    }
+
+    /// Returns the rule by which one of two halves keeps quorum.
+    pub(in crate::core) fn even_split(&self) -> &EvenSplit {
+        &self.even_split
+    }
+
+    pub(in crate::core) fn set_even_split(&mut self, rule: EvenSplit) {
+        self.even_split = rule;
     }
 
     /// Returns the nodes that the last claim named as indispensable, except for the voters that
