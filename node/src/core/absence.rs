@@ -399,7 +399,7 @@ impl NodeCore {
 
     /// Returns the last report of another member, unless an earlier daemon has sent it.
     pub(super) fn current_report(&self, node: NodeId) -> Option<PeerReport> {
-        self.peer_reports.get(node).filter(|_| self.pings.has_responded(node))
+        self.peers.reports.get(node).filter(|_| self.peers.pings.has_responded(node))
     }
 
     /// Returns a node that is known to have continued without this partition.

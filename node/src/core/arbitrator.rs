@@ -54,7 +54,7 @@ impl NodeCore {
         let voters = self.consensus.voters();
         let may_lead = |node: &NodeId| {
             voters.contains(node)
-                && self.links.contains(node)
+                && self.peers.connected().contains(node)
                 && !self.settings.arbitrators.contains(node)
                 && self.leaving.may_succeed(*node)
                 && !self.fencer.targets().any(|target| target.node == Some(*node))

@@ -24,7 +24,7 @@ impl NodeCore {
         let rank = |node: &NodeId| {
             let candidacy = match *node == self.settings.me {
                 true => self.mandate.candidacy(),
-                false => self.peer_reports.get(*node)?.candidacy,
+                false => self.peers.reports.get(*node)?.candidacy,
             };
             Some((candidacy.filter(|one| one.view == self.view.number)?.version, Reverse(*node)))
         };
@@ -52,12 +52,13 @@ impl NodeCore {
     /// Tells the members how new this node's configuration is, if that or the view has changed.
     pub(super) fn publish_candidacy(&mut self, out: &mut Vec<Output>) {
         let has_choice = !self.view.quorate && self.view.members.len() > 1;
-        let candidacy = (has_choice && self.pings.silent_peers().next().is_none()).then(|| {
-            let Version { admin_epoch, epoch, .. } = Version::of(self.store.committed());
-            // A node that waits for a copy of the log already has its lineage.
-            let promotion = if epoch > 0 { self.consensus.last_promotion() } else { 0 };
-            Candidacy { view: self.view.number, version: (promotion, admin_epoch, epoch) }
-        });
+        let candidacy =
+            (has_choice && self.peers.pings.silent_peers().next().is_none()).then(|| {
+                let Version { admin_epoch, epoch, .. } = Version::of(self.store.committed());
+                // A node that waits for a copy of the log already has its lineage.
+                let promotion = if epoch > 0 { self.consensus.last_promotion() } else { 0 };
+                Candidacy { view: self.view.number, version: (promotion, admin_epoch, epoch) }
+            });
         if self.mandate.note_candidacy(candidacy) && has_choice {
             for node in self.others() {
                 self.respond_to_ping(node, out);

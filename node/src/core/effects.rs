@@ -541,10 +541,10 @@ impl NodeCore {
                 (Duty::Dc, Some(log))
             } else if (self.first_survivor() == Some(self.settings.me)
                 && may_judge
-                && self.withdrawal == Withdrawal::None)
+                && self.peers.withdrawal == Withdrawal::None)
                 || (!self.view.quorate
                     && self.coordinator() == Some(self.settings.me)
-                    && (self.withdrawal == Withdrawal::None || !self.policy.ignores_quorum))
+                    && (self.peers.withdrawal == Withdrawal::None || !self.policy.ignores_quorum))
                 || self.ticket_stand_in() == Some(self.settings.me)
             {
                 (Duty::Coordinator, None)

@@ -41,10 +41,10 @@ impl NodeCore {
     pub(super) fn raise_feature_level(&mut self, now: Now) {
         if self.duty() == Duty::Dc
             && self.store.feature_level() < FEATURE_LEVEL
-            && self.peer_reports.may_raise_level(now.monotonic)
+            && self.peers.reports.may_raise_level(now.monotonic)
             && let Some(level) = self.levels().next_recorded()
         {
-            self.peer_reports.note_raise(now.monotonic + RETRY_MS);
+            self.peers.reports.note_raise(now.monotonic + RETRY_MS);
             let id = self.requests.open(Pending::FeatureLevel);
             let data = store::encode(&Entry::FeatureLevel(level));
             self.notify_consensus(now, raft::Event::Propose { id, data });

@@ -208,7 +208,7 @@ impl NodeCore {
         let stays_off = self.is_given_up(node)
             || (self.repeats_fencing(node) && self.was_switched_off(node))
             || (self.starts_without_log()
-                && (self.pings.has_left_unreachable(node)
+                && (self.peers.pings.has_left_unreachable(node)
                     || self.controller.unknown_members().any(|other| other == node)));
         let action = if action.ends_boot() && stays_off { Action::Off } else { action };
         let is_known = self.settings.nodelist.contains_key(&node)

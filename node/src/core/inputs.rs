@@ -99,7 +99,7 @@ impl NodeCore {
         let lost: Vec<NodeId> =
             self.others().into_iter().filter(|node| !view.members.contains_key(node)).collect();
         let known = std::mem::replace(&mut self.view, view.clone());
-        self.pings.set_members(&view, self.settings.me);
+        self.peers.pings.set_members(&view, self.settings.me);
         for happened in super::alerts::membership_events(&known.members, &view.members) {
             self.alert(now, &happened, out);
         }
@@ -139,7 +139,7 @@ impl NodeCore {
         message: PeerMessage,
         out: &mut Vec<Output>,
     ) {
-        self.pings.message_arrived(from);
+        self.peers.pings.message_arrived(from);
         match message {
             PeerMessage::Raft(bytes) => {
                 self.notify_consensus(now, raft::Event::Step { from, bytes })
@@ -178,7 +178,7 @@ impl NodeCore {
                 if matches!(report, ExecutorReport::History { .. }) {
                     // An executor sends its history in response to this node's join command, so the
                     // connection works in both directions.
-                    self.pings.peer_responded(from);
+                    self.peers.pings.peer_responded(from);
                 }
                 self.notify_controller(now, controller::Event::Executor { node: from, report });
             }
@@ -258,7 +258,7 @@ impl NodeCore {
         }
         if let ExecutorCommand::Join { authority } = &command {
             if self.executor.has_served_alone() {
-                if from != self.settings.me && !self.links.contains(&from) {
+                if from != self.settings.me && !self.peers.connected().contains(&from) {
                     // Postpone the join until the sender is connected. Otherwise the `ServedAlone`
                     // message would be lost, and the DC would never learn that this node ran
                     // resources on its own.
@@ -290,14 +290,14 @@ impl NodeCore {
     }
 
     pub(super) fn handle_peer_down(&mut self, now: Now, node: NodeId) {
-        self.links.remove(&node);
+        self.peers.disconnect(node);
         self.notify_consensus(now, raft::Event::Unreachable { node });
     }
 
     /// Asks the DC to join this node's executor, if such a request is queued and the DC is known
     /// and connected.
     fn announce_executor(&mut self, out: &mut Vec<Output>) {
-        let dc = self.dc().filter(|dc| self.links.contains(dc));
+        let dc = self.dc().filter(|dc| self.peers.connected().contains(dc));
         if let Some(dc) = dc
             && self.executor.take_announcement()
         {
@@ -306,11 +306,11 @@ impl NodeCore {
     }
 
     pub(super) fn handle_peer_up(&mut self, now: Now, node: NodeId, out: &mut Vec<Output>) {
-        self.links.insert(node);
+        self.peers.connect(node);
         self.notify_lockspaces(now, lockspaces::Event::PeerUp(node), out);
         self.notify_tickets(now, tickets::Event::LeasesWanted(node), out);
         self.send(node, PeerMessage::ping(), out);
-        if self.pings.take_unanswered(node) {
+        if self.peers.pings.take_unanswered(node) {
             self.respond_to_ping(node, out);
         }
         self.notify_remotes(now, remotes::Event::LinksWanted(node), out);
@@ -355,7 +355,7 @@ impl NodeCore {
     pub(super) fn handle_executor_up(&mut self, now: Now, out: &mut Vec<Output>) {
         self.executor.set_connected(true);
         self.executor.restarted();
-        self.pings.executor_responded();
+        self.peers.pings.executor_responded();
         out.push(Output::Executor(self.executor_policy()));
         out.push(Output::Executor(self.executor_quorum()));
         out.extend(self.executor.pending_give_way().map(Output::Executor));
@@ -396,7 +396,7 @@ impl NodeCore {
         report: ExecutorReport,
         out: &mut Vec<Output>,
     ) {
-        self.pings.executor_responded();
+        self.peers.pings.executor_responded();
         if let ExecutorReport::Clock(time) = report {
             return self.note_executor_clock(now, Receiver::Own, time, out);
         }
@@ -435,7 +435,7 @@ impl NodeCore {
                 self.executor.report_to(node);
                 self.notify_controller(now, controller::Event::Executor { node, report });
             }
-            (Duty::Member, Some(dc)) if self.links.contains(&dc) => {
+            (Duty::Member, Some(dc)) if self.peers.connected().contains(&dc) => {
                 self.executor.report_to(dc);
                 self.send(dc, PeerMessage::Report(report), out);
             }

@@ -63,7 +63,7 @@ impl NodeCore {
         // This counts as a check, which limits the rate. No response has its ID.
         let id = self.pending_requests.number();
         self.stopped_log.record_check(now.monotonic, id);
-        for node in self.others().into_iter().filter(|node| self.links.contains(node)) {
+        for node in self.others().into_iter().filter(|node| self.peers.connected().contains(node)) {
             self.send(node, PeerMessage::ExecutorUp, out);
         }
     }

@@ -48,7 +48,7 @@ impl NodeCore {
         }
         self.release_all_when_drained(now, out);
         let me = self.settings.me;
-        let dc = self.dc().filter(|dc| !self.pings.is_unreachable(*dc));
+        let dc = self.dc().filter(|dc| !self.peers.pings.is_unreachable(*dc));
         let Some(waited_ms) = self.leaving.due(now.monotonic, dc) else { return };
         if waited_ms >= self.controller.shutdown_escalation_ms() {
             // The shutdown has timed out, but is still graceful if all local resources have

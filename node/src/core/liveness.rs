@@ -23,7 +23,7 @@ use super::{remotes, tickets};
 impl NodeCore {
     /// Sends the pings that are due, and acts on missing responses.
     pub(super) fn check_liveness(&mut self, now: Now, out: &mut Vec<Output>) {
-        if !self.pings.tick(now.monotonic) {
+        if !self.peers.pings.tick(now.monotonic) {
             return;
         }
         if Safeguard::ExecutorDeadline.is_enabled() {
@@ -38,11 +38,11 @@ impl NodeCore {
     }
 
     fn check_executor(&mut self, now: Now, out: &mut Vec<Output>) {
-        if self.pings.take_executor_restart() {
+        if self.peers.pings.take_executor_restart() {
             out.push(Output::RestartExecutor);
         }
         out.push(Output::PingExecutor);
-        if self.pings.has_executor_failed() {
+        if self.peers.pings.has_executor_failed() {
             self.report_fault(now, self.settings.me, Fault::Executor);
         }
         // Also report members whose executor has not joined the DC in time. Pings miss them if they
@@ -53,7 +53,7 @@ impl NodeCore {
         unjoined.extend(self.controller.silent_remotes());
         unjoined.sort_unstable();
         unjoined.dedup();
-        for node in self.pings.overdue_joins(&unjoined) {
+        for node in self.peers.pings.overdue_joins(&unjoined) {
             if self.may_report() {
                 self.report_fault(now, node, Fault::Executor);
             }
@@ -62,7 +62,7 @@ impl NodeCore {
 
     fn check_peers(&mut self, now: Now, out: &mut Vec<Output>) {
         for node in self.others() {
-            if !self.pings.is_unreachable(node) {
+            if !self.peers.pings.is_unreachable(node) {
                 continue;
             }
             // Report the unreachable node only if this node reaches a majority, or if that node has
@@ -71,13 +71,13 @@ impl NodeCore {
             // A member that may have continued alone is fenced as if it were absent. A partition
             // without quorum doubts all its members, so there this applies only if it has two,
             // and nothing shows that the fault is this node's.
-            let is_only_judge = self.view.members.len() == 2 && !self.pings.is_port_closed();
+            let is_only_judge = self.view.members.len() == 2 && !self.peers.pings.is_port_closed();
             let is_doubted = (!self.starts_without_log() || is_only_judge)
                 && self.store.records().get(&node).is_some_and(|one| self.is_doubted(one));
             if self.may_report() || self.controller.has_started_nothing(node) || is_doubted {
                 self.report_fault(now, node, Fault::Connection);
             }
-            if self.pings.may_judge() || self.view.members.len() == 2 {
+            if self.peers.pings.may_judge() || self.view.members.len() == 2 {
                 self.notify_fencer(now, stonithd::core::Event::Unreachable { node });
             }
             if self.dc() == Some(node) {
@@ -91,7 +91,7 @@ impl NodeCore {
 
     /// Returns `true` if this node may blame a member. Without fencing that only ends a wait.
     fn may_report(&self) -> bool {
-        self.pings.may_judge() || !self.policy.fencing
+        self.peers.pings.may_judge() || !self.policy.fencing
     }
 
     fn report_fault(&mut self, now: Now, node: NodeId, fault: Fault) {
@@ -126,7 +126,7 @@ impl NodeCore {
             is_giving_way: self.executor.is_giving_way(),
             may_serve: self.may_serve_without_log(self.settings.me),
             is_held: self.serving_node().is_some(),
-            first_silent: self.pings.silent_peers().next(),
+            first_silent: self.peers.pings.silent_peers().next(),
             clock: Some(self.tickets.stamp(self.settings.incarnation)),
             knows_visits: true,
         }
@@ -134,12 +134,12 @@ impl NodeCore {
 
     /// Responds to the ping of another member.
     pub(super) fn respond_to_ping(&mut self, from: NodeId, out: &mut Vec<Output>) {
-        if !self.links.contains(&from) {
+        if !self.peers.connected().contains(&from) {
             // Each direction has its own connection, so the response may be dropped.
-            self.pings.note_unanswered(from);
+            self.peers.pings.note_unanswered(from);
         }
         let has_failed =
-            self.pings.has_executor_failed() && Safeguard::ExecutorDeadline.is_enabled();
+            self.peers.pings.has_executor_failed() && Safeguard::ExecutorDeadline.is_enabled();
         let code = if has_failed { ExitCode::Unavailable } else { ExitCode::Ok };
         let xml = serde_json::to_string(&self.own_report()).unwrap_or_default();
         let outcome = Outcome { code, xml, ..Outcome::done() };
@@ -154,9 +154,9 @@ impl NodeCore {
         outcome: &Outcome,
         out: &mut Vec<Output>,
     ) {
-        self.pings.peer_responded(from);
+        self.peers.pings.peer_responded(from);
         self.cancel_needless_withdrawal(out);
-        self.peer_reports.note(from, outcome);
+        self.peers.reports.note(from, outcome);
         self.notify_tickets(now, tickets::Event::PeerResponded(from), out);
         self.notify_remotes(now, remotes::Event::PeerResponded(from), out);
         if outcome.code == ExitCode::Unavailable {

@@ -25,7 +25,7 @@ macro_rules! facts {
             store: &$core.store,
             consensus: &$core.consensus,
             controller: &$core.controller,
-            peer_reports: &$core.peer_reports,
+            peer_reports: &$core.peers.reports,
             policy: &$core.policy,
             attributes: &$core.attributes,
             fencer: &$core.fencer,

@@ -23,7 +23,7 @@ impl NodeCore {
             self.consensus.restore_met(met.nodes.iter().copied());
         }
         self.executor.restore_followed(met.followed);
-        self.pings.restore_started(met.started.clone());
+        self.peers.pings.restore_started(met.started.clone());
         self.sightings.restore(met);
     }
 
@@ -71,7 +71,7 @@ impl NodeCore {
             None => outdated.map(to_return).collect(),
         };
         let lost_access = self.sightings.lost_access().clone();
-        let (boot, started) = (self.settings.boot, self.pings.started().clone());
+        let (boot, started) = (self.settings.boot, self.peers.pings.started().clone());
         let met = Met { boot, generation, nodes, followed, returns, lost_access, started };
         out.extend(self.sightings.save(met).map(Output::KeepMet));
     }

@@ -5,7 +5,7 @@
 //! only routes events: the controller decides about resources, and consensus decides about
 //! leadership.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use cib::Element;
@@ -24,13 +24,12 @@ use super::journal::Journal;
 use super::lockspaces::{self, Lockspaces};
 use super::message::PeerMessage;
 use super::names::Nodelist;
-use super::peer_reports::PeerReports;
 use super::remotes::{self, Remotes};
 use super::roster::Roster;
 use super::state::{
     Fencings, GoingAlone, KeptAttributes, Leaving, Listening, LogRequests, Mandate, Offers,
-    OwnExecutor, PendingDecisions, PendingRequests, Pings, Policy, Postponed, Problems, Sightings,
-    SmallQuorum, StoppedLog, Succession, Withdrawal,
+    OwnExecutor, Peers, PendingDecisions, PendingRequests, Policy, Postponed, Problems, Sightings,
+    SmallQuorum, StoppedLog, Succession,
 };
 use super::store::Store;
 use super::tickets::{self, Tickets};
@@ -55,12 +54,9 @@ pub struct NodeCore {
     pub(super) fencings: Fencings,
     pub(super) executor: OwnExecutor,
     pub(super) problems: Problems,
-    pub(super) pings: Pings,
     pub(super) succession: Succession,
-    pub(super) withdrawal: Withdrawal,
     pub(super) view: View,
-    /// The peers to which this node has a working connection.
-    pub(super) links: BTreeSet<NodeId>,
+    pub(super) peers: Peers,
     pub(super) leadership: Leadership,
     pub(super) mandate: Mandate,
     pub(super) policy: Policy,
@@ -80,7 +76,6 @@ pub struct NodeCore {
     pub(super) lockspaces: Lockspaces,
     pub(super) remotes: Remotes,
     pub(super) offers: Offers,
-    pub(super) peer_reports: PeerReports,
     /// The state of a log that has given way, until the winner's has arrived.
     pub(super) former_store: Option<Store>,
     /// `true` while the log is replayed at startup. Only the final configuration is published.
@@ -147,11 +142,9 @@ impl NodeCore {
             fencings: Fencings::default(),
             executor: OwnExecutor::default(),
             problems: Problems::default(),
-            pings: Pings::default(),
             succession: Succession::default(),
-            withdrawal: Withdrawal::default(),
             view: View::default(),
-            links: BTreeSet::new(),
+            peers: Peers::default(),
             leadership: Leadership::default(),
             mandate: Mandate::default(),
             policy: Policy::default(),
@@ -168,7 +161,6 @@ impl NodeCore {
             lockspaces: Lockspaces::default(),
             remotes: Remotes::default(),
             offers: Offers::default(),
-            peer_reports: PeerReports::default(),
             former_store: None,
             is_opening: true,
             queue: VecDeque::new(),
@@ -269,7 +261,7 @@ impl NodeCore {
             Input::ExecutorUp => self.handle_executor_up(now, out),
             Input::ExecutorDown => self.executor.set_connected(false),
             Input::Executor(report) => self.handle_executor_report(now, report, out),
-            Input::ExecutorResponded => self.pings.executor_responded(),
+            Input::ExecutorResponded => self.peers.pings.executor_responded(),
             Input::OwnPortTested { is_open } => self.own_port_tested(now.monotonic, is_open, out),
             Input::Tool { id, request } => self.handle_tool_request(now, id, request, out),
             Input::ToolGone(id) => self.pending_requests.forget_tool(id),
@@ -452,7 +444,6 @@ impl NodeCore {
             store: &self.store,
             consensus: &self.consensus,
             controller: &self.controller,
-            peer_reports: &self.peer_reports,
         }
     }
 

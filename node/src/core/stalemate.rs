@@ -36,22 +36,23 @@ const TURN_MS: u64 = 16_000;
 impl NodeCore {
     /// Tests this node's own port if the result could make it withdraw or return.
     pub(super) fn check_stalemate(&mut self, now: Monotonic, out: &mut Vec<Output>) {
-        if self.withdrawal.is_withdrawn() || self.pings.silent_peers().next().is_some() {
+        if self.peers.withdrawal.is_withdrawn() || self.peers.pings.silent_peers().next().is_some()
+        {
             out.push(Output::TestOwnPort);
         }
-        if let Withdrawal::Returning { until } = self.withdrawal
+        if let Withdrawal::Returning { until } = self.peers.withdrawal
             && (now >= until || !self.others().is_empty())
         {
-            self.withdrawal = Withdrawal::None;
+            self.peers.withdrawal = Withdrawal::None;
         }
     }
 
     /// Handles the result of a test connection to this node's own port.
     pub(super) fn own_port_tested(&mut self, now: Monotonic, is_open: bool, out: &mut Vec<Output>) {
-        self.pings.port_tested(is_open);
-        if let Withdrawal::Withdrawn { until } = self.withdrawal {
+        self.peers.pings.port_tested(is_open);
+        if let Withdrawal::Withdrawn { until } = self.peers.withdrawal {
             if is_open && now >= until {
-                self.withdrawal = Withdrawal::Returning { until: now + FAILURE_TIMEOUT_MS };
+                self.peers.withdrawal = Withdrawal::Returning { until: now + FAILURE_TIMEOUT_MS };
                 out.push(Output::SuspendHeartbeats(false));
             }
         } else if self.policy.fencing
@@ -60,18 +61,18 @@ impl NodeCore {
             // With an open port nothing shows a repair, so return when a fencing is overdue.
             let fencing_ms = FAILURE_TIMEOUT_MS + 2 * self.fencer.timeout_ms();
             let until = if is_open { now + fencing_ms } else { now };
-            self.withdrawal = Withdrawal::Withdrawn { until };
+            self.peers.withdrawal = Withdrawal::Withdrawn { until };
             out.push(Output::SuspendHeartbeats(true));
         }
     }
 
     /// Ends a withdrawal if all members respond again before they have lost this node.
     pub(super) fn cancel_needless_withdrawal(&mut self, out: &mut Vec<Output>) {
-        if self.withdrawal.is_withdrawn()
+        if self.peers.withdrawal.is_withdrawn()
             && !self.others().is_empty()
-            && self.pings.silent_peers().next().is_none()
+            && self.peers.pings.silent_peers().next().is_none()
         {
-            self.withdrawal = Withdrawal::None;
+            self.peers.withdrawal = Withdrawal::None;
             out.push(Output::SuspendHeartbeats(false));
         }
     }
@@ -92,13 +93,14 @@ impl NodeCore {
         let due_ms = self.turn_ms(3 + u64::from(me > peer));
         let reason = if has_booted {
             "it has had no connection since it booted"
-        } else if self.is_mute_for_majority(peer) && self.pings.unreachable_ms(peer) >= Some(due_ms)
+        } else if self.is_mute_for_majority(peer)
+            && self.peers.pings.unreachable_ms(peer) >= Some(due_ms)
         {
             "its messages do not arrive, unlike those of the other members"
         } else {
             return;
         };
-        if self.withdrawal == Withdrawal::None && self.pings.take_fencing() {
+        if self.peers.withdrawal == Withdrawal::None && self.peers.pings.take_fencing() {
             self.fencings.set_reason(self.name_of(peer), reason.to_owned());
             // After a fast reboot it would be a member again before this node has continued.
             self.fence_for_plan(now, (peer, self.controller.boot_to_fence(peer)), "off", 0);
@@ -109,7 +111,7 @@ impl NodeCore {
     /// continue.
     fn replaceable_peer(&self) -> Option<NodeId> {
         let (me, voters) = (self.settings.me, self.consensus.voters());
-        let peer = voters.iter().copied().find(|node| self.pings.is_unreachable(*node))?;
+        let peer = voters.iter().copied().find(|node| self.peers.pings.is_unreachable(*node))?;
         let would_be_licensed = voters.len() == 2
             && self.as_survivor().may_hold_licence()
             && self.consensus.claim().is_some_and(|claim| claim.judge(&[me]).share == Share::Half)
@@ -125,10 +127,10 @@ impl NodeCore {
     /// Returns `true` if this node reaches a majority of the members, and they all miss `peer`.
     /// Majorities overlap, so `peer` cannot find the same about this node.
     fn is_mute_for_majority(&self, peer: NodeId) -> bool {
-        let silent: BTreeSet<NodeId> = self.pings.silent_peers().collect();
+        let silent: BTreeSet<NodeId> = self.peers.pings.silent_peers().collect();
         let reached = self.others().into_iter().filter(|node| !silent.contains(node));
         let reports: Vec<_> = reached.filter_map(|node| self.current_report(node)).collect();
-        self.pings.may_judge()
+        self.peers.pings.may_judge()
             && !reports.is_empty()
             && reports.iter().all(|report| report.first_silent == Some(peer))
     }
@@ -148,12 +150,12 @@ impl NodeCore {
             && self.policy.has_fence_device
             && !self.policy.is_in_maintenance
             && others.iter().any(|node| !self.controller.is_arbitrator(*node))
-            && others.iter().all(|node| self.pings.unreachable_ms(*node) >= Some(TURN_MS))
+            && others.iter().all(|node| self.peers.pings.unreachable_ms(*node) >= Some(TURN_MS))
     }
 
     fn must_withdraw(&self, is_port_open: bool) -> bool {
         let (me, mut voters) = (self.settings.me, self.consensus.voters());
-        let silent: BTreeSet<NodeId> = self.pings.silent_peers().collect();
+        let silent: BTreeSet<NodeId> = self.peers.pings.silent_peers().collect();
         let present = voters.iter().copied().filter(|node| self.view.members.contains_key(node));
         let (mut theirs, ours): (BTreeSet<NodeId>, _) =
             present.partition(|node| silent.contains(node));
@@ -163,7 +165,7 @@ impl NodeCore {
             let has_resources = self.is_active_member(me) || self.has_left_resources_running();
             if !is_port_open
                 && self.fencer.is_guarded()
-                && self.pings.disconnected_ms(has_resources).is_some()
+                && self.peers.pings.disconnected_ms(has_resources).is_some()
             {
                 return true;
             }
@@ -183,14 +185,14 @@ impl NodeCore {
         let turn = 2 * u64::from(is_port_open) + u64::from(goes_second);
         let due_ms = Some(self.turn_ms(turn));
         if !is_port_open {
-            return self.pings.disconnected_ms(self.is_active_member(me)) >= due_ms;
+            return self.peers.pings.disconnected_ms(self.is_active_member(me)) >= due_ms;
         }
         // This node may be healthy, so it gives way only if the others would then recover.
         self.policy.can_fence
             && !self.policy.is_in_maintenance
             && self.is_active_member(me)
             && !theirs.first().is_some_and(|peer| self.is_mute_for_majority(*peer))
-            && theirs.iter().all(|node| self.pings.unreachable_ms(*node) >= due_ms)
+            && theirs.iter().all(|node| self.peers.pings.unreachable_ms(*node) >= due_ms)
     }
 
     /// Returns `true` if the log lists resources that this node has left running in its current boot.
@@ -210,8 +212,8 @@ impl NodeCore {
         let has_met_us = |node: &NodeId| {
             !self.controller.is_arbitrator(*node)
                 && (self.is_active_member(*node)
-                    || (self.pings.has_started(*node)
-                        && self.pings.silent_peers().any(|one| one == *node)))
+                    || (self.peers.pings.has_started(*node)
+                        && self.peers.pings.silent_peers().any(|one| one == *node)))
         };
         self.has_quorum_without(leaving) && staying.iter().any(has_met_us)
     }

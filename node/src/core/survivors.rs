@@ -213,10 +213,10 @@ impl NodeCore {
         let fencings = unproven.map(repetition).collect::<Option<Vec<_>>>().unwrap_or_default();
         if !fencings.is_empty()
             && !self.policy.is_in_maintenance
-            && self.withdrawal == Withdrawal::None
+            && self.peers.withdrawal == Withdrawal::None
             && self.fencer.targets().next().is_none()
             && (self.going_alone.take_own_fencing(proofs.len())
-                || (has_failed && self.going_alone.has_fenced() && self.pings.take_fencing()))
+                || (has_failed && self.going_alone.has_fenced() && self.peers.pings.take_fencing()))
         {
             for (node, action) in fencings {
                 self.fence_for_plan(now, (node, self.controller.boot_to_fence(node)), &action, 0);

@@ -25,9 +25,9 @@ impl NodeCore {
                 store: &self.store,
                 consensus: &self.consensus,
                 controller: &self.controller,
-                peer_reports: &self.peer_reports,
+                peer_reports: &self.peers.reports,
                 attributes: &self.attributes,
-                pings: &self.pings,
+                pings: &self.peers.pings,
                 remotes: &self.remotes,
                 configuration: self.configuration(),
                 duty: self.duty(),
@@ -129,7 +129,7 @@ impl NodeCore {
         }
         let report = |node: &NodeId| {
             let report =
-                if *node == self.settings.me { own } else { self.peer_reports.get(*node)? };
+                if *node == self.settings.me { own } else { self.peers.reports.get(*node)? };
             report.is_leaderless.then_some((*node, report))
         };
         self.view.members.keys().map(report).collect()

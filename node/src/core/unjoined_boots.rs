@@ -63,7 +63,7 @@ impl NodeCore {
     /// Returns `true` if no absent node can have started resources unknown to this node's log.
     fn knows_all_starts(&self) -> bool {
         let agrees = |node: &NodeId| {
-            self.peer_reports.get(*node).and_then(|one| one.guarded_view) == Some(self.view.number)
+            self.peers.reports.get(*node).and_then(|one| one.guarded_view) == Some(self.view.number)
         };
         let is_only_half = || {
             *self.small_quorum.even_split() != EvenSplit::Both

@@ -48,7 +48,9 @@ impl NodeCore {
         }
         let (nodes, has_voters) = (self.settings.nodelist.len(), consensus.has_voter_majority());
         // A recovery without a majority of the voters needs a response from every member.
-        if let Some(first) = self.pings.silent_peers().next().filter(|_| !quorate && !has_voters) {
+        if let Some(first) =
+            self.peers.pings.silent_peers().next().filter(|_| !quorate && !has_voters)
+        {
             let node = if self.is_own_fault() { self.settings.me } else { first };
             return Some(WayBack::SilentMember { node: self.name_of(node) });
         }
@@ -98,12 +100,12 @@ impl NodeCore {
     /// because a node without connections may know an outdated set.
     fn member_to_stop(&self) -> Option<NodeId> {
         let (me, others) = (self.settings.me, self.others());
-        if self.pings.silent_peers().next().is_none() {
+        if self.peers.pings.silent_peers().next().is_none() {
             let mut reported =
                 others.into_iter().filter_map(|node| self.current_report(node)?.first_silent);
-            return reported.find(|node| self.pings.has_started(*node));
+            return reported.find(|node| self.peers.pings.has_started(*node));
         }
-        let peer = others.into_iter().find(|node| self.pings.is_unreachable(*node))?;
+        let peer = others.into_iter().find(|node| self.peers.pings.is_unreachable(*node))?;
         // Of two members, the one that may run resources stays.
         let is_newcomer = self.view.members.len() == 2
             && !self.is_active_member(me)
@@ -113,8 +115,8 @@ impl NodeCore {
 
     /// Returns `true` if this node's port is closed, or none of several other members responds.
     fn is_own_fault(&self) -> bool {
-        let silent = self.pings.silent_peers().count();
-        self.pings.is_port_closed() || (silent > 1 && silent + 1 == self.view.members.len())
+        let silent = self.peers.pings.silent_peers().count();
+        self.peers.pings.is_port_closed() || (silent > 1 && silent + 1 == self.view.members.len())
     }
 
     /// Returns `true` if no member can run resources. Arbitrators must not give up the other nodes,

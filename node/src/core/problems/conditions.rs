@@ -81,7 +81,7 @@ impl NodeCore {
     fn executor_problem(&self, me: &str) -> Option<Problem> {
         let message = if !self.executor.is_connected() {
             "this node's executor (lrmd) is not running, so nothing can be started or stopped here"
-        } else if self.pings.is_executor_late() {
+        } else if self.peers.pings.is_executor_late() {
             "this node's executor (lrmd) does not respond, so the state of its resources is unknown"
         } else {
             return None;

@@ -28,14 +28,14 @@ impl NodeCore {
         let mut warnings = facts.membership_warnings.clone();
         warnings.retain(|warning| !matches!(warning, Warning::ConfDiffers { .. }));
         let mut all = self.membership_problems(&warnings);
-        if self.withdrawal.is_withdrawn() {
+        if self.peers.withdrawal.is_withdrawn() {
             let message = "this node cannot exchange messages with the others, and sends no \
                            heartbeats so that it is fenced";
             let me = self.name_of(self.settings.me);
             all.push(critical(blocked(&me, message, "Look for a firewall that drops TCP")));
         }
-        let is_connected = |node: &NodeId| self.links.contains(node);
-        all.extend(self.pings.late_peers().map(|node| {
+        let is_connected = |node: &NodeId| self.peers.connected().contains(node);
+        all.extend(self.peers.pings.late_peers().map(|node| {
             let name = self.name_of(node);
             let message = format!(
                 "{name} sends heartbeats but does not respond, so the state of its resources is unknown"

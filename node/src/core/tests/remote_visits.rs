@@ -136,7 +136,7 @@ fn the_survivor_of_a_pair_extends_leases_until_it_has_fenced_its_peer() {
 fn a_survivor_extends_no_lease_if_its_peer_would_not_wait_for_that() {
     let (cluster, survivor) = surviving(|cluster, survivor, router| {
         let core = cluster.host(survivor).core.as_mut().unwrap();
-        core.peer_reports.note(router, &Outcome::done());
+        core.peers.reports.note(router, &Outcome::done());
     });
     assert!(!cluster.core(survivor).bridges_leases(), "the peer runs an earlier version");
 
