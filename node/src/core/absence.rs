@@ -543,7 +543,7 @@ impl NodeCore {
             .store
             .records()
             .values()
-            .filter(|record| self.requests.proposed_doubt(record.node).is_none())
+            .filter(|record| self.log.requests.proposed_doubt(record.node).is_none())
             .filter(|record| record.doubted != needs_doubt(record));
         for record in outdated.cloned().collect::<Vec<_>>() {
             self.propose_record(now, NodeRecord { doubted: !record.doubted, ..record });
@@ -556,7 +556,7 @@ impl NodeCore {
         let is_blocked = |one: &NodeRecord| {
             !self.view.members.contains_key(&one.node)
                 && one.node != record.node
-                && self.requests.proposed_doubt(one.node) == Some(false)
+                && self.log.requests.proposed_doubt(one.node) == Some(false)
                 && self.is_doubted(one)
         };
         let must_wait = (self.policy.ignores_quorum || self.policy.unfencing)
@@ -570,7 +570,8 @@ impl NodeCore {
     }
 
     fn propose_record(&mut self, now: Now, record: NodeRecord) {
-        let id = self.requests.open(Pending::Record { node: record.node, doubted: record.doubted });
+        let id =
+            self.log.requests.open(Pending::Record { node: record.node, doubted: record.doubted });
         let data = store::encode(&Entry::Node(record));
         self.notify_consensus(now, raft::Event::Propose { id, data });
     }

@@ -45,10 +45,11 @@ impl NodeCore {
         if !self.is_arbitrator() || self.is_leaving() {
             return;
         }
-        if let Some(leader) = self.leadership.leader.filter(|_| !self.leadership.is_leader) {
-            self.succession.follow(leader);
+        let leadership = self.log.leadership();
+        if let Some(leader) = leadership.leader.filter(|_| !leadership.is_leader) {
+            self.log.succession.follow(leader);
         }
-        if !self.leadership.acting {
+        if !leadership.acting {
             return;
         }
         let voters = self.consensus.voters();
@@ -60,14 +61,14 @@ impl NodeCore {
                 && !self.fencer.targets().any(|target| target.node == Some(*node))
         };
         let candidates: Vec<NodeId> = self.others().into_iter().filter(may_lead).collect();
-        if let Some(to) = self.succession.begin(now.monotonic, &candidates) {
-            let id = self.requests.open(Pending::Succession);
+        if let Some(to) = self.log.succession.begin(now.monotonic, &candidates) {
+            let id = self.log.requests.open(Pending::Succession);
             self.notify_consensus(now, raft::Event::TransferLeadership { id, to });
         }
     }
 
     /// Returns `true` while this node expects another node to take over leadership.
     pub(super) fn awaits_successor(&self) -> bool {
-        self.succession.is_pending()
+        self.log.succession.is_pending()
     }
 }

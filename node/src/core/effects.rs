@@ -50,10 +50,10 @@ impl NodeCore {
                 self.with_store(now, StoreOperation::Effect(effect), out);
             }
             raft::Effect::Leadership(leadership) => {
-                if !leadership.is_leader || leadership.term != self.leadership.term {
+                if !leadership.is_leader || leadership.term != self.log.leadership().term {
                     self.store.drop_head();
                 }
-                self.leadership = leadership;
+                self.log.set_leadership(leadership);
                 if leadership.leader.is_some() {
                     self.restore_full_view(now, out);
                     // Drop the changes made without quorum that the log has superseded. Log entries
@@ -105,11 +105,11 @@ impl NodeCore {
                 self.start_task(now, Task::Apply { data, proposal }, out);
             }
             raft::Effect::Restore { index: _, data } => {
-                self.former_store = None;
+                self.log.forget_former_store();
                 self.start_task(now, Task::Restore { data }, out);
             }
             raft::Effect::UndoReset => {
-                self.store = self.former_store.take().unwrap_or_default();
+                self.store = self.log.take_former_store().unwrap_or_default();
                 self.store.drop_head();
                 self.publish_config(now, out);
                 self.publish_node_records(now);
@@ -118,7 +118,7 @@ impl NodeCore {
                 self.start_task(now, Task::Snapshot { index }, out);
             }
             raft::Effect::ArchiveAndReset { winner, mut reason, unapplied } => {
-                self.former_store = Some(self.store.clone());
+                self.log.keep_former_store(self.store.clone());
                 for data in unapplied {
                     // Raft's own entries do not decode, and change no configuration.
                     if let (Ok(Applied::Config), raft::ResetReason::GivenUp { has_changes }) =
@@ -204,13 +204,13 @@ impl NodeCore {
     /// heartbeats continue.
     pub(super) fn stop_log(&mut self, now: Now, reason: &str, out: &mut Vec<Output>) {
         self.report_event(now, self.log_stopped_problem(reason), out);
-        if self.stopped_log.stop(reason) {
+        if self.log.stopped.stop(reason) {
             // Report a write failure to raft, so that this node does not acknowledge entries that
             // it cannot apply.
             let error = reason.to_owned();
             self.notify_consensus(now, raft::Event::PersistFailed { seq: 0, error });
         }
-        for id in self.requests.ids() {
+        for id in self.log.requests.ids() {
             self.request_rejected(now, id, Rejection::Unknown, out);
         }
     }
@@ -260,7 +260,7 @@ impl NodeCore {
 
     /// Saves the committed configuration to disk and distributes it to all components.
     pub(super) fn publish_config(&mut self, now: Now, out: &mut Vec<Output>) {
-        if self.is_opening {
+        if self.log.is_opening() {
             return;
         }
         let config = Arc::clone(self.store.committed());
@@ -308,7 +308,7 @@ impl NodeCore {
     }
 
     fn request_done(&mut self, now: Now, id: RequestId, out: &mut Vec<Output>) {
-        match self.requests.take(id) {
+        match self.log.requests.take(id) {
             Some(Pending::Change { requester, outcome, also, digest: _ }) => {
                 self.respond(requester, outcome, out);
                 for (requester, outcome) in also {
@@ -322,7 +322,7 @@ impl NodeCore {
                 }
             }
             Some(Pending::HandOver) => self.leaving.hand_over_ended(false),
-            Some(Pending::Succession) => self.succession.end(),
+            Some(Pending::Succession) => self.log.succession.end(),
             Some(Pending::OperatorContinue(wanted)) => self.complete_continue(now, wanted, out),
             Some(
                 Pending::Record { .. }
@@ -342,7 +342,7 @@ impl NodeCore {
         reason: Rejection,
         out: &mut Vec<Output>,
     ) {
-        match self.requests.take(id) {
+        match self.log.requests.take(id) {
             Some(Pending::Change { requester, outcome: _, also, digest }) => {
                 self.store.withdraw(&digest);
                 self.respond(requester, refusal(&reason), out);
@@ -351,7 +351,7 @@ impl NodeCore {
                 }
             }
             Some(Pending::Leave(node, _)) => self.leave_refused(now, node, &reason),
-            Some(Pending::Succession) => self.succession.end(),
+            Some(Pending::Succession) => self.log.succession.end(),
             Some(Pending::HandOver) => {
                 self.leaving.hand_over_ended(matches!(reason, Rejection::Refused(_)));
             }
@@ -528,7 +528,8 @@ impl NodeCore {
         if self.is_dc_unconfirmed() {
             return;
         }
-        let log = (self.leadership.generation, self.leadership.term);
+        let leadership = self.log.leadership();
+        let log = (leadership.generation, leadership.term);
         // A new DC must first have applied every committed log entry.
         let knows = self.mandate.is_of(log)
             || !(self.jobs.is_behind() || self.awaits_successor() || self.awaits_handshake(now));
@@ -537,7 +538,7 @@ impl NodeCore {
         let may_judge =
             self.duty() == Duty::Coordinator || !self.listening.is_active(now.monotonic);
         let (duty, mandate) =
-            if self.leadership.acting && self.leadership.is_leader && self.view.quorate && knows {
+            if leadership.acting && leadership.is_leader && self.view.quorate && knows {
                 (Duty::Dc, Some(log))
             } else if (self.first_survivor() == Some(self.settings.me)
                 && may_judge

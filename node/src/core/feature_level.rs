@@ -45,7 +45,7 @@ impl NodeCore {
             && let Some(level) = self.levels().next_recorded()
         {
             self.peers.reports.note_raise(now.monotonic + RETRY_MS);
-            let id = self.requests.open(Pending::FeatureLevel);
+            let id = self.log.requests.open(Pending::FeatureLevel);
             let data = store::encode(&Entry::FeatureLevel(level));
             self.notify_consensus(now, raft::Event::Propose { id, data });
         }

@@ -211,7 +211,7 @@ impl NodeCore {
             }
             PeerMessage::Answer { id, outcome, applied } => {
                 if !self.handle_leader_check_response(now, id, &outcome) {
-                    if self.view.quorate && self.leadership.leader == Some(from) {
+                    if self.view.quorate && self.log.leadership().leader == Some(from) {
                         self.pending_requests.note_dc_applied(applied);
                     }
                     // Deliver the response only after pending log entries are applied, because the
@@ -400,13 +400,13 @@ impl NodeCore {
         if let ExecutorReport::Clock(time) = report {
             return self.note_executor_clock(now, Receiver::Own, time, out);
         }
-        let log = (self.leadership.generation, self.leadership.term);
+        let log = (self.log.leadership().generation, self.log.leadership().term);
         if let ExecutorReport::Refused { authority, highest, .. } = &report
             && (authority.generation, authority.term) == log
             && (highest.generation, highest.term) > log
         {
             let is_only_dc = self.duty() == Duty::Dc && self.consensus.is_sole_voter();
-            let has_leader = self.view.quorate && self.leadership.leader.is_some();
+            let has_leader = self.view.quorate && self.log.leadership().leader.is_some();
             let reset =
                 if is_only_dc || (has_leader && self.executor.note_refusal(now.monotonic, log)) {
                     // This log has no other DC, so the higher term is that of a diverged log.
@@ -461,7 +461,7 @@ impl NodeCore {
             // A log may have stopped in the term of a candidacy, which no DC has.
             let term = match self.log_stopped() {
                 Some(_) => self.executor.highest_term(),
-                None => (self.leadership.generation, self.leadership.term),
+                None => (self.log.leadership().generation, self.log.leadership().term),
             };
             self.executor.turn_to(dc, term);
             self.announce_executor(out);

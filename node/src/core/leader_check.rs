@@ -27,11 +27,11 @@ impl NodeCore {
             _ => {
                 // Reset the timer for having no DC. Outside a two-node cluster, one peer without a
                 // DC does not prove that the cluster has none.
-                self.stopped_log.note_leaderless(now.monotonic, false);
+                self.log.stopped.note_leaderless(now.monotonic, false);
                 self.dc()
             }
         };
-        if self.stopped_log.leaderless_timed_out(now.monotonic) && !self.is_leaving() {
+        if self.log.stopped.leaderless_timed_out(now.monotonic) && !self.is_leaving() {
             let message = format!(
                 "this node leaves the cluster: it cannot write its log ({reason}), so the other node has no majority"
             );
@@ -39,12 +39,12 @@ impl NodeCore {
             self.leaving.shutdown(now.monotonic);
             return;
         }
-        if !self.stopped_log.is_check_due(now.monotonic) {
+        if !self.log.stopped.is_check_due(now.monotonic) {
             return;
         }
         let Some(other) = other else { return self.look_for_dc(now, out) };
         let id = self.pending_requests.number();
-        self.stopped_log.record_check(now.monotonic, id);
+        self.log.stopped.record_check(now.monotonic, id);
         let what = Ask::Act(Action::WaitIdle { timeout_ms: 0 });
         self.send(other, PeerMessage::Ask { id, what }, out);
     }
@@ -62,7 +62,7 @@ impl NodeCore {
         self.executor.forget_dc();
         // This counts as a check, which limits the rate. No response has its ID.
         let id = self.pending_requests.number();
-        self.stopped_log.record_check(now.monotonic, id);
+        self.log.stopped.record_check(now.monotonic, id);
         for node in self.others().into_iter().filter(|node| self.peers.connected().contains(node)) {
             self.send(node, PeerMessage::ExecutorUp, out);
         }
@@ -76,7 +76,7 @@ impl NodeCore {
         id: u64,
         outcome: &Outcome,
     ) -> bool {
-        if !self.stopped_log.is_check_id(id) {
+        if !self.log.stopped.is_check_id(id) {
             return false;
         }
         let is_leaderless = outcome.code == ExitCode::NoDc;
@@ -86,7 +86,7 @@ impl NodeCore {
         }
         // Any code other than `NoDc` means that there is a DC or that the peer's log has stopped
         // too.
-        self.stopped_log.note_leaderless(now.monotonic, is_leaderless);
+        self.log.stopped.note_leaderless(now.monotonic, is_leaderless);
         true
     }
 }

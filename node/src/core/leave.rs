@@ -76,7 +76,7 @@ impl NodeCore {
                 }
                 if let Some(to) = self.successor().filter(|_| !all) {
                     self.leaving.hand_over(to);
-                    let id = self.requests.open(Pending::HandOver);
+                    let id = self.log.requests.open(Pending::HandOver);
                     self.notify_consensus(now, raft::Event::TransferLeadership { id, to });
                 } else if all || waited_ms >= NEWCOMER_MS || !self.has_newcomer() {
                     self.leaving.mark_sent(me);
@@ -120,7 +120,7 @@ impl NodeCore {
                 Some((NO_DC_TIMEOUT_MS, missing))
             }
             Some(raft::CommitBlocker::Stopped { .. })
-                if self.stopped_log.leaderless_timed_out(now.monotonic) =>
+                if self.log.stopped.leaderless_timed_out(now.monotonic) =>
             {
                 Some((0, unwell))
             }
@@ -217,7 +217,7 @@ impl NodeCore {
         } else if only_me || self.duty() == Duty::Coordinator {
             self.complete_departure(now, node, out);
         } else {
-            let id = self.requests.open(Pending::Leave(node, self.incarnation_of(node)));
+            let id = self.log.requests.open(Pending::Leave(node, self.incarnation_of(node)));
             self.notify_consensus(now, raft::Event::Leave { id, node });
         }
     }

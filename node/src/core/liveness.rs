@@ -118,7 +118,7 @@ impl NodeCore {
         PeerReport {
             level: FEATURE_LEVEL,
             is_leaderless: self.duty() != Duty::Dc
-                && !(has_log && self.leadership.leader.is_some()),
+                && !(has_log && self.log.leadership().leader.is_some()),
             has_log,
             has_unlogged_loss: self.tickets.has_unlogged_loss(),
             guarded_view: self.guarded_view(),

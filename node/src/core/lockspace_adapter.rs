@@ -30,7 +30,7 @@ macro_rules! facts {
             attributes: &$core.attributes,
             fencer: &$core.fencer,
             journal: &$core.journal,
-            requests: &$core.requests,
+            requests: &$core.log.requests,
             duty: $core.duty(),
             dc: $core.dc(),
             decides_lockspaces: $core.decides_lockspaces(),
@@ -58,7 +58,7 @@ impl NodeCore {
             }
             Effect::Propose(entry) => {
                 let data = store::encode(&Entry::Lockspace(entry.clone()));
-                let id = self.requests.open(Pending::Lockspace(entry));
+                let id = self.log.requests.open(Pending::Lockspace(entry));
                 self.notify_lockspaces(now, Event::PublishHolders, out);
                 self.notify_consensus(now, raft::Event::Propose { id, data });
             }

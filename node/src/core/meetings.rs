@@ -66,7 +66,7 @@ impl NodeCore {
         let is_peer = |node| node != self.settings.me && self.settings.nodelist.contains_key(&node);
         let records = self.store.records().values();
         let outdated = records.filter(|record| is_peer(record.node) && self.has_returned(record));
-        let returns = match self.sightings.saved().filter(|_| self.is_opening) {
+        let returns = match self.sightings.saved().filter(|_| self.log.is_opening()) {
             Some(met) => met.returns.clone(),
             None => outdated.map(to_return).collect(),
         };

@@ -27,9 +27,9 @@ use super::names::Nodelist;
 use super::remotes::{self, Remotes};
 use super::roster::Roster;
 use super::state::{
-    Fencings, GoingAlone, KeptAttributes, Leaving, Listening, LogRequests, Mandate, Offers,
+    Fencings, GoingAlone, KeptAttributes, Leaving, Listening, LogState, Mandate, Offers,
     OwnExecutor, Peers, PendingDecisions, PendingRequests, Policy, Postponed, Problems, Sightings,
-    SmallQuorum, StoppedLog, Succession,
+    SmallQuorum,
 };
 use super::store::Store;
 use super::tickets::{self, Tickets};
@@ -42,7 +42,7 @@ pub struct NodeCore {
     /// The node list from corosync.conf.
     pub(super) nodelist: Nodelist,
     pub(super) consensus: Consensus,
-    pub(super) stopped_log: StoppedLog,
+    pub(super) log: LogState,
     pub(super) store: Store,
     /// The background job that is using the store, if any, and the work waiting for it.
     pub(super) jobs: Jobs,
@@ -54,13 +54,10 @@ pub struct NodeCore {
     pub(super) fencings: Fencings,
     pub(super) executor: OwnExecutor,
     pub(super) problems: Problems,
-    pub(super) succession: Succession,
     pub(super) view: View,
     pub(super) peers: Peers,
-    pub(super) leadership: Leadership,
     pub(super) mandate: Mandate,
     pub(super) policy: Policy,
-    pub(super) requests: LogRequests,
     pub(super) pending_requests: PendingRequests,
     /// The events and requests that wait until a quorum confirms this node's leadership.
     pub(super) postponed: Postponed,
@@ -76,10 +73,6 @@ pub struct NodeCore {
     pub(super) lockspaces: Lockspaces,
     pub(super) remotes: Remotes,
     pub(super) offers: Offers,
-    /// The state of a log that has given way, until the winner's has arrived.
-    pub(super) former_store: Option<Store>,
-    /// `true` while the log is replayed at startup. Only the final configuration is published.
-    pub(super) is_opening: bool,
     /// The components' effects that have not been processed yet.
     pub(super) queue: VecDeque<QueuedEffect>,
 }
@@ -130,7 +123,7 @@ impl NodeCore {
         let mut core = Self {
             nodelist,
             consensus,
-            stopped_log: StoppedLog::default(),
+            log: LogState::default(),
             store,
             jobs: Jobs::default(),
             controller: Controller::new(identity),
@@ -142,13 +135,10 @@ impl NodeCore {
             fencings: Fencings::default(),
             executor: OwnExecutor::default(),
             problems: Problems::default(),
-            succession: Succession::default(),
             view: View::default(),
             peers: Peers::default(),
-            leadership: Leadership::default(),
             mandate: Mandate::default(),
             policy: Policy::default(),
-            requests: LogRequests::default(),
             pending_requests: PendingRequests::new(settings.salt),
             postponed: Postponed::default(),
             leaving: Leaving::default(),
@@ -161,8 +151,6 @@ impl NodeCore {
             lockspaces: Lockspaces::default(),
             remotes: Remotes::default(),
             offers: Offers::default(),
-            former_store: None,
-            is_opening: true,
             queue: VecDeque::new(),
             settings,
         };
@@ -182,7 +170,7 @@ impl NodeCore {
         core.notify_attributes(now, attributes::Event::Received(kept));
         core.drain_queue(now, out);
         core.restore_returns(now);
-        core.is_opening = false;
+        core.log.finish_opening();
         if !Arc::ptr_eq(&config, core.store.committed()) {
             core.publish_config(now, out);
             core.drain_queue(now, out);
@@ -423,7 +411,7 @@ impl NodeCore {
             }
             Duty::Member if self.view.quorate => {
                 let stand_in = || self.ticket_stand_in().filter(|node| *node != self.settings.me);
-                let leader = self.leadership.leader.or_else(stand_in);
+                let leader = self.log.leadership().leader.or_else(stand_in);
                 let survivor = self.first_survivor().filter(|node| *node != self.settings.me);
                 survivor.or(leader.filter(|leader| self.view.members.contains_key(leader)))
             }
@@ -491,12 +479,12 @@ impl NodeCore {
 
     /// Returns the raft leadership state.
     pub fn leadership(&self) -> Leadership {
-        self.leadership
+        self.log.leadership()
     }
 
     /// Returns the reason why this node has stopped participating in the replicated log, if it has.
     pub fn log_stopped(&self) -> Option<&str> {
-        self.stopped_log.reason()
+        self.log.stopped.reason()
     }
 
     /// Returns `true` if this node is continuing alone in a two-node cluster without confirmation

@@ -30,7 +30,7 @@ macro_rules! facts {
             fencer: &$core.fencer,
             listening: &$core.listening,
             connected_peers: $core.peers.connected(),
-            leadership: $core.leadership,
+            leadership: $core.log.leadership(),
             duty: $core.duty(),
             dc: $core.dc(),
             is_leaving: $core.is_leaving(),

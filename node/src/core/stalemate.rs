@@ -176,7 +176,7 @@ impl NodeCore {
                 }
             }
         }
-        let has_dc = self.leadership.leader.is_some_and(|node| !silent.contains(&node));
+        let has_dc = self.log.leadership().leader.is_some_and(|node| !silent.contains(&node));
         let is_stalemate = 2 * theirs.len() == voters.len() && ours.contains(&me) && !has_dc;
         if !is_stalemate || !self.could_continue(&theirs, &ours) {
             return false;

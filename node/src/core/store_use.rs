@@ -56,12 +56,12 @@ impl NodeCore {
     pub(super) fn start_task(&mut self, now: Now, task: Task, out: &mut Vec<Output>) {
         // Run the task inline if it is small or the daemon is starting. At startup, blocking is
         // harmless, and the node must not be visible without its configuration.
-        if self.is_opening || task.bytes(&self.store) <= self.settings.at_once_bytes {
+        if self.log.is_opening() || task.bytes(&self.store) <= self.settings.at_once_bytes {
             let done = task.run(&mut self.store);
             return self.handle_task_result(now, done, out);
         }
         if !matches!(task, Task::Snapshot { .. } | Task::Check { .. }) {
-            self.jobs.mark_started(self.leadership.term, task.requester());
+            self.jobs.mark_started(self.log.leadership().term, task.requester());
         }
         out.push(Output::Work(Box::new(Job { store: self.store.clone(), task })));
     }
@@ -74,9 +74,9 @@ impl NodeCore {
             return self.handle_task_result(now, done, out);
         }
         let term = self.jobs.mark_finished();
-        let leads = self.leadership.is_leader && term == Some(self.leadership.term);
+        let leads = self.log.leadership().is_leader && term == Some(self.log.leadership().term);
         if let (TaskResult::Change { requester, .. }, false) = (&done, leads) {
-            let reason = raft::Rejection::NotLeader { leader: self.leadership.leader };
+            let reason = raft::Rejection::NotLeader { leader: self.log.leadership().leader };
             return self.respond(*requester, super::effects::refusal(&reason), out);
         }
         self.store = store;
@@ -91,7 +91,8 @@ impl NodeCore {
             TaskResult::Change { requester, made: Ok(Some(proposal)), offered_by: _ } => {
                 let Proposal { entry, digest } = proposal;
                 let (outcome, also) = (Outcome::done(), Vec::new());
-                let id = self.requests.open(Pending::Change { requester, outcome, also, digest });
+                let id =
+                    self.log.requests.open(Pending::Change { requester, outcome, also, digest });
                 self.notify_consensus(now, raft::Event::Propose { id, data: entry });
             }
             TaskResult::Change { requester, made: Ok(None), offered_by: _ } => {

@@ -35,7 +35,7 @@ impl NodeCore {
             self.going_alone.begin(Arc::clone(&document));
             out.push(Output::KeepBeforeSplit(Some(document)));
         }
-        let is_whole = self.leadership.leader.is_some()
+        let is_whole = self.log.leadership().leader.is_some()
             && self.settings.nodelist.keys().all(|node| voters.contains(node));
         if self.going_alone.note_whole(is_whole) {
             out.push(Output::KeepBeforeSplit(None));
@@ -44,7 +44,7 @@ impl NodeCore {
 
     /// Returns the voters that this partition can continue without once they have ended.
     pub(super) fn lost_voters(&self) -> Option<BTreeSet<NodeId>> {
-        if self.leadership.acting
+        if self.log.leadership().acting
             || !self.view.quorate
             || self.log_stopped().is_some()
             || self.is_lone_arbitrator()
@@ -159,7 +159,7 @@ impl NodeCore {
                 self.notify_consensus(now, raft::Event::Condemned { node, condemned: true });
             }
         }
-        let id = self.requests.open(Pending::GoAlone);
+        let id = self.log.requests.open(Pending::GoAlone);
         self.notify_consensus(now, raft::Event::GoAlone { id, licence });
     }
 
@@ -280,7 +280,7 @@ impl NodeCore {
     /// Lets the log drop absent voters that run nothing, as far as the smallest quorum needs that
     /// to be a majority of the voters. Nodes can then fail one after another.
     pub(super) fn update_dispensable(&mut self, now: Now) {
-        let size = self.small_quorum.size().filter(|_| self.leadership.acting);
+        let size = self.small_quorum.size().filter(|_| self.log.leadership().acting);
         let mut dispensable = Dispensable::default();
         if let Some(size) = size {
             let voters = self.consensus.voters().into_iter();

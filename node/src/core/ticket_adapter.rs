@@ -33,8 +33,8 @@ impl NodeCore {
                 duty: self.duty(),
                 dc: self.dc(),
                 has_log: self.log_stopped().is_none(),
-                has_leader: self.leadership.leader.is_some(),
-                is_opening: self.is_opening,
+                has_leader: self.log.leadership().leader.is_some(),
+                is_opening: self.log.is_opening(),
                 is_arbitrator: self.is_arbitrator(),
                 has_grants: self.policy.executor_limits.has_grants,
                 is_executor_connected: self.is_executor_connected(),
@@ -63,7 +63,7 @@ impl NodeCore {
             Effect::Record(what) => self.record_event(JournalEntry { time: now.wall, what }, out),
             Effect::Propose { entry, pending } => {
                 let (id, data) =
-                    (self.requests.open(pending), store::encode(&Entry::Ticket(entry)));
+                    (self.log.requests.open(pending), store::encode(&Entry::Ticket(entry)));
                 self.notify_consensus(now, raft::Event::Propose { id, data });
             }
             Effect::Route { id, change } => self.route_checked(now, id, change, out),

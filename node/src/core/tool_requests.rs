@@ -257,7 +257,7 @@ impl NodeCore {
         outcome: Outcome,
         out: &mut Vec<Output>,
     ) {
-        match self.requests.waiting_for_last_change() {
+        match self.log.requests.waiting_for_last_change() {
             Some(also) => also.push((requester, outcome)),
             None => self.respond(requester, outcome, out),
         }
@@ -453,7 +453,7 @@ impl NodeCore {
         let is_under_way = self.postponed.is_awaited_by(&requester)
             || self.pending_requests.is_idle_waiter(&requester)
             || self.jobs.is_awaited_by(&requester)
-            || self.requests.is_awaited_by(&requester);
+            || self.log.requests.is_awaited_by(&requester);
         if !is_under_way {
             self.execute_request(now, requester, what, from, out);
         }

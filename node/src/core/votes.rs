@@ -126,7 +126,7 @@ impl NodeCore {
     }
 
     fn has_dc(&self) -> bool {
-        let leadership = self.leadership;
+        let leadership = self.log.leadership();
         self.view.quorate
             && leadership.leader.is_some()
             && (leadership.acting || !leadership.is_leader)
@@ -307,7 +307,7 @@ impl NodeCore {
             if let Some(why) = self.consensus.why_not_alone(licence) {
                 return Some(Outcome::refused(ExitCode::Quorum, why));
             }
-            let id = self.requests.open(Pending::OperatorContinue(request));
+            let id = self.log.requests.open(Pending::OperatorContinue(request));
             self.notify_consensus(now, raft::Event::GoAlone { id, licence });
         } else {
             self.complete_continue(now, request, out);

@@ -127,7 +127,7 @@ impl NodeCore {
     /// Returns `true` if the partition has quorum and a leader, so that the configuration is
     /// writable.
     fn can_write(&self) -> bool {
-        self.view.quorate && self.leadership.leader.is_some()
+        self.view.quorate && self.log.leadership().leader.is_some()
     }
 
     /// Discards the changes made without quorum that are based on another version of the

@@ -1,4 +1,5 @@
-//! State types of the node daemon, each with private fields. No module here depends on `NodeCore`.
+//! State types of the node daemon, each with private fields. Some of them group others, and expose
+//! those. No module here depends on `NodeCore`.
 
 mod admitted;
 mod fencings;
@@ -6,6 +7,7 @@ mod going_alone;
 mod kept_attributes;
 mod leaving;
 mod listening;
+mod log_state;
 mod mandate;
 mod offers;
 mod own_executor;
@@ -31,6 +33,7 @@ pub(super) use going_alone::GoingAlone;
 pub(super) use kept_attributes::KeptAttributes;
 pub(super) use leaving::Leaving;
 pub(super) use listening::Listening;
+pub(super) use log_state::LogState;
 pub(super) use mandate::Mandate;
 pub(super) use offers::Offers;
 pub(super) use own_executor::OwnExecutor;
@@ -44,7 +47,6 @@ pub(super) use problems::{AlertFailure, Problems};
 pub(super) use requests::{ContinueRequest, LogRequests, Pending};
 pub(super) use sightings::{Met, Return, Sightings};
 pub(super) use small_quorum::SmallQuorum;
-pub(super) use stopped_log::{LEADERLESS_MS, StoppedLog};
-pub(super) use succession::Succession;
+pub(super) use stopped_log::LEADERLESS_MS;
 pub(super) use unwritten::PendingDecisions;
 pub(super) use withdrawal::Withdrawal;

@@ -83,7 +83,7 @@ fn the_dc_learns_what_a_member_has_stopped_whose_log_ended_in_a_candidacy() {
     cluster.host(home).disk_is_full = true;
     let now = cluster.clocks();
     let core = cluster.host(dc).core.as_mut().unwrap();
-    let id = core.requests.open(Pending::Succession);
+    let id = core.log.requests.open(Pending::Succession);
     core.notify_consensus(now, raft::Event::TransferLeadership { id, to: home });
     cluster.run(3_000);
     assert!(cluster.core(home).log_stopped().is_some());

@@ -171,9 +171,9 @@ fn a_restarted_daemon_gives_time_to_start_only_to_a_peer_that_has_restarted_too(
         cluster.start(observer, false);
         cluster.view(&[peer, observer], true);
         cluster.run(25_000);
-        assert!(!cluster.core(observer).pings.is_unreachable(peer));
+        assert!(!cluster.core(observer).peers.pings.is_unreachable(peer));
         cluster.run(10_000);
-        assert_eq!(cluster.core(observer).pings.is_unreachable(peer), !has_peer_restarted);
+        assert_eq!(cluster.core(observer).peers.pings.is_unreachable(peer), !has_peer_restarted);
     }
 }
 
