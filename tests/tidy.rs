@@ -399,6 +399,28 @@ fn cores_do_no_io() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
+/// The folders of the node daemon that get facts and return effects, and never see `NodeCore`.
+const OWNERS_IN_NODE: &[&str] =
+    &["node/src/core/lockspaces", "node/src/core/remotes", "node/src/core/tickets"];
+
+#[test]
+fn the_state_machines_in_the_node_daemon_do_not_name_node_core() {
+    let mut wrong = Vec::new();
+    for folder in OWNERS_IN_NODE {
+        let files = rust_files(&root().join(folder));
+        assert!(files.len() > 3, "only {} files found in {folder}", files.len());
+        for path in files.iter().filter(|path| !is_test_file(path)) {
+            // `code_lines` would end at the declaration of a test module.
+            for (number, line) in fs::read_to_string(path).unwrap().lines().enumerate() {
+                if line.contains("NodeCore") || line.contains("node_core") {
+                    wrong.push(format!("{}:{}", relative_path(path), number + 1));
+                }
+            }
+        }
+    }
+    assert!(wrong.is_empty(), "add a fact or an effect instead:\n{}", wrong.join("\n"));
+}
+
 /// Calls that the `admin` library must leave to the programs that use it, each with the reason.
 const BANNED_IN_LIBRARY: &[(&str, &str)] = &[
     ("print!", "the library reports progress to its observer"),

@@ -5,14 +5,16 @@
 //! [`inputs`] dispatches external events to them, and [`effects`] routes effects between them.
 //! [`state`] has the supporting state types.
 //!
+//! [`tickets`], [`lockspaces`] and [`remotes`] are state machines with private state. Each has an
+//! adapter that gives it read-only facts and carries out its effects: [`ticket_adapter`],
+//! [`lockspace_adapter`] and [`remote_adapter`].
+//!
 //! The other modules each have one task:
 //! - [`tool_requests`] – requests from tools and peers.
 //! - [`store_use`] and [`work`]: jobs on the store.
 //! - [`leave`] – graceful shutdown.
 //! - [`events`] – the journal.
 //! - [`without_quorum`] – standby and maintenance without quorum.
-//! - [`tickets`] – tickets and their expiry.
-//! - [`lockspaces`] – the members of lockspaces, and the local `dlm_controld`.
 //! - [`feature_level`] – the features that all nodes have.
 //! - [`dc_confirmation`] – a DC after a stall.
 //! - [`leader_check`] – a stopped replicated log.
