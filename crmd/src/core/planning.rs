@@ -221,6 +221,7 @@ impl Controller {
         self.probe_connections_first(&mut graph);
         self.stop_targets_first(&mut graph);
         self.drop_needless_probes(&mut graph);
+        self.free_from_fencings(&mut graph);
         self.postpone_stops(&mut graph);
         let (document, wall) = (Arc::clone(&asked.document), asked.wall);
         out.push(Effect::SaveInput { plan, severity, document, now: wall });

@@ -3,7 +3,8 @@
 //!
 //! The scheduler orders each start after the probes on every node that is about to connect. A node
 //! that connects causes a new plan, so those probes never run and only make others wait. The
-//! controller removes the ones that could find nothing.
+//! controller removes the ones that could find nothing. The scheduler also orders each start after
+//! every fencing, which the controller narrows in the same way.
 
 use std::collections::BTreeSet;
 
@@ -164,6 +165,52 @@ impl Controller {
         let probes = graph.actions.values().filter(|one| one.is_probe());
         let needless: BTreeSet<ActionId> = probes.filter(is_needless).map(|one| one.id).collect();
         graph.remove(&needless);
+    }
+
+    /// Lets the resources that cannot be active on a lost remote node start without its fencing.
+    pub(in crate::core) fn free_from_fencings(&self, graph: &mut TransitionGraph) {
+        let TransitionGraph { actions, synapses, .. } = graph;
+        let fencings = actions.values().filter(|one| one.is_fencing());
+        let fencings: Vec<(ActionId, NodeId)> =
+            fencings.filter_map(|one| Some((one.id, executing_node(one)?))).collect();
+        for &(_, node) in &fencings {
+            let Some(concerned) = self.resources_behind_fencing(node) else { continue };
+            // The replicas of bundles end with their host.
+            let ends_with_node = |target: NodeId| {
+                let replica = self.remotes.get(target).filter(|one| bundle_of(one).is_some());
+                let container = replica.and_then(|one| one.container.as_ref());
+                target == node || container.is_some_and(|id| concerned.contains(id.as_str()))
+            };
+            let needless: BTreeSet<ActionId> =
+                fencings.iter().filter(|one| ends_with_node(one.1)).map(|one| one.0).collect();
+            let name = self.name(node);
+            let is_free = |action: &GraphAction| {
+                activates(action)
+                    && action.base_id().is_some_and(|id| !concerned.contains(id))
+                    && executing_node(action) != Some(node)
+                    && action.migration().is_none_or(|(_, target)| target != name.as_str())
+            };
+            for synapse in synapses.iter_mut() {
+                if synapse.actions.iter().all(|id| actions.get(id).is_some_and(is_free)) {
+                    synapse.inputs.retain(|input| !needless.contains(input));
+                }
+            }
+        }
+    }
+
+    /// Returns the resources that must wait for the fencing of a lost remote node, including its
+    /// connection. Returns `None` if all must wait, and for any other node.
+    fn resources_behind_fencing(&self, node: NodeId) -> Option<BTreeSet<&str>> {
+        let remote = self.remotes.get(node).filter(|one| {
+            one.is_listed && one.container.is_none() && !self.view.members.contains_key(&node)
+        })?;
+        let mut resources = self.possible_resources(node, remote)?;
+        // A deleted resource has no known relatives, and another one may have replaced it.
+        if resources.iter().any(|id| self.config.relations().set_of(id).is_empty()) {
+            return None;
+        }
+        resources.insert(remote.name.as_str());
+        Some(resources)
     }
 
     /// Keeps healthy resources running until the remote nodes for which their starts wait have

@@ -17,7 +17,7 @@ use crate::core::interface::{Duty, Effect, Now};
 use crate::core::journal::base_id;
 use crate::core::runner::{ActionState, Runner};
 use crate::core::scheduler_input::shows_activity;
-use crate::core::state::Remote;
+use crate::core::state::{Remote, Urgency};
 
 impl Controller {
     /// Returns the resources that the log lists for a remote node, or `None` if any may be active.
@@ -148,6 +148,12 @@ impl Controller {
             .cloned()
             .collect();
         for record in records {
+            // The current plan may start resources without the node's fencing.
+            let is_unclean = self.remotes.get(record.node).is_some_and(|one| one.watch.is_unclean);
+            if is_unclean && self.duty() == Duty::Dc {
+                let reason = format!("{} may run any resource", self.name(record.node));
+                self.want_plan(now, Urgency::Now, reason);
+            }
             self.propose(now, NodeRecord { inventory: None, ..record }, out);
         }
     }

@@ -147,6 +147,52 @@ fn a_missing_node_delays_everything_once_another_partition_may_have_used_it() {
     assert_eq!(move_app(&mut cluster), "");
 }
 
+/// Returns a cluster whose DC in `term` has given up connecting to `far`, and waits for its fencing.
+fn with_overdue_node(term: u64) -> Cluster {
+    let mut cluster = with_missing_node(term, false);
+    cluster.run(25_000);
+    assert!(cluster.wants_fencing("far"));
+    cluster.sent.clear();
+    cluster
+}
+
+#[test]
+fn the_fencing_of_a_remote_node_delays_only_what_could_be_active_there() {
+    let mut with_failed_link = with_remote_node();
+    with_failed_link.fail_link("far");
+    with_failed_link.run(1_000);
+    assert!(with_failed_link.wants_fencing("far"));
+    with_failed_link.sent.clear();
+    for mut cluster in [with_overdue_node(2), with_failed_link] {
+        let calls = move_app(&mut cluster);
+        assert!(calls.contains("start app on ser1"), "{calls}");
+        assert!(!calls.contains("start web") && !calls.contains("start far"), "{calls}");
+    }
+}
+
+#[test]
+fn the_fencing_of_a_remote_node_delays_relatives_and_replacements() {
+    let mut cluster = with_overdue_node(2);
+    cluster.constraints = "<rsc_colocation id='c' rsc='app' with-rsc='web' score='1'/>".to_owned();
+    assert!(!move_app(&mut cluster).contains("start app"));
+
+    let mut cluster = with_overdue_node(2);
+    cluster.configure(&[FAR, &WEB.replace("web", "new"), APP], &[("app", "ser3")]);
+    assert!(!cluster.next_calls().contains("start new"));
+}
+
+#[test]
+fn the_fencing_of_a_remote_node_without_a_list_delays_everything() {
+    assert!(!move_app(&mut with_overdue_node(3)).contains("start app"));
+
+    let mut cluster = with_overdue_node(2);
+    cluster.slow.push("stop app");
+    assert!(move_app(&mut cluster).contains("stop app on ser3"));
+    cluster.world.handle(Event::DoubtedNodeEnded(NodeId(2)));
+    cluster.slow.pop();
+    assert!(!cluster.next_calls().contains("start app"));
+}
+
 #[test]
 fn a_resource_is_listed_from_before_its_start_until_after_its_stop() {
     let mut cluster = with_remote_node();
