@@ -48,6 +48,24 @@ pub(super) fn require_features(
         .map_err(|error| Outcome::refused(error.refusal.exit_code(), error.to_string()))
 }
 
+/// Checks a change on behalf of a DC that accepts any feature. A change that does not apply to `head`
+/// cannot be checked, and is rejected. If `head` `is_behind` the log, the tool is told to try again.
+pub(super) fn check_change(
+    head: &Element,
+    change: &Change,
+    levels: &Levels,
+    is_behind: bool,
+) -> Result<(), Outcome> {
+    match apply_change(head, change) {
+        Ok(document) => require_features(head, &document, levels),
+        Err(_) if is_behind => Err(Outcome::refused(
+            ExitCode::TempFail,
+            "this node lacks the newest configuration; nothing was done, try again in a moment",
+        )),
+        Err(outcome) => Err(outcome),
+    }
+}
+
 /// Rejects a change that would end maintenance mode during a migration from or to Pacemaker, unless
 /// a tool has checked which actions would follow.
 ///

@@ -5,8 +5,8 @@
 //! announced a higher level than the log has, the DC writes the lowest of them to the log. Every
 //! version carries that entry, so the level stays known while nodes are absent.
 //!
-//! A change of the configuration is checked twice, because either node may run a version without
-//! the check: by the node that receives it from the tool, and by the DC.
+//! The DC checks each change of the configuration. If its version has no such check, the node that
+//! receives the change from the tool checks it instead.
 
 use crmd::core::Now;
 use crmd::core::entry::Entry;
@@ -25,6 +25,9 @@ use super::{size, take_over};
 
 /// The interval at which the DC repeats its proposal of a new level.
 const RETRY_MS: u64 = 2_000;
+
+/// The level of the first version that checks the features of a change as the DC.
+const CHECKING_LEVEL: u32 = 4;
 
 impl NodeCore {
     /// Returns the last level that a node has announced, or `None` if it has not responded yet.
@@ -51,8 +54,8 @@ impl NodeCore {
         }
     }
 
-    /// Routes a local tool's change. If another node is the DC and the cluster lacks a feature, the
-    /// change is first tried on this node's configuration.
+    /// Routes a local tool's change. If the DC may not check its features and the cluster lacks one,
+    /// the change is first tried on this node's configuration.
     pub(super) fn route_checked(
         &mut self,
         now: Now,
@@ -60,11 +63,12 @@ impl NodeCore {
         change: Change,
         out: &mut Vec<Output>,
     ) {
-        let is_forwarded = self.duty() == Duty::Member && self.dc().is_some();
+        let has_older_dc = self.duty() == Duty::Member
+            && self.dc().is_some_and(|dc| self.level_of(dc) < Some(CHECKING_LEVEL));
         let is_edit = change.action != model::ticket::CHANGE_ACTION
             && change.action != take_over::ACTION
             && size::admit_text(&change.xml).is_ok();
-        if is_forwarded && is_edit && !self.levels().allow_all() {
+        if has_older_dc && is_edit && !self.levels().allow_all() {
             self.with_store(now, StoreOperation::Check { id, change }, out);
         } else {
             self.route_request(now, id, Ask::Change(change), out);

@@ -38,8 +38,9 @@ impl NodeCore {
                 self.change(now, requester, change, from, out)
             }
             StoreOperation::Check { id, change } => {
-                let levels = self.levels();
-                self.start_task(now, Task::Check { id, change, levels }, out);
+                let (levels, progress) = (self.levels(), self.log_progress());
+                let is_behind = progress.applied < Some(progress.committed);
+                self.start_task(now, Task::Check { id, change, levels, is_behind }, out);
             }
             StoreOperation::ControllerUpdates(wishes) => self.configure(now, wishes, out),
             StoreOperation::Decisions => {

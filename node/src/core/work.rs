@@ -36,7 +36,7 @@ pub(super) enum Task {
         levels: Levels,
     },
     /// Checks the features that a local tool's change uses, before the DC gets the change.
-    Check { id: ToolId, change: Change, levels: Levels },
+    Check { id: ToolId, change: Change, levels: Levels, is_behind: bool },
     /// Proposes the configuration updates that the controller makes automatically.
     Configure {
         wishes: Vec<RequiredEntry>,
@@ -216,12 +216,8 @@ impl Task {
                 });
                 TaskResult::Change { requester, made, offered_by: takes_over.then_some(from) }
             }
-            Self::Check { id, change, levels } => {
-                // Only the DC rejects a change for other reasons, because it has the newest CIB.
-                let checked = changes::apply_change(store.head(), &change)
-                    .map_or(Ok(()), |after| {
-                        changes::require_features(store.head(), &after, &levels)
-                    });
+            Self::Check { id, change, levels, is_behind } => {
+                let checked = changes::check_change(store.head(), &change, &levels, is_behind);
                 TaskResult::Checked { id, change: checked.map(|()| change) }
             }
             Self::Configure { wishes, seed, client, time } => {

@@ -54,6 +54,32 @@ fn the_node_of_the_tool_refuses_a_feature_that_the_dc_lacks() {
 }
 
 #[test]
+fn a_change_that_does_not_apply_to_a_stale_copy_is_not_sent_to_an_older_dc() {
+    let mut cluster = Cluster::new(3);
+    let (dc, slow) = (cluster.dc(), cluster.follower());
+    cluster.host(slow).pending_writes = Some(Vec::new());
+    let vm = "<primitive id='vm' class='ocf' provider='heartbeat' type='Dummy'/>";
+    cluster.change(dc, &format!("<resources>{vm}</resources>"));
+    cluster.deliver();
+    let add_guest = |cluster: &mut Cluster| {
+        cluster.announce_level(slow, dc, 0);
+        let xml = "<primitive id='vm'><meta_attributes id='m'>\
+            <nvpair id='n' name='remote-node' value='inner'/></meta_attributes></primitive>";
+        let (action, xml) = ("modify".to_owned(), xml.to_owned());
+        let id =
+            cluster.tool(slow, ToolRequest::Change(Change { action, xml, ..Change::default() }));
+        cluster.deliver();
+        cluster.code(id)
+    };
+    assert_eq!(add_guest(&mut cluster), Some(ExitCode::TempFail));
+    for seq in cluster.host(slow).pending_writes.take().unwrap() {
+        cluster.input(slow, Input::Persisted { seq, took_ms: 1 });
+    }
+    assert_eq!(add_guest(&mut cluster), Some(ExitCode::UnimplementFeature));
+    assert!(cluster.is_configured("vm") && !cluster.is_configured("n"));
+}
+
+#[test]
 fn the_dc_refuses_a_feature_from_a_tool_on_an_older_node() {
     let mut cluster = Cluster::with(2, UNFENCED, &[]);
     let (dc, follower) = (cluster.dc(), cluster.follower());
