@@ -64,6 +64,18 @@ pub fn nodes_of(status: &Status, id: &str) -> BTreeSet<String> {
     found
 }
 
+/// Returns `true` if a part of a resource is active and unmanaged, so that the cluster will not stop it.
+pub fn runs_unmanaged(status: &Status, id: &str) -> bool {
+    fn search(resources: &[ResourceStatus], id: &str, is_inside: bool) -> bool {
+        resources.iter().any(|one| {
+            let is_part = is_inside || one.configured_id() == id;
+            (is_part && one.children.is_empty() && !one.managed && !one.nodes.is_empty())
+                || search(&one.children, id, is_part)
+        })
+    }
+    search(&status.resources, id, false)
+}
+
 fn add_nodes(resources: &[ResourceStatus], id: &str, found: &mut BTreeSet<String>) {
     for resource in resources {
         let is_match = resource.configured_id() == id;
@@ -346,7 +358,35 @@ fn resource_history<'a>(
 
 #[cfg(test)]
 mod tests {
-    use super::active_nodes;
+    use super::{active_nodes, runs_unmanaged, seen};
+
+    #[test]
+    fn only_an_active_unmanaged_part_keeps_a_resource_from_stopping() {
+        let runs = |unmanaged: &str, id: &str| {
+            let primitive = |name: &str| {
+                format!(
+                    "<primitive id='{name}' class='ocf' provider='pacemaker' type='Dummy'>\
+                     <meta_attributes id='{name}-m'><nvpair id='{name}-n' name='is-managed' \
+                     value='{}'/></meta_attributes></primitive>",
+                    name != unmanaged
+                )
+            };
+            let text = format!(
+                "<cib have-quorum='1'><configuration><crm_config/><nodes><node id='1' uname='n1'/>\
+                 </nodes><resources><group id='G'>{}{}</group></resources></configuration><status>\
+                 <node_state id='1' uname='n1' in_ccm='true' crmd='online' join='member' \
+                 expected='member'><lrm id='1'><lrm_resources>\
+                 <lrm_resource id='A' class='ocf' provider='pacemaker' type='Dummy'>\
+                 <lrm_rsc_op id='A_last_0' operation='start' call-id='1' rc-code='0' op-status='0' \
+                 interval='0'/></lrm_resource></lrm_resources></lrm></node_state></status></cib>",
+                primitive("A"),
+                primitive("B")
+            );
+            runs_unmanaged(&seen(&cib::parse(&text).unwrap()).status, id)
+        };
+        assert!(runs("A", "A") && runs("A", "G"));
+        assert!(!runs("A", "B") && !runs("B", "G"));
+    }
 
     #[test]
     fn active_nodes_follow_the_last_operation_and_the_state_of_lost_nodes() {

@@ -166,6 +166,8 @@ fn orderly(world: &mut World) -> TestResult {
     let is_kept = world.journal.count("one", "stop begin")? == stops;
     ensure(is_kept, || "a refused deletion has emptied the node".to_owned())?;
     world.run_ok(0, "pcs resource unmanage one")?;
+    world.expect_failure(0, "pcs resource delete one", &["while they are unmanaged"])?;
+    world.run_ok(0, "! pcs resource config one | grep target-role")?;
     world.expect_failure(
         0,
         "pcs cluster node remove-remote ser4",

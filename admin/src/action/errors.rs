@@ -47,7 +47,9 @@ impl Error {
             }
             Self::NoQuorum(_)
             | Self::Unsafe(_)
-            | Self::Resource(ResourceError::StillActive { .. })
+            | Self::Resource(
+                ResourceError::StillActive { .. } | ResourceError::DeleteUnmanaged { .. },
+            )
             | Self::Director(DirectorError::Conflict(_))
             | Self::Hosts(
                 HostsError::Unreachable(_)

@@ -70,8 +70,17 @@ impl Session {
         ids: &[String],
         delete: impl FnOnce(&mut Self) -> Result,
     ) -> Result {
-        if ids.is_empty() || !self.is_live() || self.active_among(ids)?.is_empty() {
+        if ids.is_empty() || !self.is_live() {
             return delete(self);
+        }
+        let status = facts::seen(&self.cib_with_histories(ids)?).status;
+        if ids.iter().all(|id| facts::nodes_of(&status, id).is_empty()) {
+            return delete(self);
+        }
+        let unmanaged: Vec<String> =
+            ids.iter().filter(|id| facts::runs_unmanaged(&status, id)).cloned().collect();
+        if !unmanaged.is_empty() {
+            return Err(ResourceError::DeleteUnmanaged { ids: unmanaged }.into());
         }
         self.report_step(Progress::StoppingBeforeDeletion { resources: ids.to_vec() });
         let guard = self.guard(&TemporaryChange::StopForDeletion { resources: ids.to_vec() });

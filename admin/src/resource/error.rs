@@ -43,6 +43,13 @@ pub enum ResourceError {
         quoted(ids)
     )]
     StillActive { ids: Vec<String> },
+    /// The resources are active, and the cluster would not stop them. Nothing was changed.
+    #[error(
+        "Cannot remove resources that are not stopped: {}. The cluster does not stop them while \
+         they are unmanaged or in maintenance, use --force to override",
+        quoted(ids)
+    )]
+    DeleteUnmanaged { ids: Vec<String> },
 
     #[error("Resource '{id}' does not exist")]
     CleanupUnknown { id: String, similar: Option<String> },
