@@ -10,6 +10,9 @@ pub(crate) const TESTS: &[Scenario] = &[
     scenario("a_lost_remote_node_is_fenced_once_before_its_resources_move", || {
         with_remote_node(lost)
     }),
+    scenario("the_forced_removal_of_a_lost_remote_node_warns_and_returns_unfenced", || {
+        with_remote_node(removed_while_lost)
+    }),
     scenario("a_remote_node_stops_in_order_and_is_removed", || with_remote_node(orderly)).smoke(),
     scenario("a_remote_node_with_another_key_is_named_and_not_fenced", || with_cluster(other_key)),
     scenario("a_guest_node_is_fenced_through_its_resource_or_its_host", || with_cluster(guest)),
@@ -132,6 +135,17 @@ fn lost(world: &mut World) -> TestResult {
     world.host(REMOTE).cut(0)?;
     world.wait_moved(0, "one", REMOTE)?;
     world.run_ok(0, "timeout 30 pcs cluster node remove-remote ser4 --skip-offline").map(drop)
+}
+
+fn removed_while_lost(world: &mut World) -> TestResult {
+    world.power.set_broken(true)?;
+    world.host(REMOTE).cut(0)?;
+    world.until_output(0, "pcs status", &["ser4 must be confirmed off"])?;
+    let remove = "timeout 30 pcs cluster node remove-remote ser4 --force --skip-offline";
+    world.expect_output(0, remove, &["may still run resources"])?;
+    ensure(world.journal.count("one", "start begin")? == 1, || "it started unfenced".to_owned())?;
+    world.power.set_broken(false)?;
+    world.wait_moved(0, "one", REMOTE).map(drop)
 }
 
 fn orderly(world: &mut World) -> TestResult {

@@ -137,6 +137,10 @@ pub enum HostProgress {
     },
     /// A bundle needs the key of remote nodes, which this node lacks and cannot create.
     BundleKeyMissing,
+    /// A remote node that has left the configuration has no connection, and may run resources.
+    RemovedNodeLost {
+        node: String,
+    },
     /// The hosts of remote nodes are skipped, because this host has no token for them.
     RemoteHostsUnknown {
         hosts: Vec<String>,
@@ -267,6 +271,12 @@ impl fmt::Display for HostProgress {
             Self::BundleKeyMissing => f.write_str(
                 "Warning: a resource in a bundle needs /etc/pacemaker/authkey, which this node \
                  lacks; give all nodes the same key",
+            ),
+            Self::RemovedNodeLost { node } => write!(
+                f,
+                "Warning: {node} is removed, but may still run resources, which start elsewhere only \
+                 when it is confirmed off. Unless the cluster fences it, switch it off and run 'pcs \
+                 stonith confirm {node}'"
             ),
             Self::RemoteHostsUnknown { hosts } => write!(
                 f,

@@ -1,6 +1,7 @@
 //! Sets up and takes down the hosts of remote nodes and guest nodes, and creates their key.
 
 use std::io::ErrorKind;
+use std::time::Duration;
 
 use cib::Element;
 use pcs::cluster::protocol::{FileKind, Request};
@@ -13,7 +14,10 @@ use super::random::new_key;
 use super::requests::names;
 use super::{HostProgress, HostsError, Offline, RemoteHost, peers};
 use crate::status::StatusRequest;
-use crate::{DEFAULT_WAIT_TIMEOUT, Progress, Result, Session};
+use crate::{DEFAULT_WAIT_TIMEOUT, Error, Progress, Result, Session};
+
+/// The interval at which a removal checks whether its node is lost.
+const LOSS_INTERVAL: Duration = Duration::from_secs(1);
 
 impl Session {
     /// Returns those hosts of remote nodes that respond. A dry run returns none.
@@ -135,6 +139,27 @@ impl Session {
         Ok(nodes.iter().filter(|node| names.contains(&node.name)).any(|node| {
             matches!(node.state, Online | Leaving | Awaited | Unclean) || !node.running.is_empty()
         }))
+    }
+
+    /// Waits until the cluster has stopped the resources of the removed remote nodes `names`.
+    ///
+    /// If a node is lost, warns and returns. The cluster would not become idle before that node is
+    /// confirmed off.
+    pub fn wait_for_removed_nodes(&mut self, names: &[String]) -> Result {
+        let mut remaining = DEFAULT_WAIT_TIMEOUT;
+        loop {
+            let is_idle = self.cluster()?.wait_idle(LOSS_INTERVAL)?;
+            self.invalidate_cache();
+            let info = self.cluster()?.info()?;
+            if let Some(node) = names.iter().find(|name| info.is_remote_lost(name)) {
+                self.notify(HostProgress::RemovedNodeLost { node: node.clone() });
+                return Ok(());
+            }
+            if is_idle {
+                return Ok(());
+            }
+            remaining = remaining.checked_sub(LOSS_INTERVAL).ok_or(Error::Timeout)?;
+        }
     }
 
     /// Fails if a remote node or guest has the name or an address of a new cluster node.

@@ -145,7 +145,10 @@ fn remove(context: &mut Context, words: &[String], command: &'static str, kind: 
     }
     // The executor must run until the cluster has stopped the node's resources.
     context.progress("Waiting for the cluster to close the connection...");
-    context.wait_until_done(wait.or(Some(admin::DEFAULT_WAIT_TIMEOUT)))?;
+    match wait {
+        Some(_) => context.wait_until_done(wait)?,
+        None => context.call(|session| session.wait_for_removed_nodes(&nodes))?,
+    }
     if hosts.is_empty() {
         return Ok(());
     }

@@ -36,6 +36,13 @@ impl LiveInfo {
             })
     }
 
+    /// Returns `true` if the remote node `name` has no connection, and only a fencing or an operator
+    /// can show that it runs nothing.
+    pub fn is_remote_lost(&self, name: &str) -> bool {
+        self.remote_nodes.iter().any(|link| link.name == name && !link.is_connected)
+            && (self.awaits_operator(name) || self.awaits_fencing(name))
+    }
+
     /// Returns the remote nodes for whose connection the DC waits, whether or not the status section
     /// shows a resource there.
     pub(crate) fn awaited_remotes(&self) -> Vec<String> {
