@@ -66,6 +66,11 @@ impl PeerClocks {
         known.1.note(now, stamp.at);
         known.1.convert(now).since(stamp.at)
     }
+
+    /// Forgets the clocks of the nodes that `stays` rejects.
+    pub(super) fn retain(&mut self, stays: impl Fn(&NodeId) -> bool) {
+        self.0.retain(|node, _| stays(node));
+    }
 }
 
 #[cfg(test)]

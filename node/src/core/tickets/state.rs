@@ -119,6 +119,12 @@ impl Tickets {
         stamp.map_or(0, |stamp| self.clocks.note(now, node, stamp))
     }
 
+    /// Forgets the clocks of the nodes that join or leave. The clock of an absent node may have
+    /// stood still, which would count as a delay of its leases and end them early.
+    pub(super) fn keep_clocks(&mut self, stays: impl Fn(&NodeId) -> bool) {
+        self.clocks.retain(stays);
+    }
+
     /// Returns the `<tickets>` element, or `None` if no ticket has a state.
     pub(in crate::core) fn element(&self) -> Option<&Arc<Element>> {
         self.element.as_ref()

@@ -56,7 +56,8 @@ impl Tickets {
         out: &mut Vec<Effect>,
     ) {
         for report in &mut reports {
-            let delay_ms = self.note_stamp(now.monotonic, from, report.sent);
+            let sent = report.sent.filter(|_| facts.view.members.contains_key(&from));
+            let delay_ms = self.note_stamp(now.monotonic, from, sent);
             report.remaining_ms = report.remaining_ms.map(|ms| ms.saturating_sub(delay_ms));
         }
         self.merge_leases(now, facts, reports, out);

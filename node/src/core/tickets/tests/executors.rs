@@ -6,7 +6,9 @@ use model::ticket::{EXPIRES, GRANTED, STANDBY, TicketEdit};
 use model::{BootId, ExecutorCommand, ExecutorReport, Monotonic, NodeId};
 
 use super::{NODES, site, without};
+use crate::core::message::PeerMessage;
 use crate::core::testing::{Cluster, UNFENCED};
+use crate::core::tickets::Stamp;
 use crate::core::{Input, LinkEvent, Output, RemoteInput, RemoteOutput};
 
 impl Cluster {
@@ -104,6 +106,26 @@ fn a_lease_that_arrives_late_does_not_end_late() {
         panic!("the grant has no end");
     };
     assert!(first.0.abs_diff(second.0) < 200, "{first:?} {second:?}");
+}
+
+#[test]
+fn a_node_whose_clock_stood_still_while_it_was_away_does_not_end_the_grant() {
+    let mut cluster = site(UNFENCED, "stop");
+    let (dc, paused) = (cluster.dc(), cluster.follower());
+    cluster.run(60_000);
+    cluster.grant_for(dc, 40);
+    let (now, daemon) = (cluster.clocks().monotonic, cluster.core(paused).settings().incarnation);
+    let mut reports = cluster.core(dc).tickets.leases().reports(now);
+    for report in &mut reports {
+        report.sent = Some(Stamp { daemon, at: now - 50_000 });
+    }
+    // Its leases can arrive before and after the view that has it again.
+    for members in [without(paused), NODES.to_vec()] {
+        cluster.view(&members, true);
+        let message = PeerMessage::TicketLeases(reports.clone());
+        cluster.input(dc, Input::Peer { from: paused, message });
+        assert!(cluster.is_granted(dc), "{members:?}");
+    }
 }
 
 /// Passes `input` to `router`, and returns the ends that it sends to its remote node.
