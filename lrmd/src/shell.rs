@@ -29,7 +29,7 @@ const EVENTS_MAX: usize = 256;
 /// reconnects.
 const REPORTS_MAX: usize = 20_000;
 
-/// The longest sleep of an executor that has grants. Timers stand still while a host is suspended.
+/// The longest sleep while a grant runs out. Timers stand still while a host is suspended.
 const GRANT_CHECK_MS: u64 = 1_000;
 
 /// The configuration of the executor process.
@@ -152,7 +152,7 @@ impl Process {
     pub(crate) async fn run<T>(mut self, end: impl Future<Output = T>) -> T {
         let mut end = std::pin::pin!(end);
         let result = loop {
-            let check = self.shell.executor.has_grants().then(|| uptime() + GRANT_CHECK_MS);
+            let check = self.shell.executor.has_grant_timer().then(|| uptime() + GRANT_CHECK_MS);
             let wake = self.shell.executor.next_wake().into_iter().chain(check).min();
             tokio::select! {
                 biased;

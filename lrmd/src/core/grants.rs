@@ -42,9 +42,9 @@ pub(super) struct Holder {
 /// The state of a step's resources on this host.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Presence {
-    /// No resource is active.
+    /// No resource has the role that the step ends.
     Absent,
-    /// A resource is active, but the step is done or has failed.
+    /// A resource has that role, but the step has failed.
     Released,
     /// The step has not begun or not ended.
     Holding,
@@ -89,6 +89,11 @@ pub(super) fn base_id(resource: &ResourceId) -> &str {
     resource.as_str().split(':').next().unwrap_or_default()
 }
 
+/// Returns `true` if a step acts on `resource`.
+pub(super) fn covers(step: &Step, resource: &ResourceId) -> bool {
+    step.resources.iter().any(|id| id.as_str() == base_id(resource))
+}
+
 /// Returns the action that gives a resource the role which `release` ends.
 pub(super) fn activation(release: Release) -> AgentAction {
     match release {
@@ -102,8 +107,8 @@ impl GrantWatch {
         Arc::clone(&self.grants)
     }
 
-    pub(super) fn is_empty(&self) -> bool {
-        self.grants.steps.is_empty()
+    pub(super) fn has_timer(&self) -> bool {
+        self.review_due.is_some()
     }
 
     /// Replaces the grants. An end that is already past counts from `now`, so the DC has its grace.
@@ -181,10 +186,7 @@ impl GrantWatch {
     /// its refusal, the DC asks for the history and plans again.
     pub(super) fn admit(&mut self, now: Monotonic, operation: &Operation) -> Result<(), Refusal> {
         let Operation { resource, action, interval_ms, .. } = operation;
-        let forbids = |step: &Step| {
-            activation(step.release) == *action
-                && step.resources.iter().any(|id| id.as_str() == base_id(resource))
-        };
+        let forbids = |step: &Step| activation(step.release) == *action && covers(step, resource);
         if self.ended(now).any(forbids) {
             return Err(Refusal::NoTicket);
         }

@@ -10,9 +10,9 @@ use std::sync::Arc;
 use model::grant::{Grants, Release, Step};
 use model::operation::UNPLANNED_TRANSITION_KEY;
 use model::remote::is_connection;
-use model::{AgentAction, ExecStatus, ExecutorReport, Operation, ResourceId};
+use model::{AgentAction, ExecStatus, ExecutorReport, Monotonic, Operation, ResourceId};
 
-use super::grants::{Due, Holder, Presence, SavedGrants, activation, base_id};
+use super::grants::{Due, Holder, Presence, SavedGrants, activation, base_id, covers};
 use super::lane::{Activity, Job, Lane};
 use super::{Effect, Executor, KillReason, Level, Now, Outcome, Running};
 
@@ -69,9 +69,9 @@ fn next_action(lane: &Lane, release: Release) -> Option<AgentAction> {
 }
 
 impl Executor {
-    /// Returns `true` if the executor may have to act on the end of a grant.
-    pub fn has_grants(&self) -> bool {
-        !self.grants.is_empty()
+    /// Returns `true` if a timer runs for the end of a grant, or for a step that follows it.
+    pub fn has_grant_timer(&self) -> bool {
+        self.grants.has_timer()
     }
 
     pub(super) fn set_grants(&mut self, now: Now, grants: Grants, out: &mut Vec<Effect>) {
@@ -149,8 +149,17 @@ impl Executor {
 
     fn presence(&self, step: &Step) -> Presence {
         let all = self.lanes_of(step).into_iter().map(|(_, lane)| {
-            let activates = self.running_once(lane).is_some_and(|one| one.name().may_activate());
-            if !lane.may_be_active() && !activates {
+            let running = self.running_once(lane);
+            let has_role = match step.release {
+                Release::Demote => {
+                    lane.activity == Activity::Promoted
+                        || running.is_some_and(|one| one.action == AgentAction::Promote)
+                }
+                Release::Stop => {
+                    lane.may_be_active() || running.is_some_and(|one| one.name().may_activate())
+                }
+            };
+            if !has_role {
                 Presence::Absent
             } else if self.is_busy(lane) || next_action(lane, step.release).is_some() {
                 Presence::Holding
@@ -159,6 +168,21 @@ impl Executor {
             }
         });
         all.max().unwrap_or(Presence::Absent)
+    }
+
+    /// Returns the first due entry of `requested` for an active resource whose grant has ended.
+    /// These resources have the limit on agents to themselves, so that no other one delays them.
+    pub(super) fn next_urgent(&self, now: Now) -> Option<&(Monotonic, u64, ResourceId)> {
+        self.grants.ended(now.at).next()?;
+        let is_urgent = |resource: &ResourceId| {
+            self.lanes.get(resource).is_some_and(Lane::may_be_active)
+                && self.grants.ended(now.at).any(|step| covers(step, resource))
+        };
+        let mut due = self.requested.iter().take_while(|(at, _, _)| *at <= now.at);
+        let next = due.find(|(_, _, resource)| is_urgent(resource))?;
+        let once = self.running.values().filter(|one| !one.repeat);
+        let taken = once.filter(|one| is_urgent(&one.job.operation.resource)).count();
+        (taken < self.capacity.current_limit()).then_some(next)
     }
 
     /// Does what the ends of the grants call for at this time.

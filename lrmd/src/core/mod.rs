@@ -683,6 +683,7 @@ impl Executor {
             let requested =
                 self.requested.first().filter(due).filter(|_| self.can_start_requested());
             let next = requested
+                .or_else(|| self.next_urgent(now))
                 .or_else(|| self.repeats.first().filter(due).filter(|_| self.can_start_repeat()));
             let Some((_, _, resource)) = next.cloned() else { return };
             let Some(lane) = self.lanes.get_mut(&resource) else { return };

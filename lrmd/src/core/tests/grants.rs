@@ -159,6 +159,40 @@ fn a_slow_start_is_aborted_and_reported_as_cancelled_after_its_stop() {
     assert_eq!(results, [(stopped, ExecStatus::Done), (started, ExecStatus::Cancelled)]);
 }
 
+fn slow_start(resource: &str) -> Operation {
+    Operation { timeout_ms: 600_000, ..start(resource) }
+}
+
+#[test]
+fn slow_starts_of_other_resources_do_not_delay_the_stop() {
+    let mut world = World::holding(chain(), &["web"]);
+    ["a", "b", "c", "d", "e"].into_iter().for_each(|id| world.execute(slow_start(id)));
+    assert_eq!(world.spawned().len(), 4);
+    assert_eq!(world.run_until(60_000), ["web_stop_0 at 15000"]);
+}
+
+#[test]
+fn an_unpromoted_instance_neither_prolongs_nor_shortens_the_wait_for_a_demotion() {
+    let steps = || vec![step("db", Release::Demote, &[]), step("fs", Release::Stop, &[0])];
+    let mut starting = World::holding(steps(), &["fs"]);
+    starting.execute(slow_start("db"));
+    starting.one_spawn();
+    for mut world in [starting, World::holding(steps(), &["fs", "db"])] {
+        world.event(Event::Disconnected);
+        assert_eq!(world.run_until(60_000), ["fs_stop_0 at 45000"]);
+    }
+}
+
+#[test]
+fn only_a_grant_that_calls_for_something_keeps_a_timer() {
+    let mut world = World::holding(chain(), &["web"]);
+    assert!(world.executor.has_grant_timer());
+    world.run_until(60_000);
+    assert!(!world.executor.has_grant_timer());
+    world.grant(GrantEnd::Never, chain());
+    assert!(!world.executor.has_grant_timer());
+}
+
 #[test]
 fn a_demoted_resource_keeps_running_and_its_old_monitor_is_refused() {
     let mut world = World::holding(vec![step("db", Release::Demote, &[])], &["db"]);
