@@ -45,7 +45,13 @@ pub struct DependencyGraph<'a> {
     /// The group, clone or bundle around each resource.
     parents: BTreeMap<&'a str, &'a Element>,
     promotable: BTreeSet<&'a str>,
+    /// The clones, whose start can block an order as that of a primitive does.
+    clones: BTreeSet<&'a str>,
+    /// The groups whose members may run on different nodes.
+    spread_groups: BTreeSet<&'a str>,
     edges: BTreeMap<&'a str, Vec<Edge<'a>>>,
+    /// The dependencies on any one of several primitives.
+    alternatives: Vec<(Vec<&'a str>, Edge<'a>)>,
 }
 
 /// Returns the constraints of one kind, such as `rsc_ticket`.
@@ -61,6 +67,10 @@ fn is_one_of(text: Option<&str>, names: &[&str]) -> bool {
 /// Returns `true` for the promoted role, and for the actions that begin and end it.
 fn is_promoted(role_or_action: Option<&str>) -> bool {
     is_one_of(role_or_action, &["Promoted", "Master", "promote", "demote"])
+}
+
+fn is_ending(action: Option<&str>) -> bool {
+    is_one_of(action, &["stop", "demote"])
 }
 
 fn flag(element: &Element, name: &str) -> Option<bool> {
@@ -115,7 +125,10 @@ impl<'a> DependencyGraph<'a> {
             primitives: BTreeMap::new(),
             parents: BTreeMap::new(),
             promotable: BTreeSet::new(),
+            clones: BTreeSet::new(),
+            spread_groups: BTreeSet::new(),
             edges: BTreeMap::new(),
+            alternatives: Vec::new(),
         };
         let section = |name| cib.at(&["configuration", name]).into_iter();
         for resource in section("resources").flat_map(Element::children) {
@@ -159,9 +172,14 @@ impl<'a> DependencyGraph<'a> {
         {
             self.promotable.extend(&primitives);
         }
+        if matches!(resource.name(), "clone" | "master") {
+            self.clones.insert(id);
+        }
         if resource.name() == "group" {
             let is_ordered = meta("ordered") != Some(false);
-            let is_mandatory = is_ordered || meta("collocated") != Some(false);
+            let is_spread = meta("collocated") == Some(false);
+            let is_mandatory = is_ordered || !is_spread;
+            self.spread_groups.extend(is_spread.then_some(id));
             for pair in primitives.windows(2) {
                 for role in [None, Some("Promoted")] {
                     let (first, then) = ((vec![pair[0]], role), (vec![pair[1]], role));
@@ -191,6 +209,16 @@ impl<'a> DependencyGraph<'a> {
                 }
             }
         }
+        let needs_all = |set: &Element| flag(set, "require-all") != Some(false);
+        for pair in sets.windows(2).filter(|pair| !needs_all(pair[0])) {
+            // The scheduler enforces this whatever the kind of the order, but a group satisfies it
+            // even while it is stopped.
+            let (first, then) = (set_side(pair[0], "action"), set_side(pair[1], "action"));
+            let can_block = |id: &&str| self.is_primitive(id) || self.clones.contains(*id);
+            if !is_ending(first.1) && !is_ending(then.1) && first.0.iter().all(can_block) {
+                self.connect_any(&first, &then);
+            }
+        }
         if !symmetrical {
             return;
         }
@@ -199,17 +227,16 @@ impl<'a> DependencyGraph<'a> {
         self.connect_actions(&side(order, "first", "first-action"), &then, mandatory);
         for pair in sets.windows(2) {
             let (first, then) = (set_side(pair[0], "action"), set_side(pair[1], "action"));
-            let needs_all = flag(pair[0], "require-all") != Some(false) || first.0.len() == 1;
-            self.connect_actions(&first, &then, mandatory && needs_all);
+            self.connect_actions(&first, &then, mandatory && needs_all(pair[0]));
         }
     }
 
-    /// Connects the sides of a symmetrical order. An order of two stops is the reverse one of the
-    /// starts, and one of a stop and a start makes no resource need the other.
+    /// Connects the sides of a symmetrical order. Only an order of two starts or promotions makes a
+    /// resource need the other one.
     fn connect_actions(&mut self, first: &Side<'a>, then: &Side<'a>, is_mandatory: bool) {
-        match [first.1, then.1].map(|action| is_one_of(action, &["stop", "demote"])) {
+        match [first.1, then.1].map(is_ending) {
             [false, false] => self.connect(first, then, true, is_mandatory),
-            [true, true] => self.connect(then, first, true, is_mandatory),
+            [true, true] => self.connect(then, first, true, false),
             [true, false] | [false, true] => {}
         }
     }
@@ -221,7 +248,7 @@ impl<'a> DependencyGraph<'a> {
             if score(set).or(score(colocation)) == Some(Score::INFINITY) {
                 for (one, next) in neighbours(set, "role") {
                     let (primary, dependent) = if is_listed { (next, one) } else { (one, next) };
-                    self.connect(&primary, &dependent, false, true);
+                    self.colocate(&primary, &dependent);
                 }
             }
         }
@@ -229,7 +256,7 @@ impl<'a> DependencyGraph<'a> {
             return;
         }
         let primary = side(colocation, "with-rsc", "with-rsc-role");
-        self.connect(&primary, &side(colocation, "rsc", "rsc-role"), false, true);
+        self.colocate(&primary, &side(colocation, "rsc", "rsc-role"));
         for pair in sets.windows(2) {
             // A sequential set follows with its first member, and is followed by its last one.
             let (mut dependents, mut primaries) =
@@ -240,7 +267,43 @@ impl<'a> DependencyGraph<'a> {
             if flag(pair[1], "sequential") != Some(false) {
                 primaries.0 = Vec::from_iter(primaries.0.pop());
             }
-            self.connect(&primaries, &dependents, false, true);
+            self.colocate(&primaries, &dependents);
+        }
+    }
+
+    /// Connects the sides of a mandatory colocation, as far as the scheduler enforces it. An
+    /// executor would otherwise refuse a start that each plan contains.
+    fn colocate(&mut self, primaries: &Side<'a>, dependents: &Side<'a>) {
+        if is_one_of(dependents.1, &["Unpromoted", "Slave", "Stopped"]) {
+            return;
+        }
+        // Of a spread group, only the first member follows a primary, and any member is one.
+        let follower = |id: &&'a str| match self.spread_groups.contains(*id) {
+            true => self.primitives_of(&[*id]).first().copied(),
+            false => Some(*id),
+        };
+        let dependents: Side<'a> =
+            (dependents.0.iter().filter_map(follower).collect(), dependents.1);
+        for id in primaries.0.iter().copied() {
+            let can_promote =
+                self.primitives_of(&[id]).iter().any(|p| self.promotable.contains(*p));
+            let primary = (vec![id], primaries.1);
+            match (is_promoted(primaries.1) && !can_promote, self.spread_groups.contains(id)) {
+                (true, _) => {}
+                (false, true) => self.connect_any(&primary, &dependents),
+                (false, false) => self.connect(&primary, &dependents, false, true),
+            }
+        }
+    }
+
+    /// Makes `then` need any one primitive of `first`.
+    fn connect_any(&mut self, first: &Side<'a>, then: &Side<'a>) {
+        let (needs_promoted, only_promoted) = (is_promoted(first.1), is_promoted(then.1));
+        let (is_ordered, is_mandatory) = (false, true);
+        let any = self.primitives_of(&first.0);
+        for then in self.primitives_of(&then.0).into_iter().filter(|_| !any.is_empty()) {
+            let edge = Edge { then, is_ordered, is_mandatory, needs_promoted, only_promoted };
+            self.alternatives.push((any.clone(), edge));
         }
     }
 
@@ -288,12 +351,24 @@ impl<'a> DependencyGraph<'a> {
             }
         }
         let mut found = Dependents::default();
+        let mut waiting = Vec::from_iter(&self.alternatives);
         while let Some((id, only_demotes)) = open.pop() {
             let set = if only_demotes { &mut found.demoted } else { &mut found.stopped };
             if set.insert(id) && passes_on(id) {
                 let edges = self.edges.get(id).into_iter().flatten();
                 let follows = |e: &&Edge<'_>| e.is_mandatory && (!only_demotes || e.needs_promoted);
                 open.extend(edges.filter(follows).map(|edge| (edge.then, edge.only_promoted)));
+            }
+            if open.is_empty() {
+                let is_lost = |id: &str, edge: &Edge<'_>| {
+                    let is_demoted = edge.needs_promoted && found.demoted.contains(id);
+                    (is_demoted || found.stopped.contains(id)) && passes_on(id)
+                };
+                waiting.retain(|(any, edge)| {
+                    let has_none = any.iter().all(|id| is_lost(id, edge));
+                    open.extend(has_none.then_some((edge.then, edge.only_promoted)));
+                    !has_none
+                });
             }
         }
         found.demoted.retain(|id| !found.stopped.contains(id));
@@ -400,6 +475,46 @@ mod tests {
             colocation(set(r#"score="5""#, &["c", "d"])),
         ] {
             assert_eq!(effect(&format!("{on_c}{other}")), "c||c|4", "{other}");
+        }
+    }
+
+    /// The expected resources are those that the scheduler does not start without the ticket.
+    #[test]
+    fn a_resource_needs_the_ticket_only_if_the_scheduler_keeps_it_stopped() {
+        let any = |ids: &str| {
+            let refs = ids.split(' ').map(|id| format!("<resource_ref id='{id}'/>"));
+            format!(
+                "<rsc_order><resource_set sequential='false' require-all='false'>{}</resource_set>\
+                 <resource_set><resource_ref id='d'/></resource_set></rsc_order>",
+                refs.collect::<String>()
+            )
+        };
+        let with = |text: &str| format!("<rsc_colocation score='INFINITY' {text}/>");
+        let stops = "<rsc_order first='d' first-action='stop' then='c' then-action='stop'/>";
+        let (plain, spread, loose) = ("", "collocated", "collocated ordered");
+        for (disabled, holders, other, expected) in [
+            (plain, "a c", any("b c"), "a b c d"),
+            (plain, "c db-clone", any("c db-clone"), "c d db"),
+            (plain, "c", any("b c"), "c"),
+            (plain, "g", any("g"), "a b"),
+            (plain, "c", stops.to_owned(), "c"),
+            (plain, "c", with("rsc='db-clone' rsc-role='Unpromoted' with-rsc='c'"), "c"),
+            (plain, "c", with("rsc='d' with-rsc='c' with-rsc-role='Promoted'"), "c"),
+            (spread, "b", with("rsc='d' with-rsc='g'"), "b"),
+            (spread, "a", with("rsc='d' with-rsc='g'"), "a b d"),
+            (loose, "a", with("rsc='d' with-rsc='g'"), "a"),
+            (loose, "c", with("rsc='g' with-rsc='c'"), "a c"),
+        ] {
+            let tickets =
+                holders.split(' ').map(|id| format!("<rsc_ticket ticket='T' rsc='{id}'/>"));
+            let mut cib = document(&format!("{}{other}", tickets.collect::<String>()));
+            let mut meta = Element::new("meta_attributes").with("id", "g-meta");
+            for name in disabled.split_whitespace() {
+                meta.push(Element::new("nvpair").with("name", name).with("value", "false"));
+            }
+            cib.find_id_mut("g").unwrap().push(meta);
+            let stopped = Vec::from_iter(DependencyGraph::of(&cib).dependents("T").stopped);
+            assert_eq!(stopped.join(" "), expected, "{disabled}; {holders}; {other}");
         }
     }
 
