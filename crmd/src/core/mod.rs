@@ -54,6 +54,7 @@ pub(crate) mod testing;
 #[cfg(test)]
 mod tests;
 pub mod ticket_entry;
+mod ticket_fencings;
 mod tickets;
 mod transitions;
 mod unresponsive;

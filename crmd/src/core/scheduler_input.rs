@@ -44,6 +44,7 @@ impl Controller {
         let mut section = Arc::clone(self.status());
         self.show_cleared_histories(&mut section);
         self.show_unverified(&mut section);
+        self.keep_ticket_fencings(&mut section);
         for (node, member) in self.members.all().filter(|(_, member)| member.is_silent()) {
             let (presence, flag) = match self.treatment(node, member) {
                 Treatment::Wait => (Presence::Member(member.since()), Some("maintenance")),

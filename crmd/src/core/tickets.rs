@@ -141,6 +141,13 @@ impl Controller {
         }
     }
 
+    /// Returns the resources that need a ticket which is not granted, with `loss-policy=fence`.
+    pub(super) fn fenced_for_tickets(&self) -> BTreeSet<String> {
+        let Some(cib) = self.config.document() else { return BTreeSet::new() };
+        let lost = lost_constraints(cib, self.tickets.as_deref());
+        constrained_by(cib, &Vec::from_iter(lost.filter(|one| has_policy(one, "fence"))))
+    }
+
     /// Adds the tickets to the scheduler's input.
     ///
     /// A partition without a DC may be unable to fence, and the scheduler does not stop a resource
