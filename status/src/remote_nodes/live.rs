@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use pengine::status::{NodeKind, NodeStatus, ResourceStatus, Status};
+use pengine::status::{NodeKind, NodeStatus, ResourceKind, ResourceStatus, Status};
 
 use super::is_remote;
 use crate::fencings::Outcome;
@@ -66,7 +66,8 @@ pub fn merge_live(status: &mut Status, info: &LiveInfo) {
     }
     // The nodes on which the state of the resources is only the last known one.
     let mut unknown = BTreeSet::new();
-    let mut has_hidden = false;
+    // The nodes that may run resources which the status does not show.
+    let mut hiding = BTreeSet::new();
     for link in &info.remote_nodes {
         let awaits_operator = info.awaits_operator(&link.name);
         if awaits_operator && status.nodes.iter().all(|node| node.name != link.name) {
@@ -76,17 +77,30 @@ pub fn merge_live(status: &mut Status, info: &LiveInfo) {
         let Some(node) = status.nodes.iter_mut().find(is_own) else { continue };
         node.unclean |=
             awaits_operator || (node.kind == NodeKind::Remote && info.awaits_fencing(&link.name));
-        has_hidden |=
-            link.may_hide_resources && node.kind == NodeKind::Remote && node.running.is_empty();
+        // A guest runs nothing unless its own resource runs, or was left running on a stopped host.
+        let may_be_on = node.kind == NodeKind::Remote || node.host.is_some() || awaits_operator;
+        if link.may_hide_resources && may_be_on && node.running.is_empty() {
+            hiding.insert(link.name.as_str());
+        }
         if !link.is_connected && (std::mem::take(&mut node.online) || node.unclean) {
             unknown.insert(link.name.as_str());
         }
     }
     let Status { nodes, resources, .. } = status;
+    // A replica of a bundle can hide only the resource in it.
+    for replica in resources.iter_mut().flat_map(|one| &mut one.children) {
+        if matches!(replica.kind, ResourceKind::Replica { .. })
+            && hiding.remove(replica.id.as_str())
+        {
+            let parts = replica.children.iter_mut();
+            parts.filter(|part| part.history_id == replica.history_id).for_each(doubt_stop);
+            doubt_stop(replica);
+        }
+    }
     let mut open: Vec<&mut ResourceStatus> = resources.iter_mut().collect();
     while let Some(resource) = open.pop() {
-        if has_hidden && resource.role == "Stopped" && can_run_remotely(resource) {
-            UNKNOWN_ROLE.clone_into(&mut resource.role);
+        if !hiding.is_empty() {
+            doubt_stop(resource);
         }
         if resource.children.is_empty() {
             forget_lost_routers(resource, nodes, info);
@@ -94,6 +108,13 @@ pub fn merge_live(status: &mut Status, info: &LiveInfo) {
                 matches!(resource.nodes.as_slice(), [node] if unknown.contains(node.as_str()));
         }
         open.extend(&mut resource.children);
+    }
+}
+
+/// Gives a stopped resource the role [`UNKNOWN_ROLE`], if it can run on a remote node.
+fn doubt_stop(resource: &mut ResourceStatus) {
+    if resource.role == "Stopped" && can_run_remotely(resource) {
+        UNKNOWN_ROLE.clone_into(&mut resource.role);
     }
 }
 

@@ -192,3 +192,36 @@ fn a_resource_that_may_run_on_an_unreachable_node_is_not_listed_as_stopped() {
         ["Dummy):\t Unknown (may run on an unreachable remote node)", "there is no quorum: far\n"];
     check(&shown([Start::None; 3], &info), &present, &stopped);
 }
+
+/// Returns the lists of the status, if `guest` has no connection and may have run resources. Its
+/// `container` is a part of `resources`, and has this `start` on `n2`.
+fn with_hiding_guest(resources: &str, (guest, container): (&str, &str), start: Start) -> String {
+    let cib = cib::parse(&format!(
+        "<cib have-quorum='1'><configuration><crm_config/><nodes><node id='2' uname='n2'/></nodes>\
+         <resources>{resources}<primitive id='web' {DUMMY}/></resources></configuration><status>\
+         <node_state id='2' uname='n2' in_ccm='true' crmd='online' join='member' \
+         expected='member'>{}</node_state></status></cib>",
+        history(container, "class='ocf' provider='heartbeat' type='podman'", start),
+    ))
+    .unwrap();
+    let link =
+        LiveRemoteNode { name: guest.to_owned(), may_hide_resources: true, ..Default::default() };
+    let mut snapshot =
+        ClusterSnapshot::of(&cib, WallTime::from_secs(2_000), &pengine::Options::default());
+    snapshot.merge_live(&LiveInfo { remote_nodes: vec![link], ..unconnected() });
+    lists(&snapshot.status)
+}
+
+#[test]
+fn a_guest_hides_resources_while_it_runs_and_a_replica_only_its_own() {
+    let (stopped, unknown) = ("Dummy):\t Stopped", "Dummy):\t Unknown");
+    let vm = "<primitive id='vm' class='ocf' provider='heartbeat' type='podman'>\
+              <meta_attributes id='m'><nvpair id='n' name='remote-node' value='inner'/>\
+              </meta_attributes></primitive>";
+    check(&with_hiding_guest(vm, ("inner", "vm"), Start::None), &[stopped], &["Unknown"]);
+    check(&with_hiding_guest(vm, ("inner", "vm"), Start::Done), &[unknown], &[stopped]);
+    let pod = "<bundle id='pod'><podman image='i'/><network control-port='9'/>\
+               <primitive id='db' class='ocf' provider='pacemaker' type='Stateful'/></bundle>";
+    let text = with_hiding_guest(pod, ("pod-0", "pod-podman-0"), Start::Done);
+    check(&text, &["Stateful):\t Unknown", stopped], &[unknown]);
+}
