@@ -8,7 +8,6 @@
 
 use serde::{Deserialize, Serialize};
 
-use model::remote_token::Timing;
 use model::{Authority, Monotonic};
 
 /// The least time for another router to connect, after the loss of the former one was noticed.
@@ -17,14 +16,6 @@ const TAKEOVER_MS: u64 = 5_000;
 /// Returns the length of a lease. The watchdog's timeout begins at its end.
 pub fn length_ms(token_ms: u64, watchdog_ms: u64) -> u64 {
     2 * token_ms + watchdog_ms.max(TAKEOVER_MS)
-}
-
-/// Returns the time that a longer `remote-token` adds to a lease, so that it outlasts the silence.
-///
-/// The fencer waits as long as the replicated log says. So the lease grows only by as much as that
-/// time exceeds `plain_ms`, which is the time until this host is down without an extension.
-pub fn extension_ms(timing: Timing, plain_ms: u64) -> u64 {
-    timing.excess_ms().min(timing.recorded_ms.unwrap_or(0).saturating_sub(plain_ms))
 }
 
 /// The state of a remote node's watchdog.
@@ -136,19 +127,6 @@ mod tests {
         lease.arm(Monotonic(9_000), by(2, 1));
         lease.grant(Monotonic(500));
         assert_eq!(lease.last_valid(Monotonic(9_000), 7_000), Some(Monotonic(8_000)));
-    }
-
-    #[test]
-    fn a_remote_token_extends_a_lease_only_as_far_as_the_fencer_waits() {
-        let extension = |silence_ms, recorded_ms| {
-            extension_ms(Timing { token_ms: 1_000, silence_ms, recorded_ms }, 16_500)
-        };
-        assert_eq!(extension(61_000, None), 0);
-        assert_eq!(extension(61_000, Some(16_500)), 0, "the log has not followed yet");
-        assert_eq!(extension(61_000, Some(26_500)), 10_000);
-        assert_eq!(extension(61_000, Some(76_500)), 60_000);
-        assert_eq!(extension(11_000, Some(76_500)), 10_000, "a shorter value counts at once");
-        assert_eq!(extension(500, Some(76_500)), 0, "the loss of a router takes as long as before");
     }
 
     #[test]

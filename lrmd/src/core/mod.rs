@@ -17,6 +17,7 @@ mod lane;
 pub mod lease;
 mod lost_tickets;
 mod outbox;
+pub mod promises;
 mod repetitions;
 mod results;
 mod run_stats;

@@ -317,7 +317,8 @@ impl Gateway {
         let allowed = self.watchdog.lease().allows_starts();
         self.watchdog.handle(command).await;
         if let WatchdogCommand::Arm(by) = command {
-            self.send(Frame::Message(FromRemote::Armed(self.watchdog.promise(by))));
+            let promise = self.watchdog.promise(by);
+            self.send(Frame::Message(FromRemote::Armed(promise)));
             self.request_lease();
         }
         if self.watchdog.lease().allows_starts() != allowed {

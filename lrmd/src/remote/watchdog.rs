@@ -17,6 +17,7 @@ use sbd::core::ClusterState;
 use sbd::report;
 
 use crate::core::lease::{self, Lease};
+use crate::core::promises::Promises;
 
 /// The interval between reports to sbd.
 pub(super) const REPORT_INTERVAL: Duration = Duration::from_millis(250);
@@ -31,7 +32,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(5);
 pub(super) struct Watchdog {
     paths: Paths,
     lease: Lease,
-    timing: Timing,
+    promises: Promises,
     next_request: Monotonic,
 }
 
@@ -39,7 +40,7 @@ pub(super) struct Watchdog {
 #[derive(Default, Serialize, Deserialize)]
 struct Saved {
     lease: Lease,
-    timing: Timing,
+    promises: Promises,
 }
 
 fn lease_file(paths: &Paths) -> PathBuf {
@@ -50,16 +51,16 @@ impl Watchdog {
     pub(super) fn new(paths: Paths) -> Self {
         let read =
             || serde_json::from_slice::<Saved>(&std::fs::read(lease_file(&paths)).ok()?).ok();
-        let Saved { lease, timing } = read().unwrap_or_default();
+        let Saved { lease, promises } = read().unwrap_or_default();
         let lease = report::guard(&paths).map_or_else(Lease::default, |_| lease.resumed());
-        Self { paths, lease, timing, next_request: Monotonic(0) }
+        Self { paths, lease, promises, next_request: Monotonic(0) }
     }
 
     /// Saves the lease of an armed watchdog. Otherwise, and after a failure, no older one remains.
     fn save(&self) {
         let file = lease_file(&self.paths);
         let write = || {
-            let saved = Saved { lease: self.lease.clone(), timing: self.timing };
+            let saved = Saved { lease: self.lease.clone(), promises: self.promises.clone() };
             files::replace(&file, &serde_json::to_vec(&saved)?, FileOptions::RUNTIME)
         };
         if !self.lease.is_armed() || write().is_err() {
@@ -74,7 +75,8 @@ impl Watchdog {
 
     /// Records that a router has connected, which is asked for a lease at once.
     pub(super) fn connected(&mut self, timing: Timing) {
-        (self.timing, self.next_request) = (timing, Monotonic(0));
+        self.promises.set_timing(timing);
+        self.next_request = Monotonic(0);
         self.save();
     }
 
@@ -113,9 +115,11 @@ impl Watchdog {
     }
 
     /// Returns what the cluster may rely on, in response to the request `by` to arm.
-    pub(super) fn promise(&self, by: Authority) -> Option<Armed> {
+    pub(super) fn promise(&mut self, by: Authority) -> Option<Armed> {
         let (watchdog_ms, plain_ms) = self.plain_times_ms().filter(|_| self.lease.is_armed())?;
-        Some(Armed { by, watchdog_ms, ends_after_ms: plain_ms + self.timing.excess_ms() })
+        let ends_after_ms = self.promises.give(plain_ms);
+        self.save();
+        Some(Armed { by, watchdog_ms, ends_after_ms })
     }
 
     /// Tells sbd until when this node was allowed to run. Without reports it resets the host.
@@ -138,15 +142,15 @@ impl Watchdog {
     /// disk does not wait for it.
     fn length_ms(&self) -> u64 {
         self.plain_times_ms().map_or(0, |(watchdog_ms, plain_ms)| {
-            lease::length_ms(self.timing.token_ms, watchdog_ms)
-                + lease::extension_ms(self.timing, plain_ms)
+            lease::length_ms(self.promises.timing().token_ms, watchdog_ms)
+                + self.promises.extension_ms(plain_ms)
         })
     }
 
     /// Returns the watchdog's timeout, and the longest time from the loss of the last connection
     /// until this host is down, if `remote-token` does not extend the lease.
     fn plain_times_ms(&self) -> Option<(u64, u64)> {
-        let token_ms = self.timing.token_ms;
+        let token_ms = self.promises.timing().token_ms;
         let (watchdog_ms, ends_after_ms) = report::guard(&self.paths)?.times_ms(token_ms)?;
         Some((watchdog_ms, lease::length_ms(token_ms, watchdog_ms) + ends_after_ms))
     }
@@ -225,5 +229,6 @@ mod tests {
         assert_eq!(watchdog.length_ms(), PLAIN_LENGTH_MS);
         watchdog.connected(Timing { recorded_ms: Some(46_500), ..timing });
         assert_eq!(watchdog.length_ms(), PLAIN_LENGTH_MS + 30_000);
+        assert_eq!(guarded(&root).length_ms(), PLAIN_LENGTH_MS + 30_000, "the next run has it");
     }
 }
