@@ -5,9 +5,12 @@
 //! make the thread read faster than the caller works. The thread starts no thread or process that
 //! could inherit its priority.
 
+use std::future::poll_fn;
 use std::io;
 use std::os::fd::AsFd as _;
+use std::pin::pin;
 use std::sync::OnceLock;
+use std::task::Poll;
 use std::time::Duration;
 
 use nix::sys::socket::{setsockopt, sockopt};
@@ -27,6 +30,10 @@ const NAME: &str = "link-heartbeats";
 
 /// The TOS byte for DSCP CS6, which the heartbeats between cluster nodes have, too.
 const NETWORK_CONTROL: i32 = 0xc0;
+
+/// The number of polls after which a connection rests for [`REST`].
+const POLLS_MAX: u32 = 100;
+const REST: Duration = Duration::from_millis(1);
 
 /// Runs [`frames::exchange`] on the real-time thread, and `received` in the caller's task. If that
 /// thread cannot be used, the connection runs on the caller's.
@@ -53,13 +60,35 @@ where
     let pass_on = move |frame: Frame<In>, slot: Slot| drop(sender.send((frame, slot)));
     // Dropping the set closes the connection.
     let mut task = JoinSet::new();
-    task.spawn_on(frames::exchange(stream, token, outgoing, pass_on), &runtime);
+    task.spawn_on(with_rests(frames::exchange(stream, token, outgoing, pass_on)), &runtime);
     while let Some((frame, slot)) = queue.recv().await {
         received(frame, slot);
     }
     match task.join_next().await {
         Some(Ok(ended)) => ended,
         Some(Err(_)) | None => Err(LinkError::Unreachable("an internal error".to_owned())),
+    }
+}
+
+/// Runs `task` so that it cannot keep the processor from the threads of lower priority.
+///
+/// The receiver of a tokio channel wakes itself in a loop while a sender is halfway through waking
+/// it. If this thread has preempted that sender, the loop would last until the kernel intervenes.
+async fn with_rests<T>(task: impl Future<Output = T>) -> T {
+    let mut task = pin!(task);
+    loop {
+        let mut polls = 0;
+        let turn = poll_fn(|context| {
+            polls += 1;
+            if polls > POLLS_MAX {
+                return Poll::Ready(None);
+            }
+            task.as_mut().poll(context).map(Some)
+        });
+        if let Some(result) = turn.await {
+            return result;
+        }
+        tokio::time::sleep(REST).await;
     }
 }
 
@@ -98,4 +127,22 @@ fn start() -> io::Result<Handle> {
         }
     })?;
     result.recv().map_err(io::Error::other)?
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_task_that_keeps_waking_itself_rests() {
+        const RESTS: u32 = 50;
+        let (began, mut polls) = (std::time::Instant::now(), 0);
+        let spin = poll_fn(|context| {
+            polls += 1;
+            context.waker().wake_by_ref();
+            if polls > RESTS * POLLS_MAX { Poll::Ready(()) } else { Poll::Pending }
+        });
+        with_rests(spin).await;
+        assert!(began.elapsed() >= REST * RESTS);
+    }
 }
