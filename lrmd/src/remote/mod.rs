@@ -3,7 +3,7 @@
 //! [`client`] is the router's end of a connection and [`gateway`] the remote node's. Both use
 //! [`frames`] over [`tls`], on the real-time [`link_thread`]. [`program`] is the process, and [`init`]
 //! its duties in a container.
-//! [`watchdog`] connects it to sbd, [`hang`] watches its executor, and [`refusal`] turns tools away.
+//! [`watchdog`] connects it to sbd, [`hang`] watches its threads, and [`refusal`] turns tools away.
 //! [`stand_in`] bridges its replacement, and shares [`host`] with it.
 
 pub mod client;

@@ -93,7 +93,7 @@ async fn serve(options: &Options, paths: Paths, config: crate::Config) -> io::Re
         new_runtime()?.block_on(async {
             let (routers, tools) =
                 (TcpListener::from_std(routers)?, UnixListener::from_std(tools)?);
-            tokio::spawn(hang::end_if_hung(executor.clone()));
+            hang::watch(executor.clone(), tokio::runtime::Handle::current())?;
             let setup = gateway::Setup {
                 routers,
                 tools,
