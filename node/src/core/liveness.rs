@@ -9,6 +9,8 @@
 //!
 //! A ping is a request that every released version responds to.
 
+use std::collections::BTreeMap;
+
 use crmd::core::interface::{Duty, Fault};
 use crmd::core::{self as controller, Now};
 use model::{ExitCode, NodeId, Safeguard};
@@ -48,11 +50,12 @@ impl NodeCore {
         // Also report members whose executor has not joined the DC in time. Pings miss them if they
         // run an earlier version, which does not report a hung executor, or if the executor
         // responds to pings but refuses the DC's commands.
-        let mut unjoined: Vec<NodeId> = self.controller.unknown_members().collect();
-        // Remote nodes are not pinged.
-        unjoined.extend(self.controller.silent_remotes());
-        unjoined.sort_unstable();
-        unjoined.dedup();
+        // Remote nodes are not pinged, and their `remote-token` may allow a longer silence.
+        let unjoined = self.controller.unknown_members().chain(self.controller.silent_remotes());
+        let excess_ms = |node: NodeId| {
+            self.controller.remote_name(node).map_or(0, |name| self.timing_of(name).excess_ms())
+        };
+        let unjoined: BTreeMap<_, _> = unjoined.map(|node| (node, excess_ms(node))).collect();
         for node in self.peers.pings.overdue_joins(&unjoined) {
             if self.may_report() {
                 self.report_fault(now, node, Fault::Executor);

@@ -216,14 +216,18 @@ impl Pings {
     }
 
     /// Tracks the members whose operation history the DC is waiting for. Returns those that have
-    /// missed the deadline.
-    pub(in crate::core) fn overdue_joins(&mut self, unjoined: &[NodeId]) -> Vec<NodeId> {
-        self.unjoined_since.retain(|node, _| unjoined.contains(node));
-        for node in unjoined {
+    /// missed the deadline. `unjoined` has the time by which each one's deadline is later.
+    pub(in crate::core) fn overdue_joins(
+        &mut self,
+        unjoined: &BTreeMap<NodeId, u64>,
+    ) -> Vec<NodeId> {
+        self.unjoined_since.retain(|node, _| unjoined.contains_key(node));
+        for node in unjoined.keys() {
             self.unjoined_since.entry(*node).or_insert(self.clock_ms);
         }
-        let overdue =
-            self.unjoined_since.iter().filter(|(_, at)| self.since(**at) >= JOIN_TIMEOUT_MS);
+        let overdue = self.unjoined_since.iter().filter(|(node, at)| {
+            self.since(**at) >= JOIN_TIMEOUT_MS + unjoined.get(*node).copied().unwrap_or(0)
+        });
         overdue.map(|(node, _)| *node).collect()
     }
 

@@ -135,6 +135,23 @@ fn a_connected_remote_node_whose_executor_stops_responding_is_fenced() {
 }
 
 #[test]
+fn an_unanswered_join_does_not_cut_a_long_remote_token_short() {
+    let mut cluster = connecting();
+    link_event(&mut cluster, LinkEvent::Up(GREETING));
+    let (authority, _) = cluster.core(ROUTER).remote_links.links["far"].joined_by.unwrap();
+    let (boot, executor) = (GREETING.boot, ExecutorId(1));
+    let history = ExecutorReport::History { authority, boot, executor, records: Vec::new() };
+    link_event(&mut cluster, LinkEvent::Message(FromRemote::Report(history)));
+    cluster.run(100);
+    // The DC asks for the history again after this change.
+    set_remote_token(&mut cluster, "200s");
+    cluster.run(200_000);
+    assert!(cluster.fenced.is_empty());
+    cluster.run(190_000);
+    assert_eq!(cluster.fenced, ["reboot far"]);
+}
+
+#[test]
 fn if_quorum_is_ignored_the_fencing_of_a_cluster_node_voids_that_of_a_remote_node() {
     let mut cluster = Cluster::with(3, &[FENCED, &[("no-quorum-policy", "ignore")]].concat(), &[]);
     let far = "<primitive id='far' class='ocf' provider='pacemaker' type='remote'/>";
