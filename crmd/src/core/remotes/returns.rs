@@ -2,6 +2,10 @@
 //!
 //! The scheduler fences a remote node for as long as the failure of its connection is recorded. The
 //! router keeps dialing meanwhile, and the failure is withdrawn once the node has joined again.
+//!
+//! That router may not reach the node, or may have lost its connection resource. So all members
+//! visit a node whose fencing has failed. If one reaches it, the search for a router begins again.
+//! If that search fails, the device gets its next attempt before there is another one.
 
 use model::{AgentAction, NodeId, ResourceId};
 
@@ -12,7 +16,7 @@ use crate::core::in_flight::executing_node;
 use crate::core::interface::{Effect, Now};
 use crate::core::link::LinkState;
 use crate::core::scheduler_input::is_active;
-use crate::core::state::Urgency;
+use crate::core::state::{Search, Urgency};
 
 /// Returns the beginning of the exit reason with which a DC records a failed link.
 pub(super) fn lost_link_prefix(connection: &ResourceId) -> String {
@@ -48,6 +52,44 @@ impl Controller {
             self.planning.discard_pending_plan();
             self.want_plan(now, Urgency::Now, format!("{connection} has returned"));
         }
+    }
+
+    /// Returns `true` if a remote node could not be fenced, and a new connection would spare it.
+    pub(super) fn may_return(&self, node: NodeId) -> bool {
+        self.fencings.has_failed(node)
+            && !self.view.members.contains_key(&node)
+            && self.remotes.get(node).is_some_and(|remote| {
+                remote.container.is_none()
+                    && !self.is_moving(remote)
+                    && (remote.watch.is_overdue || !self.failed_routers(node).is_empty())
+            })
+    }
+
+    /// Returns the members on which the last failure of a remote node's connection is a lost link.
+    fn failed_routers(&self, node: NodeId) -> Vec<NodeId> {
+        let connection = ResourceId::from(self.name(node).as_str());
+        let prefix = lost_link_prefix(&connection);
+        let has_lost_link = |member: &NodeId| {
+            let failure = self.last_failure(*member, &connection);
+            failure
+                .and_then(|one| one.get("exit-reason"))
+                .is_some_and(|one| one.starts_with(&prefix))
+        };
+        self.cluster_view.members.keys().copied().filter(has_lost_link).collect()
+    }
+
+    /// Withdraws the reasons for the fencing of a node that [may return](Self::may_return).
+    pub(super) fn search_anew(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
+        let connection = ResourceId::from(self.name(node).as_str());
+        for router in self.failed_routers(node) {
+            self.forget_last_failure(router, &connection, out);
+        }
+        if let Some(watch) = self.remotes.get_mut(node).map(|remote| &mut remote.watch) {
+            (watch.due, watch.search) = (None, Search::Unplanned);
+            (watch.is_overdue, watch.is_unclean) = (false, false);
+        }
+        self.planning.discard_pending_plan();
+        self.want_plan(now, Urgency::Now, format!("{connection} can be reached again"));
     }
 
     /// Makes the restart of a failed connection wait for the fencing of its node, so that the router

@@ -14,7 +14,7 @@
 //! each attempt has the timeout of its operation. A member that keeps losing links although its
 //! visits succeed stays listed for a while. See [`Reach`].
 //!
-//! Surveys end once a plan fences the node. Only [`super::returns`] can spare it from then on.
+//! Once a plan fences the node, only [`super::returns`] can spare it.
 //!
 //! The connection to a guest belongs on its host, so guests have no surveys.
 
@@ -102,6 +102,7 @@ impl Controller {
             self.list_cut_off(node, &BTreeSet::new(), out);
         }
         let (trouble, responds) = (self.trouble(node), self.members.is_responsive(node));
+        let is_watched = has_list || self.may_return(node);
         let Some(Remote { watch, .. }) = self.remotes.get_mut(node) else { return };
         if is_over {
             watch.reach = Reach::default();
@@ -111,7 +112,7 @@ impl Controller {
         if responds {
             watch.reach.note_response();
         }
-        if watch.reach.take_survey(now.monotonic, has_list) {
+        if watch.reach.take_survey(now.monotonic, is_watched) {
             out.push(Effect::Survey { node });
         }
         let others_wait = matches!(
@@ -161,6 +162,10 @@ impl Controller {
             Some((Trouble::LinkFailed(_), Verdict::Lost)) if !is_in_journal => {
                 let reason = self.remotes.get(node).and_then(|one| self.link_failure(node, one));
                 self.journal_departure(now, node, false, reason, out);
+            }
+            None if !reached.is_empty() && self.may_return(node) && !self.is_being_fenced(node) => {
+                listed.extend(missed);
+                self.search_anew(now, node, out);
             }
             Some((_, Verdict::Lost | Verdict::Pending)) | None => {}
         }

@@ -84,11 +84,11 @@ impl Reach {
         replaced
     }
 
-    /// Returns `true` if a survey must begin now. Without trouble, there are surveys only while a
-    /// member is listed as cut off.
-    pub(in crate::core) fn take_survey(&mut self, now: Monotonic, has_cut_off: bool) -> bool {
+    /// Returns `true` if a survey must begin now. Without trouble, there are surveys only while the
+    /// node `is_watched`.
+    pub(in crate::core) fn take_survey(&mut self, now: Monotonic, is_watched: bool) -> bool {
         match self.survey {
-            _ if self.case.is_none() && !has_cut_off => self.survey = Survey::Idle,
+            _ if self.case.is_none() && !is_watched => self.survey = Survey::Idle,
             Survey::Idle => self.survey = Survey::Due(now + INTERVAL_MS),
             Survey::Due(at) if now >= at => {
                 self.survey = Survey::Running;

@@ -67,3 +67,44 @@ fn the_next_loss_after_a_return_has_its_own_survey() {
     assert!(!cluster.wants_fencing("far"));
     assert_eq!(cluster.world.controller.router(cluster.id("far")), Some(other));
 }
+
+#[test]
+fn a_node_that_cannot_be_fenced_is_spared_once_another_member_reaches_it() {
+    let reconnects = FAR.replace(
+        "/>",
+        "><instance_attributes id='i'><nvpair id='r' name='reconnect_interval' value='10min'/>\
+         </instance_attributes></primitive>",
+    );
+    // After 30 s, the node is also overdue.
+    for (far, away_ms) in [(FAR, 3_000), (FAR, 30_000), (reconnects.as_str(), 3_000)] {
+        let mut cluster = Cluster::new(&[far, WEB], &[("far", "ser2"), ("web", "far")]);
+        cluster.fail_link("far");
+        cluster.run(away_ms);
+        fail_fencing(&mut cluster);
+        cluster.run(3_000);
+        assert!(keeps_fencing(&cluster), "{far} {away_ms}");
+
+        let other = cluster.id("ser1");
+        cluster.world.reaching.insert(other);
+        cluster.run(5_000);
+        assert!(!keeps_fencing(&cluster), "{far} {away_ms}");
+        assert_eq!(cluster.world.controller.router(cluster.id("far")), Some(other));
+        assert_eq!(cluster.sent_like("stop web"), [""; 0], "{far} {away_ms}");
+        assert_eq!(cluster.sent_like("start web"), [""; 0], "{far} {away_ms}");
+    }
+}
+
+#[test]
+fn a_node_that_responds_only_to_visits_is_fenced_after_the_new_search() {
+    let mut cluster = Cluster::new(&[FAR, WEB], &[("far", "ser2"), ("web", "far")]);
+    cluster.fail_link("far");
+    cluster.run(3_000);
+    fail_fencing(&mut cluster);
+    cluster.slow = vec!["start far"];
+    let other = cluster.id("ser1");
+    cluster.world.reaching.insert(other);
+    cluster.run(5_000);
+    assert!(!keeps_fencing(&cluster));
+    cluster.run(30_000);
+    assert!(keeps_fencing(&cluster));
+}
