@@ -43,7 +43,7 @@ pub use read::node_status::{
     ABSENT_ATTRIBUTE, QUARANTINE_ATTRIBUTE, SLOW_ATTRIBUTE, UNREACHABLE_ATTRIBUTE,
     lists_left_running,
 };
-pub use read::remote_names::{all_history_ids, history_ids, remote_nodes};
+pub use read::remote_names::{all_history_ids, history_ids, remote_nodes, replica_endpoint};
 pub use read::remote_reach::{UNREACHABLE_FROM_ATTRIBUTE, remote_endpoint, unreachable_from};
 pub use read::remote_tokens::remote_tokens;
 pub use report::attribute_names::AttributeNames;
@@ -90,7 +90,10 @@ fn decide(
             options.forbidden_migrations.iter().all(|one| basics::entry::base_name(one) != id);
     }
     let constrained = constraints::apply::apply(unpacked);
-    let placed = place::assign::place(constrained, record);
+    let mut placed = place::assign::place(constrained, record);
+    if options.migrates_replica_connections {
+        place::replica_connections::allow_migrations(&mut placed);
+    }
     let planned = actions::create::actions(placed, options);
     order::flags::relate(planned)
 }

@@ -137,6 +137,8 @@ pub struct Options {
     /// `true` if each stop, demotion and migration that the controller may delay has the attribute
     /// [`MAY_WAIT_ATTRIBUTE`](crate::MAY_WAIT_ATTRIBUTE).
     pub marks_healthy_stops: bool,
+    /// `true` if the connection to a bundle's replica migrates while its container stays.
+    pub migrates_replica_connections: bool,
     /// The resources that restart if they move. It does not apply to connections to remote nodes.
     pub forbidden_migrations: Vec<String>,
     /// The resources that stop without waiting for the connection to their next node.
@@ -151,6 +153,7 @@ impl Options {
             unfences_idle_nodes: true,
             resolves_cycles: true,
             marks_healthy_stops: true,
+            migrates_replica_connections: true,
             ..Self::default()
         }
     }

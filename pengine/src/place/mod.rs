@@ -8,5 +8,6 @@ pub(crate) mod instances;
 pub(crate) mod placing;
 pub(crate) mod preferences;
 pub(crate) mod promote;
+pub(crate) mod replica_connections;
 pub(crate) mod survey;
 pub(crate) mod utilization;

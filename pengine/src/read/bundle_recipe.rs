@@ -234,7 +234,7 @@ impl Recipe {
         crate::read::remote::connection(name, container, &meta)
     }
 
-    fn port(&self) -> &str {
+    pub(super) fn port(&self) -> &str {
         self.control_port.as_deref().unwrap_or(DEFAULT_PORT)
     }
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use cib::Element;
+use model::remote::Endpoint;
 use model::{NodeName, ResourceId};
 
 use crate::read::bundle_recipe::{Recipe, ReplicaAddress};
@@ -51,6 +52,18 @@ pub(super) fn replica_nodes(resources: &Element, bundle: &Element) -> Vec<String
     places.iter().filter_map(|place| node_name(resources, &recipe, place)).collect()
 }
 
+/// Returns the address of the bundle node `name`, whose container runs on the node `host`.
+pub fn replica_endpoint(document: &Element, name: &str, host: &str) -> Option<Endpoint> {
+    let resources = document.at(&["configuration", "resources"])?;
+    resources.children_named("bundle").filter_map(read_bundle).find_map(|recipe| {
+        let is_meant =
+            |place: &ReplicaAddress| node_name(resources, &recipe, place).as_deref() == Some(name);
+        let place = recipe.replica_addresses().into_iter().find(is_meant)?;
+        let host = place.address.unwrap_or_else(|| host.to_owned());
+        Some(Endpoint { host, port: recipe.port().parse().ok()? })
+    })
+}
+
 /// Returns the IDs under which the resource `id` has an operation history. These are its
 /// primitives, and for a bundle also its containers, addresses and connections.
 pub fn history_ids(document: &Element, id: &str) -> Vec<String> {
@@ -94,7 +107,7 @@ fn node_name(resources: &Element, recipe: &Recipe, place: &ReplicaAddress) -> Op
 
 #[cfg(test)]
 mod tests {
-    use super::{all_history_ids, history_ids};
+    use super::{all_history_ids, history_ids, replica_endpoint};
 
     #[test]
     fn a_bundle_has_histories_for_its_implicit_resources() {
@@ -110,5 +123,20 @@ mod tests {
         assert_eq!(history_ids(&document, "p"), ["p"]);
         assert_eq!(history_ids(&document, "plain"), ["plain-podman-0"]);
         assert_eq!(all_history_ids(&document).len(), 9);
+    }
+
+    #[test]
+    fn a_replica_is_found_at_its_address_or_on_its_host() {
+        let document = cib::parse(
+            "<cib><configuration><resources><bundle id='a'><podman image='i'/>\
+             <network control-port='9'/><primitive id='p'/></bundle>\
+             <bundle id='b'><podman image='i' replicas='2'/><network ip-range-start='10.0.0.1'/>\
+             <primitive id='q'/></bundle></resources></configuration></cib>",
+        )
+        .unwrap();
+        let find = |name| replica_endpoint(&document, name, "host").map(|one| one.to_string());
+        assert_eq!(find("a-0").as_deref(), Some("port 9 of host"));
+        assert_eq!(find("b-1").as_deref(), Some("port 3121 of 10.0.0.2"));
+        assert_eq!(find("b-2"), None);
     }
 }

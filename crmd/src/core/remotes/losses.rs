@@ -122,7 +122,7 @@ impl Controller {
         }
         match self.verdict(node) {
             Verdict::Pending => return,
-            Verdict::Reachable => return self.stop_without_plan(now, router, &resource, out),
+            Verdict::Reachable => return self.replace_router(now, node, router, out),
             Verdict::Lost => {}
         }
         // Report it as a result of the recurring monitor, if there is one, so that its `on-fail`

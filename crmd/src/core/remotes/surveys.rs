@@ -16,25 +16,36 @@
 //!
 //! Once a plan fences the node, only [`super::returns`] can spare it.
 //!
-//! The connection to a guest belongs on its host, so guests have no surveys.
+//! The connection to a guest belongs on its host, so guests have no surveys. A replica of a bundle has
+//! them if its link has failed. A stop of its connection would restart it, so the scheduler migrates
+//! the connection. The replica is lost if that has not begun by the end of the next survey.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use cib::Element;
-use model::{AgentAction, NodeId, OpRecord, ResourceId, Safeguard};
+use model::{AgentAction, NodeId, NodeName, OpRecord, ResourceId, Safeguard};
 use pengine::UNREACHABLE_FROM_ATTRIBUTE;
 
 use crate::core::controller::Controller;
 use crate::core::interface::{Duty, Effect, Now};
 use crate::core::link::LinkState;
-use crate::core::scheduler_input::{history, newest, show_success};
+use crate::core::scheduler_input::{history, is_active, newest, show_success};
 use crate::core::state::{Reach, Remote, Search, Trouble, Urgency, Verdict};
+use crate::core::status::node_of;
 
 impl Controller {
     /// Returns `true` if the DC has found that `member` cannot reach the remote node `name`.
     pub fn is_unreachable_from(&self, name: &str, member: NodeId) -> bool {
         self.remotes.id(name).is_some_and(|node| self.cut_off_members(node).contains(&member))
+    }
+
+    /// Returns the node on which the container of the guest or replica `name` is active.
+    pub fn host_of_guest(&self, name: &str) -> Option<NodeName> {
+        let container = self.remotes.get(self.remotes.id(name)?)?.container.as_ref()?;
+        let mut nodes = self.status().children().filter_map(node_of);
+        let host = nodes.find(|node| is_active(self.status(), *node, container.as_str()))?;
+        Some(self.name(host))
     }
 
     /// Returns the members that are listed as unable to reach a remote node.
@@ -49,9 +60,8 @@ impl Controller {
         self.set_attribute(node, UNREACHABLE_FROM_ATTRIBUTE, value, out);
     }
 
-    fn may_survey(&self, remote: &Remote) -> bool {
-        remote.container.is_none()
-            && (self.duty() == Duty::Dc || self.ignores_missing_quorum())
+    fn may_survey(&self) -> bool {
+        (self.duty() == Duty::Dc || self.ignores_missing_quorum())
             && Safeguard::RouterAsksMajority.is_enabled()
     }
 
@@ -59,7 +69,7 @@ impl Controller {
     fn sought(&self, node: NodeId) -> Option<&Remote> {
         self.remotes.get(node).filter(|remote| {
             !self.view.members.contains_key(&node)
-                && self.may_survey(remote)
+                && self.may_survey()
                 && !remote.watch.is_overdue
                 && !remote.watch.is_unclean
                 && !self.is_being_fenced(node)
@@ -75,10 +85,12 @@ impl Controller {
             operations.any(|(key, one)| key.is(&AgentAction::Start) && !one.is_held())
         };
         if let Some(router) = self.cluster_view.members.keys().copied().find(connects) {
-            return self.is_missing(node).then_some(Trouble::Connecting(router));
+            let is_awaited = remote.container.is_none() && self.is_missing(node);
+            return is_awaited.then_some(Trouble::Connecting(router));
         }
         let route = remote.route.as_ref().filter(|one| !remote.predates_fencing(&one.link))?;
-        let has_failed = matches!(route.link.state, LinkState::Failed(_));
+        let has_failed = matches!(route.link.state, LinkState::Failed(_))
+            && remote.container.as_ref().is_none_or(|id| !self.hosts_any_resource(id));
         has_failed.then_some(Trouble::LinkFailed(route.router))
     }
 
@@ -91,9 +103,27 @@ impl Controller {
         case.filter(|(known, _)| *known == trouble).map_or(Verdict::Pending, |(_, verdict)| verdict)
     }
 
+    /// Takes the connection from a router whose link has failed although the node is reachable.
+    pub(super) fn replace_router(
+        &mut self,
+        now: Now,
+        node: NodeId,
+        router: NodeId,
+        out: &mut Vec<Effect>,
+    ) {
+        let Some(remote) = self.remotes.get_mut(node) else { return };
+        let connection = ResourceId::from(remote.name.as_str());
+        if remote.container.is_none() {
+            self.stop_without_plan(now, router, &connection, out);
+        } else if remote.watch.reach.note_attempt(router) {
+            let reason = format!("{} cannot reach {connection}", self.name(router));
+            self.want_plan(now, Urgency::Now, reason);
+        }
+    }
+
     /// Begins the surveys that are due, and lets `dc-deadtime` begin again for the next router.
     pub(super) fn follow_reach(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
-        if !self.remotes.get(node).is_some_and(|remote| self.may_survey(remote)) {
+        if !self.may_survey() {
             return;
         }
         let is_over = !self.view.members.contains_key(&node) && self.is_empty(node);
@@ -187,7 +217,7 @@ impl Controller {
     ) -> bool {
         let Some(node) = self.remotes.id(record.resource.as_str()) else { return false };
         let is_given_up = record.action == AgentAction::Start
-            && self.sought(node).is_some()
+            && self.sought(node).is_some_and(|remote| remote.container.is_none())
             && self.cut_off_members(node).contains(&member)
             && self.remotes.get_mut(node).is_some_and(|one| one.watch.reach.note_attempt(member));
         if is_given_up {
@@ -199,9 +229,9 @@ impl Controller {
     /// Shows a connection as stopped where its start has failed, while other members get their attempt
     /// and once one has succeeded. The scheduler would fence the remote node for that failure.
     pub(in crate::core) fn hide_failed_starts(&self, section: &mut Arc<Element>) {
-        for (node, remote) in self.remotes.listed() {
+        for (node, remote) in self.remotes.listed().filter(|(_, one)| one.container.is_none()) {
             let is_spared = match self.view.members.contains_key(&node) {
-                true => self.may_survey(remote) && !remote.watch.is_unclean,
+                true => self.may_survey() && !remote.watch.is_unclean,
                 false => self.sought(node).is_some() && self.is_missing(node),
             };
             let (resource, router) = (remote.name.as_str(), self.router(node));

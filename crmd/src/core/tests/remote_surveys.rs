@@ -126,3 +126,41 @@ fn a_node_whose_links_keep_breaking_on_all_members_is_fenced() {
     }
     assert!(cluster.wants_fencing("far"));
 }
+
+/// Returns a cluster with one replica on ser2, whose link has just failed.
+fn cut_off_replica(reaching: &[u32], constraints: &str) -> Cluster {
+    let bundle =
+        format!("<bundle id='db'><podman image='i'/><network control-port='3122'/>{WEB}</bundle>");
+    let mut cluster = Cluster::empty();
+    cluster.constraints =
+        format!("<rsc_location id='home' rsc='db' node='ser2' score='100'/>{constraints}");
+    cluster.configure(&[&bundle], &[]);
+    cluster.next_calls();
+    assert_eq!(cluster.world.controller.host_of_guest("db-0"), Some("ser2".into()));
+    cluster.world.reaching = reaching.iter().copied().map(NodeId).collect();
+    cluster.fail_link("db-0");
+    cluster
+}
+
+#[test]
+fn the_connection_to_a_replica_leaves_a_router_that_is_cut_off_and_returns() {
+    let mut cluster = cut_off_replica(&[1], "");
+    for router in [NodeId(1), NodeId(2)] {
+        cluster.world.reaching.insert(router);
+        cluster.run(2 * DEADTIME_MS);
+        assert_eq!(cluster.world.controller.router(cluster.id("db-0")), Some(router));
+        for call in ["stop db-podman", "stop web", "start web"] {
+            assert_eq!(cluster.sent_like(call), [""; 0], "{:?}", cluster.sent);
+        }
+    }
+}
+
+#[test]
+fn a_replica_is_restarted_if_no_member_that_reaches_it_may_hold_its_connection() {
+    let ban = "<rsc_location id='never' rsc='db-0' node='ser1' score='-INFINITY'/>";
+    for (reaching, constraints) in [(&[][..], ""), (&[1][..], ban)] {
+        let mut cluster = cut_off_replica(reaching, constraints);
+        cluster.run(3_000);
+        assert_eq!(cluster.sent_like("start db-podman-0").len(), 1, "{:?}", cluster.sent);
+    }
+}

@@ -88,6 +88,9 @@ impl Facts<'_> {
 
     /// Returns the address at which this node would connect to a remote node.
     pub(super) fn endpoint_of(&self, now: Now, name: &NodeName) -> Option<Endpoint> {
+        if let Some(host) = self.controller.host_of_guest(name.as_str()) {
+            return pengine::replica_endpoint(self.store.committed(), name.as_str(), host.as_str());
+        }
         let me = self.name_of(self.settings.me);
         pengine::remote_endpoint(self.store.committed(), name.as_str(), &me, now.wall)
     }
