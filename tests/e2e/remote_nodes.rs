@@ -1,5 +1,8 @@
 //! Tests of remote nodes and guest nodes. Three hosts form the cluster, and `ser4` is the remote node.
 
+use lab::Partition;
+
+use crate::needs::NFTABLES;
 use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
@@ -7,6 +10,10 @@ pub(crate) const TESTS: &[Scenario] = &[
     scenario("a_remote_node_keeps_its_resources_and_attributes_when_its_router_changes", || {
         with_remote_node(router_changes)
     }),
+    scenario("a_remote_node_that_only_its_router_cannot_reach_is_not_fenced", || {
+        with_remote_node(router_cut_off)
+    })
+    .needs(&[NFTABLES]),
     scenario("a_lost_remote_node_is_fenced_once_before_its_resources_move", || {
         with_remote_node(lost)
     }),
@@ -111,6 +118,21 @@ fn router_changes(world: &mut World) -> TestResult {
     world.host(router).cut(0)?;
     world.wait_moved(observer, "ser4", router)?;
     check_untouched(world, observer, "its router was cut off")
+}
+
+fn router_cut_off(world: &mut World) -> TestResult {
+    world.run_ok(REMOTE, "attrd_updater -n score -U 5")?;
+    world.run_ok(0, "pcs constraint location ser4 prefers ser2=100")?;
+    world.wait_started_on(0, "ser4", 1)?;
+    world.until_idle(0)?;
+    let [router, remote] = [1, REMOTE].map(|host| world.cluster.lab.addresses([host]));
+    let cut = Partition::begin("router", &router, &remote)?;
+    world.wait_moved(0, "ser4", 1)?;
+    world.until_output(0, "pcs status", &["ser4 cannot be reached from ser2"])?;
+    check_untouched(world, 0, "a cut between it and its router")?;
+    cut.end()?;
+    world.wait_started_on(0, "ser4", 1)?;
+    check_untouched(world, 0, "the return of its connection")
 }
 
 fn lost(world: &mut World) -> TestResult {
