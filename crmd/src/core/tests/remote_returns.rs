@@ -75,8 +75,9 @@ fn a_node_that_cannot_be_fenced_is_spared_once_another_member_reaches_it() {
         "><instance_attributes id='i'><nvpair id='r' name='reconnect_interval' value='10min'/>\
          </instance_attributes></primitive>",
     );
+    let reconnects = reconnects.as_str();
     // After 30 s, the node is also overdue.
-    for (far, away_ms) in [(FAR, 3_000), (FAR, 30_000), (reconnects.as_str(), 3_000)] {
+    for (far, away_ms) in [(FAR, 3_000), (reconnects, 3_000), (reconnects, 30_000)] {
         let mut cluster = Cluster::new(&[far, WEB], &[("far", "ser2"), ("web", "far")]);
         cluster.fail_link("far");
         cluster.run(away_ms);
