@@ -32,6 +32,8 @@ pub(crate) enum AdminRequest {
     Enabled(&'static str, bool),
     /// Makes a resource prefer a node.
     Prefer(&'static str, NodeId),
+    /// Sets the `remote-token` of a connection.
+    RemoteToken(&'static str, u64),
     /// Clears all resource failures.
     Cleanup,
     /// Deletes all histories, or those on one node.
@@ -231,6 +233,10 @@ impl World {
             AdminRequest::Prefer(name, node) => modify(format!(
                 "<constraints><rsc_location id='{name}-moved' rsc='{name}' node='n{node}' \
                  score='1000'/></constraints>"
+            )),
+            AdminRequest::RemoteToken(name, ms) => modify(format!(
+                "<primitive id='{name}'>{}</primitive>",
+                configuration::remote_token(name, *ms)
             )),
             AdminRequest::Maintenance(on) => modify(format!(
                 "<cluster_property_set id='cib-bootstrap-options'>{}</cluster_property_set>",

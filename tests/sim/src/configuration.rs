@@ -61,8 +61,10 @@ fn remote_nodes(setting: &Setting) -> (String, String) {
             )
         };
         let once = ["start", "stop", "migrate_to", "migrate_from"].map(|name| op(name, 0)).concat();
+        let meta = setting.remote_token_ms.map(|ms| remote_token(connection, ms));
+        let meta = meta.unwrap_or_default();
         resources.push(format!(
-            "<primitive id='{connection}' class='ocf' provider='pacemaker' type='remote'>\
+            "<primitive id='{connection}' class='ocf' provider='pacemaker' type='remote'>{meta}\
              <operations>{once}{}</operations></primitive>",
             op("monitor", 30_000)
         ));
@@ -147,6 +149,11 @@ fn options(id: &str, pairs: &[(&str, &str)]) -> String {
     let set = format!("{id}-options");
     let pairs: String = pairs.iter().map(|(name, value)| nvpair(&set, name, value)).collect();
     format!("<meta_attributes id='{set}'>{pairs}</meta_attributes>")
+}
+
+/// Returns the meta attributes that give a connection its `remote-token`.
+pub(crate) fn remote_token(connection: &str, ms: u64) -> String {
+    options(connection, &[("remote-token", &format!("{ms}ms"))])
 }
 
 /// Returns the meta attributes that make a resource the container of the guest node.

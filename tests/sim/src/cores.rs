@@ -199,7 +199,7 @@ impl World {
         self.after(pause + late, SimEvent::DaemonTick { node, life });
         self.input(node, life, Input::Tick);
         self.report_facts(node, life);
-        if self.setting.has_sbd(node) {
+        if self.setting.has_sbd(node) || self.setting.guards_remotes {
             self.send_sbd_report(node, life);
         }
     }
@@ -491,7 +491,7 @@ impl World {
             let is_harmless = is_cut_off(node) && is_cut_off(target) && self.operator.has_given_up;
             let outcome = safe_start::check(
                 self.all_hosts().filter(|_| !is_harmless),
-                self.setting.fencing,
+                &self.setting,
                 core.core.view(),
                 target,
                 operation,

@@ -127,6 +127,8 @@ impl Procedure {
             lockspaces: 0,
             has_remote: false,
             more_remotes: 0,
+            remote_token_ms: None,
+            guards_remotes: false,
             has_guest: false,
             bundle: None,
             ticket_home: None,

@@ -4,6 +4,7 @@
 use lrmd::core::lease::Lease;
 use model::NodeId;
 use model::remote::{Dial, FromRemote, Greeting, Hello, Session};
+use model::remote_token::Timing;
 
 use crate::setting::TOKEN_MS;
 use crate::state::remotes::{GatewayFrame, RemoteEvent};
@@ -41,6 +42,7 @@ impl World {
         };
         let gateway = &mut self.host(node).gateway;
         (gateway.session, gateway.is_quorate, gateway.next_request) = (session, false, 0);
+        gateway.promises.set_timing(hello.timing());
         let former = self.current_link(node);
         let is_takeover = hello.dial == Dial::Claim && known != Session::default();
         self.counts.takeovers += u64::from(is_takeover && !self.host(node).active.is_empty());
@@ -57,6 +59,15 @@ impl World {
         }
     }
 
+    /// Applies the times that the current router has changed.
+    pub(crate) fn retime(&mut self, node: NodeId, id: u64, timing: Timing) {
+        if self.current_link(node) == Some(id) {
+            let gateway = &mut self.host(node).gateway;
+            gateway.promises.set_timing(timing);
+            gateway.next_request = 0;
+        }
+    }
+
     /// Handles the end of the connection `id`, if that belongs to the current router.
     pub(crate) fn lose_router(&mut self, node: NodeId, id: u64, in_order: bool) {
         if self.current_link(node) != Some(id) {
@@ -65,7 +76,8 @@ impl World {
         self.note(|| format!("n{node} has no router"));
         self.executor_daemon_disconnected(node);
         let is_over = in_order && self.release_if_empty(node);
-        self.host(node).gateway.expected_until = self.now + if is_over { 0 } else { PATIENCE_MS };
+        let patience_ms = PATIENCE_MS + self.host(node).gateway.promises.timing().excess_ms();
+        self.host(node).gateway.expected_until = self.now + if is_over { 0 } else { patience_ms };
     }
 
     /// Disarms the watchdog and returns `true` if the executor knows of no active resource.

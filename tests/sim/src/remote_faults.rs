@@ -7,13 +7,16 @@ use model::NodeId;
 use crate::client::AdminRequest;
 use crate::invariants::healthy_node::Harm;
 use crate::network::Directions;
-use crate::setting::{DB, Fencing};
+use crate::setting::{DB, Fencing, TOKEN_MS};
 use crate::state::bundle::{self, BUNDLE};
 use crate::state::remotes::{self, VM};
 use crate::world::{SimEvent, World};
 
 /// The time after which the operator clears a failure that keeps a remote node from being used.
 const CLEANUP_MS: u64 = 3_000;
+
+/// The part of a `remote-token` that a tolerated outage leaves for the new connection.
+const RECONNECT_MS: u64 = 2_000;
 
 /// A fault or an operator action that concerns a remote node or a guest node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,6 +30,10 @@ enum Fault {
     /// The program is paused, sometimes together with sbd.
     Pause,
     CableOut,
+    /// The cable is out for at most this time, which the node's `remote-token` covers.
+    ToleratedOutage(u64),
+    /// The operator lowers `remote-token` to the token, and soon raises it to this value.
+    Retime(u64),
     /// Only the traffic between the node and its router is dropped.
     RouterCut,
     BrokenConnection,
@@ -68,6 +75,7 @@ impl Fault {
             Self::ExecutorOutage
             | Self::Pause
             | Self::CableOut
+            | Self::ToleratedOutage(_)
             | Self::RouterCut
             | Self::Disable
             | Self::ClusterLoss
@@ -78,6 +86,7 @@ impl Fault {
             | Self::BrokenConnection
             | Self::ResourceCrash
             | Self::ClockStep
+            | Self::Retime(_)
             | Self::Move => true,
         }
     }
@@ -96,16 +105,19 @@ impl Fault {
         if self == Self::Disable && bundle::is_replica(node) {
             return !bundle::is_replica(other);
         }
-        other != node || (self == Self::Move && !remotes::is_guest(node))
+        other != node
+            || matches!(self, Self::ToleratedOutage(_) | Self::Retime(_))
+            || (self == Self::Move && !remotes::is_guest(node))
     }
 
     fn harm(self) -> Harm {
         match self {
             Self::ExecutorRestart | Self::BrokenConnection => Harm::Restart,
-            Self::OrderlyStop => Harm::Slight,
+            Self::OrderlyStop | Self::ToleratedOutage(_) => Harm::Slight,
             Self::ResourceCrash
             | Self::ClockStep
             | Self::Move
+            | Self::Retime(_)
             | Self::Disable
             | Self::ClusterLoss => Harm::None,
             Self::PowerLoss
@@ -131,10 +143,23 @@ impl World {
         self.random.weighted(&[(3, remote), (3, router), (2, node)])
     }
 
+    fn draw_remote_fault(&mut self, node: NodeId) -> Fault {
+        let token_ms = self.setting.remote_token_ms.filter(|_| !remotes::is_guest(node));
+        let Some(token_ms) = token_ms.filter(|_| self.random.permille(300)) else {
+            return self.random.weighted(&FAULTS);
+        };
+        // The two changes of a `Retime` may have swapped places.
+        let is_in_force = self.host(node).gateway.promises.timing().silence_ms == token_ms;
+        self.random.weighted(&[
+            (1, Fault::Retime(token_ms)),
+            (u64::from(is_in_force), Fault::ToleratedOutage(token_ms - RECONNECT_MS)),
+        ])
+    }
+
     /// Injects a random fault into a remote node or a guest node.
     pub(crate) fn inject_remote(&mut self, node: NodeId) {
         let fault = loop {
-            let fault = self.random.weighted(&FAULTS);
+            let fault = self.draw_remote_fault(node);
             if fault.suits(self.setting.fencing)
                 && (fault.suits_replica() || !bundle::is_replica(node))
             {
@@ -187,6 +212,22 @@ impl World {
                 let end = self.draw_end(200, 9_000);
                 self.at(end, SimEvent::CutEnds(cuts));
             }
+            Fault::ToleratedOutage(longest_ms) => {
+                let cuts = self.cut_remote(node, &self.ids());
+                let end = self.draw_end(200, longest_ms);
+                self.at(end, SimEvent::CutEnds(cuts));
+            }
+            Fault::Retime(token_ms) if self.client.configured => {
+                let asked = self.any_node();
+                self.send_request(asked, AdminRequest::RemoteToken(resource, TOKEN_MS));
+                let longest_ms = self.random.weighted(&[(1, 50), (1, 2_000)]);
+                let end = self.draw_end(1, longest_ms);
+                self.at(
+                    end,
+                    SimEvent::RequestQueued(AdminRequest::RemoteToken(resource, token_ms)),
+                );
+            }
+            Fault::Retime(_) => {}
             Fault::BrokenConnection => {
                 if let Some(id) = self.host(node).executor.as_ref().and_then(|one| one.link) {
                     self.end_at_gateway(id, false);

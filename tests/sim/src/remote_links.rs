@@ -51,15 +51,12 @@ impl World {
                 self.dial_remote(router, life, attempt, &endpoint, hello);
             }
             RemoteOutput::Send { name, message } => {
-                if let Some((id, connection)) = self.link_of(router, &name)
-                    && matches!(connection.progress, Progress::Up)
-                {
-                    connection.router.sent.push_back(RouterFrame::Message(message));
-                    self.flow_soon(id);
-                }
+                self.send_to_gateway(router, &name, RouterFrame::Message(message));
             }
-            // The simulated cluster never changes its token.
-            RemoteOutput::Token { .. } => {}
+            // The token never changes, and no `remote-token` is below it.
+            RemoteOutput::Token { name, timing } => {
+                self.send_to_gateway(router, &name, RouterFrame::Timing(timing));
+            }
             RemoteOutput::Close { name } => self.close_link(router, &name),
             RemoteOutput::Respond { id, response } => self.connection_agent_hears(id, response),
             RemoteOutput::Visit { errand, endpoint, grant, limit_ms } => {
@@ -69,6 +66,15 @@ impl World {
                 let input = Box::new(Input::Remote(RemoteInput::Visited { errand, stamp }));
                 self.after(after, SimEvent::Input { node: router, life, input });
             }
+        }
+    }
+
+    fn send_to_gateway(&mut self, router: NodeId, name: &NodeName, frame: RouterFrame) {
+        if let Some((id, connection)) = self.link_of(router, name)
+            && matches!(connection.progress, Progress::Up)
+        {
+            connection.router.sent.push_back(frame);
+            self.flow_soon(id);
         }
     }
 
@@ -180,7 +186,7 @@ impl World {
         // A router that exchanges only heartbeats has no connections either. That would rightly cost
         // a remote node its lease, so it is not simulated with sbd.
         let is_muted =
-            !remotes::is_guest(remote) && !self.setting.fencing.has_sbd() && self.is_muted(router);
+            !remotes::is_guest(remote) && !self.setting.has_sbd(remote) && self.is_muted(router);
         !is_muted && is_on(router) && is_on(remote) && passes(remote) && host.is_none_or(passes)
     }
 
@@ -251,6 +257,7 @@ impl World {
                     self.command_watchdog(remote, id, command);
                 }
                 RouterFrame::Message(ToRemote::MayLeave) => self.allow_leave(remote, id),
+                RouterFrame::Timing(timing) => self.retime(remote, id, timing),
                 RouterFrame::Bye => self.end_at_gateway(id, true),
             }
         }

@@ -54,13 +54,20 @@ impl World {
         }
     }
 
-    fn lease_ms(&self) -> u64 {
-        let times = self.sbd_protection().times_ms(0);
-        times.map_or(0, |(watchdog_ms, _)| lease::length_ms(TOKEN_MS, watchdog_ms))
+    /// Returns the watchdog's timeout, and the time until a host is down if its lease has no extension.
+    fn plain_times_ms(&self) -> Option<(u64, u64)> {
+        let (watchdog_ms, ends_after_ms) = self.sbd_protection().times_ms(TOKEN_MS)?;
+        Some((watchdog_ms, lease::length_ms(TOKEN_MS, watchdog_ms) + ends_after_ms))
+    }
+
+    fn lease_ms(&mut self, node: NodeId) -> u64 {
+        let Some((watchdog_ms, plain_ms)) = self.plain_times_ms() else { return 0 };
+        let extension_ms = self.host(node).gateway.promises.extension_ms(plain_ms);
+        lease::length_ms(TOKEN_MS, watchdog_ms) + extension_ms
     }
 
     fn report_lease(&mut self, node: NodeId) {
-        let (now, length_ms) = (Monotonic(self.now), self.lease_ms());
+        let (now, length_ms) = (Monotonic(self.now), self.lease_ms(node));
         let lease = &self.host(node).gateway.lease;
         if !lease.is_armed() {
             return;
@@ -115,11 +122,11 @@ impl World {
     }
 
     fn promise(&mut self, node: NodeId, by: Authority) -> Option<Armed> {
-        let (watchdog_ms, ends_after_ms) = self.sbd_protection().times_ms(TOKEN_MS)?;
-        let ends_after_ms = self.lease_ms() + ends_after_ms;
+        let (watchdog_ms, plain_ms) = self.plain_times_ms()?;
         let host = self.host(node);
         let is_armed = host.sbd.is_relied_on && host.gateway.lease.is_armed();
-        is_armed.then_some(Armed { by, watchdog_ms, ends_after_ms })
+        let ends_after_ms = is_armed.then(|| host.gateway.promises.give(plain_ms))?;
+        Some(Armed { by, watchdog_ms, ends_after_ms })
     }
 
     /// Changes the lease, and tells sbd if that has disarmed the watchdog.

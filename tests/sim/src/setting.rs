@@ -301,6 +301,10 @@ pub struct Setting {
     pub has_remote: bool,
     /// The number of remote nodes beside the first one.
     pub more_remotes: usize,
+    /// The value of `remote-token` on the connections of the remote nodes.
+    pub remote_token_ms: Option<u64>,
+    /// `true` if the remote nodes of a `two_node` pair have watchdogs, although a device fences.
+    pub guards_remotes: bool,
     pub has_guest: bool,
     pub bundle: Option<Bundle>,
     /// The remote node or guest node that the resource under the ticket prefers.
@@ -389,6 +393,8 @@ impl Setting {
             kernels: Kernels::Old,
             has_remote: remote && is_fixed,
             more_remotes: 0,
+            remote_token_ms: None,
+            guards_remotes: false,
             has_guest: guest && is_fixed,
             bundle: None,
             ticket_home: None,
@@ -410,7 +416,9 @@ impl Setting {
         ]);
         let setting = Self { has_pcsd_network, kernels, ..setting };
         if is_fixed {
-            setting.extend_remotes(&mut Random::new(chance.clone().number() ^ 4))
+            setting
+                .extend_remotes(&mut Random::new(chance.clone().number() ^ 4))
+                .time_remotes(&mut Random::new(chance.clone().number() ^ 5), is_two_node)
         } else {
             setting
         }
@@ -438,6 +446,21 @@ impl Setting {
         if self.bundle.is_some_and(|bundle| bundle.restarts_cluster) {
             // The restart needs a steady cluster, and a lock holder that leaves is fenced.
             (self.pace, self.random_failures, self.lockspaces) = (Pace::Episodes, false, 0);
+        }
+        self
+    }
+
+    /// Sometimes gives the remote nodes a `remote-token`, or watchdogs that a fencing can outlast.
+    fn time_remotes(mut self, chance: &mut Random, is_two_node: bool) -> Self {
+        let token_ms = chance.weighted(&[(4, None), (1, Some(3_000)), (1, Some(14_000))]);
+        self.remote_token_ms = token_ms.filter(|_| self.has_remote);
+        self.guards_remotes = self.has_remote
+            && is_two_node
+            && self.fencing == Fencing::Power
+            && chance.permille(700);
+        if self.guards_remotes {
+            // A lease and the watchdog's timeout last 10 s, and `stonith-timeout` is 12 s.
+            (self.device_ms, self.fence_delay_ms) = (11_000, 5_000);
         }
         self
     }
@@ -480,6 +503,12 @@ impl Setting {
 
     /// Returns `true` if sbd runs on `node`.
     pub fn has_sbd(&self, node: NodeId) -> bool {
-        self.fencing.has_sbd() && self.arbitrator != Some(node) && !remotes::is_guest(node)
+        (self.fencing.has_sbd() && self.arbitrator != Some(node) && !remotes::is_guest(node))
+            || self.is_guarded_remote(node)
+    }
+
+    /// Returns `true` for a remote node that has a watchdog although the cluster nodes have none.
+    pub fn is_guarded_remote(&self, node: NodeId) -> bool {
+        self.guards_remotes && REMOTES.contains(&node)
     }
 }

@@ -170,7 +170,8 @@ impl World {
     fn reset_by_sbd(&mut self, node: NodeId, why: &str) {
         self.note(|| format!("n{node} is reset by sbd: {why}"));
         let must_be_fed = crate::invariants::remote_nodes::must_be_fed(self, node);
-        if self.setting.fencing == Fencing::Watchdog && !must_be_fed {
+        let is_guarded_remote = self.setting.is_guarded_remote(node);
+        if (self.setting.fencing == Fencing::Watchdog || is_guarded_remote) && !must_be_fed {
             self.causes.excuse_lost_quorum(node, self.joined_count());
         }
         let is_member = !self.is_remote(node);
@@ -182,7 +183,7 @@ impl World {
         self.record_check(outcome);
         self.count_fencing(node);
         let mail = self.host(node).sbd.mail;
-        if self.setting.fencing == Fencing::SbdDisk && mail.is_none() {
+        if (self.setting.fencing == Fencing::SbdDisk && mail.is_none()) || is_guarded_remote {
             // Count the reset as a further fault, because the other nodes are unaware of it and
             // must still fence the node.
             self.causes.note_failure();

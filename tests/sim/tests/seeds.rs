@@ -36,6 +36,8 @@ fn random_clusters_stay_safe_under_faults_and_recover() {
         ("ticket", 6),
         ("two-links,2-nodes", 8),
         ("remote,guest,power", 2),
+        ("remote-token,watchdog", 2),
+        ("guarded-remotes", 2),
         ("lost-hosts,failing,2-nodes", 4),
     ];
     let chosen = chosen.into_iter().flat_map(|(names, n)| seeds_with(names, n));

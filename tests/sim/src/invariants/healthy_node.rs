@@ -51,7 +51,7 @@
 //! - Each fencing by a partition without quorum under `no-quorum-policy=suicide`. The majority does
 //!   not learn of it, and fences the node again.
 //! - The fencing of a node that has a device fence another one. That result is lost in the same way.
-//! - A reset that no running node is waiting for: by a watchdog in a cluster with shared disks, or by
+//! - A reset that no running node is waiting for: by a watchdog in a cluster with a device, or by
 //!   a device whose agent's host has failed. Nobody learns of it, so the host looks merely cut off.
 //! - The join of a host by its last heartbeats, after it has lost its power. That looks like a device
 //!   that has switched the wrong outlet, followed by a cut.

@@ -15,19 +15,19 @@
 //!   guests. After a recovery command, it may be cut off without knowing, and start them on other such
 //!   nodes.
 //! - With `stonith-enabled=false` or watchdog-only fencing, no device confirms anything, so a node
-//!   counts as stopped once it is off.
+//!   counts as stopped once it is off. So does a remote node with a watchdog, if its device fails.
 //! - The same applies with a device on the wrong outlet, whose false confirmation cannot be
 //!   detected if the node is off.
 
 use model::{AgentAction, NodeId, Operation, View};
 
 use crate::host::Host;
-use crate::setting::{Fencing, is_clone};
+use crate::setting::{Fencing, Setting, is_clone};
 
 /// Checks that a start command from the DC to `target` is safe.
 pub(crate) fn check<'a>(
     hosts: impl Iterator<Item = (&'a NodeId, &'a Host)>,
-    fencing: Fencing,
+    setting: &Setting,
     view: &View,
     target: NodeId,
     operation: &Operation,
@@ -49,8 +49,10 @@ pub(crate) fn check<'a>(
         // Reject the start if the resource was on a host that lost power, unless that host was
         // fenced or has rejoined. Only then can the cluster know that the resource is stopped.
         let came_back = host.powered && view.has_boot(*there, host.boot);
-        let has_device =
-            !matches!(fencing, Fencing::Disabled | Fencing::Watchdog | Fencing::WrongOutlet);
+        let has_device = !matches!(
+            setting.fencing,
+            Fencing::Disabled | Fencing::Watchdog | Fencing::WrongOutlet
+        ) && !setting.is_guarded_remote(*there);
         if has_device && !came_back && host.lost_with.contains(resource) {
             return Err(format!(
                 "invariant 2: a start of {resource} is sent to n{target}, and n{there} was lost \

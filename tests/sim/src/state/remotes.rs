@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use lrmd::core::lease::Lease;
+use lrmd::core::promises::Promises;
 use model::remote::{FromRemote, Greeting, Hello, Session, ToRemote};
+use model::remote_token::Timing;
 use model::{NodeId, NodeName};
 
 use super::bundle::REPLICAS;
@@ -92,6 +94,7 @@ pub(crate) enum RemoteEvent {
 pub(crate) enum RouterFrame {
     Hello(Hello),
     Message(ToRemote),
+    Timing(Timing),
     Bye,
 }
 
@@ -155,6 +158,7 @@ pub(crate) struct Gateway {
     /// `true` if the current router allows resources to start.
     pub(crate) is_quorate: bool,
     pub(crate) lease: Lease,
+    pub(crate) promises: Promises,
     /// The time of the next request for a lease.
     pub(crate) next_request: u64,
 }
