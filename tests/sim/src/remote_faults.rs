@@ -167,10 +167,10 @@ impl World {
             }
         };
         self.note(|| format!("FAULT n{node} {fault:?}"));
-        // Another member takes the connection over, except that a guest has only its host.
+        // Another member takes the connection over, except that the guest node has only its host.
         let routers = self.hosts.len() - usize::from(self.setting.arbitrator.is_some());
         let is_bypassed = fault == Fault::RouterCut
-            && !remotes::is_guest(node)
+            && node != remotes::GUEST
             && routers > 1
             && self.router_of(node).is_some();
         self.causes.note(self.now, node, if is_bypassed { Harm::Slight } else { fault.harm() });

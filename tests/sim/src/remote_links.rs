@@ -8,6 +8,7 @@ use model::{Monotonic, NodeId, NodeName};
 use node::core::{Input, LinkEvent, RemoteInput, RemoteOutput};
 
 use crate::setting::TOKEN_MS;
+use crate::state::bundle::REPLICAS;
 use crate::state::remotes::{
     self, End, GatewayFrame, Progress, RemoteConnection, RemoteEvent, RouterFrame,
 };
@@ -60,7 +61,10 @@ impl World {
             RemoteOutput::Close { name } => self.close_link(router, &name),
             RemoteOutput::Respond { id, response } => self.connection_agent_hears(id, response),
             RemoteOutput::Visit { errand, endpoint, grant, limit_ms } => {
-                let remote = remotes::named(&endpoint.host);
+                // Any other endpoint is that of a replica.
+                let remote = remotes::named(&endpoint.host).or_else(|| {
+                    self.setting.bundle.and_then(|_| self.listener_at(&endpoint, REPLICAS[0].host))
+                });
                 let stamp = remote.and_then(|remote| self.visit(router, remote, grant));
                 let after = if stamp.is_some() { VISIT_MS } else { limit_ms };
                 let input = Box::new(Input::Remote(RemoteInput::Visited { errand, stamp }));
