@@ -69,10 +69,10 @@ impl Tickets {
             Event::LeasesWanted(node) => self.send_leases(now, facts, node, out),
             Event::PeerResponded(node) => self.note_peer_clock(now, facts, node),
             Event::NextView(next) => {
-self.drop_leases_of_lost_site(now, facts, &next, out);
-let both = [&facts.view.members, &next.members];
-self.keep_clocks(|node| both.iter().all(|members| members.contains_key(node)));
-}
+                self.drop_leases_of_lost_site(now, facts, &next, out);
+                let both = [&facts.view.members, &next.members];
+                self.keep_clocks(|node| both.iter().all(|members| members.contains_key(node)));
+            }
             Event::Leaderless(is_leaderless) => self.note_leaderless(now.monotonic, is_leaderless),
             Event::Change { id, change, document } => {
                 self.route_change(now, facts, (id, change), &document, out)
