@@ -8,7 +8,7 @@ use crate::core::controller::Controller;
 use crate::core::graph::{ActionId, GraphAction, TransitionGraph};
 use crate::core::in_flight::{OperationKey, executing_node};
 use crate::core::runner::{ActionState, Runner};
-use crate::core::scheduler_input::has_history;
+use crate::core::scheduler_input::{has_history, is_active};
 use crate::core::task::Task;
 
 impl Controller {
@@ -41,11 +41,10 @@ impl Controller {
         }
     }
 
-    /// Probes the connection to a bundle's replica on its router before the replica is restarted.
+    /// Probes the connection to a guest or a replica on its router before the container is restarted.
     ///
-    /// The scheduler orders that probe after the start of the container, and meanwhile takes the
-    /// connection for stopped. It would replace a healthy container, and then find the link to the
-    /// old one failed.
+    /// The scheduler takes the connection for stopped until then, and would replace a healthy
+    /// container. It even orders the probe for a replica after the start of the container.
     pub(in crate::core) fn probe_connections_first(&self, graph: &mut TransitionGraph) {
         for (node, guest) in self.remotes.listed() {
             let router = self.router(node).filter(|router| self.members.is_responsive(*router));
@@ -79,8 +78,43 @@ impl Controller {
             });
             later.insert(start);
             if graph.remove_order(start, probe) {
-                graph.order_after(probe, &later);
+                self.probe_at_current_host(graph, probe, start, container);
             }
+            graph.order_after(probe, &later);
+        }
+    }
+
+    /// Gives the probe of a replica's connection the address of the host on which the container runs.
+    ///
+    /// A replica without an address of its own gets that of the node on which `start` is planned. If
+    /// the container stayed elsewhere, the recorded probe would look like a change of parameters.
+    fn probe_at_current_host(
+        &self,
+        graph: &mut TransitionGraph,
+        probe: ActionId,
+        start: ActionId,
+        container: &ResourceId,
+    ) {
+        let planned = graph.actions.get(&start).and_then(|one| one.node.clone());
+        let address = graph.actions.get_mut(&probe).and_then(|one| one.attributes.get_mut("addr"));
+        let Some(address) = address.filter(|one| planned.as_deref() == Some(one.as_str())) else {
+            return;
+        };
+        let mut members = self.view.members.values();
+        if let Some(host) = members.find(|one| is_active(self.status(), one.id, container.as_str()))
+        {
+            *address = host.name.as_str().to_owned();
+            return;
+        }
+        // A probe that finds the container causes a new plan, in which its host is known.
+        let searches = graph.actions.values().filter(|one| {
+            one.is_probe()
+                && one.base_id() == Some(container.as_str())
+                && executing_node(one).is_some_and(|node| self.members.is_responsive(node))
+        });
+        let searches: Vec<ActionId> = searches.map(|one| one.id).collect();
+        for search in searches {
+            graph.order_after(search, &BTreeSet::from([probe]));
         }
     }
 
