@@ -432,6 +432,7 @@ impl NodeCore {
             store: &self.store,
             consensus: &self.consensus,
             controller: &self.controller,
+            peer_reports: &self.peers.reports,
         }
     }
 

@@ -101,7 +101,8 @@ fn a_dc_that_keeps_to_the_timeouts_sends_every_stop() {
 
 #[test]
 fn only_a_renewal_a_change_of_the_configuration_or_an_older_daemon_prevents_the_stop() {
-    let cases: [(fn(&mut World), usize); 5] = [
+    type Change = fn(&mut World);
+    let cases: [(Change, usize); 5] = [
         (|world| world.grant(GrantEnd::At(Monotonic(90_000)), chain()), 0),
         (|world| world.grant(GrantEnd::Never, chain()), 0),
         (|world| world.grant(GrantEnd::At(Monotonic(END)), Vec::new()), 0),

@@ -138,7 +138,7 @@ fn a_connected_remote_node_whose_executor_stops_responding_is_fenced() {
 fn an_unanswered_join_does_not_cut_a_long_remote_token_short() {
     let mut cluster = connecting();
     link_event(&mut cluster, LinkEvent::Up(GREETING));
-    let (authority, _) = cluster.core(ROUTER).remote_links.links["far"].joined_by.unwrap();
+    let (authority, _) = cluster.core(ROUTER).remotes.links()["far"].joined_by.unwrap();
     let (boot, executor) = (GREETING.boot, ExecutorId(1));
     let history = ExecutorReport::History { authority, boot, executor, records: Vec::new() };
     link_event(&mut cluster, LinkEvent::Message(FromRemote::Report(history)));
