@@ -21,10 +21,10 @@ impl Controller {
         let runs_nothing = |record: &NodeRecord| match record.state {
             RecordState::Clean => record.left_running.is_empty(),
             // A node that was fenced from its storage may return with its resources.
-            RecordState::Fenced => !self.view.has_boot(node, record.boot),
+            RecordState::Fenced => !self.nodes.view().has_boot(node, record.boot),
             RecordState::Active | RecordState::Condemned => false,
         };
-        self.arbitrators.contains(&node)
+        self.nodes.lists_as_arbitrator(node)
             && self
                 .records
                 .proposed(node)
@@ -45,7 +45,7 @@ impl Controller {
         out: &mut Vec<Effect>,
     ) -> bool {
         let has_rebooted = || {
-            self.arbitrators.contains(&node)
+            self.nodes.lists_as_arbitrator(node)
                 && self.members.get(node).is_some_and(MemberState::has_joined)
                 && self.records.get(node).is_some_and(|record| record.boot != boot)
                 && self.records.proposed(node).is_none_or(|record| record.boot != boot)
@@ -65,7 +65,8 @@ impl Controller {
     pub(super) fn mark_arbitrators(&mut self, now: Now, out: &mut Vec<Effect>) {
         let is_marked = |node| self.section.state_of(node).is_some_and(pengine::is_arbitrator);
         let changed: Vec<(NodeId, bool)> = self
-            .nodelist
+            .nodes
+            .nodelist()
             .keys()
             .map(|node| (*node, self.is_arbitrator(*node)))
             .filter(|(node, is_arbitrator)| is_marked(*node) != *is_arbitrator)

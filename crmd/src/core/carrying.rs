@@ -141,7 +141,8 @@ impl Controller {
         // The scheduler resolves a cycle only in a plan without a fencing.
         let fences_member = |action: &GraphAction| {
             action.is_fencing()
-                && executing_node(action).is_some_and(|node| self.nodelist.contains_key(&node))
+                && executing_node(action)
+                    .is_some_and(|node| self.nodes.nodelist().contains_key(&node))
         };
         if waiting > 0
             && runner.actions_in(ActionState::Done).any(fences_member)
@@ -272,14 +273,18 @@ impl Controller {
         }
         // If fencing is disabled, delay starts for a while as long as some nodes have not joined.
         // Nothing else prevents a start before a returning node has reported its resources.
-        let listens = now.monotonic < self.listens_until && !self.config.options().fencing;
+        let listens = self.doubts.listens(now.monotonic) && !self.config.options().fencing;
         if starts && listens && self.not_joined().next().is_some() {
             return StartOutcome::NotYet;
         }
         // While a doubted node may still join, the start that follows a stop would wait for it.
-        let awaits_doubted = now.monotonic < self.listens_until
+        let awaits_doubted = self.doubts.listens(now.monotonic)
             && (self.config.options().ignores_quorum() || self.config.options().unfencing)
-            && self.unproven.iter().any(|node| !self.view.members.contains_key(node));
+            && self
+                .doubts
+                .unproven()
+                .iter()
+                .any(|node| !self.nodes.view().members.contains_key(node));
         if awaits_doubted && key.changes_state() && !starts && !terms.is_urgent(action) {
             return StartOutcome::NotYet;
         }
@@ -336,15 +341,18 @@ impl Controller {
                 .section
                 .state_of(*node)
                 .is_some_and(|one| one.get("expected") == Some("member"));
-            !self.view.members.contains_key(node)
-                && (is_lost || self.unproven.contains(node) || self.fencings.is_awaited(*node))
+            !self.nodes.view().members.contains_key(node)
+                && (is_lost
+                    || self.doubts.unproven().contains(node)
+                    || self.fencings.is_awaited(*node))
         };
-        let is_doubted =
-            |node: &NodeId| self.unproven.contains(node) && !self.view.members.contains_key(node);
+        let is_doubted = |node: &NodeId| {
+            self.doubts.unproven().contains(node) && !self.nodes.view().members.contains_key(node)
+        };
         let options = self.config.options();
         options.fencing
-            && ((self.ignores_missing_quorum() && self.nodelist.keys().any(is_unfenced))
-                || (options.unfencing && self.nodelist.keys().any(is_doubted)))
+            && ((self.ignores_missing_quorum() && self.nodes.nodelist().keys().any(is_unfenced))
+                || (options.unfencing && self.nodes.nodelist().keys().any(is_doubted)))
     }
 }
 

@@ -45,7 +45,7 @@ impl Controller {
                 }
                 // No probe would find a deleted resource, which still waits for its stop.
                 if !self.config.relations().set_of(base_id(resource.as_str())).is_empty() {
-                    self.postponed_cleanups.insert((node, resource.clone()), by);
+                    self.postponed_cleanups.postpone(node, resource.clone(), by);
                 }
             } else if !self.hides_resources(node) {
                 self.forget_history(now, node, &resource, by, out);
@@ -61,23 +61,22 @@ impl Controller {
 
     /// Deletes the histories whose cleanup has waited for an operation or for their node.
     pub(super) fn resume_cleanups(&mut self, now: Now, out: &mut Vec<Effect>) {
-        let mut nodes = self.postponed_cleanups.keys().map(|(node, _)| *node);
         // A continuation follows the operations that a cleanup waits for.
         let is_due = || {
             self.planning.is_wanted()
                 || !self.transitions.awaits_continuation()
                 || self.transitions.needs_continuation(self.occupants(now).map(|one| one.resource))
         };
-        if !nodes.any(|node| self.members.is_responsive(node))
+        if !self.postponed_cleanups.nodes().any(|node| self.members.is_responsive(node))
             || !is_due()
             || self.members.unanswered().next().is_some()
         {
             return;
         }
         let busy = self.busy(now);
-        for ((node, resource), by) in std::mem::take(&mut self.postponed_cleanups) {
+        for ((node, resource), by) in self.postponed_cleanups.take_all() {
             if !self.members.is_responsive(node) || self.would_hide(&busy, node, &resource) {
-                self.postponed_cleanups.insert((node, resource), by);
+                self.postponed_cleanups.postpone(node, resource, by);
             } else if !self.carries_remote_node(node, &resource)
                 && self.forget_history(now, node, &resource, by, out)
             {
@@ -95,9 +94,9 @@ impl Controller {
             return;
         };
         let (old, new, section) = (primitives(old), primitives(new), self.section.element());
-        self.postponed_cleanups.retain(|(node, resource), _| {
+        self.postponed_cleanups.keep_only(|node, resource| {
             let id = base_id(resource.as_str());
-            !is_active(section, *node, resource.as_str())
+            !is_active(section, node, resource.as_str())
                 || old.get(id).is_some_and(|old| new.get(id) == Some(old))
         });
     }
@@ -123,9 +122,9 @@ impl Controller {
                 parts.into_iter().flatten().chain([id.to_string()]).collect();
             // The connection to a guest is a part of the resource that contains it.
             let is_inside =
-                |one: &&Remote| one.container.as_ref().is_some_and(|id| ids.contains(id.as_str()));
+                |one: &&Remote| one.container().is_some_and(|id| ids.contains(id.as_str()));
             let guests = self.remotes.listed().map(|(_, remote)| remote).filter(is_inside);
-            let connections: Vec<_> = guests.map(|guest| guest.name.to_string()).collect();
+            let connections: Vec<_> = guests.map(|guest| guest.name().to_string()).collect();
             ids.extend(connections);
             ids
         });
@@ -220,7 +219,7 @@ impl Controller {
         // A silent member may still send the history that it was asked for.
         let awaits_history = self.members.get(node).is_some_and(|one| one.awaits_history());
         if awaits_fencing || awaits_history || self.has_running_migration(now, resource) {
-            self.postponed_cleanups.insert((node, resource.clone()), by);
+            self.postponed_cleanups.postpone(node, resource.clone(), by);
             return false;
         }
         self.keep_cleared_history(node, resource);

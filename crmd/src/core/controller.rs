@@ -5,23 +5,20 @@
 //! [`super::members`], [`super::planning`], [`super::carrying`] and [`super::results`]. Follow-up
 //! work, such as requesting a scheduler run or sending commands, runs once after each event.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cib::Element;
-use model::{
-    Authority, ExecutorCommand, ExecutorReport, Member, Monotonic, NodeId, NodeName, ResourceId,
-    View,
-};
+use model::{Authority, ExecutorCommand, ExecutorReport, Member, Monotonic, NodeId, NodeName};
 
 use super::attributes::{Changed, SetAttribute};
-use super::entry::{NodeRecord, RecordState, Watchdog};
+use super::entry::{NodeRecord, RecordState};
 use super::in_flight::Operations;
 use super::interface::{Duty, Effect, Event, Identity, Now, RequiredEntry};
 use super::journal::{CONFIGURATION_CHANGED, JournalEntry, JournalEvent};
 use super::state::{
-    Configuration, Fencings, LockHolders, Mandate, Members, Migrations, NodeAttributes, Planning,
-    Quarantines, Records, Remotes, Reunion, SHUTDOWN, StatusSection, Urgency,
+    Configuration, Doubts, Fencings, LockHolders, Mandate, Members, Migrations, NodeAttributes,
+    Nodes, Planning, PostponedCleanups, Quarantines, Records, Remotes, Reunion, SHUTDOWN,
+    StatusSection, Tickets, Urgency, Watchdogs,
 };
 use super::status::{StatusChange, StatusUpdate};
 use super::transitions::Transitions;
@@ -34,49 +31,25 @@ use super::waiting::{self, Waiting};
 pub struct Controller {
     pub(super) identity: Identity,
     pub(super) mandate: Mandate,
-    /// The members of the cluster, and the remote nodes to which they have a connection.
-    pub(super) view: View,
-    /// The members of the cluster.
-    pub(super) cluster_view: View,
+    pub(super) nodes: Nodes,
     pub(super) remotes: Remotes,
-    /// `true` if this node has ever had quorum. After it loses quorum, other nodes may take over
-    /// its resources.
-    pub(super) had_quorum: bool,
-    pub(super) nodelist: BTreeMap<NodeId, NodeName>,
-    /// The nodes that `corosync.conf` makes arbitrators. See [`Self::is_arbitrator`].
-    pub(super) arbitrators: BTreeSet<NodeId>,
-    /// The watchdogs that members have reported. Each resets its host if the host becomes isolated.
-    pub(super) watchdogs: BTreeMap<NodeId, Watchdog>,
-    pub(super) watchdog_waits: BTreeMap<NodeId, super::watchdog_wait::WatchdogWait>,
-    /// The end of the wait for this node's own watchdog. See [`Event::WatchdogExpected`].
-    watchdog_due: Option<Monotonic>,
+    pub(super) watchdogs: Watchdogs,
     pub(super) lock_holders: LockHolders,
-    /// See [`Event::Unproven`].
-    pub(super) unproven: BTreeSet<NodeId>,
+    pub(super) doubts: Doubts,
     pub(super) config: Configuration,
     pub(super) records: Records,
-    /// The `<tickets>` element, if any ticket has a state.
-    pub(super) tickets: Option<Arc<Element>>,
+    pub(super) tickets: Tickets,
     pub(super) attributes: NodeAttributes,
     pub(super) section: StatusSection,
     pub(super) members: Members,
     pub(super) planning: Planning,
     pub(super) transitions: Transitions,
     pub(super) migrations: Migrations,
-    /// The histories to delete when they can be probed again, each with the name of the request.
-    pub(super) postponed_cleanups: BTreeMap<(NodeId, ResourceId), &'static str>,
+    pub(super) postponed_cleanups: PostponedCleanups,
     pub(super) in_flight: Operations,
     pub(super) fencings: Fencings,
-    /// The nodes that are currently being fenced by the fencer of any member.
-    pub(super) being_fenced: BTreeSet<NodeId>,
-    /// The time until which this node waits for missing nodes after regaining quorum. See
-    /// [`Event::Listen`].
-    pub(super) listens_until: Monotonic,
     pub(super) quarantines: Quarantines,
     pub(super) reunion: Reunion,
-    /// The nodes that have just become members, and whose history must be checked for resources
-    /// that are also active elsewhere.
-    pub(super) returning: BTreeSet<NodeId>,
 }
 
 impl Controller {
@@ -85,34 +58,25 @@ impl Controller {
         Self {
             identity,
             mandate: Mandate::default(),
-            view: View::default(),
-            cluster_view: View::default(),
+            nodes: Nodes::default(),
             remotes: Remotes::default(),
-            had_quorum: false,
-            nodelist: BTreeMap::new(),
-            arbitrators: BTreeSet::new(),
-            watchdogs: BTreeMap::new(),
-            watchdog_waits: BTreeMap::new(),
-            watchdog_due: None,
+            watchdogs: Watchdogs::default(),
             lock_holders: LockHolders::default(),
-            unproven: BTreeSet::new(),
+            doubts: Doubts::default(),
             config: Configuration::default(),
             records: Records::default(),
-            tickets: None,
+            tickets: Tickets::default(),
             attributes: NodeAttributes::default(),
             section: StatusSection::default(),
             members: Members::default(),
             planning: Planning::default(),
             transitions: Transitions::default(),
             migrations: Migrations::in_doubt(),
-            postponed_cleanups: BTreeMap::new(),
+            postponed_cleanups: PostponedCleanups::default(),
             in_flight: Operations::default(),
             fencings: Fencings::default(),
-            being_fenced: BTreeSet::new(),
-            listens_until: Monotonic(0),
             quarantines: Quarantines::default(),
-            reunion: Reunion::None,
-            returning: BTreeSet::new(),
+            reunion: Reunion::default(),
         }
     }
 
@@ -128,9 +92,9 @@ impl Controller {
             Event::Surveyed { node, reached, missed } => {
                 self.surveyed(now, node, reached, &missed, out);
             }
-            Event::Nodelist(nodelist) => self.nodelist = nodelist,
+            Event::Nodelist(nodelist) => self.nodes.set_nodelist(nodelist),
             // Wait for the node list that belongs to these arbitrators.
-            Event::Arbitrators(nodes) => return self.arbitrators = nodes,
+            Event::Arbitrators(nodes) => return self.nodes.set_arbitrators(nodes),
             Event::View(view) => self.cluster_view_changed(now, view, out),
             Event::Config(config) => self.config_changed(now, config),
             Event::Tickets(tickets) => self.tickets_changed(now, tickets),
@@ -161,7 +125,7 @@ impl Controller {
             Event::WatchdogReported { node, watchdog } => {
                 self.watchdog_reported(now, node, watchdog, out)
             }
-            Event::WatchdogExpected { until } => self.watchdog_due = until,
+            Event::WatchdogExpected { until } => self.watchdogs.expect_own(until),
             Event::LockHolders(nodes) => self.lock_holders_changed(now, nodes),
             Event::OutdatedRecords { is_promoted } => self.records_outdated(now, is_promoted, out),
             Event::Unproven(nodes) => self.unproven_changed(now, nodes, out),
@@ -175,7 +139,7 @@ impl Controller {
                 self.propose(now, NodeRecord { doubted: false, ..record }, out)
             }
             Event::BootSeen { node, boot } => self.records.note_boot(node, boot),
-            Event::Listen { until } => self.listens_until = until,
+            Event::Listen { until } => self.doubts.listen_until(until),
             Event::BeingFenced(nodes) => self.set_being_fenced(now, nodes, out),
             Event::Unfenced { node, boot } => self.unfenced(now, node, boot, out),
             Event::FencingFailed { node, boot, ends_boot, reason } => {
@@ -199,7 +163,7 @@ impl Controller {
     /// Runs the follow-up work after an event: checks timers, updates the configuration, requests
     /// scheduler runs and starts actions.
     fn proceed(&mut self, now: Now, out: &mut Vec<Effect>) {
-        self.watchdog_due.take_if(|due| now.monotonic >= *due);
+        self.watchdogs.expire_own(now.monotonic);
         if !self.decides() {
             return;
         }
@@ -232,11 +196,10 @@ impl Controller {
         operations
             .chain(self.records.deadline())
             .chain(self.config.deadline())
-            .chain(self.watchdog_due)
-            .chain(self.watchdog_waits.values().map(|wait| wait.until))
+            .chain(self.watchdogs.deadline())
             .chain(self.fencings.deadline())
             .chain(self.members_deadline())
-            .chain(self.remotes_deadline())
+            .chain(self.remotes.deadline())
             .chain(self.planning_deadline())
             .min()
     }
@@ -266,7 +229,7 @@ impl Controller {
     /// pending, and no watchdog is about to allow resources to start.
     pub fn is_idle(&self) -> bool {
         self.transitions.is_idle()
-            && (self.watchdog_due.is_none() || self.has_watchdog_property())
+            && (!self.watchdogs.expects_own() || self.has_watchdog_property())
             && self.in_flight.is_empty()
             && self.fencings.is_idle()
             && self.planning.is_idle()
@@ -279,7 +242,7 @@ impl Controller {
             return waiting::long_running_operations(self.section.pending(), now.wall);
         }
         let (mut list, options) = (Vec::new(), self.config.options());
-        if !self.view.quorate {
+        if !self.nodes.view().quorate {
             list.push(Waiting::NoQuorum { policy: options.no_quorum_policy.clone() });
         }
         if let Some(reason) = self.planning.failure() {
@@ -332,7 +295,8 @@ impl Controller {
             {
                 let record = self.records.get(node);
                 let is_off = record.is_some_and(|record| {
-                    record.state == RecordState::Fenced && self.view.has_boot(node, record.boot)
+                    record.state == RecordState::Fenced
+                        && self.nodes.view().has_boot(node, record.boot)
                 });
                 let name = self.name(node);
                 list.push(match is_off {
@@ -372,7 +336,7 @@ impl Controller {
     /// Returns `true` if this node controls its partition, as DC or in place of one, and the quorum
     /// state allows it to act.
     pub(super) fn decides(&self) -> bool {
-        self.mandate.allows(self.view.quorate)
+        self.mandate.allows(self.nodes.view().quorate)
     }
 
     /// Returns `true` if this node controls a partition without quorum under
@@ -380,7 +344,7 @@ impl Controller {
     /// the replicated log.
     pub(super) fn ignores_missing_quorum(&self) -> bool {
         let ignores = self.config.options().ignores_quorum();
-        self.duty() == Duty::Coordinator && !self.view.quorate && ignores
+        self.duty() == Duty::Coordinator && !self.nodes.view().quorate && ignores
     }
 
     /// Applies a change to the status section and broadcasts it.
@@ -436,8 +400,12 @@ impl Controller {
         let configured = self.config.options().nodes.iter();
         let removed = configured.map(|(id, name)| (*id, name.as_str())).filter(|(id, name)| {
             // A fencing under a name that another node has now would hit that node.
-            !self.nodelist.contains_key(id)
-                && !self.nodelist.values().any(|other| other.as_str().eq_ignore_ascii_case(name))
+            !self.nodes.nodelist().contains_key(id)
+                && !self
+                    .nodes
+                    .nodelist()
+                    .values()
+                    .any(|other| other.as_str().eq_ignore_ascii_case(name))
                 && self.remote_id(name).is_none()
                 && !self.status_nodes().any(|seen| seen.0 == *id)
         });
@@ -453,9 +421,9 @@ impl Controller {
     /// Returns a node's name from the membership view, `corosync.conf`, the configuration or the
     /// status section, in that order. Falls back to the node ID.
     pub(super) fn name(&self, node: NodeId) -> NodeName {
-        let member = self.view.members.get(&node).map(|member| &member.name);
+        let member = self.nodes.view().members.get(&node).map(|member| &member.name);
         member
-            .or_else(|| self.nodelist.get(&node))
+            .or_else(|| self.nodes.nodelist().get(&node))
             .or_else(|| self.remote_name(node))
             .or_else(|| self.config.options().nodes.get(&node))
             .cloned()
@@ -545,13 +513,13 @@ impl Controller {
         let options = self.config.options();
         // An arbitrator needs no watchdog, so it judges by those of the other nodes.
         let has_watchdog = match self.is_arbitrator(self.identity.me) {
-            true => !self.watchdogs.is_empty() || self.has_watchdog_property(),
-            false => self.watchdogs.contains_key(&self.identity.me),
+            true => self.watchdogs.has_reports() || self.has_watchdog_property(),
+            false => self.watchdogs.reported_by(self.identity.me).is_some(),
         };
-        let have_watchdog = match (has_watchdog, self.watchdog_due) {
+        let have_watchdog = match (has_watchdog, self.watchdogs.expects_own()) {
             (true, _) => "true",
-            (false, Some(_)) => "",
-            (false, None) => "false",
+            (false, true) => "",
+            (false, false) => "false",
         };
         let properties = [
             ("have-watchdog", have_watchdog),
@@ -572,9 +540,9 @@ impl Controller {
             .collect();
         // A node that has left and was removed can stay in the view for a moment.
         let stays = |member: &&Member| !self.members.is_leaving(member.id);
-        let members = self.cluster_view.members.values().filter(stays);
+        let members = self.nodes.cluster_view().members.values().filter(stays);
         let members = members.map(|member| (&member.id, &member.name));
-        for (id, name) in self.nodelist.iter().chain(members) {
+        for (id, name) in self.nodes.nodelist().iter().chain(members) {
             let request_config_updates = RequiredEntry::Node { id: *id, name: name.clone() };
             if options.nodes.get(id) != Some(name) && !wishes.contains(&request_config_updates) {
                 wishes.push(request_config_updates);
@@ -606,8 +574,8 @@ impl Controller {
             former.readmissions.saturating_add(is_readmitted.into())
         });
         let remote = self.remotes.get(record.node);
-        let name = remote.map(|remote| remote.name.clone());
-        let container = remote.and_then(|remote| remote.container.clone());
+        let name = remote.map(|remote| remote.name().clone());
+        let container = remote.and_then(|remote| remote.container().cloned());
         NodeRecord { readmissions, name, container, ..record }
     }
 
@@ -619,7 +587,7 @@ impl Controller {
     /// list its current boot as active, with no change of that state pending and no fencing in
     /// progress.
     pub(super) fn may_start(&self, node: NodeId) -> bool {
-        let member = self.view.members.get(&node);
+        let member = self.nodes.view().members.get(&node);
         member.is_some_and(|member| self.records.may_start(node, member.boot))
             && !self.is_being_fenced(node)
     }

@@ -114,7 +114,7 @@ impl Controller {
             return;
         }
         // An earlier cleanup must not erase this failure.
-        self.postponed_cleanups.remove(&(node, record.resource.clone()));
+        self.postponed_cleanups.cancel(node, &record.resource);
         let operation = record.recorded_name().to_string();
         let (resource, fatal) = (&record.resource, self.is_fatal(record));
         let name = format!("fail-count-{resource}#{operation}");
@@ -203,9 +203,9 @@ impl Controller {
     /// container of a connected remote node, or as the container of a surplus replica.
     pub(super) fn carries_remote_node(&self, node: NodeId, resource: &ResourceId) -> bool {
         let is_carried = self.remotes.listed().any(|(id, remote)| {
-            self.view.members.contains_key(&id)
-                && (remote.name.as_str() == resource.as_str()
-                    || remote.container.as_ref() == Some(resource))
+            self.nodes.view().members.contains_key(&id)
+                && (remote.name().as_str() == resource.as_str()
+                    || remote.container() == Some(resource))
         });
         (is_carried || self.contains_surplus_replica(resource))
             && (is_active(self.status(), node, resource.as_str())

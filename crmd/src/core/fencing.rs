@@ -149,7 +149,7 @@ impl Controller {
             .chain(self.fencings.being_unfenced())
             .any(|node| has_joined(node) && !self.fencings.has_failed(node));
         let is_absent = |node: NodeId| {
-            self.nodelist.contains_key(&node)
+            self.nodes.nodelist().contains_key(&node)
                 && !has_joined(node)
                 && !self.fencings.is_under_way(node)
         };
@@ -163,7 +163,7 @@ impl Controller {
     /// because it may run resources that are active elsewhere. Returns `None` if the unfencing may
     /// proceed.
     fn defer_unfencing(&self, node: NodeId) -> Option<StartOutcome> {
-        if self.remotes.contains(node) && !self.view.members.contains_key(&node) {
+        if self.remotes.contains(node) && !self.nodes.view().members.contains_key(&node) {
             // Only its connection can tell what a remote node runs, and the start of that may be
             // ordered after this. The plan that follows its join unfences it.
             return Some(StartOutcome::Done);
@@ -188,9 +188,9 @@ impl Controller {
             // If this node controls a partition without being the DC, it cannot see whether the
             // other partition has fenced the target or is fencing it, and the log would not learn
             // of the unfencing. So leave it to a future DC.
-            let starts = !self.view.quorate && self.config.options().ignores_quorum();
+            let starts = !self.nodes.view().quorate && self.config.options().ignores_quorum();
             let is_in_doubt = self.duty() == Duty::Coordinator;
-            if is_in_doubt && member.has_joined() && !self.view.quorate && !starts {
+            if is_in_doubt && member.has_joined() && !self.nodes.view().quorate && !starts {
                 // Report the unfencing as done without running it. The stops that follow a loss of
                 // quorum may wait for probes that are ordered after it.
                 return Some(StartOutcome::Done);
@@ -202,11 +202,11 @@ impl Controller {
     /// Returns `true` if a member's boot ID differs from the one that the replicated log holds for
     /// it. The node has then rebooted and runs no resources.
     fn has_booted_since(&self, node: NodeId) -> bool {
-        let Some(member) = self.view.members.get(&node) else { return false };
+        let Some(member) = self.nodes.view().members.get(&node) else { return false };
         // A node that was given up may have used its new boot. It then asks to be fenced, or reports
         // resources.
-        let surrenders =
-            self.unproven.contains(&node) && self.attributes.get(node, TERMINATE).is_some();
+        let surrenders = self.doubts.unproven().contains(&node)
+            && self.attributes.get(node, TERMINATE).is_some();
         let has_served = self.members.get(node).is_some_and(|one| one.has_joined())
             && self.may_run_anything(node);
         !surrenders
@@ -237,7 +237,7 @@ impl Controller {
             return;
         }
         let boot = self.boot_to_fence(node);
-        let is_here = self.view.members.contains_key(&node);
+        let is_here = self.nodes.view().members.contains_key(&node);
         if asked.is_some_and(|asked| asked != boot) || (asked.is_none() && is_here) {
             // Do not record the fencing. It targeted an earlier boot, or an operator confirmed as
             // off a node that is a member.
@@ -250,7 +250,7 @@ impl Controller {
             // An operator has fenced an arbitrator. A record would make it wait for an unfencing.
             return Self::journal(now, JournalEvent::Fenced { node: self.name(node), proof }, out);
         }
-        let stays = self.cluster_view.has_boot(node, boot);
+        let stays = self.nodes.cluster_view().has_boot(node, boot);
         let record =
             NodeRecord { proof, stays, ..NodeRecord::new(node, boot, RecordState::Fenced) };
         let record = self.with_readmissions(record);
@@ -281,7 +281,7 @@ impl Controller {
                 true => !self.has_active_history(node),
                 false => {
                     self.records.was_recorded_before(earlier, member.boot)
-                        && !self.unproven.contains(&node)
+                        && !self.doubts.unproven().contains(&node)
                 }
             };
             is_empty && !self.is_absent_target(node)
@@ -312,7 +312,9 @@ impl Controller {
         record: &NodeRecord,
         out: &mut Vec<Effect>,
     ) {
-        if self.unproven.contains(&record.node) && !self.view.members.contains_key(&record.node) {
+        if self.doubts.unproven().contains(&record.node)
+            && !self.nodes.view().members.contains_key(&record.node)
+        {
             let under_way = self.fencings.end(record.node, true);
             self.fail_action(under_way.and_then(|under_way| under_way.action));
         }
@@ -333,13 +335,15 @@ impl Controller {
             let what = JournalEvent::Fenced { node: name.clone(), proof: record.proof.clone() };
             Self::journal(now, what, out);
         }
-        let is_here = self.view.members.contains_key(&node);
+        let is_here = self.nodes.view().members.contains_key(&node);
         if !is_here && !self.config.options().unfencing {
             // A device that only cuts off storage leaves the guests running.
             self.end_guests_of(now, node, out);
         }
         self.fail_migrations_from(now, node, out);
-        if self.remotes.contains(node) && (!is_here || self.view.has_boot(node, record.boot)) {
+        if self.remotes.contains(node)
+            && (!is_here || self.nodes.view().has_boot(node, record.boot))
+        {
             self.mark_remote_off(now, node, out);
         } else if !is_here {
             self.mark_down(node, out);
@@ -358,11 +362,11 @@ impl Controller {
         nodes: BTreeSet<NodeId>,
         out: &mut Vec<Effect>,
     ) {
-        let former = std::mem::replace(&mut self.unproven, nodes);
-        for node in &former - &self.unproven {
+        let former = self.doubts.replace_unproven(nodes);
+        for node in &former - self.doubts.unproven() {
             if self.fencings.is_awaited(node)
                 && self.is_empty(node)
-                && !self.view.members.contains_key(&node)
+                && !self.nodes.view().members.contains_key(&node)
             {
                 self.emit(
                     StatusChange::Node { node, name: self.name(node), presence: Presence::Down },
@@ -372,8 +376,12 @@ impl Controller {
         }
         let has_joined =
             |node: &NodeId| self.members.get(*node).is_some_and(|one| one.has_joined());
-        let changed =
-            self.unproven.symmetric_difference(&former).copied().find(|node| !has_joined(node));
+        let changed = self
+            .doubts
+            .unproven()
+            .symmetric_difference(&former)
+            .copied()
+            .find(|node| !has_joined(node));
         if let Some(node) = changed.filter(|_| self.decides()) {
             let state =
                 if former.contains(&node) { "is known to run nothing" } else { "may be running" };
@@ -385,7 +393,9 @@ impl Controller {
     /// Shows a cluster node as lost if it has left the view before its record allowed it to run
     /// resources. That record replaces any doubt about the node.
     pub(super) fn show_if_lost(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
-        if self.nodelist.contains_key(&node) && !self.view.members.contains_key(&node) {
+        if self.nodes.nodelist().contains_key(&node)
+            && !self.nodes.view().members.contains_key(&node)
+        {
             let (name, presence) = (self.name(node), Presence::Lost);
             self.planning.discard_pending_plan();
             self.want_plan(now, Urgency::Now, format!("{name} may be running"));
@@ -451,7 +461,8 @@ impl Controller {
         let under_way = self.fencings.end(node, ends_boot);
         let name = self.name(node);
         Self::journal(now, JournalEvent::FencingFailed { node: name, reason: reason.clone() }, out);
-        if self.unproven.contains(&node) && !self.view.members.contains_key(&node) {
+        if self.doubts.unproven().contains(&node) && !self.nodes.view().members.contains_key(&node)
+        {
             // Show the operator that this node now blocks the recovery.
             self.emit(
                 StatusChange::Node { node, name: self.name(node), presence: Presence::Lost },
@@ -483,7 +494,7 @@ impl Controller {
             |one: &&GraphAction| one.task == Task::Fence && one.kind == ActionKind::Cluster;
         let planned = || graph.actions.values().filter(is_real);
         self.fencings.keep_only(&planned().filter_map(executing_node).collect());
-        if self.view.quorate {
+        if self.nodes.view().quorate {
             let mut wanted: BTreeSet<NodeId> =
                 planned().filter(|one| one.is_fencing()).filter_map(executing_node).collect();
             // Also keep the fencings of unresponsive members. The transition does not contain them,

@@ -43,7 +43,7 @@ impl Controller {
         if let Some(member) = self.members.get_mut(node) {
             member.set_leaves_as_lost(false);
         }
-        let member = self.view.members.get(&node).map(|member| member.boot);
+        let member = self.nodes.view().members.get(&node).map(|member| member.boot);
         if let Some(boot) = member.filter(|_| self.decides()) {
             // Mark the node as `Active` in the replicated log again. Its shutdown may already have
             // been recorded there.
@@ -65,7 +65,7 @@ impl Controller {
         boot: BootId,
         out: &mut Vec<Effect>,
     ) {
-        if !self.unproven.contains(&node)
+        if !self.doubts.unproven().contains(&node)
             || self.members.get(node).is_some_and(MemberState::has_joined)
         {
             self.propose_active(now, node, boot, false, out);
@@ -82,7 +82,9 @@ impl Controller {
         out: &mut Vec<Effect>,
     ) {
         let has_asked = self.members.has_asked_to_leave(node);
-        let Some(member) = self.view.members.get(&node).filter(|_| has_asked) else { return };
+        let Some(member) = self.nodes.view().members.get(&node).filter(|_| has_asked) else {
+            return;
+        };
         let (boot, incarnation) = (member.boot, Some(member.incarnation));
         if self.duty() == Duty::Coordinator {
             // Let the node leave at once. A coordinator (the DC's stand-in without quorum) cannot
@@ -145,7 +147,9 @@ impl Controller {
 
     pub(super) fn lock_holders_changed(&mut self, now: Now, nodes: BTreeSet<NodeId>) {
         let new = self.lock_holders.replace(nodes);
-        if let Some(node) = new.into_iter().find(|node| !self.view.members.contains_key(node)) {
+        if let Some(node) =
+            new.into_iter().find(|node| !self.nodes.view().members.contains_key(node))
+        {
             let reason = format!("{} is lost and has a lockspace", self.name(node));
             self.want_plan(now, Urgency::Now, reason);
         }
@@ -159,14 +163,14 @@ impl Controller {
     pub(super) fn release_leavers(&mut self, now: Now, out: &mut Vec<Effect>) {
         let clean = |node: &NodeId| {
             let is_recorded = self.records.get(*node).is_some_and(|record| {
-                record.state == RecordState::Clean && self.view.has_boot(*node, record.boot)
+                record.state == RecordState::Clean && self.nodes.view().has_boot(*node, record.boot)
             });
             // A later plan may be stopping what the record lists, and then records the node again.
             self.records.proposed(*node).is_none()
                 && !self.has_operation_on(*node)
                 && (is_recorded || self.leaves_as_lost(*node))
         };
-        let mut members = self.cluster_view.members.keys();
+        let mut members = self.nodes.cluster_view().members.keys();
         let all_leave = members.clone().all(|node| self.members.is_leaving(*node));
         if self.records.has_proposed_clean() || (all_leave && !members.all(clean)) {
             return;
@@ -187,7 +191,12 @@ impl Controller {
     fn has_daemon_asked_to_leave(&self, node: NodeId) -> bool {
         let recorded = self.records.get(node).and_then(|record| record.incarnation);
         self.members.has_asked_to_leave(node)
-            || self.view.members.get(&node).is_some_and(|one| recorded == Some(one.incarnation))
+            || self
+                .nodes
+                .view()
+                .members
+                .get(&node)
+                .is_some_and(|one| recorded == Some(one.incarnation))
     }
 
     pub(super) fn handle_clean_record(
@@ -197,8 +206,8 @@ impl Controller {
         out: &mut Vec<Effect>,
     ) {
         let node = record.node;
-        let is_deleted = self.remotes.get(node).is_some_and(|remote| !remote.is_listed);
-        if !self.view.members.contains_key(&node) && !is_deleted {
+        let is_deleted = self.remotes.get(node).is_some_and(|remote| !remote.is_listed());
+        if !self.nodes.view().members.contains_key(&node) && !is_deleted {
             self.mark_down(node, out);
             self.show_left_running(node, out);
             self.want_plan(now, Urgency::Soon, format!("{} left", self.name(node)));

@@ -63,7 +63,7 @@ impl Controller {
 
     /// Returns the resources that may be active on a member, according to the status section.
     pub fn active_resources(&self, now: Now, node: NodeId) -> Vec<model::ResourceId> {
-        let Some(member) = self.view.members.get(&node) else { return Vec::new() };
+        let Some(member) = self.nodes.view().members.get(&node) else { return Vec::new() };
         let found = self.find_left_running(now, (node, member.boot), &mut None);
         found.into_iter().map(|one| one.resource).collect()
     }
@@ -133,7 +133,8 @@ impl Controller {
     /// Writes the resources that a stopped node left running into the status section.
     pub(super) fn show_left_running(&mut self, node: NodeId, out: &mut Vec<Effect>) {
         let Some(record) = self.records.get(node) else { return };
-        let has_rebooted = self.view.members.get(&node).is_some_and(|m| m.boot != record.boot);
+        let has_rebooted =
+            self.nodes.view().members.get(&node).is_some_and(|m| m.boot != record.boot);
         if record.state != RecordState::Clean || record.left_running.is_empty() || has_rebooted {
             return;
         }
@@ -151,7 +152,7 @@ impl Controller {
     /// Returns `true` if a node that is away has left `resource` running.
     pub(super) fn is_left_running(&self, resource: &model::ResourceId) -> bool {
         self.records.all().any(|record| {
-            !self.view.members.contains_key(&record.node)
+            !self.nodes.view().members.contains_key(&record.node)
                 && record.left_running.iter().any(|one| one.resource == *resource)
         })
     }

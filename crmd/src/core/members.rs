@@ -11,7 +11,7 @@ use model::{
 
 use super::attributes::Changed;
 use super::controller::Controller;
-use super::entry::{NodeRecord, RecordState, Watchdog};
+use super::entry::{NodeRecord, RecordState};
 use super::interface::{Duty, Effect, Now};
 use super::journal::JournalEvent;
 use super::state::{Fencings, MemberState, Migrations, Quarantines, Reunion, SHUTDOWN, Urgency};
@@ -29,7 +29,7 @@ impl Controller {
         term: Term,
         out: &mut Vec<Effect>,
     ) {
-        let quorate = self.view.quorate;
+        let quorate = self.nodes.view().quorate;
         self.step_down();
         let same_term = self.mandate.begin(now.monotonic, duty, (generation, term), quorate);
         if !same_term || duty != Duty::Dc {
@@ -38,7 +38,7 @@ impl Controller {
             self.records.forget_proposed();
         }
         self.section.begin_sequence(now, self.identity.me);
-        let had_resources = self.view.members.keys().any(|node| self.may_start(*node));
+        let had_resources = self.nodes.view().members.keys().any(|node| self.may_start(*node));
         self.planning.note_resources(had_resources);
         // Add the takeover to the journal, except on the survivor of a two-node cluster. That node
         // has quorum, but becomes the DC only after its peer is fenced.
@@ -47,7 +47,7 @@ impl Controller {
             Self::journal(now, JournalEvent::TookOver { dc, quorate }, out);
         }
         // Send the join requests first, because a large status section takes time to transfer.
-        let members: Vec<Member> = self.view.members.values().cloned().collect();
+        let members: Vec<Member> = self.nodes.view().members.values().cloned().collect();
         for member in members {
             self.ask_to_join(now, &member, out);
         }
@@ -63,7 +63,9 @@ impl Controller {
         self.clear_absent_shutdown_requests(out);
         let reason = match (duty, quorate) {
             (Duty::Dc, _) => "there is a new DC",
-            (_, true) if self.cluster_view.members.len() > 1 => "half of the nodes are lost",
+            (_, true) if self.nodes.cluster_view().members.len() > 1 => {
+                "half of the nodes are lost"
+            }
             (_, true) => "the other node of this pair is lost",
             (_, false) => "there is no quorum",
         };
@@ -80,9 +82,9 @@ impl Controller {
         self.in_flight.clear();
         self.fencings = Fencings::default();
         self.quarantines = Quarantines::default();
-        self.reunion = Reunion::None;
-        self.returning.clear();
-        self.watchdog_waits.clear();
+        self.tickets.forget_fencings();
+        self.reunion = Reunion::default();
+        self.watchdogs.end_all_waits();
         self.remotes.end_watch();
         // Rebuild the set of leaving nodes from the replicated `shutdown` attribute.
         let attributes = &self.attributes;
@@ -94,7 +96,7 @@ impl Controller {
     /// be down, clears all transient attributes. A coordinator knows that only of a node that has asked
     /// to leave, because its records may be outdated.
     fn clear_absent_shutdown_requests(&mut self, out: &mut Vec<Effect>) {
-        let members = &self.view.members;
+        let members = &self.nodes.view().members;
         let absent: Vec<NodeId> =
             self.attributes.nodes().filter(|node| !members.contains_key(node)).collect();
         for node in absent {
@@ -116,7 +118,7 @@ impl Controller {
             .children()
             .filter_map(status::node_of)
             .chain(self.records.all().filter(|one| one.name.is_none()).map(|one| one.node))
-            .chain(self.view.members.keys().copied())
+            .chain(self.nodes.view().members.keys().copied())
             .collect();
         let presences: Vec<_> = known
             .into_iter()
@@ -153,7 +155,7 @@ impl Controller {
     }
 
     fn presence_at_start(&self, now: Now, node: NodeId) -> Presence {
-        if self.view.members.contains_key(&node) {
+        if self.nodes.view().members.contains_key(&node) {
             return Presence::Pending(now.wall);
         }
         self.absence(node)
@@ -182,7 +184,7 @@ impl Controller {
             Presence::Lost if self.shows_left_running(node) => return false,
             Presence::Lost => self.records.get(node).map(|record| record.boot),
             Presence::Member(_) | Presence::Pending(_) => {
-                self.view.members.get(&node).map(|member| member.boot)
+                self.nodes.view().members.get(&node).map(|member| member.boot)
             }
         };
         boot.is_some_and(|boot| boot.to_string() == reported)
@@ -191,14 +193,13 @@ impl Controller {
     /// Handles a new membership view. Requests the history of new members, and replans immediately
     /// for lost members.
     pub(super) fn view_changed(&mut self, now: Now, view: View, out: &mut Vec<Effect>) {
-        self.had_quorum |= view.quorate;
         self.section.note_quorum(view.quorate);
-        let old = std::mem::replace(&mut self.view, view);
-        self.records.note_boots(&self.view);
+        let old = self.nodes.install_view(view);
+        self.records.note_boots(self.nodes.view());
         if self.duty() == Duty::Member {
             return;
         }
-        if old.quorate != self.view.quorate {
+        if old.quorate != self.nodes.view().quorate {
             // Drop the current plan, because a quorum change invalidates all its actions. A DC that
             // regains quorum takes over again here. Other nodes get their new role from a separate
             // event.
@@ -215,7 +216,11 @@ impl Controller {
             .members
             .values()
             .filter(|member| {
-                self.view.members.get(&member.id).is_none_or(|here| here.boot != member.boot)
+                self.nodes
+                    .view()
+                    .members
+                    .get(&member.id)
+                    .is_none_or(|here| here.boot != member.boot)
             })
             .cloned()
             .collect();
@@ -223,7 +228,8 @@ impl Controller {
             self.lose(now, member, out);
         }
         let came: Vec<Member> = self
-            .view
+            .nodes
+            .view()
             .members
             .values()
             .filter(|member| !self.members.knows(member))
@@ -241,7 +247,7 @@ impl Controller {
 
     fn lose(&mut self, now: Now, member: &Member, out: &mut Vec<Effect>) {
         let node = member.id;
-        if self.remotes.contains(node) && !self.view.members.contains_key(&node) {
+        if self.remotes.contains(node) && !self.nodes.view().members.contains_key(&node) {
             return self.lose_route(now, member, out);
         }
         let was_never_active =
@@ -251,7 +257,7 @@ impl Controller {
         let orderly = record.is_some_and(|r| !r.may_run() && r.boot == member.boot);
         // If the node is still a member, it rebooted before its loss was detected, so its resources
         // are gone.
-        let has_rebooted = self.view.members.contains_key(&node);
+        let has_rebooted = self.nodes.view().members.contains_key(&node);
         // A daemon that has started since the record has not left in order, although it ran nothing.
         let has_left = orderly
             && record.and_then(|one| one.incarnation).is_none_or(|one| one == member.incarnation);
@@ -285,7 +291,7 @@ impl Controller {
 
     /// Stops tracking a node that has left the view, and its operations.
     pub(super) fn forget_member(&mut self, node: NodeId) {
-        self.watchdog_waits.remove(&node);
+        self.watchdogs.end_wait(node);
         self.members.remove(node);
         let operations: Vec<_> =
             self.in_flight.keys().filter(|key| key.node == node).cloned().collect();
@@ -307,7 +313,7 @@ impl Controller {
     /// has got no resources. In a pair, or if quorum is ignored, a node can serve without a record.
     pub(super) fn earlier_record(&self, member: &Member) -> Option<&NodeRecord> {
         let needs_record = self.duty() == Duty::Dc
-            && self.nodelist.len() > 2
+            && self.nodes.nodelist().len() > 2
             && !self.config.options().ignores_quorum()
             && self.records.proposed(member.id).is_none();
         self.records.get(member.id).filter(|record| needs_record && record.boot != member.boot)
@@ -438,12 +444,17 @@ impl Controller {
     /// Returns the nodes that have not joined, out of all configured nodes and all members. Absent
     /// nodes that were fenced and arbitrators are excluded.
     pub(super) fn not_joined(&self) -> impl Iterator<Item = NodeId> {
-        let all: BTreeSet<NodeId> =
-            self.nodelist.keys().chain(self.cluster_view.members.keys()).copied().collect();
+        let all: BTreeSet<NodeId> = self
+            .nodes
+            .nodelist()
+            .keys()
+            .chain(self.nodes.cluster_view().members.keys())
+            .copied()
+            .collect();
         let is_expected = |node: &NodeId| {
             let record = self.records.get(*node);
-            let is_off = !self.view.members.contains_key(node)
-                && !self.unproven.contains(node)
+            let is_off = !self.nodes.view().members.contains_key(node)
+                && !self.doubts.unproven().contains(node)
                 && record.is_some_and(|record| record.state == RecordState::Fenced);
             let has_joined = self.members.get(*node).is_some_and(MemberState::has_joined);
             !is_off && !has_joined && !self.is_arbitrator(*node)
@@ -531,44 +542,6 @@ impl Controller {
         self.continue_reunion(now, node, out);
     }
 
-    /// Stores the watchdog that a member reported, and writes it to the replicated log so that a
-    /// later DC also knows about it.
-    pub(super) fn watchdog_reported(
-        &mut self,
-        now: Now,
-        node: NodeId,
-        watchdog: Watchdog,
-        out: &mut Vec<Effect>,
-    ) {
-        self.watchdogs.insert(node, watchdog);
-        self.record_watchdog(now, node, out);
-    }
-
-    /// Adds a member's watchdog to its record in the replicated log, if that record marks the
-    /// member's current boot as `Active`.
-    pub(super) fn record_watchdog(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
-        let boot = self.view.members.get(&node).map(|member| member.boot);
-        let is_active = |boot: &BootId| {
-            let record = self.records.get(node);
-            record.is_some_and(|r| r.state == RecordState::Active && r.boot == *boot)
-        };
-        if let Some(boot) = boot.filter(is_active) {
-            self.propose_active(now, node, boot, false, out);
-        }
-    }
-
-    /// Returns the watchdog that a member has reported since its daemon last started.
-    pub(super) fn watchdog_of(&self, node: NodeId) -> Option<Watchdog> {
-        if self.remotes.contains(node) {
-            return self.remote_watchdog(node);
-        }
-        let member = self.view.members.get(&node)?;
-        let is_current_incarnation = |watchdog: &Watchdog| watchdog.life == member.incarnation;
-        let recorded = self.records.get(node).filter(|record| record.boot == member.boot);
-        let reported = self.watchdogs.get(&node).copied().filter(is_current_incarnation);
-        reported.or_else(|| recorded?.watchdog.filter(is_current_incarnation))
-    }
-
     /// Proposes to the replicated log that resources may run on a node in the given boot (an
     /// `Active` record). No resource starts there before this is committed.
     ///
@@ -631,7 +604,7 @@ impl Controller {
     pub(super) fn records_outdated(&mut self, now: Now, is_promoted: bool, out: &mut Vec<Effect>) {
         self.doubt_remotes(now, is_promoted || self.config.options().ignores_quorum(), out);
         if is_promoted {
-            for member in self.view.members.values().cloned().collect::<Vec<_>>() {
+            for member in self.nodes.view().members.values().cloned().collect::<Vec<_>>() {
                 self.doubt_access(now, member.id, out);
                 self.propose_active(now, member.id, member.boot, false, out);
             }
@@ -649,7 +622,7 @@ impl Controller {
             let is_awaited = !member.has_reported() && member.fault().is_none();
             (self.config.options().fencing || is_awaited)
                 && !member.has_joined()
-                && (self.unproven.contains(node)
+                && (self.doubts.unproven().contains(node)
                     || record.is_some_and(|r| r.may_run() && r.boot == member.boot()))
         };
         self.members.all().filter(is_unknown).map(|(node, _)| node)
@@ -675,7 +648,7 @@ impl Controller {
         records: BTreeMap<NodeId, NodeRecord>,
         out: &mut Vec<Effect>,
     ) {
-        let old = self.records.replace(records, &self.view);
+        let old = self.records.replace(records, self.nodes.view());
         if !self.decides() {
             return;
         }
@@ -697,7 +670,7 @@ impl Controller {
                 RecordState::Clean => {
                     self.handle_clean_record(now, &record, out);
                     let NodeRecord { node, boot, .. } = record;
-                    if !self.members.is_leaving(node) && self.view.has_boot(node, boot) {
+                    if !self.members.is_leaving(node) && self.nodes.view().has_boot(node, boot) {
                         // Mark the node as active again. It withdrew its shutdown request after its
                         // clean shutdown was proposed to the replicated log.
                         self.reactivate(now, node, boot, out);
@@ -714,7 +687,7 @@ impl Controller {
         let forgotten: Vec<NodeId> = old
             .keys()
             .filter(|node| self.records.get(**node).is_none())
-            .filter(|node| !self.view.members.contains_key(*node))
+            .filter(|node| !self.nodes.view().members.contains_key(*node))
             .copied()
             .collect();
         for node in forgotten {
@@ -738,11 +711,12 @@ impl Controller {
             !known.contains_key(node) && known.values().all(|other| other != *name)
         };
         let added: Vec<NodeId> = self
-            .nodelist
+            .nodes
+            .nodelist()
             .iter()
             .filter(is_new)
             .map(|(node, _)| *node)
-            .filter(|node| !self.view.members.contains_key(node))
+            .filter(|node| !self.nodes.view().members.contains_key(node))
             .filter(|node| self.section.state_of(*node).is_none())
             .filter(|node| self.records.get(*node).is_none_or(|record| !record.may_run()))
             .collect();
@@ -762,7 +736,7 @@ impl Controller {
     /// is still in the CIB's configuration is kept too, because the scheduler fences a configured
     /// node that has no state.
     pub(super) fn forget_removed(&mut self, now: Now, out: &mut Vec<Effect>) {
-        if self.nodelist.is_empty() || self.duty() != Duty::Dc {
+        if self.nodes.nodelist().is_empty() || self.duty() != Duty::Dc {
             return;
         }
         let fencing = self.config.options().fencing;
@@ -775,9 +749,9 @@ impl Controller {
             .children()
             .filter(|state| state.get("remote_node").is_none())
             .filter_map(|state| state.id()?.parse().ok().map(NodeId))
-            .filter(|node| !self.nodelist.contains_key(node))
+            .filter(|node| !self.nodes.nodelist().contains_key(node))
             .filter(|node| !self.config.options().nodes.contains_key(node))
-            .filter(|node| !self.view.members.contains_key(node) && harmless(node))
+            .filter(|node| !self.nodes.view().members.contains_key(node) && harmless(node))
             .collect();
         for node in removed {
             let name = self.name(node);

@@ -49,14 +49,15 @@ impl Controller {
     pub(super) fn absent_target(&self, source: NodeId, resource: &ResourceId) -> Option<NodeId> {
         let (_, name) =
             self.departure(source, resource).filter(|(_, name)| !self.responds(name))?;
-        let listed = self.nodelist.iter().find(|(_, one)| one.as_str().eq_ignore_ascii_case(name));
+        let listed =
+            self.nodes.nodelist().iter().find(|(_, one)| one.as_str().eq_ignore_ascii_case(name));
         let target = listed.map(|(node, _)| *node).or_else(|| self.remotes.any_id(name))?;
         (!self.config.options().fencing || !self.is_empty(target)).then_some(target)
     }
 
     /// Returns `true` if an unfinished migration may have brought a resource to an absent node.
     pub fn is_absent_target(&self, node: NodeId) -> bool {
-        self.nodelist.keys().chain(self.view.members.keys()).any(|source| {
+        self.nodes.nodelist().keys().chain(self.nodes.view().members.keys()).any(|source| {
             let mut resources = self.histories_on(*source).filter_map(Element::id);
             resources.any(|id| self.absent_target(*source, &id.into()) == Some(node))
         })
@@ -69,7 +70,7 @@ impl Controller {
         resource: &ResourceId,
     ) -> Option<NodeId> {
         let target = self.absent_target(source, resource)?;
-        self.postponed_cleanups.insert((target, resource.clone()), "plan");
+        self.postponed_cleanups.postpone(target, resource.clone(), "plan");
         Some(target)
     }
 
@@ -140,15 +141,15 @@ impl Controller {
     /// Lets the next plan probe each migratable resource that no history shows as active. The copy of
     /// the status section that a new DC begins with may be outdated or empty.
     fn probe_possible_targets(&mut self) {
-        let members = self.view.members.keys().copied();
+        let members = self.nodes.view().members.keys().copied();
         let silent: Vec<_> = members.filter(|node| !self.members.is_responsive(*node)).collect();
         // A lost node may return before it is fenced.
         let is_lost =
-            |one: &&NodeRecord| one.may_run() && !self.view.members.contains_key(&one.node);
+            |one: &&NodeRecord| one.may_run() && !self.nodes.view().members.contains_key(&one.node);
         let lost: Vec<_> = self.records.all().filter(is_lost).map(|one| one.node).collect();
         self.migrations.doubt_again_for(silent.into_iter().chain(lost));
         // A resource that a stopped node has left running may have migrated to a member.
-        let nodes = self.nodelist.keys().copied();
+        let nodes = self.nodes.nodelist().keys().copied();
         let others: Vec<_> = nodes.filter(|node| !self.shows_left_running(*node)).collect();
         self.probe_migratable(&others);
     }
@@ -156,7 +157,7 @@ impl Controller {
     /// Requires a probe of each migratable resource on all members, unless the history of a
     /// responsive member or of one of the `others` shows it as active.
     fn probe_migratable(&mut self, others: &[NodeId]) {
-        let members: Vec<_> = self.view.members.keys().copied().collect();
+        let members: Vec<_> = self.nodes.view().members.keys().copied().collect();
         let sequence = self.mandate.next_sequence();
         for resource in self.migratable().into_iter().map(ResourceId::from) {
             // A failed probe does not show where the resource is.
@@ -224,7 +225,8 @@ impl Controller {
                 && entry.get("rc-code") == Some("0")
                 && ends(entry).is_some_and(|(_, target)| self.responds(target))
         };
-        let sources = self.view.members.keys().filter(|node| self.members.is_responsive(**node));
+        let sources =
+            self.nodes.view().members.keys().filter(|node| self.members.is_responsive(**node));
         let abandoned = sources.flat_map(|source| {
             let histories =
                 self.histories_on(*source).filter(|all| all.children().any(has_returned));
@@ -258,14 +260,14 @@ impl Controller {
 
     /// Returns `true` if a resource may have arrived on `node` without an entry in its history.
     pub(super) fn is_migration_target(&self, node: NodeId, resource: &ResourceId) -> bool {
-        let mut sources = self.view.members.keys().chain(self.nodelist.keys());
+        let mut sources = self.nodes.view().members.keys().chain(self.nodes.nodelist().keys());
         sources.any(|source| self.migration_target(*source, resource) == Some(node))
     }
 
     /// Returns the migrations whose source is lost or silent. They go on until it is fenced, but a
     /// lost ticket cannot wait for that.
     pub(super) fn lost_migrations(&self) -> impl Iterator<Item = Occupant<'_>> {
-        let can_fence = self.config.options().fencing && self.view.quorate;
+        let can_fence = self.config.options().fencing && self.nodes.view().quorate;
         let pending = self.section.pending_by_node().take_while(move |_| can_fence);
         pending
             .filter(|(_, one)| one.action == AgentAction::MigrateTo.name())
@@ -358,7 +360,7 @@ impl Controller {
 
     /// Records a stop that this DC has requested, if it follows a migration to `node`.
     pub(super) fn note_stop_on_target(&mut self, node: NodeId, resource: &ResourceId) {
-        let mut sources = self.view.members.keys();
+        let mut sources = self.nodes.view().members.keys();
         let source = sources.find(|source| self.migration_target(**source, resource) == Some(node));
         let departure = source.and_then(|source| self.departure_entry(*source, resource));
         if let Some(key) =
@@ -379,13 +381,13 @@ impl Controller {
         let Some(mut record) = self.reported_failure(now, target, resource) else {
             // An absent target may bring an outdated history when it joins, so probe it then.
             if !self.members.is_responsive(target) {
-                self.postponed_cleanups.insert((target, resource.clone()), "plan");
+                self.postponed_cleanups.postpone(target, resource.clone(), "plan");
             }
             return;
         };
         record.exit_reason.clone_from(&reason);
         // A probe would take a partly received machine for a running one.
-        self.postponed_cleanups.remove(&(target, resource.clone()));
+        self.postponed_cleanups.cancel(target, resource);
         self.date_after_history(target, &mut record);
         self.emit_operation(target, record, out);
         self.want_plan(now, Urgency::Now, reason);
@@ -423,10 +425,11 @@ impl Controller {
     /// Returns `true` while a resource's migration is unfinished and the controller is at work on it.
     pub(super) fn has_running_migration(&self, now: Now, resource: &ResourceId) -> bool {
         let id = base_id(resource.as_str());
-        self.view
+        self.nodes
+            .view()
             .members
             .keys()
-            .chain(self.nodelist.keys())
+            .chain(self.nodes.nodelist().keys())
             .any(|node| self.is_migrating(*node, resource))
             && (self.expects_arrival()
                 || !self.planning.is_idle()

@@ -73,7 +73,7 @@ impl Controller {
     }
 
     pub(super) fn member_named(&self, name: &str) -> Option<NodeId> {
-        let mut members = self.view.members.values();
+        let mut members = self.nodes.view().members.values();
         members.find(|one| one.name.as_str().eq_ignore_ascii_case(name)).map(|one| one.id)
     }
 
@@ -93,9 +93,9 @@ impl Controller {
                 let active = self.histories_on(node).filter(|history| may_be_active(history));
                 RemoteNode {
                     node,
-                    connection: remote.name.to_string(),
-                    container: remote.container.as_ref().map(ToString::to_string),
-                    is_connected: self.view.members.contains_key(&node),
+                    connection: remote.name().to_string(),
+                    container: remote.container().map(ToString::to_string),
+                    is_connected: self.nodes.view().members.contains_key(&node),
                     is_lost: self.hides_resources(node),
                     is_booting: self.is_booting(node),
                     resources: active
@@ -110,7 +110,7 @@ impl Controller {
     /// Returns the stops, demotions and probes in a plan that lost quorum or a lost ticket calls for.
     fn urgent_actions(&self, graph: &TransitionGraph) -> Vec<ActionId> {
         let policy = self.config.options().no_quorum_policy.as_str();
-        let lacks_quorum = !self.view.quorate && !matches!(policy, "ignore" | "freeze");
+        let lacks_quorum = !self.nodes.view().quorate && !matches!(policy, "ignore" | "freeze");
         let losses = self.ticket_losses();
         let is_urgent = |action: &&GraphAction| {
             let id = action.base_id().unwrap_or_default();

@@ -130,9 +130,9 @@ impl Controller {
         self.let_connections_migrate(&mut document);
         document.push(self.status_for_planning());
         self.add_tickets(&mut document);
-        document.set("have-quorum", if self.view.quorate { "1" } else { "0" });
+        document.set("have-quorum", if self.nodes.view().quorate { "1" } else { "0" });
         document.set("dc-uuid", self.identity.me.to_string());
-        if !self.view.quorate && document.get("epoch") == Some("0") {
+        if !self.nodes.view().quorate && document.get("epoch") == Some("0") {
             // A node can be given resources before its copy of the configuration arrives. The
             // scheduler would not stop them, because fencing is on by default and has no device.
             let pair = Element::new("nvpair").with("id", "no-copy-fencing");
@@ -140,7 +140,7 @@ impl Controller {
             let set = Element::new("cluster_property_set").with("id", "no-copy").with_child(pair);
             document.child_or_insert("configuration").child_or_insert("crm_config").push(set);
         }
-        if self.had_quorum && !self.view.quorate {
+        if self.nodes.had_quorum() && !self.nodes.view().quorate {
             // This attribute makes the scheduler apply `no-quorum-policy=fence` to this partition.
             document.set("no-quorum-panic", "1");
         }
@@ -154,13 +154,13 @@ impl Controller {
     /// configuration.
     fn name_members(&self, document: &mut Element) {
         let known = &self.config.options().nodes;
-        let members = &self.cluster_view.members;
+        let members = &self.nodes.cluster_view().members;
         let is_doubted = |(id, _): &(&NodeId, &NodeName)| {
-            self.unproven.contains(id)
+            self.doubts.unproven().contains(id)
                 && !members.contains_key(id)
                 && !self.records.get(**id).is_some_and(NodeRecord::may_run)
         };
-        let doubted = self.nodelist.iter().filter(is_doubted);
+        let doubted = self.nodes.nodelist().iter().filter(is_doubted);
         let is_new = |(id, name): &(&NodeId, &NodeName)| {
             !known.contains_key(id) && known.values().all(|other| other != *name)
         };
@@ -183,7 +183,7 @@ impl Controller {
             options.fencing
                 && !options.nodes.contains_key(node)
                 && !options.nodes.values().any(is_named)
-                && !self.view.members.contains_key(node)
+                && !self.nodes.view().members.contains_key(node)
                 && may_run(node)
         });
         for (node, name) in removed {

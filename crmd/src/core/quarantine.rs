@@ -40,7 +40,7 @@ impl Controller {
                 RecordState::Active | RecordState::Clean => record.may_be_cut_off(),
                 RecordState::Condemned => false,
             };
-            was_cut_off && self.view.has_boot(node, record.boot)
+            was_cut_off && self.nodes.view().has_boot(node, record.boot)
         };
         self.config.options().unfencing
             && Safeguard::UnfenceAfterStop.is_enabled()
@@ -91,7 +91,7 @@ impl Controller {
                 RecordState::Fenced | RecordState::Condemned => false,
             };
             may_run
-                && self.view.has_boot(node, record.boot)
+                && self.nodes.view().has_boot(node, record.boot)
                 && self.config.options().unfencing
                 && !self.is_unfenced(node)
         })
@@ -135,9 +135,10 @@ impl Controller {
             !record.left_running.is_empty()
                 || (self.quarantines.joined_with_resources(node) && self.may_run_anything(node))
         });
-        let is_absent =
-            |other: &NodeId| !self.view.members.contains_key(other) && !self.is_arbitrator(*other);
-        has_left_resources && self.nodelist.keys().any(is_absent)
+        let is_absent = |other: &NodeId| {
+            !self.nodes.view().members.contains_key(other) && !self.is_arbitrator(*other)
+        };
+        has_left_resources && self.nodes.nodelist().keys().any(is_absent)
     }
 
     /// Quarantines a node that a plan unfences, if it may have been cut off before it joined, and
@@ -256,7 +257,7 @@ impl Controller {
             (Some(Stage::Probing { unknown: Some(unknown) }), false) => {
                 let is_known = |id: &String| scheduler_input::has_history(self.status(), node, id);
                 let is_idle = !self.in_flight.iter().any(|(key, _)| key.node == node)
-                    && !self.postponed_cleanups.keys().any(|(other, _)| *other == node)
+                    && !self.postponed_cleanups.nodes().any(|other| other == node)
                     // A record that is still on its way would begin the quarantine again.
                     && self.records.proposed(node).is_none()
                     && self.migratable().iter().all(|id| is_known(id) || self.planning.is_idle());
@@ -301,12 +302,12 @@ impl Controller {
         nodes: BTreeSet<NodeId>,
         out: &mut Vec<Effect>,
     ) {
-        let former = std::mem::replace(&mut self.being_fenced, nodes);
+        let former = self.doubts.replace_being_fenced(nodes);
         if former.iter().any(|node| self.remotes.contains(*node) && !self.is_being_fenced(*node)) {
             self.update_remotes(now, out);
         }
         for node in former {
-            if self.decides() && !self.being_fenced.contains(&node) {
+            if self.decides() && !self.doubts.is_being_fenced(node) {
                 self.admit(now, node, out);
                 self.send_held(now, node, out);
             }
@@ -322,7 +323,7 @@ impl Controller {
     }
 
     pub(super) fn is_being_fenced(&self, node: NodeId) -> bool {
-        self.being_fenced.contains(&node) && Safeguard::HoldWhileFencing.is_enabled()
+        self.doubts.is_being_fenced(node) && Safeguard::HoldWhileFencing.is_enabled()
     }
 
     /// Proposes to the replicated log that resources may run on a member, provided that it has

@@ -15,7 +15,6 @@ use super::controller::Controller;
 use super::history::is_pending;
 use super::interface::{Duty, Effect, Now};
 use super::journal::JournalEvent;
-use super::state::Reunion;
 
 /// The state of an active resource on one node, derived from its history.
 #[derive(Clone, Copy, Debug)]
@@ -45,10 +44,8 @@ impl Controller {
     pub(super) fn expect_reunion(&mut self, node: NodeId) {
         let is_unfenced = !self.config.options().fencing && !self.remotes.contains(node);
         if is_unfenced && self.duty() == Duty::Dc && self.members.get(node).is_none() {
-            self.returning.insert(node);
-            if self.nodelist.len() == 2 {
-                self.reunion = Reunion::Joining { node, served: false };
-            }
+            let is_pair = self.nodes.nodelist().len() == 2;
+            self.reunion.begin(node, is_pair);
         }
     }
 
@@ -69,7 +66,7 @@ impl Controller {
             .filter(|top| !matches!(top.name(), "primitive" | "group"))
             .flat_map(|top| top.descendants().filter_map(move |part| Some((part.id()?, top))))
             .collect();
-        for member in self.view.members.keys().filter(|member| **member != node) {
+        for member in self.nodes.view().members.keys().filter(|member| **member != node) {
             for (resource, activity) in activities(self.history_of(*member).as_deref()) {
                 let Some(copy) = own.get(&resource) else { continue };
                 let are_promoted = copy.is_promoted && activity.is_promoted;
@@ -84,37 +81,27 @@ impl Controller {
     /// Records that the node `from`, which is rejoining, ran resources on its own while it was
     /// separated from this node.
     pub(super) fn served_alone(&mut self, from: NodeId) {
-        if let Reunion::Joining { node, served } = &mut self.reunion {
-            *served |= *node == from;
-        }
+        self.reunion.note_served_alone(from);
     }
 
     /// Returns `true` if a node's history report is outdated, because it was requested before the
     /// node was told to stop resources that were active on both nodes after a split brain.
     pub(super) fn predates_reunion(&self, node: NodeId, asked_at: u64) -> bool {
-        let Reunion::Stopping { joins, .. } = &self.reunion else { return false };
-        joins.get(&node).is_some_and(|join| asked_at < *join)
+        self.reunion.predates_stops(node, asked_at)
     }
 
     /// Continues to resolve resources that are active on two nodes after a split brain, now that
     /// the member `from` has reported its history.
     pub(super) fn continue_reunion(&mut self, now: Now, from: NodeId, out: &mut Vec<Effect>) {
-        if self.returning.remove(&from) {
+        if self.reunion.take_returning(from) {
             let duplicates = self.duplicates_of(from);
             if !duplicates.is_empty() {
                 out.push(Effect::RanTwice { node: from, duplicates });
             }
         }
-        match &mut self.reunion {
-            Reunion::Joining { node, served } if *node == from => {
-                let served = *served;
-                self.stop_second_copies(now, from, served, out);
-            }
-            Reunion::Stopping { joins, .. } => {
-                joins.remove(&from);
-                self.end_reunion(out);
-            }
-            Reunion::None | Reunion::Joining { .. } => {}
+        match self.reunion.note_history(from) {
+            Some(served) => self.stop_second_copies(now, from, served, out),
+            None => self.end_reunion(out),
         }
     }
 
@@ -146,7 +133,7 @@ impl Controller {
         let addresses = self.addresses_of(&shared);
         let mut joins = BTreeMap::new();
         for (node, resources) in stops.clone() {
-            let Some(member) = self.view.members.get(&node).cloned() else { continue };
+            let Some(member) = self.nodes.view().members.get(&node).cloned() else { continue };
             let what = JournalEvent::SplitHealed {
                 node: member.name.clone(),
                 peer: self.name(if node == me { other } else { me }),
@@ -163,28 +150,23 @@ impl Controller {
                 ExecutorCommand::Join { authority }
             });
         }
-        self.reunion = Reunion::Stopping { joins, stops, addresses };
+        self.reunion.begin_stops(joins, stops, addresses);
         self.end_reunion(out);
     }
 
     /// Finishes the recovery from a split brain once all duplicate resource instances are stopped,
     /// and announces the affected IP addresses.
     fn end_reunion(&mut self, out: &mut Vec<Effect>) {
-        let Reunion::Stopping { joins, addresses, .. } = &mut self.reunion else { return };
-        if joins.is_empty() {
-            if !addresses.is_empty() {
-                out.push(Effect::Announce(std::mem::take(addresses)));
-            }
-            self.reunion = Reunion::None;
+        let addresses = self.reunion.finish();
+        if !addresses.is_empty() {
+            out.push(Effect::Announce(addresses));
         }
     }
 
     /// Returns the resource instances that are still being stopped because they were active on both
     /// nodes after a split brain, each with its node.
     pub(super) fn second_copies(&self) -> Vec<(NodeId, &str)> {
-        let Reunion::Stopping { joins, stops, .. } = &self.reunion else { return Vec::new() };
-        let stopping = stops.iter().filter(|(node, _)| joins.contains_key(node));
-        stopping.flat_map(|(node, ids)| ids.iter().map(|id| (*node, id.as_str()))).collect()
+        self.reunion.second_copies()
     }
 
     /// Returns the `ip` parameters of these resources.

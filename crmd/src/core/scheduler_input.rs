@@ -78,7 +78,9 @@ impl Controller {
             }
         }
         // A node can be lost before its request to leave or to be fenced is carried out.
-        for node in self.attributes.nodes().filter(|node| !self.view.members.contains_key(node)) {
+        for node in
+            self.attributes.nodes().filter(|node| !self.nodes.view().members.contains_key(node))
+        {
             for request in [SHUTDOWN, TERMINATE] {
                 if self.attributes.get(node, request).is_some() {
                     let (set, name, value) = (None, request.to_owned(), None);
@@ -97,8 +99,12 @@ impl Controller {
             let mark = StatusChange::Attribute { node, set: None, name, value };
             status::apply(Arc::make_mut(&mut section), &mark);
         }
-        for node in
-            self.unproven.iter().copied().filter(|node| !self.view.members.contains_key(node))
+        for node in self
+            .doubts
+            .unproven()
+            .iter()
+            .copied()
+            .filter(|node| !self.nodes.view().members.contains_key(node))
         {
             let (name, presence) = (self.name(node), Presence::Lost);
             status::apply(
@@ -107,7 +113,7 @@ impl Controller {
             );
         }
         let is_out = |node: &NodeId| self.is_cut_off(*node) || self.is_quarantined(*node);
-        for node in self.view.members.keys().copied().filter(is_out) {
+        for node in self.nodes.view().members.keys().copied().filter(is_out) {
             let section = Arc::make_mut(&mut section);
             if self.is_quarantined_in_standby(node) {
                 for name in ["standby", pengine::QUARANTINE_ATTRIBUTE] {
@@ -147,10 +153,10 @@ impl Controller {
         let stops_resources = match options.no_quorum_policy.as_str() {
             "ignore" => false,
             "freeze" => self.has_lost_ticket(),
-            "fence" | "suicide" => !(options.fencing && self.had_quorum),
+            "fence" | "suicide" => !(options.fencing && self.nodes.had_quorum()),
             _ => true,
         };
-        self.duty() == Duty::Coordinator && !self.view.quorate && stops_resources
+        self.duty() == Duty::Coordinator && !self.nodes.view().quorate && stops_resources
     }
 
     /// Returns the absent nodes whose histories the scheduler does not see, because quorum or a ticket
@@ -158,14 +164,15 @@ impl Controller {
     /// fenced. A coordinator starts nothing, and other starts still wait for the fencing.
     pub(super) fn hidden_nodes(&self) -> Vec<NodeId> {
         let awaits_fencing = |node: NodeId| {
-            (self.duty() == Duty::Coordinator && self.view.quorate)
+            (self.duty() == Duty::Coordinator && self.nodes.view().quorate)
                 || self.fencings.is_awaited(node)
         };
-        self.nodelist
+        self.nodes
+            .nodelist()
             .keys()
             .copied()
             .filter(|node| {
-                !self.view.members.contains_key(node) && self.history_of(*node).is_some()
+                !self.nodes.view().members.contains_key(node) && self.history_of(*node).is_some()
             })
             .filter(|node| {
                 self.stops_for_quorum()
@@ -181,7 +188,7 @@ impl Controller {
         self.records.get(node).is_some_and(|record| {
             record.state == RecordState::Fenced
                 && record.stays
-                && self.view.has_boot(node, record.boot)
+                && self.nodes.view().has_boot(node, record.boot)
         })
     }
 
@@ -195,7 +202,7 @@ impl Controller {
     }
 
     pub(super) fn is_active_elsewhere(&self, node: NodeId, resource: &str) -> bool {
-        let mut others = self.view.members.keys().filter(|member| **member != node);
+        let mut others = self.nodes.view().members.keys().filter(|member| **member != node);
         others.any(|member| is_active(self.status(), *member, resource))
     }
 }

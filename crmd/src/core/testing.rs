@@ -181,7 +181,7 @@ impl World {
                         }
                     }
                     Effect::Survey { node } => {
-                        let members = self.controller.cluster_view.members.keys().copied();
+                        let members = self.controller.nodes.cluster_view().members.keys().copied();
                         let (reached, missed) =
                             members.partition(|member| self.reaching.contains(member));
                         events.push_back(Event::Surveyed { node, reached, missed });

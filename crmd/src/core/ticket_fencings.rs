@@ -35,12 +35,12 @@ impl Controller {
             let own = all.filter(|one| one.id().is_some_and(|id| resources.contains(base_id(id))));
             holders.extend(own.filter(|one| shows_activity(one)).map(|one| (node, one.clone())));
         }
-        self.fencings.set_ticket_holders(holders);
+        self.tickets.note_fencings(holders);
     }
 
     /// Shows these resources as they were before their executors stopped or demoted them.
     pub(super) fn keep_ticket_fencings(&self, section: &mut Arc<Element>) {
-        let holders = self.fencings.ticket_holders();
+        let holders = self.tickets.fenced_holders();
         if holders.is_empty() {
             return;
         }
@@ -51,7 +51,7 @@ impl Controller {
             let is_unplanned =
                 last.is_some_and(|one| one.get("transition-key") == Some(UNPLANNED_TRANSITION_KEY));
             // An active resource on a node that has been fenced would cause a second fencing.
-            let is_unfenced = self.view.members.contains_key(node) && !self.is_empty(*node);
+            let is_unfenced = self.nodes.view().members.contains_key(node) && !self.is_empty(*node);
             if is_unplanned
                 && is_unfenced
                 && resources.contains(base_id(id))

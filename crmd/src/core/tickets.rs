@@ -86,7 +86,7 @@ fn may_run(resource: &Element, lrm: &Element) -> bool {
 impl Controller {
     /// Stores the new states of the tickets. A renewal causes no plan.
     pub(super) fn tickets_changed(&mut self, now: Now, tickets: Option<Arc<Element>>) {
-        let former = std::mem::replace(&mut self.tickets, tickets.clone());
+        let former = self.tickets.replace(tickets.clone());
         let states = former.iter().chain(&tickets).flat_map(|all| all.children());
         for id in states.filter_map(Element::id).collect::<BTreeSet<_>>() {
             let (old, new) = (state_of(former.as_deref(), id), state_of(tickets.as_deref(), id));
@@ -126,14 +126,14 @@ impl Controller {
     /// Returns `true` if a resource in this partition must stop because its ticket is not granted.
     pub(super) fn has_lost_ticket(&self) -> bool {
         let histories: Vec<Arc<Element>> =
-            self.view.members.keys().filter_map(|node| self.history_of(*node)).collect();
+            self.nodes.view().members.keys().filter_map(|node| self.history_of(*node)).collect();
         let document = self.config.document();
-        document.is_some_and(|document| needs_stop(document, self.tickets.as_deref(), &histories))
+        document.is_some_and(|document| needs_stop(document, self.tickets.states(), &histories))
     }
 
     pub(super) fn ticket_losses(&self) -> TicketLosses {
         let Some(cib) = self.config.document() else { return TicketLosses::default() };
-        let lost = lost_constraints(cib, self.tickets.as_deref());
+        let lost = lost_constraints(cib, self.tickets.states());
         let (demoted, stopped): (Vec<_>, Vec<_>) = lost.partition(|one| is_about_promotion(one));
         TicketLosses {
             stopped: constrained_by(cib, &stopped),
@@ -144,7 +144,7 @@ impl Controller {
     /// Returns the resources that need a ticket which is not granted, with `loss-policy=fence`.
     pub(super) fn fenced_for_tickets(&self) -> BTreeSet<String> {
         let Some(cib) = self.config.document() else { return BTreeSet::new() };
-        let lost = lost_constraints(cib, self.tickets.as_deref());
+        let lost = lost_constraints(cib, self.tickets.states());
         constrained_by(cib, &Vec::from_iter(lost.filter(|one| has_policy(one, "fence"))))
     }
 
@@ -153,9 +153,7 @@ impl Controller {
     /// A partition without a DC may be unable to fence, and the scheduler does not stop a resource
     /// on a node that is to be fenced. `loss-policy=fence` therefore becomes `stop` there.
     pub(super) fn add_tickets(&self, document: &mut Element) {
-        if let Some(tickets) = &self.tickets {
-            document.child_or_insert("status").push(Arc::clone(tickets));
-        }
+        self.tickets.add_to(document);
         if self.duty() != Duty::Coordinator {
             return;
         }

@@ -45,8 +45,9 @@ impl Controller {
             return Treatment::Ignore;
         }
         // If quorum is ignored, nothing starts before a member that may have served has reported.
-        let blocks_starts =
-            self.ignores_missing_quorum() && self.unproven.contains(&node) && !member.has_joined();
+        let blocks_starts = self.ignores_missing_quorum()
+            && self.doubts.unproven().contains(&node)
+            && !member.has_joined();
         if !(self.duty() == Duty::Dc || blocks_starts) || !self.config.options().fencing {
             return Treatment::Wait;
         }
@@ -63,7 +64,7 @@ impl Controller {
     /// cluster has started none since the member booted, or it has stopped all of them again.
     pub fn has_started_nothing(&self, node: NodeId) -> bool {
         let Some(record) = self.records.get(node) else { return false };
-        let has_rebooted = !self.view.has_boot(node, record.boot);
+        let has_rebooted = !self.nodes.view().has_boot(node, record.boot);
         let has_stopped_all = record.state == RecordState::Clean && record.left_running.is_empty();
         // The node runs nothing if it has rebooted, or if it stopped everything. The latter is not
         // trusted with `no-quorum-policy=ignore`, where resources start without an entry in the
@@ -75,7 +76,7 @@ impl Controller {
             true => has_rebooted && node != self.identity.me && !self.remotes.contains(node),
             false => has_rebooted || has_stopped_all,
         };
-        is_empty && self.records.proposed(node).is_none() && !self.unproven.contains(&node)
+        is_empty && self.records.proposed(node).is_none() && !self.doubts.unproven().contains(&node)
     }
 
     /// Handles an operation whose result is overdue.

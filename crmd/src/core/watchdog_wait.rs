@@ -1,25 +1,53 @@
-//! Delays the first start on a joining node until it has reported its watchdog.
+//! Records the watchdogs of members, and delays the first start on a node until it reports one.
 //!
 //! sbd arms the watchdog a moment after the node has quorum. If the node became active before that
 //! and were lost, nothing could confirm that it is off.
 
-use model::{BootId, Monotonic, NodeId};
+use model::{BootId, NodeId};
 
 use super::controller::Controller;
+use super::entry::{RecordState, Watchdog};
 use super::interface::{Effect, Now};
 
-/// The longest wait, after which a node is taken to have no watchdog.
-const WAIT_MS: u64 = 3_000;
-
-/// A postponed call of [`Controller::propose_active`].
-#[derive(Clone, Copy, Debug)]
-pub(super) struct WatchdogWait {
-    pub(super) until: Monotonic,
-    boot: BootId,
-    has_joined: bool,
-}
-
 impl Controller {
+    /// Stores the watchdog that a member reported, and writes it to the replicated log so that a
+    /// later DC also knows about it.
+    pub(super) fn watchdog_reported(
+        &mut self,
+        now: Now,
+        node: NodeId,
+        watchdog: Watchdog,
+        out: &mut Vec<Effect>,
+    ) {
+        self.watchdogs.note_report(node, watchdog);
+        self.record_watchdog(now, node, out);
+    }
+
+    /// Adds a member's watchdog to its record in the replicated log, if that record marks the
+    /// member's current boot as `Active`.
+    pub(super) fn record_watchdog(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
+        let boot = self.nodes.view().members.get(&node).map(|member| member.boot);
+        let is_active = |boot: &BootId| {
+            let record = self.records.get(node);
+            record.is_some_and(|r| r.state == RecordState::Active && r.boot == *boot)
+        };
+        if let Some(boot) = boot.filter(is_active) {
+            self.propose_active(now, node, boot, false, out);
+        }
+    }
+
+    /// Returns the watchdog that a member has reported since its daemon last started.
+    pub(super) fn watchdog_of(&self, node: NodeId) -> Option<Watchdog> {
+        if self.remotes.contains(node) {
+            return self.remote_watchdog(node);
+        }
+        let member = self.nodes.view().members.get(&node)?;
+        let is_current_incarnation = |watchdog: &Watchdog| watchdog.life == member.incarnation;
+        let recorded = self.records.get(node).filter(|record| record.boot == member.boot);
+        let reported = self.watchdogs.reported_by(node).filter(is_current_incarnation);
+        reported.or_else(|| recorded?.watchdog.filter(is_current_incarnation))
+    }
+
     /// Returns `true` if a node must not become active yet, and begins the wait if necessary.
     pub(super) fn awaits_watchdog(
         &mut self,
@@ -33,18 +61,15 @@ impl Controller {
         if !is_empty || !is_expected || self.watchdog_of(node).is_some() {
             return false;
         }
-        let new = WatchdogWait { until: now.monotonic + WAIT_MS, boot, has_joined };
-        let wait = self.watchdog_waits.entry(node).or_insert(new);
-        (wait.boot, wait.has_joined) = (boot, wait.has_joined || has_joined);
-        now.monotonic < wait.until
+        self.watchdogs.wait_for(now.monotonic, node, boot, has_joined)
     }
 
     /// Makes the nodes active that have reported their watchdog or have run out of time.
     pub(super) fn end_watchdog_waits(&mut self, now: Now, out: &mut Vec<Effect>) {
-        for (node, wait) in self.watchdog_waits.clone() {
+        for (node, wait) in self.watchdogs.waits() {
             if now.monotonic >= wait.until || self.watchdog_of(node).is_some() {
                 self.propose_active(now, node, wait.boot, wait.has_joined, out);
-                self.watchdog_waits.remove(&node);
+                self.watchdogs.end_wait(node);
             }
         }
     }

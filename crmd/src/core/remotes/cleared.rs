@@ -21,10 +21,8 @@ impl Controller {
     /// Keeps the history that is about to be deleted, if the resource may be active on a remote node.
     pub(in crate::core) fn keep_cleared_history(&mut self, node: NodeId, resource: &ResourceId) {
         let history = self.resource_history(node, resource).filter(|one| shows_activity(one));
-        if let Some((mut history, remote)) = history.cloned().zip(self.remotes.get_mut(node)) {
-            // The cleanup ends the monitors.
-            history.retain_children(|entry| entry.get("interval") == Some("0"));
-            remote.watch.cleared.insert(resource.clone(), history);
+        if let Some(history) = history.cloned() {
+            self.remotes.keep_cleared(node, resource.clone(), history);
         }
     }
 
@@ -43,19 +41,22 @@ impl Controller {
     /// Returns `true` if a resource may be active on a remote node although it has no history there.
     pub(in crate::core) fn has_cleared_resources(&self, node: NodeId) -> bool {
         let mut cleared =
-            self.remotes.get(node).into_iter().flat_map(|one| one.watch.cleared.keys());
+            self.remotes.get(node).into_iter().flat_map(|one| one.contents().cleared());
         cleared.any(|resource| !has_history(self.status(), node, resource.as_str()))
     }
 
     /// Returns `true` if a new plan must be replaced by one that knows the deleted histories.
     pub(in crate::core) fn needs_cleared_histories(&mut self, graph: &TransitionGraph) -> bool {
         let mut is_needed = false;
-        let nodes = self.remotes.listed().filter(|(_, remote)| !remote.watch.cleared.is_empty());
+        let nodes = self
+            .remotes
+            .listed()
+            .filter(|(_, remote)| remote.contents().cleared().next().is_some());
         for node in nodes.map(|(node, _)| node).collect::<Vec<_>>() {
             let is_out = |router| self.is_cut_off(router) || self.is_quarantined(router);
             let omits_probes = self.omits_probes(node, graph)
                 || !graph.actions.values().any(|one| executing_node(one) == Some(node))
-                || !self.view.members.contains_key(&node)
+                || !self.nodes.view().members.contains_key(&node)
                 || self.router(node).is_some_and(is_out);
             let planned = graph.actions.values().filter_map(OperationKey::of_action);
             let probes: Vec<_> = planned
@@ -64,17 +65,9 @@ impl Controller {
                 .map(|key| key.resource)
                 .collect();
             let (is_empty, section) = (self.is_empty(node), Arc::clone(self.status()));
-            let Some(remote) = self.remotes.get_mut(node) else { continue };
-            let watch = &mut remote.watch;
-            let was_shown = watch.shows_cleared;
-            watch.cleared.retain(|resource, _| {
-                !is_empty
-                    && !has_history(&section, node, resource.as_str())
-                    && (was_shown || omits_probes || probes.contains(resource))
-            });
-            let lacks_probe = watch.cleared.keys().any(|resource| !probes.contains(resource));
-            is_needed |= lacks_probe && !was_shown;
-            watch.shows_cleared |= lacks_probe;
+            let is_known =
+                |resource: &ResourceId| is_empty || has_history(&section, node, resource.as_str());
+            is_needed |= self.remotes.review_cleared(node, &probes, omits_probes, is_known);
         }
         if !is_needed {
             self.hide_cleared_histories();
@@ -84,18 +77,14 @@ impl Controller {
 
     /// Lets the next plan do without the deleted histories, because it may be able to probe.
     pub(in crate::core) fn hide_cleared_histories(&mut self) {
-        for node in self.remotes.listed().map(|(node, _)| node).collect::<Vec<_>>() {
-            if let Some(remote) = self.remotes.get_mut(node) {
-                remote.watch.shows_cleared = false;
-            }
-        }
+        self.remotes.hide_cleared();
     }
 
     /// Adds the deleted histories that the scheduler must see to its input.
     pub(in crate::core) fn show_cleared_histories(&self, section: &mut Arc<Element>) {
         for (node, remote) in self.remotes.listed() {
-            if remote.watch.shows_cleared && !self.is_empty(node) {
-                for history in remote.watch.cleared.values() {
+            for history in remote.contents().shown_histories() {
+                if !self.is_empty(node) {
                     status::add_history(Arc::make_mut(section), node, history);
                 }
             }

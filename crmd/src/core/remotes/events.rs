@@ -10,11 +10,7 @@ impl Controller {
     /// Records each remote node of the next view that has another router in the same boot.
     pub(super) fn journal_moves(&mut self, now: Now, view: &View, out: &mut Vec<Effect>) {
         for member in view.members.values() {
-            let Some(remote) = self.remotes.get_mut(member.id) else { continue };
-            let Some(to) = remote.route.as_ref().map(|route| route.router) else { continue };
-            if let Some((from, boot)) = remote.last_router.replace((to, member.boot))
-                && from != to
-                && boot == member.boot
+            if let Some((from, to)) = self.remotes.note_working_route(member.id, member.boot)
                 && self.decides()
             {
                 let cut_off = self.cut_off_members(member.id).contains(&from);
@@ -33,16 +29,16 @@ impl Controller {
         reason: Option<String>,
         out: &mut Vec<Effect>,
     ) {
-        if let Some(remote) = self.remotes.get_mut(node) {
-            remote.last_router = None;
-        }
+        self.remotes.note_departure(node);
         Self::journal(now, JournalEvent::Lost { node: self.name(node), orderly, reason }, out);
     }
 
     /// Records the loss of a remote node that has lost its router and that no other node reaches.
     pub(super) fn journal_if_overdue(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
         let remote = self.remotes.get(node);
-        if remote.is_some_and(|one| one.watch.is_overdue && one.last_router.is_some()) {
+        if remote
+            .is_some_and(|one| one.absence().is_overdue() && one.connection().awaits_departure())
+        {
             let reason = "no node has connected to it within dc-deadtime".to_owned();
             self.journal_departure(now, node, false, Some(reason), out);
         }

@@ -5,7 +5,6 @@ use std::sync::Arc;
 
 use cib::Element;
 use cib::move_over::Mark;
-use model::remote::Greeting;
 use model::{AgentAction, BootId, NodeId, ResourceId};
 
 use crate::core::controller::Controller;
@@ -15,7 +14,7 @@ use crate::core::in_flight::{OperationKey, executing_node};
 use crate::core::interface::{Duty, Effect, Now};
 use crate::core::runner::{ActionState, Runner, StartOutcome};
 use crate::core::scheduler_input::{has_history, history_mut, is_active};
-use crate::core::state::{Remote, Route, Search, Urgency};
+use crate::core::state::{Remote, Route, Urgency};
 use crate::core::status::{self, RemoteMark, StatusChange};
 use crate::core::task::Task;
 
@@ -27,18 +26,18 @@ impl Controller {
         node: NodeId,
         out: &mut Vec<Effect>,
     ) -> Option<StartOutcome> {
-        let is_listed = self.remotes.get(node)?.is_listed;
+        let is_listed = self.remotes.get(node)?.is_listed();
         if self.config.options().ignores_quorum() {
             // Resources may have started without a record.
             return None;
         }
-        let is_half = 2 * self.cluster_view.members.len() <= self.nodelist.len();
-        if !self.view.quorate || (is_half && self.duty() != Duty::Dc) {
+        let is_half = 2 * self.nodes.cluster_view().members.len() <= self.nodes.nodelist().len();
+        if !self.nodes.view().quorate || (is_half && self.duty() != Duty::Dc) {
             // The majority may be using the node, or the other half, which is not fenced yet.
             return Some(StartOutcome::Failed);
         }
         let mut records = self.records.get(node).into_iter().chain(self.records.proposed(node));
-        if records.any(NodeRecord::may_run) || self.view.members.contains_key(&node) {
+        if records.any(NodeRecord::may_run) || self.nodes.view().members.contains_key(&node) {
             return None;
         }
         if is_listed {
@@ -56,7 +55,8 @@ impl Controller {
     ) -> BTreeSet<ActionId> {
         let waits = |fencing: &GraphAction| {
             let node = executing_node(fencing).filter(|node| self.members.is_responsive(*node))?;
-            let (router, connection) = (self.router(node)?, self.remotes.get(node)?.name.as_str());
+            let (router, connection) =
+                (self.router(node)?, self.remotes.get(node)?.name().as_str());
             let is_probe = |key: OperationKey| {
                 key.is_probe() && key.node == router && key.resource.as_str() == connection
             };
@@ -73,11 +73,7 @@ impl Controller {
     /// Lets the cluster connect to an overdue remote node that it could not fence and has not tried to
     /// reach, if the connection may run. The scheduler starts no connection before that fencing.
     pub(in crate::core) fn search_again(&mut self, node: NodeId) {
-        let watch = self.remotes.get_mut(node).map(|remote| &mut remote.watch);
-        let watch = watch.filter(|one| one.is_overdue && one.is_connection_planned);
-        if let Some(watch) = watch.filter(|one| one.search < Search::Connecting) {
-            (watch.due, watch.is_overdue, watch.search) = (None, false, Search::Unplanned);
-        }
+        self.remotes.retry_if_untried(node);
     }
 
     /// Returns `true` if a remote node has connected in another boot than its record names, and
@@ -92,7 +88,7 @@ impl Controller {
                 && !(one.boot == BootId(0) && is_moving())
         };
         self.config.options().unfencing
-            && self.remotes.get(node).is_some_and(|remote| remote.container.is_none())
+            && self.remotes.get(node).is_some_and(|remote| remote.container().is_none())
             && self
                 .records
                 .proposed(node)
@@ -114,8 +110,8 @@ impl Controller {
                 self.records.get(*node).is_some_and(|one| one.state == RecordState::Fenced);
             // The fencings of a coordinator change no record.
             let is_off = self.duty() != Duty::Dc && self.is_shown_fenced(*node);
-            remote.container.is_none()
-                && !self.view.members.contains_key(node)
+            remote.container().is_none()
+                && !self.nodes.view().members.contains_key(node)
                 && (is_off || self.is_empty(*node))
                 && (all || was_fenced)
         };
@@ -139,10 +135,9 @@ impl Controller {
     pub(in crate::core) fn forget_excused_remotes(&mut self, out: &mut Vec<Effect>) -> bool {
         let is_excused = |(node, remote): &(NodeId, &Remote)| {
             let is_left_alone = self.is_in_maintenance(*node)
-                || remote.container.as_ref().is_some_and(|id| self.is_left_running(id));
+                || remote.container().is_some_and(|id| self.is_left_running(id));
             // Nothing waits for the replica of a bundle, whose history alone shows its promotion.
-            let is_replica =
-                remote.container.as_ref().is_some_and(|id| !self.hosts_any_resource(id));
+            let is_replica = remote.container().is_some_and(|id| !self.hosts_any_resource(id));
             self.config.options().fencing
                 && self.hides_resources(*node)
                 && (self.has_mark(*node, RemoteMark::Closed)
@@ -175,31 +170,27 @@ impl Controller {
             action.task == Task::Fence && action.meta("stonith_action") != Some("on")
         });
         let targets: BTreeSet<NodeId> = fencings.filter_map(executing_node).collect();
-        let is_unclean = |(node, remote): (NodeId, &Remote)| {
-            (node, targets.contains(&node) || (remote.watch.is_unclean && self.is_moving(remote)))
+        let fate = |(node, remote): (NodeId, &Remote)| {
+            let is_unclean = targets.contains(&node)
+                || (remote.absence().is_unclean() && self.is_moving(remote));
+            let connects = |action: &GraphAction| {
+                action.runs(&AgentAction::Start) && action.base_id() == Some(remote.name().as_str())
+            };
+            (node, is_unclean, is_unclean && graph.actions.values().any(connects))
         };
-        for (node, is_unclean) in self.remotes.listed().map(is_unclean).collect::<Vec<_>>() {
-            if let Some(remote) = self.remotes.get_mut(node) {
-                remote.watch.is_unclean = is_unclean;
-                remote.watch.is_connection_planned = is_unclean
-                    && graph.actions.values().any(|action| {
-                        action.runs(&AgentAction::Start)
-                            && action.base_id() == Some(remote.name.as_str())
-                    });
-            }
+        for (node, is_unclean, connects) in self.remotes.listed().map(fate).collect::<Vec<_>>() {
+            self.remotes.note_plan(node, is_unclean, connects);
         }
         let is_probed = |(node, remote): &(NodeId, &Remote)| {
             let concerns = |key: OperationKey| key.node == *node && key.is_probe();
-            remote.watch.is_unprobed
+            remote.contents().is_unprobed()
                 && self.members.is_responsive(*node)
                 && !self.omits_probes(*node, graph)
                 && !self.in_flight.keys().cloned().any(concerns)
                 && !graph.actions.values().filter_map(OperationKey::of_action).any(concerns)
         };
         for node in self.remotes.listed().filter(is_probed).map(|one| one.0).collect::<Vec<_>>() {
-            if let Some(remote) = self.remotes.get_mut(node) {
-                remote.watch.is_unprobed = false;
-            }
+            self.remotes.note_probed(node);
         }
     }
 
@@ -209,7 +200,7 @@ impl Controller {
         let Some(remote) = self.remotes.get(node) else { return false };
         let planned = graph.actions.values().filter_map(OperationKey::of_action);
         planned.chain(self.in_flight.keys().cloned()).any(|key| {
-            key.resource.as_str() == remote.name.as_str()
+            key.resource.as_str() == remote.name().as_str()
                 && (key.is(&AgentAction::Stop)
                     || (key.is_probe() && Some(key.node) == self.router(node)))
         })
@@ -219,16 +210,14 @@ impl Controller {
     pub(in crate::core) fn note_probed_remotes(&mut self) {
         let all = self.remotes.listed().map(|(node, _)| node);
         for node in all.filter(|node| self.members.is_responsive(*node)).collect::<Vec<_>>() {
-            if let Some(remote) = self.remotes.get_mut(node) {
-                remote.watch.is_unprobed = false;
-            }
+            self.remotes.note_probed(node);
         }
     }
 
     /// Records that a remote node has sent a new history, which may be incomplete if it `was_active`.
     pub(in crate::core) fn note_unprobed(&mut self, node: NodeId, was_active: bool) {
-        if let Some(remote) = self.remotes.get_mut(node) {
-            remote.watch.is_unprobed |= was_active;
+        if was_active {
+            self.remotes.note_unprobed(node);
         }
     }
 
@@ -236,7 +225,7 @@ impl Controller {
     /// all that keeps them from starting elsewhere.
     pub(in crate::core) fn hides_resources(&self, node: NodeId) -> bool {
         self.remotes.contains(node)
-            && !self.view.members.contains_key(&node)
+            && !self.nodes.view().members.contains_key(&node)
             && !self.is_empty(node)
     }
 
@@ -250,7 +239,7 @@ impl Controller {
         };
         let has_entry = |lrm: Arc<Element>| lrm.descendants().any(|one| one.name() == "lrm_rsc_op");
         // The scheduler plans no probes on a guest that it stops.
-        self.remotes.get(node).is_some_and(|remote| remote.watch.is_unprobed)
+        self.remotes.get(node).is_some_and(|remote| remote.contents().is_unprobed())
             && (self.is_guest(node)
                 || !self.history_of(node).is_some_and(has_entry)
                 || self.in_flight.keys().any(is_probe)
@@ -268,7 +257,7 @@ impl Controller {
         self.note_maintenance(&action.maintenance, out);
         let node = executing_node(action).filter(|_| action.task == Task::Fence);
         if let Some(node) = node
-            && let Some(container) = self.remotes.get(node).and_then(|one| one.container.clone())
+            && let Some(container) = self.remotes.get(node).and_then(|one| one.container().cloned())
         {
             self.guest_ended(now, node, format!("{container} was stopped"), out);
         }
@@ -286,10 +275,8 @@ impl Controller {
                 && !self.is_migrating(host, container)
                 && !others.any(|other| other != host && runs_on(other))
         };
-        let guests = self
-            .remotes
-            .listed()
-            .filter(|(_, one)| one.container.as_ref().is_some_and(is_only_there));
+        let guests =
+            self.remotes.listed().filter(|(_, one)| one.container().is_some_and(is_only_there));
         for node in guests.map(|(node, _)| node).collect::<Vec<_>>() {
             self.guest_ended(now, node, format!("its host {} was fenced", self.name(host)), out);
         }
@@ -303,9 +290,11 @@ impl Controller {
         resource: &ResourceId,
         out: &mut Vec<Effect>,
     ) {
-        let guest = self.remotes.listed().find(|(_, one)| one.container.as_ref() == Some(resource));
+        let guest = self.remotes.listed().find(|(_, one)| one.container() == Some(resource));
         let node = guest.map(|(node, _)| node);
-        let Some(node) = node.filter(|node| !self.view.members.contains_key(node)) else { return };
+        let Some(node) = node.filter(|node| !self.nodes.view().members.contains_key(node)) else {
+            return;
+        };
         if !self.has_mark(node, RemoteMark::Slow) {
             self.emit(StatusChange::Remote { node, mark: RemoteMark::Slow }, out);
         }
@@ -320,12 +309,11 @@ impl Controller {
     /// The end of that link is no new failure, which would restart the guest.
     pub(super) fn has_outdated_link(&self, node: NodeId) -> bool {
         self.remotes.get(node).is_some_and(|guest| {
-            let is_from_before = |route: &Route| {
-                guest.fenced_link.is_none_or(|fenced| fenced.session == route.link.session)
-            };
-            guest.container.is_some()
-                && guest.route.as_ref().is_some_and(is_from_before)
-                && self.config.options().remotes.contains_key(&guest.name)
+            let is_from_before =
+                |route: &Route| !guest.connection().differs_from_fenced(&route.link);
+            guest.container().is_some()
+                && guest.route().is_some_and(is_from_before)
+                && self.config.options().remotes.contains_key(guest.name())
                 && self.link_failure(node, guest).is_some()
                 && self.is_shown_fenced(node)
                 && self.is_empty(node)
@@ -337,7 +325,8 @@ impl Controller {
     pub(in crate::core) fn show_outdated_links(&self, section: &mut Arc<Element>) {
         for (node, guest) in self.remotes.listed() {
             if let Some(router) = self.router(node).filter(|_| self.has_outdated_link(node))
-                && let Some(all) = history_mut(Arc::make_mut(section), router, guest.name.as_str())
+                && let Some(all) =
+                    history_mut(Arc::make_mut(section), router, guest.name().as_str())
             {
                 for entry in all.children_mut().filter(|one| one.get("interval") == Some("0")) {
                     entry.set("op-restart-digest", "outdated");
@@ -363,12 +352,11 @@ impl Controller {
         out: &mut Vec<Effect>,
     ) {
         let boot = self.boot_to_fence(node);
-        let Some(remote) = self.remotes.get_mut(node) else { return };
-        remote.fenced_link = remote.route.as_ref().map(|Route { link, .. }| Greeting {
-            boot: link.greeting.map_or(boot, |one| one.boot),
-            session: link.session,
-        });
-        if self.view.members.contains_key(&node) {
+        if !self.remotes.contains(node) {
+            return;
+        }
+        self.remotes.note_fenced(node, boot);
+        if self.nodes.view().members.contains_key(&node) {
             self.update_remotes(now, out);
         }
         self.mark_down(node, out);

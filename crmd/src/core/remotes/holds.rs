@@ -67,9 +67,8 @@ impl Controller {
     pub(super) fn unaccounted_remotes(&self) -> impl Iterator<Item = (NodeId, &Remote)> {
         let options = self.config.options();
         let is_unaccounted = move |(node, remote): &(NodeId, &Remote)| {
-            let is_left_running =
-                || remote.container.as_ref().is_some_and(|id| self.is_left_running(id));
-            let is_hidden = || match options.remotes.contains_key(&remote.name) {
+            let is_left_running = || remote.container().is_some_and(|id| self.is_left_running(id));
+            let is_hidden = || match options.remotes.contains_key(remote.name()) {
                 true => {
                     (self.is_in_maintenance(*node) || is_left_running())
                         && self.history_of(*node).is_none()
@@ -78,14 +77,14 @@ impl Controller {
             };
             let may_hide_resources = |container: &ResourceId| {
                 let runs_on = |host: &NodeId| is_active(self.status(), *host, container.as_str());
-                (self.view.members.keys().any(runs_on) || is_left_running())
+                (self.nodes.view().members.keys().any(runs_on) || is_left_running())
                     && self.hosts_any_resource(container)
             };
             options.fencing
-                && !self.view.members.contains_key(node)
+                && !self.nodes.view().members.contains_key(node)
                 && !self.is_empty(*node)
                 && is_hidden()
-                && remote.container.as_ref().is_none_or(may_hide_resources)
+                && remote.container().is_none_or(may_hide_resources)
         };
         self.remotes.listed().filter(is_unaccounted)
     }
@@ -93,7 +92,9 @@ impl Controller {
     fn unknown_remotes(&self) -> Vec<UnknownRemote<'_>> {
         // A missing remote node counts even before it has a deadline.
         let awaited = self.remotes.listed().filter(|(node, remote)| {
-            self.is_missing(*node) && !remote.watch.is_overdue && !remote.watch.has_joined
+            self.is_missing(*node)
+                && !remote.absence().is_overdue()
+                && !remote.contents().has_joined()
         });
         let all = awaited.chain(self.unaccounted_remotes());
         all.filter(|_| Safeguard::AwaitRemoteNodes.is_enabled())
@@ -116,7 +117,7 @@ impl Controller {
             Some(listed) => listed,
             // A replica runs only its bundle's resource, which is a relative of its container.
             None => {
-                vec![remote.container.as_ref().filter(|id| !self.hosts_any_resource(id))?.as_str()]
+                vec![remote.container().filter(|id| !self.hosts_any_resource(id))?.as_str()]
             }
         };
         own.extend(self.resources_seen_on(node));
@@ -134,7 +135,7 @@ impl Controller {
         let options = self.config.options();
         let members = options.nodes.keys().filter(|node| !self.is_arbitrator(**node));
         let remotes = self.remotes.listed().filter(|(_, remote)| {
-            options.remotes.contains_key(&remote.name) && bundle_of(remote).is_none()
+            options.remotes.contains_key(remote.name()) && bundle_of(remote).is_none()
         });
         members.count() + remotes.count()
     }
@@ -143,7 +144,7 @@ impl Controller {
     /// since.
     pub(in crate::core) fn is_booting(&self, node: NodeId) -> bool {
         self.is_guest(node)
-            && !self.view.members.contains_key(&node)
+            && !self.nodes.view().members.contains_key(&node)
             && self.is_empty(node)
             && self.has_mark(node, RemoteMark::Slow)
     }
@@ -178,7 +179,7 @@ impl Controller {
             // The replicas of bundles end with their host.
             let ends_with_node = |target: NodeId| {
                 let replica = self.remotes.get(target).filter(|one| bundle_of(one).is_some());
-                let container = replica.and_then(|one| one.container.as_ref());
+                let container = replica.and_then(|one| one.container());
                 target == node || container.is_some_and(|id| concerned.contains(id.as_str()))
             };
             let needless: BTreeSet<ActionId> =
@@ -202,14 +203,16 @@ impl Controller {
     /// connection. Returns `None` if all must wait, and for any other node.
     fn resources_behind_fencing(&self, node: NodeId) -> Option<BTreeSet<&str>> {
         let remote = self.remotes.get(node).filter(|one| {
-            one.is_listed && one.container.is_none() && !self.view.members.contains_key(&node)
+            one.is_listed()
+                && one.container().is_none()
+                && !self.nodes.view().members.contains_key(&node)
         })?;
         let mut resources = self.possible_resources(node, remote)?;
         // A deleted resource has no known relatives, and another one may have replaced it.
         if resources.iter().any(|id| self.config.relations().set_of(id).is_empty()) {
             return None;
         }
-        resources.insert(remote.name.as_str());
+        resources.insert(remote.name().as_str());
         Some(resources)
     }
 
@@ -240,7 +243,9 @@ impl Controller {
             executing_node(action)
                 .filter(|_| action.kind == ActionKind::Cluster && action.is_fencing())
         };
-        node.filter(|node| self.remotes.contains(*node) && !self.view.members.contains_key(node))
+        node.filter(|node| {
+            self.remotes.contains(*node) && !self.nodes.view().members.contains_key(node)
+        })
     }
 
     /// Returns the actions of a plan that must wait because of a remote node.
@@ -259,7 +264,7 @@ impl Controller {
             return BTreeSet::new();
         }
         let options = self.config.options();
-        if !self.view.quorate && !options.ignores_quorum() {
+        if !self.nodes.view().quorate && !options.ignores_quorum() {
             if !options.fencing || now.monotonic >= self.mandate.since() + TAKEOVER_MS {
                 return BTreeSet::new();
             }

@@ -23,7 +23,7 @@ impl Controller {
     /// Returns the resources that the log lists for a remote node, or `None` if any may be active.
     pub(super) fn listed_resources(&self, node: NodeId) -> Option<Vec<&str>> {
         // A doubted node may have started resources with another copy of the log.
-        if !self.keeps_inventories() || !self.unproven.is_empty() {
+        if !self.keeps_inventories() || !self.doubts.unproven().is_empty() {
             return None;
         }
         let mut listed: Vec<&str> = self.inventory(self.records.get(node)?)?.resources().collect();
@@ -97,7 +97,8 @@ impl Controller {
             return self.remotes.id(action.migration()?.1);
         }
         let activates = [Start, Promote, MigrateFrom].iter().any(|one| action.runs(one));
-        executing_node(action).filter(|node| activates && self.view.members.contains_key(node))
+        executing_node(action)
+            .filter(|node| activates && self.nodes.view().members.contains_key(node))
     }
 
     /// Brings the lists up to date with the histories, and renews them for this DC's successor.
@@ -107,7 +108,7 @@ impl Controller {
         }
         let updated = |(node, remote): (NodeId, &Remote)| {
             let record = self.records.get(node).filter(|one| one.state == RecordState::Active)?;
-            let may_change = match self.view.members.contains_key(&node) {
+            let may_change = match self.nodes.view().members.contains_key(&node) {
                 true => self.may_start(node),
                 false => self.records.proposed(node).is_none() && !self.is_being_fenced(node),
             };
@@ -128,7 +129,7 @@ impl Controller {
         let is_known = self.is_idle()
             && self.planning.failure().is_none()
             && self.members.is_responsive(node)
-            && !remote.watch.is_unprobed
+            && !remote.contents().is_unprobed()
             && !self.has_cleared_resources(node);
         let mut resources: Vec<&str> = self.resources_seen_on(node).collect();
         if !is_known {
@@ -149,7 +150,8 @@ impl Controller {
             .collect();
         for record in records {
             // The current plan may start resources without the node's fencing.
-            let is_unclean = self.remotes.get(record.node).is_some_and(|one| one.watch.is_unclean);
+            let is_unclean =
+                self.remotes.get(record.node).is_some_and(|one| one.absence().is_unclean());
             if is_unclean && self.duty() == Duty::Dc {
                 let reason = format!("{} may run any resource", self.name(record.node));
                 self.want_plan(now, Urgency::Now, reason);

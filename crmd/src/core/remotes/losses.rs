@@ -20,28 +20,23 @@ use crate::core::interface::{Duty, Effect, Now};
 use crate::core::link::LinkState;
 use crate::core::runner::ActionState;
 use crate::core::scheduler_input::{history_mut, is_active, show_success};
-use crate::core::state::{MemberState, Remote, Search, Urgency, Verdict};
+use crate::core::state::{
+    ConnectingRouter, MemberState, Missing, Remote, Search, Urgency, Verdict,
+};
 use crate::core::status::{self, RemoteMark, StatusChange};
 use crate::core::unresponsive::Treatment;
 use crate::core::waiting::Waiting;
-
-/// The time for which resources wait for the connection to a remote node that runs nothing.
-const SLOW_MS: u64 = 5_000;
-/// The minimum time for the first attempt to connect. The router's report may have to wait until
-/// its connection to the DC has moved to another link.
-const ATTEMPT_MS: u64 = 5_000;
-/// The time by which a fencing is postponed while the start of the connection has not been sent.
-const POSTPONE_MS: u64 = 250;
 
 impl Controller {
     /// Acts on the state of each remote node.
     pub(in crate::core) fn watch_remotes(&mut self, now: Now, out: &mut Vec<Effect>) {
         let is_displaced = |(node, remote): (NodeId, &Remote)| {
-            remote.route.as_ref().is_some_and(|route| route.link.state == LinkState::Displaced)
-                && self.view.members.contains_key(&node)
+            remote.route().is_some_and(|route| route.link.state == LinkState::Displaced)
+                && self.nodes.view().members.contains_key(&node)
         };
         let is_admitted = |(node, remote): (NodeId, &Remote)| {
-            !self.view.members.contains_key(&node) && self.admitted_boot(node, remote).is_some()
+            !self.nodes.view().members.contains_key(&node)
+                && self.admitted_boot(node, remote).is_some()
         };
         if self.remotes.listed().any(|one| is_displaced(one) || is_admitted(one)) {
             self.update_remotes(now, out);
@@ -56,7 +51,7 @@ impl Controller {
                 self.clear_former_routers(now, node, out);
                 self.follow_watchdog(now, node, out);
                 self.follow_shutdown(now, node, out);
-            } else if may_judge && !self.view.members.contains_key(&node) {
+            } else if may_judge && !self.nodes.view().members.contains_key(&node) {
                 self.record_moved_over(now, node, out);
                 if !self.has_outdated_link(node) {
                     self.fail_connection(now, node, out);
@@ -91,12 +86,12 @@ impl Controller {
     /// Records a failed link as a failure of its connection resource, unless that is done.
     fn fail_connection(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
         let Some(remote) = self.remotes.get(node) else { return };
-        let (Some(route), Some(reason)) = (&remote.route, self.link_failure(node, remote)) else {
+        let (Some(route), Some(reason)) = (remote.route(), self.link_failure(node, remote)) else {
             return;
         };
-        let (router, resource) = (route.router, ResourceId::from(remote.name.as_str()));
+        let (router, resource) = (route.router, ResourceId::from(remote.name().as_str()));
         // Another member may have a newer connection, and reports that when it joins.
-        let mut members = self.cluster_view.members.keys();
+        let mut members = self.nodes.cluster_view().members.keys();
         let all_answered =
             members.all(|one| self.members.get(*one).is_some_and(|m| !m.is_joining()));
         if !all_answered
@@ -154,9 +149,9 @@ impl Controller {
     /// the scheduler could take it for a recovery, and would never restart the connection.
     pub(in crate::core) fn hide_monitors_of_failed_links(&self, section: &mut Arc<Element>) {
         for (node, remote) in self.remotes.listed() {
-            let route = remote.route.as_ref().filter(|_| self.link_failure(node, remote).is_some());
+            let route = remote.route().filter(|_| self.link_failure(node, remote).is_some());
             let Some(router) = route.map(|route| route.router) else { continue };
-            let resource = ResourceId::from(remote.name.as_str());
+            let resource = ResourceId::from(remote.name().as_str());
             let Some(failure) = self.last_failure(router, &resource) else { continue };
             if let Some(all) = history_mut(Arc::make_mut(section), router, resource.as_str()) {
                 all.retain_children(|entry| {
@@ -173,41 +168,37 @@ impl Controller {
     pub(super) fn is_missing(&self, node: NodeId) -> bool {
         let Some(remote) = self.remotes.get(node) else { return false };
         let exists = |container: &ResourceId| {
-            self.view.members.keys().any(|host| is_active(self.status(), *host, container.as_str()))
+            self.nodes
+                .view()
+                .members
+                .keys()
+                .any(|host| is_active(self.status(), *host, container.as_str()))
         };
-        !self.view.members.contains_key(&node)
+        !self.nodes.view().members.contains_key(&node)
             && !self.is_empty(node)
             && self.config.options().fencing
-            && self.config.options().remotes.contains_key(&remote.name)
+            && self.config.options().remotes.contains_key(remote.name())
             && !self.is_in_maintenance(node)
             && !self.has_mark(node, RemoteMark::Closed)
-            && remote.container.as_ref().is_none_or(exists)
+            && remote.container().is_none_or(exists)
     }
 
     /// Lets an attempt to connect count against a remote node only if its router still responds.
     fn check_connecting_router(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
-        let Some(remote) = self.remotes.get(node).filter(|one| !one.watch.is_overdue) else {
+        let Some(remote) = self.remotes.get(node).filter(|one| !one.absence().is_overdue()) else {
             return;
         };
         let starts = self.in_flight.keys().filter(|key| {
-            key.is(&AgentAction::Start) && key.resource.as_str() == remote.name.as_str()
+            key.is(&AgentAction::Start) && key.resource.as_str() == remote.name().as_str()
         });
         let routers = starts.filter_map(|key| Some((key.node, self.members.get(key.node)?)));
         let Some((router, member)) = routers.min_by_key(|(_, member)| member.is_silent()) else {
             return;
         };
-        let (is_silent, awaits_answer) = (member.is_silent(), member.awaits_history());
-        let Some(Remote { watch, .. }) = self.remotes.get_mut(node) else { return };
-        if is_silent {
-            (watch.due, watch.search, watch.asked_router) = (None, Search::Unplanned, None);
-        } else if watch.due.is_some_and(|due| now.monotonic >= due) {
-            let is_new = watch.asked_router.replace(router) != Some(router);
-            if is_new || awaits_answer {
-                watch.due = Some(now.monotonic + POSTPONE_MS);
-            }
-            if is_new {
-                self.reconnected(now, router, out);
-            }
+        let (is_silent, owes_response) = (member.is_silent(), member.awaits_history());
+        let facts = ConnectingRouter { node: router, is_silent, owes_response };
+        if self.remotes.check_router(node, now.monotonic, facts) {
+            self.reconnected(now, router, out);
         }
     }
 
@@ -228,25 +219,11 @@ impl Controller {
             _ if has_plan => Search::Planned,
             _ => Search::Unplanned,
         };
-        let least_ms = if search == Search::Connecting { ATTEMPT_MS } else { 0 };
-        let limit_ms = self.config.options().dc_deadtime_ms.max(least_ms);
-        let Some(Remote { name, watch, .. }) = self.remotes.get_mut(node) else { return };
-        // The time begins again with each step, so that a slow DC fences no node that it has not
-        // tried to reach.
-        if is_missing
-            && !watch.is_overdue
-            && (search > watch.search || watch.search == Search::Unplanned)
-        {
-            (watch.search, watch.due, watch.asked_router) = (search, None, None);
-        }
-        let is_untried = is_queued || (may_be_blocked && watch.search < Search::Connecting);
-        if is_untried && !watch.is_overdue && watch.due.is_some_and(|due| now.monotonic >= due) {
-            watch.due = Some(now.monotonic + POSTPONE_MS);
-        }
-        if !is_missing {
-            (watch.due, watch.is_overdue, watch.search) = (None, false, Search::Unplanned);
-        } else if now.monotonic >= *watch.due.get_or_insert(now.monotonic + limit_ms)
-            && !std::mem::replace(&mut watch.is_overdue, true)
+        let deadtime_ms = self.config.options().dc_deadtime_ms;
+        let missing =
+            is_missing.then_some(Missing { search, is_queued, may_be_blocked, deadtime_ms });
+        if self.remotes.time_absence(node, now.monotonic, missing)
+            && let Some(name) = self.remote_name(node)
         {
             let reason = format!("{name} cannot be reached");
             self.planning.discard_pending_plan();
@@ -259,7 +236,7 @@ impl Controller {
     fn is_start_queued(&self, node: NodeId) -> bool {
         let Some(remote) = self.remotes.get(node) else { return false };
         let connects = |key: &OperationKey| {
-            key.is(&AgentAction::Start) && key.resource.as_str() == remote.name.as_str()
+            key.is(&AgentAction::Start) && key.resource.as_str() == remote.name().as_str()
         };
         if let Some((_, start)) = self.in_flight.iter().find(|(key, _)| connects(key)) {
             return start.is_held();
@@ -277,9 +254,10 @@ impl Controller {
 
     /// Shows all members whether this DC waits for a router to connect to a remote node.
     fn mark_awaited(&mut self, node: NodeId, out: &mut Vec<Effect>) {
-        let is_awaited = self.remotes.get(node).is_some_and(|remote| {
-            remote.route.is_none() && remote.watch.due.is_some() && !remote.watch.is_overdue
-        });
+        let is_awaited = self
+            .remotes
+            .get(node)
+            .is_some_and(|remote| remote.route().is_none() && remote.absence().due().is_some());
         if is_awaited != self.has_mark(node, RemoteMark::Awaited(true)) {
             self.emit(StatusChange::Remote { node, mark: RemoteMark::Awaited(is_awaited) }, out);
         }
@@ -287,8 +265,7 @@ impl Controller {
 
     /// Returns the remote nodes that will be fenced unless a connection is made, with the time.
     fn awaited_remotes(&self) -> impl Iterator<Item = (&Remote, Monotonic)> {
-        let waiting = self.remotes.listed().filter(|(_, remote)| !remote.watch.is_overdue);
-        waiting.filter_map(|(_, remote)| Some((remote, remote.watch.due?)))
+        self.remotes.listed().filter_map(|(_, remote)| Some((remote, remote.absence().due()?)))
     }
 
     /// Returns `true` if the guest in `container` may run any resource. The container of a bundle
@@ -303,24 +280,18 @@ impl Controller {
         silent.map(|(node, _)| node).filter(|node| self.remotes.contains(*node))
     }
 
-    pub(in crate::core) fn remotes_deadline(&self) -> Option<Monotonic> {
-        let slow = self.remotes.listed().filter_map(|(_, remote)| remote.watch.slow_at);
-        let surveys = self.remotes.listed().filter_map(|(_, remote)| remote.watch.reach.deadline());
-        self.awaited_remotes().map(|(_, due)| due).chain(slow).chain(surveys).min()
-    }
-
     pub(in crate::core) fn remote_waits(&self, now: Now) -> impl Iterator<Item = Waiting> {
-        let without_router = self.awaited_remotes().filter(|(remote, _)| remote.route.is_none());
+        let without_router = self.awaited_remotes().filter(|(remote, _)| remote.route().is_none());
         let unaccounted =
             self.unaccounted_remotes().map(move |(_, remote)| Waiting::UnknownRemoteNode {
-                node: remote.name.clone(),
-                waiting: self.resources_held_for(&remote.name),
+                node: remote.name().clone(),
+                waiting: self.resources_held_for(remote.name()),
             });
         without_router
             .map(move |(remote, due)| Waiting::RemoteNode {
-                node: remote.name.clone(),
+                node: remote.name().clone(),
                 remaining_ms: due.since(now.monotonic),
-                waiting: self.resources_held_for(&remote.name),
+                waiting: self.resources_held_for(remote.name()),
             })
             .chain(unaccounted)
     }
@@ -343,8 +314,9 @@ impl Controller {
             return BTreeSet::new();
         }
         let may_connect = |node: NodeId| {
-            let remote = self.remotes.get(node).filter(|_| !self.view.members.contains_key(&node));
-            remote.is_some_and(|one| one.container.is_none() && !one.watch.is_overdue)
+            let remote =
+                self.remotes.get(node).filter(|_| !self.nodes.view().members.contains_key(&node));
+            remote.is_some_and(|one| one.container().is_none() && !one.absence().is_overdue())
         };
         let fencings = graph.actions.values().filter(|one| one.is_fencing());
         fencings
@@ -356,7 +328,7 @@ impl Controller {
     /// Returns the cluster nodes that must connect to a remote node before they leave, because no
     /// other one stays. The scheduler would fence the remote node instead of stopping its resources.
     pub(in crate::core) fn last_routers(&self) -> Vec<NodeId> {
-        let members = self.cluster_view.members.keys().copied();
+        let members = self.nodes.cluster_view().members.keys().copied();
         let routers = members.filter(|node| !self.is_arbitrator(*node));
         let is_due = self.duty() == Duty::Dc
             && routers.clone().all(|node| self.members.is_leaving(node))
@@ -368,7 +340,9 @@ impl Controller {
     /// Returns `true` if a remote node may run resources, and there is still time to connect to it.
     pub(super) fn needs_router(&self, node: NodeId) -> bool {
         self.remotes.get(node).is_some_and(|remote| {
-            remote.container.is_none() && remote.route.is_none() && !remote.watch.is_overdue
+            remote.container().is_none()
+                && remote.route().is_none()
+                && !remote.absence().is_overdue()
         }) && self.is_missing(node)
     }
 
@@ -381,14 +355,14 @@ impl Controller {
     ) {
         for (node, remote) in self.remotes.listed() {
             const NO_PROBES: (&str, &str) = ("resource-discovery-enabled", "false");
-            let is_absent = !self.view.members.contains_key(&node);
+            let is_absent = !self.nodes.view().members.contains_key(&node);
             if let Some(change) = self.absence_change(node) {
                 status::apply(Arc::make_mut(section), &change);
             }
-            if lacks_quorum && remote.container.is_none() && self.members.is_responsive(node) {
+            if lacks_quorum && remote.container().is_none() && self.members.is_responsive(node) {
                 self.hide_connection_failures(section, remote);
             }
-            let attributes: &[(&str, &str)] = if remote.watch.is_overdue {
+            let attributes: &[(&str, &str)] = if remote.absence().is_overdue() {
                 &[(pengine::UNREACHABLE_ATTRIBUTE, "true")]
             } else if lacks_quorum && is_absent {
                 status::apply(Arc::make_mut(section), &StatusChange::ForgetHistory { node });
@@ -411,10 +385,10 @@ impl Controller {
     /// Shows a working connection as active only on its router. After a failure, the scheduler would
     /// leave the node's resources to a fencing, which needs quorum.
     fn hide_connection_failures(&self, section: &mut Arc<Element>, remote: &Remote) {
-        let resource = ResourceId::from(remote.name.as_str());
-        let router = remote.route.as_ref().map(|route| route.router);
+        let resource = ResourceId::from(remote.name().as_str());
+        let router = remote.route().map(|route| route.router);
         let has_failed = |node: &NodeId| self.last_failure(*node, &resource).is_some();
-        for node in self.cluster_view.members.keys().copied().filter(has_failed) {
+        for node in self.nodes.cluster_view().members.keys().copied().filter(has_failed) {
             let operation = if router == Some(node) { "start" } else { "stop" };
             let uuid = &self.identity.uuid;
             show_success(Arc::make_mut(section), node, resource.as_str(), operation, uuid);
@@ -427,9 +401,9 @@ impl Controller {
     /// would wait for a host that may never return.
     fn absence_change(&self, node: NodeId) -> Option<StatusChange> {
         let remote = self.remotes.get(node)?;
-        let is_absent = !self.view.members.contains_key(&node)
-            && remote.container.is_none()
-            && !remote.watch.is_overdue
+        let is_absent = !self.nodes.view().members.contains_key(&node)
+            && remote.container().is_none()
+            && !remote.absence().is_overdue()
             && self.is_set_aside(node);
         (is_absent != self.has_mark(node, RemoteMark::Absent(true)))
             .then_some(StatusChange::Remote { node, mark: RemoteMark::Absent(is_absent) })
@@ -452,25 +426,28 @@ impl Controller {
         // Another partition that ignores quorum may have started resources without a record.
         let is_doubted = self.ignores_missing_quorum()
             && self.config.options().fencing
-            && self.remotes.get(node).is_some_and(|one| one.is_listed && one.container.is_none())
+            && self
+                .remotes
+                .get(node)
+                .is_some_and(|one| one.is_listed() && one.container().is_none())
             && !self.is_shown_fenced(node)
             && !self.has_mark(node, RemoteMark::Closed);
         let record = self.records.proposed(node).or_else(|| self.records.get(node));
         !is_doubted && !record.is_some_and(NodeRecord::may_run)
     }
 
-    /// Plans without an empty remote node once its connection has been starting for [`SLOW_MS`].
+    /// Plans without an empty remote node once its connection has been starting for too long.
     fn time_connecting(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
         let is_awaited = self.remotes.get(node).is_some_and(|remote| {
-            remote.container.is_none()
-                && !self.view.members.contains_key(&node)
+            remote.container().is_none()
+                && !self.nodes.view().members.contains_key(&node)
                 && self.is_empty(node)
                 && !self.is_set_aside(node)
                 && self.is_moving(remote)
         });
-        let Some(Remote { name, watch, .. }) = self.remotes.get_mut(node) else { return };
-        watch.slow_at = is_awaited.then(|| watch.slow_at.unwrap_or(now.monotonic + SLOW_MS));
-        if watch.slow_at.take_if(|at| now.monotonic >= *at).is_some() {
+        if self.remotes.time_connecting(node, now.monotonic, is_awaited)
+            && let Some(name) = self.remote_name(node)
+        {
             let reason = format!("{name} does not connect");
             self.emit(StatusChange::Remote { node, mark: RemoteMark::Slow }, out);
             self.want_plan(now, Urgency::Now, reason);

@@ -54,7 +54,7 @@ impl Controller {
             let action = actions.get(id)?;
             let is_end = action.kind == ActionKind::Pseudo && action.task == Task::Fence;
             let node = executing_node(action).filter(|_| is_end)?;
-            self.remotes.get(node)?.container.as_ref()
+            self.remotes.get(node)?.container()
         };
         for synapse in synapses {
             let Some(container) = synapse.actions.iter().find_map(ended_guest) else { continue };

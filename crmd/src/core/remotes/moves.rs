@@ -19,10 +19,10 @@ use crate::core::status::StatusChange;
 impl Controller {
     /// Corrects the scheduler's input for each connection whose migration is incomplete.
     pub(in crate::core) fn undo_broken_moves(&self, section: &mut Arc<Element>) {
-        for (_, remote) in self.remotes.listed().filter(|(_, one)| one.container.is_none()) {
-            let Some(router) = remote.route.as_ref().map(|route| route.router) else { continue };
-            let resource = remote.name.as_str();
-            for node in self.nodelist.keys().copied() {
+        for (_, remote) in self.remotes.listed().filter(|(_, one)| one.container().is_none()) {
+            let Some(router) = remote.route().map(|route| route.router) else { continue };
+            let resource = remote.name().as_str();
+            for node in self.nodes.nodelist().keys().copied() {
                 if !ends_with(section, node, resource, "migrate_to") {
                     continue;
                 }
@@ -47,8 +47,8 @@ impl Controller {
     /// to a guest, whose connection belongs on its host.
     pub(super) fn is_orphaned(&self, remote: &Remote) -> bool {
         self.duty() == Duty::Dc
-            && remote.container.is_none()
-            && remote.route.as_ref().is_some_and(|route| route.link.state == LinkState::Displaced)
+            && remote.container().is_none()
+            && remote.route().is_some_and(|route| route.link.state == LinkState::Displaced)
     }
 
     /// Shows the connection to each orphaned remote node as stopped, so that it is started again.
@@ -56,7 +56,7 @@ impl Controller {
         for (node, remote) in self.remotes.listed() {
             let is_due = self.is_orphaned(remote) && !self.is_moving(remote);
             let Some(router) = self.router(node).filter(|_| is_due) else { continue };
-            let resource = remote.name.as_str();
+            let resource = remote.name().as_str();
             let last = history(section, router, resource).and_then(|all| newest(all, |_| true));
             if last.is_some_and(has_succeeded) {
                 show_success(Arc::make_mut(section), router, resource, "stop", &self.identity.uuid);
@@ -67,16 +67,17 @@ impl Controller {
     /// Records a connection as started again once its migration is abandoned and no target has a
     /// trace of it. Tools would otherwise show the connection as failed.
     pub(super) fn close_abandoned_move(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
-        let remote = self.remotes.get(node).filter(|one| one.container.is_none() && self.is_idle());
+        let remote =
+            self.remotes.get(node).filter(|one| one.container().is_none() && self.is_idle());
         let Some((remote, router)) = remote.zip(self.router(node)) else { return };
-        let resource = ResourceId::from(remote.name.as_str());
+        let resource = ResourceId::from(remote.name().as_str());
         let entry = |node: NodeId, operation: &str| {
             let all = self.resource_history(node, &resource)?;
             all.children().find(|entry| is_operation(entry, operation))
         };
         let Some(half) = entry(router, "migrate_to") else { return };
         if !ends_with(self.status(), router, resource.as_str(), "migrate_to")
-            || self.nodelist.keys().any(|other| entry(*other, "migrate_from").is_some())
+            || self.nodes.nodelist().keys().any(|other| entry(*other, "migrate_from").is_some())
         {
             return;
         }
@@ -97,9 +98,9 @@ impl Controller {
     ///
     /// The scheduler would fence the remote node for them, although they say nothing about it.
     pub(super) fn clear_former_routers(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
-        let remote = self.remotes.get(node).filter(|one| one.container.is_none());
+        let remote = self.remotes.get(node).filter(|one| one.container().is_none());
         let Some((remote, router)) = remote.zip(self.router(node)) else { return };
-        let resource = ResourceId::from(remote.name.as_str());
+        let resource = ResourceId::from(remote.name().as_str());
         // The failure of a move that is merely undone must keep the connection from that target.
         let has_moved = !ends_with(self.status(), router, resource.as_str(), "migrate_to");
         let has_failed = |other: &NodeId| {
@@ -118,7 +119,7 @@ impl Controller {
                 || (was_started
                     && ends_with(self.status(), *other, resource.as_str(), "migrate_to"))
         };
-        let members = self.cluster_view.members.keys().copied();
+        let members = self.nodes.cluster_view().members.keys().copied();
         let former = members.filter(|other| *other != router && self.members.is_responsive(*other));
         let former: Vec<NodeId> = former.filter(is_outdated).collect();
         if former.is_empty()
@@ -137,7 +138,7 @@ impl Controller {
 
     /// Returns `true` if a responsive member has completed the second half of a migration.
     fn is_arriving(&self, section: &Element, resource: &str) -> bool {
-        self.cluster_view.members.keys().any(|node| {
+        self.nodes.cluster_view().members.keys().any(|node| {
             self.members.is_responsive(*node) && ends_with(section, *node, resource, "migrate_from")
         })
     }
@@ -152,7 +153,7 @@ impl Controller {
             entry.unset("migrate_source");
             entry.unset("migrate_target");
         }
-        for node in self.nodelist.keys().filter(|node| **node != router) {
+        for node in self.nodes.nodelist().keys().filter(|node| **node != router) {
             if let Some(all) = history_mut(section, *node, resource) {
                 all.retain_children(|entry| !is_operation(entry, "migrate_from"));
             }

@@ -26,7 +26,7 @@ impl Controller {
             let start =
                 actions.get(id).filter(|one| one.task == Task::Agent(AgentAction::Start))?;
             let node = self.remotes.id(&start.resource.as_ref()?.id)?;
-            self.remotes.get(node)?.container.is_none().then_some(node)
+            self.remotes.get(node)?.container().is_none().then_some(node)
         };
         let fences_other = |id: &ActionId, node: NodeId| {
             let fencing = actions.get(id).filter(|one| one.task == Task::Fence);
@@ -48,10 +48,10 @@ impl Controller {
     pub(in crate::core) fn probe_connections_first(&self, graph: &mut TransitionGraph) {
         for (node, guest) in self.remotes.listed() {
             let router = self.router(node).filter(|router| self.members.is_responsive(*router));
-            let (Some(container), Some(router)) = (&guest.container, router) else { continue };
+            let (Some(container), Some(router)) = (guest.container(), router) else { continue };
             let all = || graph.actions.values();
             let probe = all().find(|one| {
-                one.base_id() == Some(guest.name.as_str())
+                one.base_id() == Some(guest.name().as_str())
                     && one.is_probe()
                     && executing_node(one) == Some(router)
             });
@@ -100,7 +100,7 @@ impl Controller {
         let Some(address) = address.filter(|one| planned.as_deref() == Some(one.as_str())) else {
             return;
         };
-        let mut members = self.view.members.values();
+        let mut members = self.nodes.view().members.values();
         if let Some(host) = members.find(|one| is_active(self.status(), one.id, container.as_str()))
         {
             *address = host.name.as_str().to_owned();
@@ -150,15 +150,15 @@ impl Controller {
         let fencings = actions().filter(|action| action.task == Task::Fence).filter(is_waiting);
         let mut held = BTreeSet::new();
         for (fencing, node) in fencings.filter_map(|one| Some((one.id, executing_node(one)?))) {
-            let may_run = self.view.members.contains_key(&node) || self.hides_resources(node);
+            let may_run =
+                self.nodes.view().members.contains_key(&node) || self.hides_resources(node);
             let guest = self.remotes.get(node).filter(|_| may_run);
-            let Some((guest, container)) =
-                guest.and_then(|one| Some((one, one.container.as_ref()?)))
+            let Some((guest, container)) = guest.and_then(|one| Some((one, one.container()?)))
             else {
                 continue;
             };
             let concerns = |key: &OperationKey| {
-                [container, &ResourceId::from(guest.name.as_str())].contains(&&key.resource)
+                [container, &ResourceId::from(guest.name().as_str())].contains(&&key.resource)
                     && self.members.is_responsive(key.node)
             };
             let planned: Vec<_> = actions()
@@ -186,7 +186,7 @@ impl Controller {
     pub(in crate::core) fn starts_held_for_guests(&self, runner: &Runner) -> BTreeSet<ActionId> {
         let guests = || {
             let all = self.remotes.listed().filter(|(node, _)| !self.is_empty(*node));
-            all.filter_map(|(node, guest)| Some((node, guest, guest.container.as_ref()?)))
+            all.filter_map(|(node, guest)| Some((node, guest, guest.container()?)))
         };
         if guests().next().is_none() {
             return BTreeSet::new();
@@ -197,8 +197,9 @@ impl Controller {
         for (node, guest, container) in guests() {
             probes.extend(self.hides_resources(node).then_some((container.as_str(), None)));
             if let Some(router) = self.router(node) {
-                probes
-                    .extend([container.as_str(), guest.name.as_str()].map(|id| (id, Some(router))));
+                probes.extend(
+                    [container.as_str(), guest.name().as_str()].map(|id| (id, Some(router))),
+                );
             }
         }
         // One search serves all guests, so that none holds a start that another one's probe needs.
@@ -210,7 +211,7 @@ impl Controller {
         });
         let mut held: BTreeSet<ActionId> = later.iter().map(|action| action.id).collect();
         for (node, guest, container) in guests() {
-            if guest.watch.is_unprobed && self.hosts_any_resource(container) {
+            if guest.contents().is_unprobed() && self.hosts_any_resource(container) {
                 let may_run_there = |action: &&&GraphAction| {
                     action.resource.as_ref().is_some_and(|one| {
                         one.class != "stonith"

@@ -19,8 +19,8 @@ use crate::core::task::Task;
 impl Controller {
     /// Returns the resource that contains a guest node, if the node is no longer configured.
     fn former_container<'a>(&self, remote: &'a Remote) -> Option<&'a ResourceId> {
-        let is_removed = !self.config.options().remotes.contains_key(&remote.name);
-        remote.container.as_ref().filter(|_| is_removed)
+        let is_removed = !self.config.options().remotes.contains_key(remote.name());
+        remote.container().filter(|_| is_removed)
     }
 
     /// Returns `true` if `resource` is the container of a surplus replica that may still run its
@@ -28,7 +28,7 @@ impl Controller {
     pub(in crate::core) fn contains_surplus_replica(&self, resource: &ResourceId) -> bool {
         self.remotes.listed().any(|(node, one)| {
             self.former_container(one) == Some(resource)
-                && is_replica(one.name.as_str(), resource.as_str())
+                && is_replica(one.name().as_str(), resource.as_str())
                 && !self.is_empty(node)
         })
     }
@@ -66,7 +66,7 @@ impl Controller {
             .remotes
             .listed()
             .filter(|(node, _)| self.hides_resources(*node) && self.history_of(*node).is_none())
-            .filter(|(_, one)| one.container.as_ref().is_some_and(|id| self.is_left_running(id)))
+            .filter(|(_, one)| one.container().is_some_and(|id| self.is_left_running(id)))
             .filter_map(|(_, one)| bundle_of(one))
             .collect();
         let is_held = |action: &&GraphAction| {
@@ -87,7 +87,7 @@ impl Controller {
 
     /// Returns `true` for a guest node or a replica of a bundle.
     pub(in crate::core) fn is_guest(&self, node: NodeId) -> bool {
-        self.remotes.get(node).is_some_and(|remote| remote.container.is_some())
+        self.remotes.get(node).is_some_and(|remote| remote.container().is_some())
     }
 
     /// Names the container in the history of each removed guest's connection.
@@ -97,8 +97,8 @@ impl Controller {
     pub(in crate::core) fn show_removed_guests(&self, section: &mut Arc<Element>) {
         for (_, remote) in self.remotes.listed() {
             let Some(container) = self.former_container(remote) else { continue };
-            for router in self.nodelist.keys() {
-                let history = history_mut(Arc::make_mut(section), *router, remote.name.as_str());
+            for router in self.nodes.nodelist().keys() {
+                let history = history_mut(Arc::make_mut(section), *router, remote.name().as_str());
                 history.into_iter().for_each(|one| one.set("container", container.as_str()));
             }
         }
@@ -108,14 +108,14 @@ impl Controller {
     ///
     /// The scheduler derives a node from that history, and would plan probes there that cannot run.
     pub(in crate::core) fn show_forgotten_remotes(&self, section: &mut Arc<Element>) {
-        for (node, remote) in self.remotes.all().filter(|(_, remote)| !remote.is_listed) {
-            let connection = ResourceId::from(remote.name.as_str());
+        for (node, remote) in self.remotes.all().filter(|(_, remote)| !remote.is_listed()) {
+            let connection = ResourceId::from(remote.name().as_str());
             let has_history = |router| self.resource_history(router, &connection).is_some();
-            if self.nodelist.keys().copied().any(has_history)
+            if self.nodes.nodelist().keys().copied().any(has_history)
                 && self.section.state_of(node).is_none()
             {
                 let section = Arc::make_mut(section);
-                status::add_remote(section, node, &remote.name);
+                status::add_remote(section, node, remote.name());
                 status::apply(
                     section,
                     &StatusChange::Remote { node, mark: RemoteMark::Absent(true) },
@@ -130,7 +130,8 @@ impl Controller {
     /// the states, and would stop the last one to make room for that of the removed node.
     pub(in crate::core) fn show_removed_nodes_last(&self, section: &mut Arc<Element>) {
         let is_removed = |remote: &Remote| {
-            !self.config.options().remotes.contains_key(&remote.name) && bundle_of(remote).is_none()
+            !self.config.options().remotes.contains_key(remote.name())
+                && bundle_of(remote).is_none()
         };
         if !self.remotes.listed().any(|(_, remote)| is_removed(remote)) {
             return;
@@ -143,14 +144,16 @@ impl Controller {
 
     /// Records that nothing runs in a removed guest whose container runs nowhere.
     pub(super) fn forget_removed_guest(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
-        let remote = self.remotes.get(node).filter(|remote| remote.route.is_none());
+        let remote = self.remotes.get(node).filter(|remote| remote.route().is_none());
         let Some(container) = remote.and_then(|remote| self.former_container(remote)) else {
             return;
         };
-        let hosts = self.nodelist.keys().copied().chain(self.remotes.listed().map(|one| one.0));
+        let hosts =
+            self.nodes.nodelist().keys().copied().chain(self.remotes.listed().map(|one| one.0));
         let may_contain = |host: NodeId| {
             self.resource_history(host, container).is_some_and(shows_activity)
-                || (self.view.members.contains_key(&host) && !self.members.is_responsive(host))
+                || (self.nodes.view().members.contains_key(&host)
+                    && !self.members.is_responsive(host))
         };
         if !self.is_empty(node)
             && !self.is_left_running(container)
@@ -164,7 +167,7 @@ impl Controller {
 
 /// Returns the ID of the bundle of which `remote` is a replica.
 pub(super) fn bundle_of(remote: &Remote) -> Option<&str> {
-    let (name, container) = (remote.name.as_str(), remote.container.as_ref()?);
+    let (name, container) = (remote.name().as_str(), remote.container()?);
     let (bundle, _) = name.rsplit_once('-')?;
     is_replica(name, container.as_str()).then_some(bundle)
 }

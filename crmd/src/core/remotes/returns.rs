@@ -16,7 +16,7 @@ use crate::core::in_flight::executing_node;
 use crate::core::interface::{Effect, Now};
 use crate::core::link::LinkState;
 use crate::core::scheduler_input::is_active;
-use crate::core::state::{Search, Urgency};
+use crate::core::state::Urgency;
 
 /// Returns the beginning of the exit reason with which a DC records a failed link.
 pub(super) fn lost_link_prefix(connection: &ResourceId) -> String {
@@ -28,21 +28,20 @@ impl Controller {
     /// count stays, and the result of a fence agent that runs already still counts.
     pub(super) fn withdraw_link_failure(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
         // The recovery of a guest does not wait for a device.
-        let Some(remote) = self.remotes.get(node).filter(|one| one.container.is_none()) else {
+        let Some(remote) = self.remotes.get(node).filter(|one| one.container().is_none()) else {
             return;
         };
-        let Some(route) = remote.route.as_ref().filter(|one| one.link.state == LinkState::Alive)
-        else {
+        let Some(route) = remote.route().filter(|one| one.link.state == LinkState::Alive) else {
             return;
         };
-        let (router, connection) = (route.router, ResourceId::from(remote.name.as_str()));
+        let (router, connection) = (route.router, ResourceId::from(remote.name().as_str()));
         let reason = self.last_failure(router, &connection).and_then(|one| one.get("exit-reason"));
         let record = self.records.proposed(node).or_else(|| self.records.get(node));
         let has_returned = reason
             .is_some_and(|one| one.starts_with(&lost_link_prefix(&connection)))
             && self.config.options().fencing
             && record.is_some_and(|one| {
-                one.state == RecordState::Active && self.view.has_boot(node, one.boot)
+                one.state == RecordState::Active && self.nodes.view().has_boot(node, one.boot)
             })
             && self.members.is_responsive(router)
             && is_active(self.status(), router, connection.as_str())
@@ -57,11 +56,11 @@ impl Controller {
     /// Returns `true` if a remote node could not be fenced, and a new connection would spare it.
     pub(super) fn may_return(&self, node: NodeId) -> bool {
         self.fencings.has_failed(node)
-            && !self.view.members.contains_key(&node)
+            && !self.nodes.view().members.contains_key(&node)
             && self.remotes.get(node).is_some_and(|remote| {
-                remote.container.is_none()
+                remote.container().is_none()
                     && !self.is_moving(remote)
-                    && (remote.watch.is_overdue || !self.failed_routers(node).is_empty())
+                    && (remote.absence().is_overdue() || !self.failed_routers(node).is_empty())
             })
     }
 
@@ -75,7 +74,7 @@ impl Controller {
                 .and_then(|one| one.get("exit-reason"))
                 .is_some_and(|one| one.starts_with(&prefix))
         };
-        self.cluster_view.members.keys().copied().filter(has_lost_link).collect()
+        self.nodes.cluster_view().members.keys().copied().filter(has_lost_link).collect()
     }
 
     /// Withdraws the reasons for the fencing of a node that [may return](Self::may_return).
@@ -84,10 +83,7 @@ impl Controller {
         for router in self.failed_routers(node) {
             self.forget_last_failure(router, &connection, out);
         }
-        if let Some(watch) = self.remotes.get_mut(node).map(|remote| &mut remote.watch) {
-            (watch.due, watch.search) = (None, Search::Unplanned);
-            (watch.is_overdue, watch.is_unclean) = (false, false);
-        }
+        self.remotes.withdraw_fencing(node);
         self.planning.discard_pending_plan();
         self.want_plan(now, Urgency::Now, format!("{connection} can be reached again"));
     }
@@ -111,15 +107,15 @@ impl Controller {
     /// Returns the stop of a remote node's failed connection, if the plan starts the connection again
     /// and its router stays.
     fn stop_for_restart(&self, graph: &TransitionGraph, node: NodeId) -> Option<ActionId> {
-        let remote = self.remotes.get(node).filter(|one| one.container.is_none())?;
-        let route = remote.route.as_ref().filter(|one| {
+        let remote = self.remotes.get(node).filter(|one| one.container().is_none())?;
+        let route = remote.route().filter(|one| {
             matches!(one.link.state, LinkState::Failed(_)) && !self.members.is_leaving(one.router)
         })?;
         let planned = |action: AgentAction| {
             graph
                 .actions
                 .values()
-                .find(|one| one.runs(&action) && one.base_id() == Some(remote.name.as_str()))
+                .find(|one| one.runs(&action) && one.base_id() == Some(remote.name().as_str()))
         };
         let stop = planned(AgentAction::Start).and(planned(AgentAction::Stop))?;
         (executing_node(stop) == Some(route.router)).then_some(stop.id)

@@ -20,10 +20,10 @@ impl Controller {
     pub fn remote_nodes(&self) -> impl Iterator<Item = RemoteNode> {
         self.remotes.listed().map(|(id, remote)| RemoteNode {
             id,
-            name: remote.name.clone(),
-            container: remote.container.clone(),
-            router: remote.route.as_ref().map(|route| route.router),
-            is_connected: self.view.members.contains_key(&id),
+            name: remote.name().clone(),
+            container: remote.container().cloned(),
+            router: remote.route().map(|route| route.router),
+            is_connected: self.nodes.view().members.contains_key(&id),
             failure: self.link_failure(id, remote),
             may_hide_resources: self.hides_resources(id)
                 && (self.histories_on(id).next().is_none() || self.has_active_history(id)),
@@ -37,12 +37,12 @@ impl Controller {
 
     /// Returns the name of `node` if it is a remote node.
     pub fn remote_name(&self, node: NodeId) -> Option<&NodeName> {
-        self.remotes.get(node).map(|remote| &remote.name)
+        self.remotes.get(node).map(Remote::name)
     }
 
     /// Returns the member that holds the connection to a remote node.
     pub fn router(&self, node: NodeId) -> Option<NodeId> {
-        Some(self.remotes.get(node)?.route.as_ref()?.router)
+        Some(self.remotes.get(node)?.route()?.router)
     }
 
     /// Returns `true` if a member may have a connection to this boot of a remote node.
@@ -56,8 +56,8 @@ impl Controller {
                 && !self.has_started_nothing(*member)
                 && !self.is_arbitrator(*member)
         };
-        self.view.has_boot(node, boot)
-            || (self.decides() && self.cluster_view.members.keys().any(hides_links))
+        self.nodes.view().has_boot(node, boot)
+            || (self.decides() && self.nodes.cluster_view().members.keys().any(hides_links))
     }
 
     /// Returns `false` if this node decides, but its own executor does not respond.
@@ -70,14 +70,15 @@ impl Controller {
 
     /// Returns the connected remote nodes with their boots.
     pub fn remote_boots(&self) -> impl Iterator<Item = (NodeId, BootId)> {
-        let remotes = self.view.members.values().filter(|one| self.remotes.contains(one.id));
+        let remotes =
+            self.nodes.view().members.values().filter(|one| self.remotes.contains(one.id));
         remotes.map(|one| (one.id, one.boot))
     }
 
     /// Returns the remote nodes whose connection a node outside this partition has displaced.
     pub fn displaced_remotes(&self) -> impl Iterator<Item = NodeId> {
         let is_displaced = |(node, remote): &(NodeId, &Remote)| {
-            remote.route.as_ref().is_some_and(|route| route.link.state == LinkState::Displaced)
+            remote.route().is_some_and(|route| route.link.state == LinkState::Displaced)
                 && self.link_failure(*node, remote).is_some()
         };
         self.remotes.listed().filter(is_displaced).map(|(node, _)| node)
@@ -85,10 +86,10 @@ impl Controller {
 
     /// Returns the reason why the connection to a remote node no longer counts.
     pub(super) fn link_failure(&self, node: NodeId, remote: &Remote) -> Option<String> {
-        let link = &remote.route.as_ref()?.link;
+        let link = &remote.route()?.link;
         match &link.state {
             LinkState::Failed(reason) => Some(reason.clone()),
-            _ if remote.predates_fencing(link) => Some("it was fenced".to_owned()),
+            _ if remote.connection().predates_fencing(link) => Some("it was fenced".to_owned()),
             // The stops for the lost quorum must not wait for that node.
             LinkState::Alive if link.is_broken && self.stops_for_quorum() => {
                 Some("it does not respond".to_owned())
@@ -96,7 +97,7 @@ impl Controller {
             LinkState::Alive => None,
             // While a connection migrates, the report of its new router may arrive second.
             LinkState::Displaced
-                if self.view.members.contains_key(&node) && self.is_moving(remote) =>
+                if self.nodes.view().members.contains_key(&node) && self.is_moving(remote) =>
             {
                 None
             }
@@ -109,7 +110,7 @@ impl Controller {
     /// A new boot waits until a fencing has ended and is recorded. The agent may still switch it off,
     /// or the next plan may find the failed connection, and it would then be fenced again.
     pub(super) fn admitted_boot(&self, node: NodeId, remote: &Remote) -> Option<BootId> {
-        let boot = remote.route.as_ref()?.link.greeting?.boot;
+        let boot = remote.route()?.link.greeting?.boot;
         let is_target = self.is_being_fenced(node)
             || self.fencings.is_under_way(node)
             || self.records.proposed(node).is_some_and(|one| one.state == RecordState::Fenced);
@@ -120,9 +121,13 @@ impl Controller {
     /// Returns `true` if an operation other than a monitor is in flight for a remote node's
     /// connection or container.
     pub(super) fn is_moving(&self, remote: &Remote) -> bool {
-        let ids = [Some(remote.name.as_str().into()), remote.container.clone()];
+        let ids = [Some(remote.name().as_str().into()), remote.container().cloned()];
         // A container may run on a remote node, but a connection does not.
-        let view = if remote.container.is_some() { &self.view } else { &self.cluster_view };
+        let view = if remote.container().is_some() {
+            self.nodes.view()
+        } else {
+            self.nodes.cluster_view()
+        };
         let mut hosts = view.members.keys();
         hosts.any(|host| {
             let mut keys = ids.iter().flatten().flat_map(|id| self.in_flight.of(*host, id));
@@ -137,7 +142,7 @@ impl Controller {
         view: View,
         out: &mut Vec<Effect>,
     ) {
-        self.cluster_view = view;
+        self.nodes.set_cluster_view(view);
         self.update_view(now, true, out);
     }
 
@@ -151,30 +156,32 @@ impl Controller {
         let before: Vec<_> = self
             .remotes
             .all()
-            .filter_map(|(node, one)| Some((node, connection(one.route.as_ref()?))))
+            .filter_map(|(node, one)| Some((node, connection(one.route()?))))
             .collect();
-        let (options, nodelist) = (self.config.options(), &self.nodelist);
+        let (options, nodelist) = (self.config.options(), self.nodes.nodelist());
         let is_taken = |id| nodelist.contains_key(&id) || options.nodes.contains_key(&id);
-        self.remotes.update(&options.remotes, &self.records, &self.cluster_view, is_taken);
+        self.remotes.update(&options.remotes, &self.records, self.nodes.cluster_view(), is_taken);
         if self.decides() {
             self.update_remote_states(now, out);
         }
-        let mut view = self.cluster_view.clone();
+        let mut view = self.nodes.cluster_view().clone();
         for (id, remote) in self.remotes.listed() {
             if let Some(boot) = self.admitted_boot(id, remote) {
-                let name = remote.name.clone();
+                let name = remote.name().clone();
                 view.members.insert(id, Member { id, name, boot, incarnation: INCARNATION });
             }
         }
         let has_moved = |(node, old): &(NodeId, (NodeId, u64))| {
-            let route = self.remotes.get(*node).and_then(|remote| remote.route.as_ref());
-            view.members.get(node).is_some_and(|member| self.view.has_boot(*node, member.boot))
+            let route = self.remotes.get(*node).and_then(Remote::route);
+            view.members
+                .get(node)
+                .is_some_and(|member| self.nodes.view().has_boot(*node, member.boot))
                 && route.is_some_and(|route| connection(route) != *old)
         };
         let moved: Vec<NodeId> =
             before.into_iter().filter(has_moved).map(|(node, _)| node).collect();
         self.journal_moves(now, &view, out);
-        if is_new || view != self.view {
+        if is_new || view != *self.nodes.view() {
             self.view_changed(now, view, out);
         }
         for node in moved {
@@ -189,10 +196,10 @@ impl Controller {
         }
         let shown = status::remote_nodes(self.status());
         let is_wrong =
-            |(node, remote): &(NodeId, &Remote)| remote.is_listed != shown.contains(node);
+            |(node, remote): &(NodeId, &Remote)| remote.is_listed() != shown.contains(node);
         let wrong = self.remotes.all().filter(is_wrong);
         let (new, deleted): (Vec<_>, Vec<_>) = wrong
-            .map(|(node, one)| (node, one.name.clone()))
+            .map(|(node, one)| (node, one.name().clone()))
             .partition(|one| !shown.contains(&one.0));
         for (node, name) in deleted {
             self.clear_attributes(node, out);
@@ -229,13 +236,12 @@ impl Controller {
     pub(in crate::core) fn lose_route(&mut self, now: Now, member: &Member, out: &mut Vec<Effect>) {
         let (node, name) = (member.id, member.name.clone());
         let is_known = !self.awaits_probes(node) && !self.has_cleared_resources(node);
-        let Some(remote) = self.remotes.get_mut(node) else { return };
-        remote.watch.is_closing = false;
-        // Its history may be incomplete, because a restarted executor is probed only afterwards.
-        remote.watch.has_joined = false;
+        self.remotes.note_disconnected(node);
+        let Some(remote) = self.remotes.get(node) else { return };
         // The stop of a failed connection proves nothing, even if its link has returned meanwhile.
-        let was_closed = remote.was_closed && !remote.watch.is_unclean && is_known;
-        let has_failed = remote.route.is_some();
+        let was_closed =
+            remote.connection().was_closed() && !remote.absence().is_unclean() && is_known;
+        let has_failed = remote.route().is_some();
         let reason = self.remotes.get(node).and_then(|remote| self.link_failure(node, remote));
         let is_empty = self.members.is_responsive(node) && !self.may_run_anything(node);
         self.forget_member(node);
@@ -296,17 +302,15 @@ impl Controller {
 
     /// Records that a remote node has sent its history to this DC.
     pub(in crate::core) fn remote_joined(&mut self, node: NodeId) {
-        if let Some(remote) = self.remotes.get_mut(node) {
-            remote.watch.has_joined = true;
-        }
+        self.remotes.note_joined(node);
     }
 
     /// Follows the shutdown request of a remote node that has joined.
     pub(super) fn follow_shutdown(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
         let is_leaving = self.remotes.get(node).is_some_and(|remote| {
             // The scheduler probes nothing on a guest that leaves, and would take it for empty.
-            remote.route.as_ref().is_some_and(|route| route.link.is_leaving)
-                && (!remote.watch.is_unprobed || self.is_in_maintenance(node))
+            remote.route().is_some_and(|route| route.link.is_leaving)
+                && (!remote.contents().is_unprobed() || self.is_in_maintenance(node))
         });
         if is_leaving {
             self.leave_asked(now, node, out);

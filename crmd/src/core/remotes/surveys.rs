@@ -12,7 +12,7 @@
 //!
 //! The search ends. Each member has one attempt until the remote node responds to the DC again, and
 //! each attempt has the timeout of its operation. A member that keeps losing links although its
-//! visits succeed stays listed for a while. See [`Reach`].
+//! visits succeed stays listed for a while. `state/remotes/reach.rs` has the rules.
 //!
 //! Once a plan fences the node, only [`super::returns`] can spare it.
 //!
@@ -31,7 +31,7 @@ use crate::core::controller::Controller;
 use crate::core::interface::{Duty, Effect, Now};
 use crate::core::link::LinkState;
 use crate::core::scheduler_input::{history, is_active, newest, show_success};
-use crate::core::state::{Reach, Remote, Search, Trouble, Urgency, Verdict};
+use crate::core::state::{ReachFacts, Remote, Trouble, Urgency, Verdict};
 use crate::core::status::node_of;
 
 impl Controller {
@@ -42,7 +42,7 @@ impl Controller {
 
     /// Returns the node on which the container of the guest or replica `name` is active.
     pub fn host_of_guest(&self, name: &str) -> Option<NodeName> {
-        let container = self.remotes.get(self.remotes.id(name)?)?.container.as_ref()?;
+        let container = self.remotes.get(self.remotes.id(name)?)?.container()?;
         let mut nodes = self.status().children().filter_map(node_of);
         let host = nodes.find(|node| is_active(self.status(), *node, container.as_str()))?;
         Some(self.name(host))
@@ -68,10 +68,10 @@ impl Controller {
     /// Returns a remote node that has no connection, if a new one can still spare it its fencing.
     fn sought(&self, node: NodeId) -> Option<&Remote> {
         self.remotes.get(node).filter(|remote| {
-            !self.view.members.contains_key(&node)
+            !self.nodes.view().members.contains_key(&node)
                 && self.may_survey()
-                && !remote.watch.is_overdue
-                && !remote.watch.is_unclean
+                && !remote.absence().is_overdue()
+                && !remote.absence().is_unclean()
                 && !self.is_being_fenced(node)
                 && !self.is_empty(node)
         })
@@ -79,18 +79,19 @@ impl Controller {
 
     fn trouble(&self, node: NodeId) -> Option<Trouble> {
         let remote = self.sought(node)?;
-        let resource = ResourceId::from(remote.name.as_str());
+        let resource = ResourceId::from(remote.name().as_str());
         let connects = |member: &NodeId| {
             let mut operations = self.in_flight.of(*member, &resource);
             operations.any(|(key, one)| key.is(&AgentAction::Start) && !one.is_held())
         };
-        if let Some(router) = self.cluster_view.members.keys().copied().find(connects) {
-            let is_awaited = remote.container.is_none() && self.is_missing(node);
+        if let Some(router) = self.nodes.cluster_view().members.keys().copied().find(connects) {
+            let is_awaited = remote.container().is_none() && self.is_missing(node);
             return is_awaited.then_some(Trouble::Connecting(router));
         }
-        let route = remote.route.as_ref().filter(|one| !remote.predates_fencing(&one.link))?;
+        let route =
+            remote.route().filter(|one| !remote.connection().predates_fencing(&one.link))?;
         let has_failed = matches!(route.link.state, LinkState::Failed(_))
-            && remote.container.as_ref().is_none_or(|id| !self.hosts_any_resource(id));
+            && remote.container().is_none_or(|id| !self.hosts_any_resource(id));
         has_failed.then_some(Trouble::LinkFailed(route.router))
     }
 
@@ -99,7 +100,7 @@ impl Controller {
         let Some(trouble @ Trouble::LinkFailed(_)) = self.trouble(node) else {
             return Verdict::Lost;
         };
-        let case = self.remotes.get(node).and_then(|remote| remote.watch.reach.case());
+        let case = self.remotes.get(node).and_then(|remote| remote.reach().case());
         case.filter(|(known, _)| *known == trouble).map_or(Verdict::Pending, |(_, verdict)| verdict)
     }
 
@@ -111,11 +112,11 @@ impl Controller {
         router: NodeId,
         out: &mut Vec<Effect>,
     ) {
-        let Some(remote) = self.remotes.get_mut(node) else { return };
-        let connection = ResourceId::from(remote.name.as_str());
-        if remote.container.is_none() {
+        let Some(remote) = self.remotes.get(node) else { return };
+        let connection = ResourceId::from(remote.name().as_str());
+        if remote.container().is_none() {
             self.stop_without_plan(now, router, &connection, out);
-        } else if remote.watch.reach.note_attempt(router) {
+        } else if self.remotes.note_attempt(node, router) {
             let reason = format!("{} cannot reach {connection}", self.name(router));
             self.want_plan(now, Urgency::Now, reason);
         }
@@ -126,36 +127,24 @@ impl Controller {
         if !self.may_survey() {
             return;
         }
-        let is_over = !self.view.members.contains_key(&node) && self.is_empty(node);
+        let is_over = !self.nodes.view().members.contains_key(&node) && self.is_empty(node);
         let has_list = self.attributes.get(node, UNREACHABLE_FROM_ATTRIBUTE).is_some();
         if is_over && has_list {
             self.list_cut_off(node, &BTreeSet::new(), out);
         }
-        let (trouble, responds) = (self.trouble(node), self.members.is_responsive(node));
-        let is_watched = has_list || self.may_return(node);
-        let Some(Remote { watch, .. }) = self.remotes.get_mut(node) else { return };
         if is_over {
-            watch.reach = Reach::default();
-            return;
+            return self.remotes.end_reach(node);
         }
-        let replaced = watch.reach.follow(now.monotonic, trouble);
-        if responds {
-            watch.reach.note_response();
-        }
-        if watch.reach.take_survey(now.monotonic, is_watched) {
+        let facts = ReachFacts {
+            trouble: self.trouble(node),
+            responds: self.members.is_responsive(node),
+            is_watched: has_list || self.may_return(node),
+        };
+        let step = self.remotes.follow_reach(node, now.monotonic, facts);
+        if step.begins_survey {
             out.push(Effect::Survey { node });
         }
-        let others_wait = matches!(
-            watch.reach.case(),
-            Some(
-                (Trouble::LinkFailed(_), Verdict::Pending)
-                    | (Trouble::Connecting(_), Verdict::Reachable)
-            )
-        );
-        if (others_wait || replaced.is_some()) && !watch.is_overdue {
-            watch.search = Search::Unplanned;
-        }
-        if let Some(router) = replaced {
+        if let Some(router) = step.replaced {
             let reason = format!("{} could not reach {}", self.name(router), self.name(node));
             self.want_plan(now, Urgency::Soon, reason);
         }
@@ -172,17 +161,15 @@ impl Controller {
     ) {
         reached.retain(|member| self.members.is_responsive(*member));
         let (before, trouble) = (self.cut_off_members(node), self.trouble(node));
-        let Some(remote) = self.remotes.get_mut(node) else { return };
-        let reach = &mut remote.watch.reach;
-        if reach.case().map(|(known, _)| known) != trouble
-            || !reach.conclude(now.monotonic, &reached)
-        {
+        if !self.remotes.conclude_survey(node, now.monotonic, trouble, &reached) {
             return;
         }
+        let Some(remote) = self.remotes.get(node) else { return };
+        let reach = remote.reach();
         let mut listed = before.clone();
         listed.retain(|member| missed.contains(member) || !reach.trusts(*member));
         reached.retain(|member| reach.trusts(*member));
-        let (case, is_in_journal) = (reach.case(), remote.last_router.is_none());
+        let (case, is_in_journal) = (reach.case(), !remote.connection().awaits_departure());
         match case {
             Some((Trouble::LinkFailed(router), Verdict::Reachable)) => {
                 listed.extend(missed);
@@ -217,9 +204,9 @@ impl Controller {
     ) -> bool {
         let Some(node) = self.remotes.id(record.resource.as_str()) else { return false };
         let is_given_up = record.action == AgentAction::Start
-            && self.sought(node).is_some_and(|remote| remote.container.is_none())
+            && self.sought(node).is_some_and(|remote| remote.container().is_none())
             && self.cut_off_members(node).contains(&member)
-            && self.remotes.get_mut(node).is_some_and(|one| one.watch.reach.note_attempt(member));
+            && self.remotes.note_attempt(node, member);
         if is_given_up {
             self.forget_history(now, member, &record.resource, "plan", out);
         }
@@ -229,13 +216,13 @@ impl Controller {
     /// Shows a connection as stopped where its start has failed, while other members get their attempt
     /// and once one has succeeded. The scheduler would fence the remote node for that failure.
     pub(in crate::core) fn hide_failed_starts(&self, section: &mut Arc<Element>) {
-        for (node, remote) in self.remotes.listed().filter(|(_, one)| one.container.is_none()) {
-            let is_spared = match self.view.members.contains_key(&node) {
-                true => self.may_survey() && !remote.watch.is_unclean,
+        for (node, remote) in self.remotes.listed().filter(|(_, one)| one.container().is_none()) {
+            let is_spared = match self.nodes.view().members.contains_key(&node) {
+                true => self.may_survey() && !remote.absence().is_unclean(),
                 false => self.sought(node).is_some() && self.is_missing(node),
             };
-            let (resource, router) = (remote.name.as_str(), self.router(node));
-            let members = self.cluster_view.members.keys().copied();
+            let (resource, router) = (remote.name().as_str(), self.router(node));
+            let members = self.nodes.cluster_view().members.keys().copied();
             for member in members.filter(|member| is_spared && Some(*member) != router) {
                 let last = history(section, member, resource).and_then(|all| newest(all, |_| true));
                 let has_failed = last.is_some_and(|last| {

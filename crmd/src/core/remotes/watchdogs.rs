@@ -14,7 +14,7 @@ use crate::core::entry::{NodeRecord, Watchdog};
 use crate::core::graph::{ActionId, GraphAction, TransitionGraph};
 use crate::core::in_flight::executing_node;
 use crate::core::interface::{Duty, Effect, Now};
-use crate::core::state::{Arming, Remote};
+use crate::core::state::{ArmingFacts, ArmingStep, Remote};
 use crate::core::task::Task;
 
 impl Controller {
@@ -23,62 +23,56 @@ impl Controller {
     pub(in crate::core) fn arm_watchdog(&mut self, node: NodeId, out: &mut Vec<Effect>) {
         if self.duty() != Duty::Dc || !self.wants_watchdog(node) {
             // Messages may have been lost, so a request to disarm is sent again.
-            if let Some(remote) = self.remotes.get_mut(node) {
-                remote.watch.arming = Arming::Unknown;
-            }
+            self.remotes.forget_arming(node);
             return;
         }
         let authority = self.mandate.authorize();
-        if let Some(remote) = self.remotes.get_mut(node)
-            && !matches!(remote.watch.arming, Arming::Since(_))
-        {
-            remote.watch.arming = Arming::Since(authority);
-        }
+        self.remotes.arm(node, authority);
         out.push(Effect::RemoteWatchdog { node, command: WatchdogCommand::Arm(authority) });
     }
 
     /// Returns `true` if a remote node should arm its watchdog. A guest is fenced through its resource.
     pub(in crate::core) fn wants_watchdog(&self, node: NodeId) -> bool {
         let remote = self.remotes.get(node);
-        remote.is_some_and(|remote| remote.container.is_none() && !self.must_disarm(node, remote))
+        remote.is_some_and(|remote| remote.container().is_none() && !self.must_disarm(node, remote))
     }
 
     /// Returns the watchdog that the record of a connected remote node should have.
     pub(in crate::core) fn remote_watchdog(&self, node: NodeId) -> Option<Watchdog> {
         let remote = self.remotes.get(node).filter(|remote| !self.must_disarm(node, remote))?;
-        let Arming::Since(asked) = remote.watch.arming else { return None };
-        let armed = remote.route.as_ref()?.link.watchdog.filter(|armed| armed.by >= asked)?;
+        let asked = remote.arming().requested_by()?;
+        let armed = remote.route()?.link.watchdog.filter(|armed| armed.by >= asked)?;
         let (watchdog_ms, ends_after_ms) = (armed.watchdog_ms, armed.ends_after_ms);
         Some(Watchdog { life: Incarnation::default(), watchdog_ms, ends_after_ms })
     }
 
     /// Takes the next step towards the wanted state of a responsive node's watchdog.
     pub(super) fn follow_watchdog(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
-        let Some(remote) = self.remotes.get(node).filter(|one| one.container.is_none()) else {
+        let Some(remote) = self.remotes.get(node).filter(|one| one.container().is_none()) else {
             return;
         };
         if self.duty() != Duty::Dc {
             return;
         }
-        match (self.must_disarm(node, remote), remote.watch.arming) {
-            (false, Arming::Since(_)) | (true, Arming::Disarmed) => {}
-            (false, Arming::Unknown | Arming::Disarmed) => self.reconnected(now, node, out),
-            (true, _) if self.records.proposed(node).is_some() => {}
-            (true, _) if self.has_recorded_watchdog(node) => self.record_watchdog(now, node, out),
-            (true, Arming::Unknown | Arming::Since(_)) => {
+        let facts = ArmingFacts {
+            must_disarm: self.must_disarm(node, remote),
+            has_proposal: self.records.proposed(node).is_some(),
+            is_recorded: self.has_recorded_watchdog(node),
+        };
+        match self.remotes.advance_arming(node, facts) {
+            None => {}
+            Some(ArmingStep::Rejoin) => self.reconnected(now, node, out),
+            Some(ArmingStep::UpdateRecord) => self.record_watchdog(now, node, out),
+            Some(ArmingStep::Disarm) => {
                 let command = WatchdogCommand::Disarm(self.mandate.authorize());
                 out.push(Effect::RemoteWatchdog { node, command });
-                if let Some(remote) = self.remotes.get_mut(node) {
-                    remote.watch.arming = Arming::Disarmed;
-                }
             }
         }
     }
 
     /// Returns `true` if this DC has yet to disarm the watchdog that a node may have.
     pub(super) fn may_be_armed(&self, node: NodeId) -> bool {
-        let is_armed =
-            |one: &Remote| one.container.is_none() && one.watch.arming != Arming::Disarmed;
+        let is_armed = |one: &Remote| one.container().is_none() && !one.arming().is_disarmed();
         self.duty() == Duty::Dc && self.remotes.get(node).is_some_and(is_armed)
     }
 
@@ -88,14 +82,15 @@ impl Controller {
     }
 
     fn must_disarm(&self, node: NodeId, remote: &Remote) -> bool {
-        (remote.watch.is_closing || self.is_in_maintenance(node)) && !self.is_being_fenced(node)
+        (remote.arming().is_closing() || self.is_in_maintenance(node))
+            && !self.is_being_fenced(node)
     }
 
     /// Returns the stops in `graph` that end a connection for good, each with its node. Only nodes
     /// that have a watchdog or ask to shut down are considered.
     pub(in crate::core) fn final_stops(&self, graph: &TransitionGraph) -> Vec<(ActionId, NodeId)> {
         let is_guarded = |node: &NodeId| {
-            let is_closing = self.remotes.get(*node).is_some_and(|one| one.watch.is_closing);
+            let is_closing = self.remotes.get(*node).is_some_and(|one| one.arming().is_closing());
             (is_closing || self.members.is_leaving(*node) || self.has_recorded_watchdog(*node))
                 && self.members.is_responsive(*node)
         };
@@ -138,9 +133,7 @@ impl Controller {
         if self.is_being_fenced(node) || !self.may_run_anything(node) {
             return false;
         }
-        if let Some(remote) = self.remotes.get_mut(node) {
-            remote.watch.is_closing = true;
-        }
+        self.remotes.begin_closing(node);
         self.follow_watchdog(now, node, out);
         let must_wait = self.may_be_armed(node);
         if !must_wait && self.members.is_leaving(node) {
@@ -152,7 +145,7 @@ impl Controller {
 
     /// Lets a node be armed again whose connection was to stop, but stays.
     pub(super) fn end_closing(&mut self, node: NodeId) {
-        let Some(remote) = self.remotes.get(node).filter(|one| one.watch.is_closing) else {
+        let Some(remote) = self.remotes.get(node).filter(|one| one.arming().is_closing()) else {
             return;
         };
         let is_planned = self
@@ -160,9 +153,8 @@ impl Controller {
             .runners()
             .filter(|one| one.aborted().is_none())
             .any(|runner| self.final_stops(runner.graph()).iter().any(|(_, one)| *one == node));
-        let is_closing = is_planned || self.is_moving(remote);
-        if let Some(remote) = self.remotes.get_mut(node) {
-            remote.watch.is_closing = is_closing;
+        if !is_planned && !self.is_moving(remote) {
+            self.remotes.end_closing(node);
         }
     }
 }

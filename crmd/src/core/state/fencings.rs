@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cib::Element;
 use model::{BootId, Monotonic, NodeId};
 
 use crate::core::graph::ActionRef;
@@ -22,8 +21,6 @@ pub(in crate::core) struct Fencings {
     /// For each node, the boot ID of its last logged fencing, so that a fencing is logged only
     /// once.
     logged: BTreeMap<NodeId, BootId>,
-    /// The histories of the resources for whose lost ticket the last plan fences a node.
-    ticket_holders: Vec<(NodeId, Element)>,
 }
 
 /// A pending fencing request.
@@ -142,14 +139,6 @@ impl Fencings {
     /// Returns the time at which the next failed fencing is retried.
     pub(in crate::core) fn deadline(&self) -> Option<Monotonic> {
         self.failed.values().filter_map(|failed| failed.retry_at).min()
-    }
-
-    pub(in crate::core) fn ticket_holders(&self) -> &[(NodeId, Element)] {
-        &self.ticket_holders
-    }
-
-    pub(in crate::core) fn set_ticket_holders(&mut self, holders: Vec<(NodeId, Element)>) {
-        self.ticket_holders = holders;
     }
 
     /// Drops the requests and failures of all nodes that are not in `wanted`.

@@ -1,103 +1,91 @@
 //! The remote nodes, their IDs, and the members through which they are reached.
+//!
+//! Each node has a small state machine for each concern. Other modules can read these machines,
+//! and change them only through the transitions of [`Remotes`].
+
+mod absence;
+mod arming;
+mod connection;
+mod contents;
+mod reach;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::{Authority, Monotonic, NodeId, NodeName, ResourceId, View};
+use cib::Element;
+use model::{Authority, BootId, Monotonic, NodeId, NodeName, ResourceId, View};
 
-use super::reach::Reach;
+use self::absence::Absence;
+pub(in crate::core) use self::absence::{ConnectingRouter, Missing, Search};
+use self::arming::Arming;
+pub(in crate::core) use self::arming::{ArmingFacts, ArmingStep};
+use self::connection::Connection;
+pub(in crate::core) use self::connection::Route;
+use self::contents::Contents;
+use self::reach::{Reach, ReachStep};
+pub(in crate::core) use self::reach::{ReachFacts, Trouble, Verdict};
 use super::records::Records;
 use crate::core::link::{Link, LinkState, Links};
 
 /// The bit that is set in the ID of every remote node.
 const REMOTE_BIT: u32 = 1 << 31;
 
-/// The newest connection to a remote node.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(in crate::core) struct Route {
-    pub(in crate::core) router: NodeId,
-    pub(in crate::core) link: Link,
-}
-
 /// The controller's state for one remote node.
 #[derive(Clone, Debug)]
 pub(in crate::core) struct Remote {
-    pub(in crate::core) name: NodeName,
-    /// The resource that contains a guest node.
-    pub(in crate::core) container: Option<ResourceId>,
-    /// `false` once the node is not configured, has no connection and runs nothing.
-    pub(in crate::core) is_listed: bool,
-    pub(in crate::core) route: Option<Route>,
-    /// The router and the boot of the last working connection, until the node's departure is in the
-    /// journal.
-    pub(in crate::core) last_router: Option<(NodeId, model::BootId)>,
-    /// `true` if the last route ended because its connection resource was stopped.
-    pub(in crate::core) was_closed: bool,
-    /// The node's boot and session when it was last fenced. Its router may not have noticed that yet.
-    pub(in crate::core) fenced_link: Option<model::remote::Greeting>,
-    pub(in crate::core) watch: Watch,
-}
-
-impl Remote {
-    /// Returns `true` if `link` was made before the node was last fenced.
-    ///
-    /// Sessions count from the node's clock, so those of a later boot may be lower.
-    pub(in crate::core) fn predates_fencing(&self, link: &Link) -> bool {
-        self.fenced_link.as_ref().is_some_and(|fenced| {
-            let is_same_boot = link.greeting.is_none_or(|one| one.boot == fenced.boot);
-            link.session == fenced.session || (link.session < fenced.session && is_same_boot)
-        })
-    }
+    name: NodeName,
+    container: Option<ResourceId>,
+    is_listed: bool,
+    connection: Connection,
+    watch: Watch,
 }
 
 /// A DC's observations of a remote node since it took over.
 #[derive(Clone, Debug, Default)]
-pub(in crate::core) struct Watch {
-    /// `true` if the last plan, or one whose operations on the connection still run, fences it.
-    pub(in crate::core) is_unclean: bool,
-    /// `true` if the last plan also starts the connection after that fencing.
-    pub(in crate::core) is_connection_planned: bool,
-    /// `true` if the node may run resources that its history lacks, as after a restart of its
-    /// executor, until a plan has nothing left to probe there.
-    pub(in crate::core) is_unprobed: bool,
-    /// The histories of possibly active resources that a cleanup has deleted.
-    pub(in crate::core) cleared: BTreeMap<ResourceId, cib::Element>,
-    /// `true` if the next plan must know those histories.
-    pub(in crate::core) shows_cleared: bool,
-    /// `true` if the node has sent its history to this DC, and has been connected since.
-    pub(in crate::core) has_joined: bool,
-    /// The time at which the node is fenced, while it may run resources and has no connection.
-    pub(in crate::core) due: Option<Monotonic>,
-    /// `true` if that time has passed.
-    pub(in crate::core) is_overdue: bool,
-    pub(in crate::core) search: Search,
-    pub(in crate::core) reach: Reach,
-    /// The router that was asked for a sign of life when its time to connect had passed.
-    pub(in crate::core) asked_router: Option<NodeId>,
-    /// The time at which resources stop waiting for the connection that is starting.
-    pub(in crate::core) slow_at: Option<Monotonic>,
-    pub(in crate::core) arming: Arming,
-    /// `true` while the connection is about to stop although resources stay on the node.
-    pub(in crate::core) is_closing: bool,
+struct Watch {
+    absence: Absence,
+    reach: Reach,
+    contents: Contents,
+    arming: Arming,
 }
 
-/// A DC's progress in reconnecting to a remote node.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(in crate::core) enum Search {
-    #[default]
-    Unplanned,
-    Planned,
-    Connecting,
-}
+impl Remote {
+    pub(in crate::core) fn name(&self) -> &NodeName {
+        &self.name
+    }
 
-/// A DC's last request to a remote node's watchdog.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(in crate::core) enum Arming {
-    /// Nothing, or the request to disarm it may have been lost.
-    #[default]
-    Unknown,
-    /// To be armed, first with this authority.
-    Since(Authority),
-    Disarmed,
+    /// Returns the resource that contains a guest node.
+    pub(in crate::core) fn container(&self) -> Option<&ResourceId> {
+        self.container.as_ref()
+    }
+
+    /// Returns `false` once the node is not configured, has no connection and runs nothing.
+    pub(in crate::core) fn is_listed(&self) -> bool {
+        self.is_listed
+    }
+
+    pub(in crate::core) fn route(&self) -> Option<&Route> {
+        self.connection.route()
+    }
+
+    pub(in crate::core) fn connection(&self) -> &Connection {
+        &self.connection
+    }
+
+    pub(in crate::core) fn absence(&self) -> &Absence {
+        &self.watch.absence
+    }
+
+    pub(in crate::core) fn reach(&self) -> &Reach {
+        &self.watch.reach
+    }
+
+    pub(in crate::core) fn contents(&self) -> &Contents {
+        &self.watch.contents
+    }
+
+    pub(in crate::core) fn arming(&self) -> &Arming {
+        &self.watch.arming
+    }
 }
 
 /// All remote nodes and the last report of each router.
@@ -130,10 +118,6 @@ impl Remotes {
         self.nodes.get(&node)
     }
 
-    pub(in crate::core) fn get_mut(&mut self, node: NodeId) -> Option<&mut Remote> {
-        self.nodes.get_mut(&node)
-    }
-
     /// Returns all remote nodes, including those that are no longer listed.
     pub(in crate::core) fn all(&self) -> impl Iterator<Item = (NodeId, &Remote)> {
         self.nodes.iter().map(|(node, remote)| (*node, remote))
@@ -141,6 +125,12 @@ impl Remotes {
 
     pub(in crate::core) fn listed(&self) -> impl Iterator<Item = (NodeId, &Remote)> {
         self.all().filter(|(_, remote)| remote.is_listed)
+    }
+
+    pub(in crate::core) fn deadline(&self) -> Option<Monotonic> {
+        let all =
+            self.listed().flat_map(|(_, one)| [one.absence().deadline(), one.reach().deadline()]);
+        all.flatten().min()
     }
 
     /// Forgets what this node has observed as the DC.
@@ -151,7 +141,11 @@ impl Remotes {
     /// Forgets which links this node has fenced, because another node decides now and may keep them.
     /// Returns `true` if there was one.
     pub(in crate::core) fn forget_fenced_links(&mut self) -> bool {
-        self.nodes.values_mut().filter_map(|remote| remote.fenced_link.take()).count() > 0
+        let mut had_link = false;
+        for remote in self.nodes.values_mut() {
+            had_link |= remote.connection.forget_fenced_link();
+        }
+        had_link
     }
 
     /// Stores a router's report, unless one of a later run of its daemon is known.
@@ -214,12 +208,7 @@ impl Remotes {
             if let Some(container) = configured.get(&remote.name) {
                 remote.container.clone_from(container);
             }
-            let old = std::mem::replace(&mut remote.route, routes.remove(&remote.name));
-            if let Some(old) = old {
-                let was_alive = old.link.state == LinkState::Alive;
-                remote.was_closed =
-                    remote.route.is_none() && was_alive && routers.contains(&old.router);
-            }
+            remote.connection.reroute(routes.remove(&remote.name), &routers);
         }
     }
 
@@ -235,15 +224,216 @@ impl Remotes {
             name: name.clone(),
             container: None,
             is_listed: false,
-            route: None,
-            last_router: None,
-            was_closed: false,
-            fenced_link: None,
+            connection: Connection::default(),
             watch: Watch::default(),
         };
         if let Some(other) = self.nodes.insert(node, remote) {
             self.ids.remove(&other.name);
         }
+    }
+}
+
+/// The transitions of one node. Each does nothing if `node` is not a remote node.
+impl Remotes {
+    /// Records a working route. Returns the former and the new router if it has moved within `boot`.
+    pub(in crate::core) fn note_working_route(
+        &mut self,
+        node: NodeId,
+        boot: BootId,
+    ) -> Option<(NodeId, NodeId)> {
+        self.nodes.get_mut(&node)?.connection.note_working(boot)
+    }
+
+    /// Records that the journal has the node's departure.
+    pub(in crate::core) fn note_departure(&mut self, node: NodeId) {
+        if let Some(remote) = self.nodes.get_mut(&node) {
+            remote.connection.note_departure();
+        }
+    }
+
+    pub(in crate::core) fn note_fenced(&mut self, node: NodeId, boot: BootId) {
+        if let Some(remote) = self.nodes.get_mut(&node) {
+            remote.connection.note_fenced(boot);
+        }
+    }
+
+    /// Returns `true` if the node has just become overdue.
+    pub(in crate::core) fn time_absence(
+        &mut self,
+        node: NodeId,
+        now: Monotonic,
+        missing: Option<Missing>,
+    ) -> bool {
+        self.nodes.get_mut(&node).is_some_and(|remote| remote.watch.absence.follow(now, missing))
+    }
+
+    /// Returns `true` if the router must be asked for a sign of life.
+    pub(in crate::core) fn check_router(
+        &mut self,
+        node: NodeId,
+        now: Monotonic,
+        router: ConnectingRouter,
+    ) -> bool {
+        self.nodes
+            .get_mut(&node)
+            .is_some_and(|remote| remote.watch.absence.check_router(now, router))
+    }
+
+    /// Returns `true` if resources must stop waiting for the connection to an empty node.
+    pub(in crate::core) fn time_connecting(
+        &mut self,
+        node: NodeId,
+        now: Monotonic,
+        is_awaited: bool,
+    ) -> bool {
+        self.nodes
+            .get_mut(&node)
+            .is_some_and(|remote| remote.watch.absence.time_connecting(now, is_awaited))
+    }
+
+    pub(in crate::core) fn note_plan(&mut self, node: NodeId, fences: bool, connects: bool) {
+        if let Some(remote) = self.nodes.get_mut(&node) {
+            remote.watch.absence.note_plan(fences, connects);
+        }
+    }
+
+    pub(in crate::core) fn retry_if_untried(&mut self, node: NodeId) {
+        if let Some(remote) = self.nodes.get_mut(&node) {
+            remote.watch.absence.retry_if_untried();
+        }
+    }
+
+    pub(in crate::core) fn withdraw_fencing(&mut self, node: NodeId) {
+        if let Some(remote) = self.nodes.get_mut(&node) {
+            remote.watch.absence.withdraw_fencing();
+        }
+    }
+
+    /// Records a failed attempt to connect. Returns `true` if it was the member's first.
+    pub(in crate::core) fn note_attempt(&mut self, node: NodeId, member: NodeId) -> bool {
+        self.nodes.get_mut(&node).is_some_and(|remote| remote.watch.reach.note_attempt(member))
+    }
+
+    pub(in crate::core) fn arm(&mut self, node: NodeId, authority: Authority) {
+        if let Some(remote) = self.nodes.get_mut(&node) {
+            remote.watch.arming.arm(authority);
+        }
+    }
+
+    pub(in crate::core) fn forget_arming(&mut self, node: NodeId) {
+        if let Some(remote) = self.nodes.get_mut(&node) {
+            remote.watch.arming.forget_request();
+        }
+    }
+
+    pub(in crate::core) fn advance_arming(
+        &mut self,
+        node: NodeId,
+        facts: ArmingFacts,
+    ) -> Option<ArmingStep> {
+        self.nodes.get_mut(&node)?.watch.arming.advance(facts)
+    }
+
+    pub(in crate::core) fn begin_closing(&mut self, node: NodeId) {
+        if let Some(remote) = self.nodes.get_mut(&node) {
+            remote.watch.arming.begin_closing();
+        }
+    }
+
+    pub(in crate::core) fn end_closing(&mut self, node: NodeId) {
+        if let Some(remote) = self.nodes.get_mut(&node) {
+            remote.watch.arming.end_closing();
+        }
+    }
+
+    pub(in crate::core) fn note_joined(&mut self, node: NodeId) {
+        if let Some(remote) = self.nodes.get_mut(&node) {
+            remote.watch.contents.note_joined();
+        }
+    }
+
+    pub(in crate::core) fn note_unprobed(&mut self, node: NodeId) {
+        if let Some(remote) = self.nodes.get_mut(&node) {
+            remote.watch.contents.note_unprobed();
+        }
+    }
+
+    pub(in crate::core) fn note_probed(&mut self, node: NodeId) {
+        if let Some(remote) = self.nodes.get_mut(&node) {
+            remote.watch.contents.note_probed();
+        }
+    }
+
+    pub(in crate::core) fn keep_cleared(
+        &mut self,
+        node: NodeId,
+        resource: ResourceId,
+        history: Element,
+    ) {
+        if let Some(remote) = self.nodes.get_mut(&node) {
+            remote.watch.contents.keep_cleared(resource, history);
+        }
+    }
+
+    /// Returns `true` if a new plan with these `probes` must be made again with deleted histories.
+    pub(in crate::core) fn review_cleared(
+        &mut self,
+        node: NodeId,
+        probes: &[ResourceId],
+        omits_probes: bool,
+        is_known: impl Fn(&ResourceId) -> bool,
+    ) -> bool {
+        self.nodes.get_mut(&node).is_some_and(|remote| {
+            remote.watch.contents.review_cleared(probes, omits_probes, is_known)
+        })
+    }
+
+    pub(in crate::core) fn hide_cleared(&mut self) {
+        let listed = self.nodes.values_mut().filter(|remote| remote.is_listed);
+        listed.for_each(|remote| remote.watch.contents.hide_cleared());
+    }
+
+    /// Records that the node has left the view.
+    pub(in crate::core) fn note_disconnected(&mut self, node: NodeId) {
+        if let Some(remote) = self.nodes.get_mut(&node) {
+            remote.watch.arming.end_closing();
+            // Its history may be incomplete, because a restarted executor is probed only afterwards.
+            remote.watch.contents.note_disconnected();
+        }
+    }
+
+    /// Advances the search for a router, and lets the node's time begin again for the next one.
+    pub(in crate::core) fn follow_reach(
+        &mut self,
+        node: NodeId,
+        now: Monotonic,
+        facts: ReachFacts,
+    ) -> ReachStep {
+        let Some(remote) = self.nodes.get_mut(&node) else { return ReachStep::default() };
+        let step = remote.watch.reach.advance(now, facts);
+        if remote.watch.reach.others_wait() || step.replaced.is_some() {
+            remote.watch.absence.await_next_router();
+        }
+        step
+    }
+
+    pub(in crate::core) fn end_reach(&mut self, node: NodeId) {
+        if let Some(remote) = self.nodes.get_mut(&node) {
+            remote.watch.reach = Reach::default();
+        }
+    }
+
+    /// Handles the end of a survey. Returns `false` if the survey is outdated.
+    pub(in crate::core) fn conclude_survey(
+        &mut self,
+        node: NodeId,
+        now: Monotonic,
+        trouble: Option<Trouble>,
+        reached: &BTreeSet<NodeId>,
+    ) -> bool {
+        self.nodes
+            .get_mut(&node)
+            .is_some_and(|remote| remote.watch.reach.conclude(now, trouble, reached))
     }
 }
 

@@ -25,7 +25,7 @@ fn after_takeover(incarnation: u64) -> World {
     world.handle(Event::LeaveAsked { node: NODE });
     assert_eq!(world.records[&NODE].state, RecordState::Clean);
     world.controller.step_down();
-    let mut view = world.controller.view.clone();
+    let mut view = world.controller.nodes.view().clone();
     view.members.get_mut(&NODE).unwrap().incarnation = Incarnation(incarnation);
     world.handle(Event::View(view));
     world.effects.clear();

@@ -480,7 +480,7 @@ fn a_restarted_node_daemon_joins_again_and_nothing_moves_or_fails_meanwhile() {
     world.advance(10);
     let stop = world.one();
     let history = world.histories.remove(&NodeId(2)).unwrap();
-    let mut view = world.controller.view.clone();
+    let mut view = world.controller.nodes.view().clone();
     view.members.get_mut(&NodeId(2)).unwrap().incarnation = Incarnation(2);
     world.handle(Event::View(view));
     world.ends(&stop, 0);

@@ -124,7 +124,7 @@ impl Cluster {
     pub(super) fn id(&self, name: &str) -> NodeId {
         let member = || NodeId(name.trim_start_matches("ser").parse().unwrap());
         let mut remotes = self.world.controller.remotes.all();
-        remotes.find(|(_, one)| one.name.as_str() == name).map_or_else(member, |(id, _)| id)
+        remotes.find(|(_, one)| one.name().as_str() == name).map_or_else(member, |(id, _)| id)
     }
 
     pub(super) fn run(&mut self, ms: u64) {

@@ -46,6 +46,24 @@ enum Survey {
     Running,
 }
 
+/// The facts that decide the next [`ReachStep`].
+#[derive(Clone, Copy, Debug)]
+pub(in crate::core) struct ReachFacts {
+    pub(in crate::core) trouble: Option<Trouble>,
+    /// `true` if the remote node responds to the DC.
+    pub(in crate::core) responds: bool,
+    /// `true` if surveys are wanted even without trouble.
+    pub(in crate::core) is_watched: bool,
+}
+
+/// The work that follows a step of the search.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(in crate::core) struct ReachStep {
+    pub(in crate::core) begins_survey: bool,
+    /// The router that has had its attempt, and is to be replaced.
+    pub(in crate::core) replaced: Option<NodeId>,
+}
+
 /// The surveys about one remote node, and the members that have failed it.
 #[derive(Clone, Debug, Default)]
 pub(in crate::core) struct Reach {
@@ -63,12 +81,27 @@ impl Reach {
         self.case
     }
 
+    pub(super) fn advance(&mut self, now: Monotonic, facts: ReachFacts) -> ReachStep {
+        let replaced = self.follow(now, facts.trouble);
+        if facts.responds {
+            self.tried.clear();
+        }
+        ReachStep { begins_survey: self.take_survey(now, facts.is_watched), replaced }
+    }
+
+    /// Returns `true` if another member may still get an attempt to connect.
+    pub(super) fn others_wait(&self) -> bool {
+        matches!(
+            self.case,
+            Some(
+                (Trouble::LinkFailed(_), Verdict::Pending)
+                    | (Trouble::Connecting(_), Verdict::Reachable)
+            )
+        )
+    }
+
     /// Records the current trouble. Returns the router of the former one if that is to be replaced.
-    pub(in crate::core) fn follow(
-        &mut self,
-        now: Monotonic,
-        trouble: Option<Trouble>,
-    ) -> Option<NodeId> {
+    fn follow(&mut self, now: Monotonic, trouble: Option<Trouble>) -> Option<NodeId> {
         if self.case.map(|(known, _)| known) == trouble {
             return None;
         }
@@ -86,7 +119,7 @@ impl Reach {
 
     /// Returns `true` if a survey must begin now. Without trouble, there are surveys only while the
     /// node `is_watched`.
-    pub(in crate::core) fn take_survey(&mut self, now: Monotonic, is_watched: bool) -> bool {
+    fn take_survey(&mut self, now: Monotonic, is_watched: bool) -> bool {
         match self.survey {
             _ if self.case.is_none() && !is_watched => self.survey = Survey::Idle,
             Survey::Idle => self.survey = Survey::Due(now + INTERVAL_MS),
@@ -101,8 +134,13 @@ impl Reach {
 
     /// Handles the end of a survey, in which the given members have reached the remote node. Returns
     /// `false` if the survey is outdated.
-    pub(in crate::core) fn conclude(&mut self, now: Monotonic, reached: &BTreeSet<NodeId>) -> bool {
-        if self.survey != Survey::Running {
+    pub(super) fn conclude(
+        &mut self,
+        now: Monotonic,
+        current: Option<Trouble>,
+        reached: &BTreeSet<NodeId>,
+    ) -> bool {
+        if self.case.map(|(known, _)| known) != current || self.survey != Survey::Running {
             return false;
         }
         self.survey = Survey::Idle;
@@ -129,16 +167,30 @@ impl Reach {
     }
 
     /// Records a failed attempt to connect. Returns `true` if it was the member's first.
-    pub(in crate::core) fn note_attempt(&mut self, member: NodeId) -> bool {
+    pub(super) fn note_attempt(&mut self, member: NodeId) -> bool {
         self.tried.insert(member)
     }
 
-    /// Records that the remote node responds to the DC.
-    pub(in crate::core) fn note_response(&mut self) {
-        self.tried.clear();
-    }
-
-    pub(in crate::core) fn deadline(&self) -> Option<Monotonic> {
+    pub(super) fn deadline(&self) -> Option<Monotonic> {
         if let Survey::Due(at) = self.survey { Some(at) } else { None }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_router_is_replaced_if_another_member_reaches_the_node() {
+        let (mut reach, now) = (Reach::default(), Monotonic(0));
+        let (trouble, reached) =
+            (Some(Trouble::LinkFailed(NodeId(1))), BTreeSet::from([NodeId(2)]));
+        let facts = ReachFacts { trouble, responds: false, is_watched: false };
+        assert!(reach.advance(now, facts).begins_survey && reach.others_wait());
+        assert!(!reach.conclude(now, None, &reached));
+        assert!(reach.conclude(now, trouble, &reached));
+        let step = reach.advance(now, ReachFacts { trouble: None, ..facts });
+        assert_eq!(step.replaced, Some(NodeId(1)));
+        assert!(!reach.trusts(NodeId(1)));
     }
 }
