@@ -22,6 +22,9 @@ const ENABLE_SBD: &str = "\
 echo SBD_WATCHDOG_DEV=/dev/watchdog1 > /etc/default/sbd &&
 systemctl enable sbd_remote && systemctl restart pacemaker_remote";
 
+/// The command of `docs/install.md`. The next package may have the version of the installed one.
+const UPGRADE: &str = "apt-get install -y --reinstall --allow-downgrades /lab/next.deb";
+
 const IS_SETTLED: &str = "pcs status | grep -q 'RemoteOnline: . ser2' && pcs status wait";
 const EXECUTOR: &str = "systemctl show -P MainPID pacemaker_remote";
 const RESOURCE: &str = "systemctl show -P MainPID tick";
@@ -82,7 +85,7 @@ fn form(hosts: &mut [KernelHost]) -> Result<(), LabError> {
 fn upgrade(hosts: &mut [KernelHost]) -> Result<(), LabError> {
     let former = run_ok(&mut hosts[REMOTE], EXECUTOR)?;
     for host in [CLUSTER, REMOTE] {
-        run_ok(&mut hosts[host], "dpkg --force-depends -i /lab/next.deb")?;
+        run_ok(&mut hosts[host], UPGRADE)?;
         until(&mut hosts[CLUSTER], IS_SETTLED)?;
     }
     if run_ok(&mut hosts[REMOTE], EXECUTOR)? == former {

@@ -1,6 +1,6 @@
 //! Tests that GFS2, set up by the manual, survives everyday operations while all hosts write.
 
-use super::manual::{self, JOIN_GROUP, MAKE_AND_MOUNT, MAKE_GROUP, START_LOCKING};
+use super::manual::{self, GROW, JOIN_GROUP, MAKE_AND_MOUNT, MAKE_GROUP, START_LOCKING};
 use super::setup::{FileSystem, MOUNT_POINT, VOLUME};
 use super::testbed::{ALL, Testbed, failure, others};
 use super::writers::Writers;
@@ -68,7 +68,7 @@ fn stand_by(writers: &mut Writers<'_>) -> Result<(), LabError> {
 fn grow(writers: &mut Writers<'_>) -> Result<(), LabError> {
     let testbed = &mut *writers.testbed;
     testbed.say("ser1 grows the volume and the file system");
-    testbed.run(0, &format!("lvextend --size +200M shared/data && gfs2_grow {MOUNT_POINT}"))?;
+    testbed.run(0, &manual::script(&GROW))?;
     for host in ALL {
         let size = format!("blockdev --getsize64 {VOLUME}");
         testbed.expect(host, &size, &format!("{GROWN_BYTES}\n"))?;

@@ -39,7 +39,11 @@ pub(super) const MAKE_AND_MOUNT: [&str; 9] = [
     "pcs status wait",
 ];
 
-/// Returns a script of commands, with the disk and the size of the test hosts. It answers each
+/// The commands for one node, while the file system is mounted everywhere.
+pub(super) const GROW: [&str; 2] =
+    ["lvextend --size +50G shared/data", "dlm_tool refresh shared/data && gfs2_grow /srv/data"];
+
+/// Returns a script of commands, with the disk and the sizes of the test hosts. It answers each
 /// question with yes, and ends at the first failure.
 pub(super) fn script(commands: &[&str]) -> String {
     format!("set -e\nexport DEBIAN_FRONTEND=noninteractive\n{}", commands.join("\n"))
@@ -47,6 +51,7 @@ pub(super) fn script(commands: &[&str]) -> String {
         .replace("mkfs.gfs2", "echo y | mkfs.gfs2")
         .replace("/dev/sdb", "/dev/ubdc")
         .replace("100G", "100M")
+        .replace("+50G", "+200M")
 }
 
 #[cfg(test)]
@@ -62,6 +67,7 @@ mod tests {
             &START_LOCKING[..],
             &MAKE_AND_MOUNT[..2],
             &MAKE_AND_MOUNT[2..],
+            &GROW[..],
             &[MAKE_GROUP],
             &[JOIN_GROUP],
             &[DISABLE_OCFS2_UNITS],
