@@ -50,12 +50,13 @@ impl Tickets {
     /// A node whose log has stopped may have an outdated configuration. It leaves an ended grant to
     /// the DC for as long as it has one.
     fn grant_end(&self, now: Monotonic, facts: &Facts<'_>, ticket: &str) -> GrantEnd {
-        let end = self.leases().grant_end(ticket, facts.store.tickets().get(ticket));
-        let defers = matches!(end, GrantEnd::At(time) if time <= now)
-            && !facts.has_log
+        let relies_on_dc = !facts.has_log
             && facts.view.quorate
             && facts.duty == Duty::Member
             && facts.dc.is_some();
+        let may_lag = !facts.is_log_writable() && !relies_on_dc;
+        let end = self.leases().grant_end(ticket, facts.store.tickets().get(ticket), may_lag);
+        let defers = relies_on_dc && matches!(end, GrantEnd::At(time) if time <= now);
         if defers { GrantEnd::Never } else { end }
     }
 

@@ -31,6 +31,9 @@ pub struct LeaseReport {
     /// earlier version does not say so.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) grants_nothing: bool,
+    /// A number that is higher for each later lease. An earlier version neither sets nor passes it on.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) serial: Option<u64>,
     /// The time from which `remaining_ms` counts, if another node has sent the report.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) sent: Option<Stamp>,
@@ -40,7 +43,15 @@ impl LeaseReport {
     /// Creates the report of a lease that has not ended.
     pub(super) fn new(id: LeaseId, ticket: &str, remaining_ms: Option<u64>) -> Self {
         let ticket = ticket.to_owned();
-        Self { id, ticket, remaining_ms, end: None, grants_nothing: false, sent: None }
+        Self {
+            id,
+            ticket,
+            remaining_ms,
+            end: None,
+            grants_nothing: false,
+            serial: None,
+            sent: None,
+        }
     }
 }
 
@@ -52,6 +63,7 @@ struct Lease {
     /// The last time at which the lease was, or may have been, in use.
     used_at: Monotonic,
     grants_nothing: bool,
+    serial: Option<u64>,
     /// The position of the lease in the order in which this node has learned of them.
     rank: u64,
 }
@@ -59,8 +71,15 @@ struct Lease {
 impl Lease {
     fn report(&self, id: LeaseId, now: Monotonic) -> LeaseReport {
         let remaining_ms = self.deadline.map(|deadline| deadline.since(now));
-        let (end, grants_nothing) = (self.end.clone(), self.grants_nothing);
-        LeaseReport { end, grants_nothing, ..LeaseReport::new(id, &self.ticket, remaining_ms) }
+        let (end, grants_nothing, serial) = (self.end.clone(), self.grants_nothing, self.serial);
+        let report = LeaseReport::new(id, &self.ticket, remaining_ms);
+        LeaseReport { end, grants_nothing, serial, ..report }
+    }
+
+    /// Returns `true` if this lease was made after `other`. Without both serial numbers, the order
+    /// of their arrival decides.
+    fn is_newer_than(&self, other: &Self) -> bool {
+        self.serial.zip(other.serial).map_or(self.rank > other.rank, |(own, other)| own > other)
     }
 
     fn is_revoked(&self) -> bool {
@@ -109,24 +128,43 @@ impl Leases {
         end.filter(|_| record.attributes.is_granted())
     }
 
-    /// Returns the time until which the resources of a ticket may run. `record` is its logged state.
+    /// Returns the serial number for a new lease. The index of the last applied entry of the log
+    /// keeps it above those of the leases that this node has dropped.
+    pub(super) fn next_serial(&self, applied_index: u64) -> u64 {
+        let known = self.0.values().filter_map(|lease| lease.serial);
+        known.fold(applied_index, u64::max).saturating_add(1)
+    }
+
+    /// Returns the time until which the resources of a ticket may run. `record` is its logged state,
+    /// and `may_lag` is `true` if that may be outdated for long.
     ///
     /// A lease arrives before its entry of the log, and also reaches a node whose log lags. So each
-    /// grant or renewal that is newer than the lease of `record` counts, too.
-    pub(super) fn grant_end(&self, ticket: &str, record: Option<&TicketRecord>) -> GrantEnd {
+    /// grant or renewal that is newer than the lease of `record` counts until its deadline. Only the
+    /// log can lift the end altogether, because the entry for a lease may never be committed.
+    pub(super) fn grant_end(
+        &self,
+        ticket: &str,
+        record: Option<&TicketRecord>,
+        may_lag: bool,
+    ) -> GrantEnd {
         let logged = record.and_then(|record| self.0.get(&record.lease));
         let is_granted = record.is_some_and(|record| record.attributes.is_granted());
         let newer = self.0.values().filter(|lease| {
             lease.ticket == ticket
                 && !lease.grants_nothing
-                && logged.is_none_or(|logged| lease.rank > logged.rank)
+                && lease.end.is_none()
+                && logged.is_none_or(|logged| lease.is_newer_than(logged))
         });
-        let all = newer.chain(logged.filter(|_| is_granted));
-        let running = all.filter(|lease| lease.end.is_none()).map(|lease| lease.deadline);
-        match running.max_by_key(|deadline| (deadline.is_none(), *deadline)) {
+        let (timed, endless): (Vec<&Lease>, Vec<&Lease>) =
+            newer.partition(|lease| lease.deadline.is_some());
+        // An earlier version also makes a lease without a deadline for a revocation.
+        let may_lack_grant = may_lag && endless.iter().any(|lease| lease.serial.is_some());
+        let running = logged.filter(|lease| is_granted && lease.end.is_none());
+        let deadlines = timed.into_iter().chain(running).map(|lease| lease.deadline);
+        match deadlines.max_by_key(|deadline| (deadline.is_none(), *deadline)) {
             Some(Some(deadline)) => GrantEnd::At(deadline),
             Some(None) => GrantEnd::Never,
-            None if is_granted && logged.is_none() => GrantEnd::Unknown,
+            None if may_lack_grant || (is_granted && logged.is_none()) => GrantEnd::Unknown,
             None => GrantEnd::At(Monotonic(0)),
         }
     }
@@ -141,12 +179,15 @@ impl Leases {
         let mut news = Vec::new();
         let last = self.0.values().map(|lease| lease.rank).max().unwrap_or(0);
         for (rank, report) in (last + 1..).zip(reports) {
-            let LeaseReport { id, ticket, remaining_ms, end, grants_nothing, sent: _ } = report;
+            let LeaseReport { id, ticket, remaining_ms, end, grants_nothing, serial, sent: _ } =
+                report;
             let deadline = remaining_ms.map(|remaining| now + remaining.saturating_sub(age_ms));
             let is_new = !self.knows(id);
-            let new = Lease { ticket, deadline, end: None, used_at: now, grants_nothing, rank };
+            let new =
+                Lease { ticket, deadline, end: None, used_at: now, grants_nothing, serial, rank };
             let lease = self.0.entry(id).or_insert(new);
             lease.grants_nothing |= grants_nothing;
+            lease.serial = lease.serial.or(serial);
             lease.deadline = lease.deadline.into_iter().chain(deadline).min();
             if end.is_some_and(|end| lease.finish(end)) || is_new {
                 news.push(lease.report(id, now));

@@ -126,7 +126,8 @@ impl Tickets {
         let renews = edit.touches(EXPIRES) && state.is_some_and(|state| state.is_granted());
         let grants_nothing = edit.revokes() || !(edit.grants() || renews);
         let report = LeaseReport::new(lease, &edit.ticket, remaining_ms);
-        self.merge_leases(now, facts, vec![LeaseReport { grants_nothing, ..report }], out);
+        let serial = Some(self.leases().next_serial(facts.consensus.applied_index()));
+        self.merge_leases(now, facts, vec![LeaseReport { grants_nothing, serial, ..report }], out);
         let xml = serde_json::to_string(&Prepared { edit, lease }).unwrap_or_default();
         out.push(Effect::Route { id, change: Change { xml, ..change } });
     }

@@ -1,5 +1,6 @@
 //! Tests of what the executors are told about the grants.
 
+use crmd::core::ticket_entry::LeaseId;
 use model::grant::GrantEnd;
 use model::remote::{Endpoint, FromRemote, Greeting, LinkError, Request, Session, ToRemote};
 use model::ticket::{EXPIRES, GRANTED, STANDBY, TicketEdit};
@@ -8,7 +9,7 @@ use model::{BootId, ExecutorCommand, ExecutorReport, Monotonic, NodeId};
 use super::{NODES, site, without};
 use crate::core::message::PeerMessage;
 use crate::core::testing::{Cluster, UNFENCED};
-use crate::core::tickets::Stamp;
+use crate::core::tickets::{LeaseReport, Stamp};
 use crate::core::{Input, LinkEvent, Output, RemoteInput, RemoteOutput};
 
 impl Cluster {
@@ -126,6 +127,54 @@ fn a_node_whose_clock_stood_still_while_it_was_away_does_not_end_the_grant() {
         cluster.input(dc, Input::Peer { from: paused, message });
         assert!(cluster.is_granted(dc), "{members:?}");
     }
+}
+
+#[test]
+fn the_outdated_grant_of_a_returning_node_does_not_prolong_the_current_one() {
+    for seconds in [None, Some(600)] {
+        let mut cluster = site(UNFENCED, "stop");
+        let (dc, returning) = (cluster.dc(), cluster.follower());
+        match seconds {
+            Some(seconds) => cluster.grant_for(dc, seconds),
+            None => cluster.grant(dc),
+        }
+        let outdated = cluster.core(returning).tickets.leases().reports(cluster.clocks().monotonic);
+        cluster.grant_for(dc, 100);
+        cluster.run(70_000);
+        assert!(outdated.iter().all(|lease| !cluster.core(dc).tickets.leases().knows(lease.id)));
+        let message = PeerMessage::TicketLeases(outdated);
+        cluster.input(dc, Input::Peer { from: returning, message });
+        cluster.run(100);
+        cluster.assert_left(28..=30);
+    }
+}
+
+#[test]
+fn the_lease_for_a_revocation_on_an_earlier_version_grants_nothing() {
+    let mut cluster = site(UNFENCED, "stop");
+    let (dc, earlier) = (cluster.dc(), cluster.follower());
+    cluster.grant(dc);
+    cluster.set_ticket(earlier, &[(GRANTED, "false")]);
+    let message = PeerMessage::TicketLeases(vec![LeaseReport::new(LeaseId(7), "T", None)]);
+    cluster.input(dc, Input::Peer { from: earlier, message });
+    cluster.run(100);
+    cluster.assert_left(0..=0);
+    NODES.into_iter().for_each(|node| cluster.view(&[node], false));
+    cluster.run(1_000);
+    cluster.assert_left(0..=0);
+}
+
+#[test]
+fn a_manual_grant_that_the_log_lacks_never_lifts_the_end() {
+    let mut cluster = site(UNFENCED, "stop");
+    let (dc, from) = (cluster.dc(), cluster.follower());
+    let lease = LeaseReport { serial: Some(1_000), ..LeaseReport::new(LeaseId(7), "T", None) };
+    cluster.input(dc, Input::Peer { from, message: PeerMessage::TicketLeases(vec![lease]) });
+    cluster.run(100);
+    cluster.assert_left(0..=0);
+    cluster.view(&[dc], false);
+    cluster.run(1_000);
+    assert_eq!(cluster.hosts[&dc].executor.grants.ends["T"], GrantEnd::Unknown);
 }
 
 /// Passes `input` to `router`, and returns the ends that it sends to its remote node.
