@@ -90,6 +90,11 @@ impl Paths {
         self.run.join("grants.json")
     }
 
+    /// Returns the directory that stores the roles of the resources that need a ticket.
+    pub fn holders(&self) -> PathBuf {
+        self.run.join("ticket-holders")
+    }
+
     /// Returns the directory that has one subdirectory for each operation supervised by a
     /// `systole op-runner` process.
     pub fn operations(&self) -> PathBuf {

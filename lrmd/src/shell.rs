@@ -261,6 +261,9 @@ impl Shell {
         for (resource, started) in state_files::stored_start_parameters(&self.paths) {
             self.event(Event::Remembered { resource, started });
         }
+        for holder in state_files::stored_holders(&self.paths) {
+            self.event(Event::StoredHolder(holder));
+        }
         match state_files::stored_grants(&self.paths) {
             Ok(Some(grants)) => self.event(Event::StoredGrants(grants)),
             Ok(None) => {}
@@ -389,6 +392,14 @@ impl Shell {
                     if let Err(error) = state_files::store_grants(&self.paths, &grants) {
                         tracing::warn!(
                             "cannot save the tickets for a restart of the executor: {error}"
+                        );
+                    }
+                }
+                Effect::StoreHolder { resource, holder } => {
+                    let stored = state_files::store_holder(&self.paths, &resource, holder.as_ref());
+                    if let Err(error) = stored {
+                        tracing::warn!(
+                            "cannot save the role of {resource} for a restart of the executor: {error}"
                         );
                     }
                 }

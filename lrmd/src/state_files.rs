@@ -14,7 +14,7 @@ use model::{Authority, Monotonic, Operation, ResourceId};
 use nix::time::ClockId;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
-use crate::core::{SavedGrants, Started};
+use crate::core::{Holder, SavedGrants, Started};
 use crate::paths::Paths;
 
 /// An operation handed to a runner, the separate process that supervises one agent run.
@@ -167,12 +167,21 @@ pub(crate) fn store_start_parameters(
     resource: &ResourceId,
     started: Option<&Started>,
 ) -> io::Result<()> {
-    let directory = paths.started();
+    let state = started.map(|started| (resource, &started.agent, &started.parameters));
+    store_for_resource(&paths.started(), resource, state)
+}
+
+/// Writes the file of a resource in `directory`, or deletes it if `state` is `None`.
+fn store_for_resource(
+    directory: &Path,
+    resource: &ResourceId,
+    state: Option<impl Serialize>,
+) -> io::Result<()> {
     let file = directory.join(file_name(resource));
-    match started {
-        Some(started) => {
-            fs::DirBuilder::new().recursive(true).mode(0o700).create(&directory)?;
-            write_json(&file, &(resource, &started.agent, &started.parameters))
+    match state {
+        Some(state) => {
+            fs::DirBuilder::new().recursive(true).mode(0o700).create(directory)?;
+            write_json(&file, &state)
         }
         None => match fs::remove_file(file) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
@@ -181,22 +190,41 @@ pub(crate) fn store_start_parameters(
     }
 }
 
-/// Returns the start parameters stored by previous executors. Unreadable files are logged and
-/// skipped.
-pub(crate) fn stored_start_parameters(paths: &Paths) -> Vec<(ResourceId, Started)> {
-    let Ok(entries) = fs::read_dir(paths.started()) else { return Vec::new() };
+/// Returns the contents of the files in `directory`. Unreadable files are logged and skipped.
+fn read_all<T: DeserializeOwned>(directory: &Path) -> Vec<T> {
+    let Ok(entries) = fs::read_dir(directory) else { return Vec::new() };
     let mut all = Vec::new();
     for entry in entries.flatten() {
-        match read_json(&entry.path()) {
-            Ok(Some((resource, agent, parameters))) => {
-                all.push((resource, Started { agent, parameters }));
-            }
-            Ok(None) => {}
+        match read_json::<T>(&entry.path()) {
+            Ok(state) => all.extend(state),
             Err(error) => tracing::warn!("cannot read {}: {error}", entry.path().display()),
         }
     }
-    all.sort_by(|a: &(ResourceId, Started), b| a.0.cmp(&b.0));
     all
+}
+
+/// Returns the start parameters stored by previous executors.
+pub(crate) fn stored_start_parameters(paths: &Paths) -> Vec<(ResourceId, Started)> {
+    let stored = read_all(&paths.started()).into_iter();
+    let mut all: Vec<(ResourceId, Started)> = stored
+        .map(|(resource, agent, parameters)| (resource, Started { agent, parameters }))
+        .collect();
+    all.sort_by(|a, b| a.0.cmp(&b.0));
+    all
+}
+
+/// Stores the role of a resource that needs a ticket, or deletes it if `holder` is `None`.
+pub(crate) fn store_holder(
+    paths: &Paths,
+    resource: &ResourceId,
+    holder: Option<&Holder>,
+) -> io::Result<()> {
+    store_for_resource(&paths.holders(), resource, holder)
+}
+
+/// Returns the roles that previous executors have stored.
+pub(crate) fn stored_holders(paths: &Paths) -> Vec<Holder> {
+    read_all(&paths.holders())
 }
 
 /// Returns the resources that an executor has started or found in this boot and has not stopped.

@@ -13,6 +13,7 @@ use model::grant::{GRACE_MS, GrantEnd, Grants, Release, Step};
 use model::{AgentAction, Monotonic, Operation, ResourceId};
 
 use super::gate::Refusal;
+use super::lane::Job;
 
 /// The time for which a start or promotion may still run after the end of its grant. Together with
 /// the 2 s between SIGTERM and SIGKILL, it is less than [`GRACE_MS`].
@@ -27,13 +28,24 @@ const UNKNOWN: Monotonic = Monotonic(u64::MAX);
 /// The state that lets the next executor of this boot enforce the grants without a node daemon.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SavedGrants {
-    pub(super) grants: Arc<Grants>,
-    pub(super) holders: Vec<Holder>,
+    grants: Arc<Grants>,
+    #[serde(default)]
+    aborts: Vec<Abort>,
 }
 
-/// An active resource that needs a ticket.
+/// A start or promotion that was killed for a lost ticket, until its result is acknowledged.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Holder {
+struct Abort {
+    call_id: i64,
+    /// The key of the operation, because a later executor may use the call ID again.
+    transition_key: String,
+    /// The action that undoes the operation, and its timeout.
+    undo: (Release, u64),
+}
+
+/// An active resource that needs a ticket. Each one is stored by itself.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Holder {
     /// A probe with the meta attributes of the resource. Its parameters are stored elsewhere.
     pub(super) template: Operation,
     pub(super) is_promoted: bool,
@@ -75,7 +87,9 @@ pub(super) struct GrantWatch {
     grants: Arc<Grants>,
     /// The progress of each step.
     progress: Vec<Progress>,
+    aborts: Vec<Abort>,
     saved: SavedGrants,
+    saved_holders: BTreeMap<ResourceId, Holder>,
     /// The resources that the executor has stopped or demoted since a DC last asked for the history.
     unreported: BTreeSet<ResourceId>,
     is_connected: bool,
@@ -138,16 +152,52 @@ impl GrantWatch {
     /// Continues with the grants of the previous executor.
     pub(super) fn restore(&mut self, now: Monotonic, saved: SavedGrants) {
         self.replace(now, Grants::clone(&saved.grants));
+        self.aborts.clone_from(&saved.aborts);
         self.saved = saved;
     }
 
     /// Returns the state for the next executor, if it has changed.
-    pub(super) fn take_unsaved(&mut self, holders: Vec<Holder>) -> Option<SavedGrants> {
-        let state = SavedGrants { grants: self.grants(), holders };
+    pub(super) fn take_unsaved(&mut self) -> Option<SavedGrants> {
+        let state = SavedGrants { grants: self.grants(), aborts: self.aborts.clone() };
         (state != self.saved).then(|| {
             self.saved = state.clone();
             state
         })
+    }
+
+    /// Returns the resources that are stored as holders.
+    pub(super) fn saved_holders(&self) -> impl Iterator<Item = &ResourceId> {
+        self.saved_holders.keys()
+    }
+
+    /// Records the stored state of a resource. Returns `true` if that has changed.
+    pub(super) fn note_holder(&mut self, resource: &ResourceId, holder: Option<&Holder>) -> bool {
+        let former = match holder {
+            Some(holder) => self.saved_holders.insert(resource.clone(), holder.clone()),
+            None => self.saved_holders.remove(resource),
+        };
+        former.as_ref() != holder
+    }
+
+    /// Records that `job` is killed, and must be followed by `undo`.
+    pub(super) fn note_abort(&mut self, job: &Job, undo: (Release, u64)) {
+        let transition_key = job.operation.transition_key.clone();
+        self.aborts.push(Abort { call_id: job.call_id, transition_key, undo });
+    }
+
+    /// Returns the action that undoes `job` and its timeout, if an executor has aborted `job`.
+    pub(super) fn undo_for(&self, job: &Job) -> Option<(Release, u64)> {
+        let is_job = |abort: &&Abort| {
+            abort.call_id == job.call_id && abort.transition_key == job.operation.transition_key
+        };
+        self.aborts.iter().find(is_job).map(|abort| abort.undo)
+    }
+
+    /// Forgets the aborts of these calls. Returns `true` if there were any.
+    pub(super) fn forget_aborts(&mut self, calls: &[i64]) -> bool {
+        let before = self.aborts.len();
+        self.aborts.retain(|abort| !calls.contains(&abort.call_id));
+        self.aborts.len() != before
     }
 
     /// Records a change of the connection. The next node daemon may be of an earlier version.

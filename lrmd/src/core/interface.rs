@@ -8,7 +8,7 @@ use model::{
 };
 
 use super::digests::AgentTraits;
-use super::grants::SavedGrants;
+use super::grants::{Holder, SavedGrants};
 use super::lane::Started;
 
 /// The executor's identity and limits.
@@ -98,6 +98,9 @@ pub enum Event {
     /// The last [`Effect::StoreGrants`] of a previous executor process in this boot. Sent after
     /// [`Event::Remembered`] and before [`Event::Recovered`].
     StoredGrants(SavedGrants),
+    /// A resource that a previous executor process has stored with [`Effect::StoreHolder`]. Sent
+    /// after [`Event::Remembered`] and before [`Event::StoredGrants`].
+    StoredHolder(Holder),
     /// The current load of this node.
     Load {
         /// The number of running or runnable processes, as a percentage of the number of cores.
@@ -140,6 +143,8 @@ pub enum Effect {
     StoreAuthority(Authority),
     /// Store the grants of the tickets, so that a restarted executor still enforces them.
     StoreGrants(SavedGrants),
+    /// Store the role of an active resource that needs a ticket, or delete it if `holder` is `None`.
+    StoreHolder { resource: ResourceId, holder: Option<Holder> },
     /// Write a line to the log.
     Log { level: Level, resource: Option<ResourceId>, text: String },
 }

@@ -4,7 +4,7 @@
 //! cancelled, but only after that result, so the DC neither counts a failure nor takes a partly
 //! started resource for stopped.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::grant::{Grants, Release, Step};
@@ -12,9 +12,9 @@ use model::operation::UNPLANNED_TRANSITION_KEY;
 use model::remote::is_connection;
 use model::{AgentAction, ExecStatus, ExecutorReport, Monotonic, Operation, ResourceId};
 
-use super::grants::{Due, Holder, Presence, SavedGrants, activation, base_id, covers};
+use super::grants::{Due, Holder, Presence, activation, base_id, covers};
 use super::lane::{Activity, Job, Lane};
-use super::{Effect, Executor, KillReason, Level, Now, Outcome, Running};
+use super::{Effect, Executor, KillReason, Level, Now, Outcome, Running, Token};
 
 /// The prefixes of the meta attributes that describe a resource, and not one of its operations.
 const RESOURCE_META: [&str; 7] = [
@@ -76,6 +76,13 @@ impl Executor {
 
     pub(super) fn set_grants(&mut self, now: Now, grants: Grants, out: &mut Vec<Effect>) {
         self.grants.replace(now.at, grants);
+        let grants = self.grants.grants();
+        let lanes = grants.steps.iter().flat_map(|step| self.lanes_of(step));
+        let covered: BTreeSet<ResourceId> = lanes.map(|(resource, _)| resource.clone()).collect();
+        let saved: BTreeSet<ResourceId> = self.grants.saved_holders().cloned().collect();
+        for resource in covered.union(&saved) {
+            self.store_holder(resource, covered.contains(resource), out);
+        }
         self.save_grants(out);
     }
 
@@ -96,29 +103,35 @@ impl Executor {
         }
     }
 
-    pub(super) fn restore_grants(&mut self, now: Now, saved: SavedGrants) {
-        for Holder { template, is_promoted } in &saved.holders {
-            if let Some(lane) = self.lanes.get_mut(&template.resource) {
-                lane.activity = if *is_promoted { Activity::Promoted } else { Activity::Active };
-                lane.latest = Some(Arc::new(template.clone()));
-            }
+    pub(super) fn restore_holder(&mut self, holder: Holder) {
+        self.grants.note_holder(&holder.template.resource, Some(&holder));
+        if let Some(lane) = self.lanes.get_mut(&holder.template.resource) {
+            lane.activity = if holder.is_promoted { Activity::Promoted } else { Activity::Active };
+            lane.latest = Some(Arc::new(holder.template));
         }
-        self.grants.restore(now.at, saved);
     }
 
-    /// Stores the grants and the roles of their resources, if they have changed.
+    /// Stores the grants and the aborted operations, if they have changed.
     pub(super) fn save_grants(&mut self, out: &mut Vec<Effect>) {
-        let grants = self.grants.grants();
-        let lanes: BTreeMap<&ResourceId, &Lane> =
-            grants.steps.iter().flat_map(|step| self.lanes_of(step)).collect();
-        let active = lanes.into_iter().filter(|(_, lane)| lane.started.is_some());
-        let holders = active.filter_map(|(resource, lane)| {
-            let mut template = template(resource, lane)?;
+        out.extend(self.grants.take_unsaved().map(Effect::StoreGrants));
+    }
+
+    /// Stores the role of a resource that needs a ticket, if it has changed.
+    pub(super) fn save_holder(&mut self, resource: &ResourceId, out: &mut Vec<Effect>) {
+        let needs_ticket = self.grants.grants().steps.iter().any(|step| covers(step, resource));
+        self.store_holder(resource, needs_ticket, out);
+    }
+
+    fn store_holder(&mut self, resource: &ResourceId, needs_ticket: bool, out: &mut Vec<Effect>) {
+        let lane = self.lanes.get(resource).filter(|lane| needs_ticket && lane.started.is_some());
+        let holder = lane.and_then(|lane| {
+            let mut template = template(resource, lane).filter(|one| !is_connection(&one.agent))?;
             template.parameters.retain(|name, _| is_resource_meta(name));
             Some(Holder { template, is_promoted: lane.activity == Activity::Promoted })
         });
-        let holders: Vec<Holder> = holders.collect();
-        out.extend(self.grants.take_unsaved(holders).map(Effect::StoreGrants));
+        if self.grants.note_holder(resource, holder.as_ref()) {
+            out.push(Effect::StoreHolder { resource: resource.clone(), holder });
+        }
     }
 
     /// Returns the instances of a step's resources. A connection is left out, because its stop would
@@ -241,9 +254,20 @@ impl Executor {
         }
         running.ending = Some(KillReason::TicketLost(step.release, step.timeout_ms));
         running.deadline = now.at;
+        self.grants.note_abort(&running.job, (step.release, step.timeout_ms));
         let (label, tickets) = (running.job.operation.label(), step.tickets.join(" or "));
         let text = format!("the {label} is aborted, because it has lost ticket {tickets}");
         out.push(Effect::Log { level: Level::Warn, resource: Some(resource.clone()), text });
+        self.save_grants(out);
+        out.push(Effect::Kill { token });
+    }
+
+    /// Continues the abort of a recovered operation, if the previous executor has begun one.
+    pub(super) fn resume_abort(&mut self, now: Now, token: Token, out: &mut Vec<Effect>) {
+        let Some(running) = self.running.get_mut(&token) else { return };
+        let Some((release, timeout_ms)) = self.grants.undo_for(&running.job) else { return };
+        running.ending = Some(KillReason::TicketLost(release, timeout_ms));
+        running.deadline = now.at;
         out.push(Effect::Kill { token });
     }
 
@@ -262,15 +286,19 @@ impl Executor {
         self.aborted.push(running);
         self.arrivals += 1;
         let Some(lane) = self.lanes.get_mut(&operation.resource) else { return };
-        if lane.apply_result(&operation, &record, self.arrivals) {
-            let (resource, started) = (operation.resource.clone(), lane.started.clone());
-            out.push(Effect::Remember { resource, started });
-        }
         let action = match release {
             Release::Demote => AgentAction::Demote,
             Release::Stop => AgentAction::Stop,
         };
-        let undoes = |queued: &AgentAction| *queued == action || *queued == AgentAction::Stop;
+        let undoes = |other: &AgentAction| *other == action || *other == AgentAction::Stop;
+        // The previous executor may have begun to undo a recovered operation.
+        if lane.latest.as_ref().is_some_and(|latest| undoes(&latest.action)) {
+            return;
+        }
+        if lane.apply_result(&operation, &record, self.arrivals) {
+            let (resource, started) = (operation.resource.clone(), lane.started.clone());
+            out.push(Effect::Remember { resource, started });
+        }
         if !lane.queue.iter().any(|job| undoes(&job.operation.action)) {
             self.release(now, &operation.resource, action, timeout_ms, out);
         }

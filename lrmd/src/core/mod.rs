@@ -34,7 +34,7 @@ use model::{
 };
 
 pub use digests::{AgentTraits, ParameterTraits, Reload};
-pub use grants::SavedGrants;
+pub use grants::{Holder, SavedGrants};
 pub use interface::{Effect, Event, Level, Outcome, Settings, Token};
 pub use lane::Started;
 pub use results::timed_out;
@@ -163,7 +163,8 @@ impl Executor {
                     self.gate.restore(authority);
                 }
             }
-            Event::StoredGrants(saved) => self.restore_grants(now, saved),
+            Event::StoredGrants(saved) => self.grants.restore(now.at, saved),
+            Event::StoredHolder(holder) => self.restore_holder(holder),
             Event::Exited { token, outcome } => self.exited(now, token, outcome, out),
             Event::Described { agent, traits } => {
                 self.traits.insert(agent, traits);
@@ -262,7 +263,10 @@ impl Executor {
             }
             ExecutorCommand::Acknowledge { through } => {
                 let calls = self.outbox.acknowledge(through);
-                out.extend(calls.into_iter().map(|call_id| Effect::Discard { call_id }));
+                out.extend(calls.iter().map(|&call_id| Effect::Discard { call_id }));
+                if self.grants.forget_aborts(&calls) {
+                    self.save_grants(out);
+                }
             }
             ExecutorCommand::Quorate { quorate } => self.gate.set_quorate(quorate),
             ExecutorCommand::GiveWay { keeps_authority, only } => {
@@ -632,6 +636,7 @@ impl Executor {
             running.started_wall = WallTime(now.wall.0.saturating_sub_unsigned(ran_ms));
         }
         out.push(Effect::Watch { token, call_id });
+        self.resume_abort(now, token, out);
     }
 
     /// Marks an operation as running for its resource, and returns a new token that identifies this

@@ -58,7 +58,7 @@ impl Executor {
         }
         self.reindex(&resource);
         if may_change_role {
-            self.save_grants(out);
+            self.save_holder(&resource, out);
         }
     }
 

@@ -82,6 +82,9 @@ impl World {
         for (resource, started) in started {
             self.executor_event(node, Event::Remembered { resource, started });
         }
+        for holder in self.host(node).stored_holders.clone().into_values() {
+            self.executor_event(node, Event::StoredHolder(holder));
+        }
         if let Some(saved) = self.host(node).stored_grants.clone() {
             self.executor_event(node, Event::StoredGrants(saved));
         }
@@ -236,6 +239,13 @@ impl World {
                     self.host(node).stored_authority = Some(authority)
                 }
                 Effect::StoreGrants(saved) => self.host(node).stored_grants = Some(saved),
+                Effect::StoreHolder { resource, holder } => {
+                    let holders = &mut self.host(node).stored_holders;
+                    match holder {
+                        Some(holder) => holders.insert(resource, holder),
+                        None => holders.remove(&resource),
+                    };
+                }
                 Effect::Log { text, .. } => self.note(|| format!("n{node} executor: {text}")),
             }
         }

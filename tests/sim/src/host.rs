@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use lrmd::core::{Executor, Outcome, SavedGrants, Started, Token};
+use lrmd::core::{Executor, Holder, Outcome, SavedGrants, Started, Token};
 use membership::core::Group;
 use model::remote::Connection;
 use model::{AgentAction, Authority, BootId, Incarnation, NodeId, NodeName, Operation, ResourceId};
@@ -79,6 +79,7 @@ pub(crate) struct Host {
     pub(crate) stored_authority: Option<Authority>,
     /// The grants of tickets that the executor has saved. A reboot clears them.
     pub(crate) stored_grants: Option<SavedGrants>,
+    pub(crate) stored_holders: BTreeMap<ResourceId, Holder>,
     pub(crate) boot: BootId,
     /// The number of times that this host has booted. It is used to discard events that were meant
     /// for an earlier boot.
@@ -305,6 +306,7 @@ impl Host {
             highest: Authority::default(),
             stored_authority: None,
             stored_grants: None,
+            stored_holders: BTreeMap::new(),
             boot: BootId(0),
             boots: 0,
             disk: Disk::default(),

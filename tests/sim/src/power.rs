@@ -121,6 +121,7 @@ impl World {
         host.highest = Authority::default();
         host.stored_authority = None;
         host.stored_grants = None;
+        host.stored_holders.clear();
         host.sbd.power_off();
         host.disk.power_lost(&mut chance);
         if let Some((Hang::Messages, _)) = host.hang.take() {

@@ -61,6 +61,23 @@ impl World {
         }
     }
 
+    fn stored_grants(&mut self) -> Vec<SavedGrants> {
+        self.take(|effect| match effect {
+            Effect::StoreGrants(saved) => Some(saved),
+            _ => None,
+        })
+    }
+
+    /// Passes on an operation of the previous executor, and returns its token.
+    fn recover(&mut self, call_id: i64, operation: Operation) -> Token {
+        self.event(Event::Recovered { call_id, operation: Arc::new(operation), ran_ms: 0 });
+        let mut watched = self.take(|effect| match effect {
+            Effect::Watch { token, .. } => Some(token),
+            _ => None,
+        });
+        watched.remove(0)
+    }
+
     fn is_refused(&mut self, operation: Operation) -> bool {
         self.out.clear();
         self.execute(operation);
@@ -160,6 +177,77 @@ fn a_slow_start_is_aborted_and_reported_as_cancelled_after_its_stop() {
     assert_eq!(results, [(stopped, ExecStatus::Done), (started, ExecStatus::Cancelled)]);
 }
 
+/// Returns the successor of an executor that has aborted the start of `web`, and that start's token.
+fn restarted_during_abort() -> (World, Token) {
+    let mut first = World::holding(chain(), &[]);
+    first.execute(start("web"));
+    first.tick(END);
+    first.out.clear();
+    first.tick(END + 1_000);
+    let mut second = World::new();
+    second.at = first.at;
+    second.event(Event::StoredGrants(first.stored_grants().remove(0)));
+    let token = second.recover(1, start("web"));
+    (second, token)
+}
+
+fn assert_stopped_and_cancelled(world: &mut World) {
+    assert!(!world.out.iter().any(|one| matches!(one, Effect::Spawn { .. })));
+    let results: Vec<_> = world.results().iter().map(|(_, one)| (one.key(), one.status)).collect();
+    let [stopped, started] = ["web_stop_0", "web_start_0"].map(str::to_owned);
+    assert_eq!(results, [(stopped, ExecStatus::Done), (started, ExecStatus::Cancelled)]);
+}
+
+#[test]
+fn a_restarted_executor_undoes_an_aborted_start_and_forgets_it_after_the_acknowledgement() {
+    let (mut world, token) = restarted_during_abort();
+    world.exit(token, 1);
+    let stop = world.one_spawn();
+    world.exit(stop, 0);
+    assert_stopped_and_cancelled(&mut world);
+    world.command(ExecutorCommand::Acknowledge { through: 1 });
+    assert!(world.stored_grants().is_empty());
+    world.command(ExecutorCommand::Acknowledge { through: 2 });
+    assert_eq!(world.stored_grants().len(), 1);
+}
+
+#[test]
+fn a_restart_during_the_stop_after_an_aborted_start_causes_no_failure() {
+    for order in [[0, 1], [1, 0]] {
+        let (mut world, token) = restarted_during_abort();
+        let exits = [(token, 1), (world.recover(2, op("web", "stop", 0, "own")), 0)];
+        for (token, rc) in order.map(|position: usize| exits[position]) {
+            world.exit(token, rc);
+        }
+        assert_stopped_and_cancelled(&mut world);
+        assert_eq!(world.run_until(600_000), [""; 0]);
+    }
+}
+
+#[test]
+fn a_start_or_stop_stores_only_its_own_resource() {
+    let stored = |world: &mut World| {
+        world.take(|effect| match effect {
+            Effect::StoreGrants(_) => Some("grants".to_owned()),
+            Effect::StoreHolder { resource, holder } => {
+                Some(format!("{resource} {}", holder.is_some()))
+            }
+            _ => None,
+        })
+    };
+    let mut world = World::holding(chain(), &["fs"]);
+    world.done(start("web"), 0);
+    assert_eq!(stored(&mut world), ["web true"]);
+    world.done(start("other"), 0);
+    assert!(stored(&mut world).is_empty());
+    world.done(op("web", "stop", 0, "2:1:0:x"), 0);
+    assert_eq!(stored(&mut world), ["web false"]);
+    world.command(policy(false));
+    assert_eq!(stored(&mut world), ["fs false", "grants"]);
+    world.grant(GrantEnd::Never, chain());
+    assert_eq!(stored(&mut world), ["fs true", "grants"]);
+}
+
 fn slow_start(resource: &str) -> Operation {
     Operation { timeout_ms: 600_000, ..start(resource) }
 }
@@ -225,6 +313,7 @@ fn a_restarted_executor_demotes_and_stops_without_any_daemon() {
     let mut first = World::holding(steps, &[]);
     let mut second = World::new();
     second.event(Event::Disconnected);
+    second.event(Event::StoredGrants(first.stored_grants().remove(0)));
     for (action, key) in [("start", "1:1:0:x"), ("promote", "2:1:0:x")] {
         let mut operation = op("db", action, 0, key);
         operation.parameters.insert("CRM_meta_clone_max".to_owned(), "2".to_owned());
@@ -233,7 +322,7 @@ fn a_restarted_executor_demotes_and_stops_without_any_daemon() {
             Effect::Remember { resource, started: Some(started) } => {
                 Some(Event::Remembered { resource, started })
             }
-            Effect::StoreGrants(saved) => Some(Event::StoredGrants(saved)),
+            Effect::StoreHolder { holder, .. } => holder.map(Event::StoredHolder),
             _ => None,
         }) {
             second.event(event);
