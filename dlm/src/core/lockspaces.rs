@@ -170,7 +170,7 @@ impl Lockspaces {
     /// for this node.
     pub fn is_idle(&self) -> bool {
         self.saved.lockspaces.is_empty()
-            && self.saved.vanished.is_none()
+            && self.saved.vanished.is_empty()
             && self.requests.is_empty()
             && !self.saved.withdrawals.is_blocked()
     }
@@ -262,7 +262,7 @@ impl Lockspaces {
     fn release(&mut self, name: &str, result: Option<Result<(), Refusal>>, out: &mut Vec<Effect>) {
         if let Some(released) = self.saved.lockspaces.remove(name) {
             if result.is_none() {
-                self.saved.vanished = self.saved.vanished.max(Some(released.confirmed));
+                self.saved.vanished.insert(name, released.instance, released.confirmed);
             }
             if result.is_none() && released.phase != Phase::Leaving {
                 // The uevent was lost, so assume the worst that this kernel can announce.
@@ -344,10 +344,11 @@ impl Lockspaces {
 
     fn refused(&mut self, request: &Request, reason: Refusal, out: &mut Vec<Effect>) {
         let name = &request.lockspace;
-        if reason == Refusal::NotMember
-            && self.saved.withdrawals.note_absence(name, request.instance)
-        {
-            self.save(out);
+        if reason == Refusal::NotMember {
+            let was_vanished = self.saved.vanished.note_absence(name, request.instance);
+            if self.saved.withdrawals.note_absence(name, request.instance) || was_vanished {
+                self.save(out);
+            }
         }
         let Some(saved) = self.saved.lockspaces.get(name) else { return };
         if !self.requests.contains(request) || saved.instance != request.instance {
@@ -411,19 +412,21 @@ impl Lockspaces {
         for request in requests.iter().filter(|one| is_due || !self.requests.contains(one)) {
             out.push(Effect::Node(ToNode::Request(request.clone())));
         }
-        let is_current = |change: &mut u64| cluster.table.change() >= *change;
-        if requests.is_empty() && self.saved.vanished.take_if(is_current).is_some() {
+        if requests.is_empty() && self.saved.vanished.update(cluster) {
             self.save(out);
         }
         self.requests = requests;
         let awaits_members = |one: &Progress| matches!(one.pause, Some(Pause::Members(_)));
         let questions = self.saved.withdrawals.questions();
+        let inquiries = self.saved.vanished.inquiries(cluster);
         let waits = !self.requests.is_empty()
+            || !inquiries.is_empty()
             || !questions.is_empty()
             || self.progress.values().any(awaits_members);
         if is_due {
             let send = |(to, message)| Effect::Node(ToNode::Send { to, message });
             out.extend(questions.into_iter().map(send));
+            out.extend(inquiries.into_iter().map(|one| Effect::Node(ToNode::Request(one))));
         }
         self.retry_at = waits.then(|| self.retry_at.filter(|_| !is_due).unwrap_or(now + RETRY_MS));
     }

@@ -14,6 +14,7 @@ pub mod saved;
 pub mod table;
 #[cfg(test)]
 mod tests;
+mod vanished;
 mod volume;
 mod withdrawals;
 

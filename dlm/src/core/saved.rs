@@ -8,6 +8,7 @@ use model::NodeId;
 
 use super::report::Phase;
 use super::table::{Host, Instance};
+use super::vanished::Vanished;
 use super::withdrawals::{Withdrawal, Withdrawals};
 
 /// The meaning of the kernel's lockspaces and of its directories in configfs.
@@ -17,10 +18,9 @@ pub struct Saved {
     /// The hosts for which the kernel has a directory, including this one.
     pub(super) hosts: BTreeMap<NodeId, Host>,
     pub(super) lockspaces: BTreeMap<String, SavedLockspace>,
-    /// The last confirmed change of the lockspaces that the kernel released without waiting, until
-    /// the log is known to list none of them.
-    #[serde(default)]
-    pub(super) vanished: Option<u64>,
+    /// An earlier version has a number under the name `vanished`.
+    #[serde(default, rename = "vanished_lockspaces")]
+    pub(super) vanished: Vanished,
     #[serde(default)]
     pub(super) withdrawals: Withdrawals,
 }

@@ -276,6 +276,30 @@ fn a_lockspace_that_vanished_without_the_daemon_is_left() {
 }
 
 #[test]
+fn a_lockspace_that_vanished_is_forgotten_if_the_dc_of_a_replaced_log_does_not_know_it() {
+    for can_replay in [false, true] {
+        let mut node = Node::running_with_kernels(can_replay, false);
+        let mut former = std::mem::take(&mut node.cluster.table);
+        node.publish();
+        node.handle(Event::Found(BTreeMap::new()));
+        node.request = None;
+        node.handle_at(node.core.next_deadline().unwrap(), Event::Tick);
+        assert!(!node.core.is_idle());
+        let request = node.request.clone().unwrap();
+        assert_eq!(former.apply(&Entry::Request { node: ME, boot: BOOT, request }), None);
+        node.refuse(Refusal::NotMember);
+        assert!(node.core.is_idle() && node.saved.vanished.is_empty());
+        assert_eq!(node.core.next_deadline(), None);
+    }
+}
+
+#[test]
+fn the_saved_state_of_an_earlier_version_opens() {
+    let text = r#"{"last_instance":1,"hosts":{},"lockspaces":{},"vanished":2}"#;
+    assert_eq!(serde_json::from_str::<Saved>(text).unwrap().last_instance, Instance(1));
+}
+
+#[test]
 fn an_unmount_waits_for_a_current_table() {
     let mut node = Node::running();
     let current = std::mem::take(&mut node.cluster.table);
