@@ -107,7 +107,7 @@ fn unmanaged(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs node maintenance ser4 && pcs resource disable ser4")?;
     world.until_idle(0)?;
     world.run_ok(0, "pcs cluster stop --all && pcs cluster start --all --wait")?;
-    world.until_output(0, "pcs status", &["ser4 may run resources and has no connection, so"])?;
+    world.until_output(0, "pcs status", &["has no connection; the next actions on one wait"])?;
     world.run_ok(0, "pcs resource enable ser4 && pcs node unmaintenance ser4")?;
     world.wait_started_on(0, "one", REMOTE)?;
     ensure(world.journal.entries_of("one")?.len() == 2, || "one was touched".to_owned())?;
