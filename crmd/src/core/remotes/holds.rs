@@ -287,14 +287,18 @@ impl Controller {
         })
     }
 
-    /// Returns the starts of connections, and all actions that precede them. Routers that leave make
-    /// only the connections that keep them.
+    /// Returns the starts of connections, the migrations of those to absent nodes, and all actions
+    /// that precede them. Routers that leave make only the connections that keep them.
     fn needed_for_connections(&self, graph: &TransitionGraph) -> BTreeSet<ActionId> {
         let stays = self.last_routers().is_empty();
         let connects = |action: &&GraphAction| {
             let remote = action.resource.as_ref().and_then(|one| self.remotes.id(&one.id));
-            action.task == Task::Agent(AgentAction::Start)
-                && remote.is_some_and(|node| stays || self.needs_router(node))
+            remote.is_some_and(|node| {
+                let reconnects = action.runs(&AgentAction::MigrateTo)
+                    && !self.nodes.view().members.contains_key(&node);
+                (reconnects || action.task == Task::Agent(AgentAction::Start))
+                    && (stays || self.needs_router(node))
+            })
         };
         graph.with_inputs(graph.actions.values().filter(connects).map(|one| one.id).collect())
     }

@@ -156,6 +156,14 @@ fn the_connection_to_a_replica_leaves_a_router_that_is_cut_off_and_returns() {
 }
 
 #[test]
+fn the_migration_of_a_connection_does_not_wait_for_its_own_replica() {
+    let mut cluster = cut_off_replica(&[1], "");
+    cluster.slow.push("migrate_to db-0");
+    cluster.run(1_000);
+    assert_eq!(cluster.sent_like("migrate_to"), ["migrate_to db-0 on ser2"], "{:?}", cluster.sent);
+}
+
+#[test]
 fn a_replica_is_restarted_if_no_member_that_reaches_it_may_hold_its_connection() {
     let ban = "<rsc_location id='never' rsc='db-0' node='ser1' score='-INFINITY'/>";
     for (reaching, constraints) in [(&[][..], ""), (&[1][..], ban)] {
