@@ -6,7 +6,7 @@ use model::{AgentAction, NodeId, ResourceId};
 use pengine::status::Status;
 
 use super::controller::Controller;
-use super::graph::{ActionKind, GraphAction};
+use super::graph::{ActionId, ActionKind, GraphAction};
 use super::in_flight::{OperationKey, executing_node};
 use super::interface::{Duty, Effect, Now};
 use super::journal::{CONTINUED, JournalEvent};
@@ -14,7 +14,7 @@ use super::left_running::base_id;
 use super::limits::Load;
 use super::planning::describe;
 use super::remotes::premature_stops;
-use super::runner::{ActionState, Progress, StartOutcome};
+use super::runner::{ActionState, Progress, Runner, StartOutcome};
 use super::scheduler_input::newest;
 use super::state::{MemberState, Urgency};
 use super::task::Task;
@@ -31,8 +31,7 @@ impl Controller {
         for number in self.transitions.numbers() {
             let Some(mut transition) = self.transitions.take(number) else { continue };
             self.begin_actions(now, &mut transition, &mut load, out);
-            while transition.runner.progress() != Progress::Running && break_cycle(&mut transition)
-            {
+            while break_cycle(&mut transition.runner) {
                 self.begin_actions(now, &mut transition, &mut load, out);
             }
             match transition.runner.progress() {
@@ -366,10 +365,60 @@ fn cycle(Transition { runner, .. }: &Transition) -> Vec<&GraphAction> {
 ///
 /// Such a cycle arises when an unfencing waits for a resource to stop, that stop waits for a probe,
 /// and all probes wait for the unfencing.
-fn break_cycle(transition: &mut Transition) -> bool {
-    let mut cycle = cycle(transition).into_iter();
-    let unfencing = cycle.find(|action| action.meta("stonith_action") == Some("on"));
-    let Some(id) = unfencing.map(|action| action.id) else { return false };
-    transition.runner.release(id);
+///
+/// Held actions do not delay the unfencing unless it depends on them, because they may be held for
+/// one of those probes.
+fn break_cycle(runner: &mut Runner) -> bool {
+    let unfences = |action: &&GraphAction| action.meta("stonith_action") == Some("on");
+    let (_, in_flight, _, failed) = runner.counts();
+    if in_flight + failed > 0
+        || runner.aborted().is_some()
+        || !runner.actions_in(ActionState::Waiting).any(|action| unfences(&action))
+    {
+        return false;
+    }
+    // The inputs include the unfencing itself, so none is released twice.
+    let is_stuck = |id: &ActionId| {
+        let inputs = runner.graph().with_inputs(vec![*id]);
+        !runner.due().any(|action| inputs.contains(&action.id))
+    };
+    let unfencing = runner.cycle().into_iter().filter(unfences).map(|one| one.id).find(is_stuck);
+    let Some(id) = unfencing else { return false };
+    runner.release(id);
     true
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Runner, StartOutcome, break_cycle};
+    use crate::core::graph::TransitionGraph;
+    use crate::core::testing::{cluster_event, graph, operation};
+
+    /// Returns a cycle of an unfencing, a probe and a stop, and the held action 4.
+    fn runner(inputs_of_stop: &[u32]) -> Runner {
+        let after_stop =
+            "<inputs><trigger><rsc_op id='3' operation='x' operation_key='x'/></trigger></inputs>";
+        let unfencing = cluster_event(1, "stonith", 2)
+            .replace("</crm_event>", "<attributes CRM_meta_stonith_action='on'/></crm_event>")
+            .replace("<inputs/>", after_stop);
+        let plan = [
+            unfencing,
+            operation(2, "monitor", 2, 0, &[1]),
+            operation(3, "stop", 3, 0, inputs_of_stop),
+            operation(4, "start", 1, 0, &[]),
+        ];
+        let root = cib::parse(&graph(&plan.concat())).unwrap();
+        let mut runner = Runner::new(TransitionGraph::from_xml(&root).unwrap());
+        runner.fire_all(|_| StartOutcome::NotYet);
+        runner
+    }
+
+    #[test]
+    fn a_held_action_keeps_an_unfencing_in_its_cycle_only_if_it_precedes_it() {
+        assert!(!break_cycle(&mut runner(&[2, 4])));
+        let mut runner = runner(&[2]);
+        assert!(break_cycle(&mut runner));
+        assert!(runner.due().any(|action| action.id.0 == 1));
+        assert!(!break_cycle(&mut runner));
+    }
 }
