@@ -64,6 +64,8 @@ pub struct Group {
     disputed_since: Option<Monotonic>,
     /// The time until which this node listens after a pause of its own.
     listens_until: Monotonic,
+    /// `true` if this node's first view joins it to members that already act without quorum.
+    joins_minority: bool,
     newer: NewerSettings,
     /// The highest view number that this node has installed or proposed.
     highest: u64,
@@ -128,6 +130,7 @@ impl Group {
             proposal: Proposal::default(),
             disputed_since: None,
             listens_until: now,
+            joins_minority: false,
             newer: NewerSettings::default(),
             highest: me.last_view,
             history: VoteHistory::new(expected),
@@ -569,6 +572,7 @@ impl Group {
             is_awaited && installed.any(|view| (view.digest, view.number) == (digest, number));
         let Choice { members: ids, score: worth, .. } = choice;
         self.track_agreement(now, all_want_it);
+        self.note_former_views(&ids, digest);
         self.highest = self.highest.max(number);
         if self.proposal.digest != digest && !all_want_it {
             self.await_newcomers(&ids, out);

@@ -126,11 +126,30 @@ impl Group {
         }
     }
 
+    /// Records whether the proposed members of this node's first view come from views without
+    /// quorum. Their heartbeats show that only until they install the view with `digest`.
+    pub(super) fn note_former_views(&mut self, members: &[NodeId], digest: u64) {
+        if self.installed.is_some() {
+            return;
+        }
+        let contacts = members.iter().filter_map(|node| self.peers.get(node)?.contact.as_ref());
+        let views: Vec<_> = contacts
+            .filter_map(|contact| Some((contact.last.installed.as_ref()?, contact.last.quorate)))
+            .collect();
+        if views.iter().all(|(view, _)| view.digest != digest) {
+            // A member whose view still has this node may be waiting for the device.
+            let me = self.me.node;
+            self.joins_minority = !views.is_empty()
+                && views.iter().all(|(view, quorate)| !quorate && !view.members.contains(&me));
+        }
+    }
+
     /// Ends the hold of the current view, because a view of `members` replaces it. Returns the time
     /// until which that view may wait for the quorum device.
     ///
     /// The wait spares a partition that the device will choose a moment without quorum. A partition
-    /// that has no quorum anyway does not wait, and views that only shrink share one wait.
+    /// that has no quorum anyway does not wait, and views that only shrink share one wait. Nor does
+    /// a node that starts and joins such a partition, which may expect it to coordinate the stops.
     pub(super) fn end_hold(
         &self,
         now: Monotonic,
@@ -138,7 +157,9 @@ impl Group {
         out: &mut Vec<Effect>,
     ) -> Monotonic {
         let timeout_ms = self.conf.rules.device.map_or(0, |device| device.sync_timeout_ms);
-        let Some(former) = &self.installed else { return now + timeout_ms };
+        let Some(former) = &self.installed else {
+            return if self.joins_minority { now } else { now + timeout_ms };
+        };
         let has_shrunk = members.iter().all(|node| former.stamp.members.contains(node));
         match former.held_until {
             Some(until) if has_shrunk => until,

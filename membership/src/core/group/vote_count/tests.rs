@@ -74,6 +74,20 @@ fn a_daemon_that_still_reads_its_log_costs_a_half_no_quorum() {
 }
 
 #[test]
+fn a_node_that_starts_does_not_keep_a_partition_without_quorum_waiting() {
+    let mut net = with_device(4);
+    (2..=4).for_each(|id| net.crash(id));
+    net.run(1_500 + SYNC_TIMEOUT_MS);
+    net.start(2, false);
+    let voters: BTreeSet<NodeId> = (1..=4).map(NodeId).collect();
+    let claim = LogClaim { met: voters.clone(), voters, ..LogClaim::default() };
+    net.handle_event(2, Event::Log(Box::new(claim)));
+    net.run(1_500);
+    assert_eq!(emitted(&mut net, 1).last(), Some(&(2, false)));
+    assert_eq!(emitted(&mut net, 2), [(2, false)]);
+}
+
+#[test]
 fn a_silent_device_costs_the_quorum_until_it_answers() {
     let mut net = with_device(2);
     net.crash(2);
