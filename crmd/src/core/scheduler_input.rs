@@ -210,13 +210,21 @@ impl Controller {
 /// Returns `true` if the last operation of a resource on a node shows that it is active.
 pub fn is_active(section: &Element, node: NodeId, resource: &str) -> bool {
     let last = history(section, node, resource).and_then(|history| newest(history, indicates_role));
-    last.is_some_and(|last| {
-        matches!(
-            (last.get("operation").unwrap_or_default(), last.get("rc-code")),
-            ("start" | "demote" | "migrate_from" | "monitor" | "promote", Some("0"))
-                | ("monitor", Some("8"))
-        )
-    })
+    last.is_some_and(leaves_active)
+}
+
+/// Returns `true` if a resource would be [active](is_active) on a node without its last failure.
+pub(super) fn is_active_but_for_failure(section: &Element, node: NodeId, resource: &str) -> bool {
+    let counts = |entry: &Element| indicates_role(entry) && !super::history::is_last_failure(entry);
+    history(section, node, resource).and_then(|all| newest(all, counts)).is_some_and(leaves_active)
+}
+
+fn leaves_active(entry: &Element) -> bool {
+    matches!(
+        (entry.get("operation").unwrap_or_default(), entry.get("rc-code")),
+        ("start" | "demote" | "migrate_from" | "monitor" | "promote", Some("0"))
+            | ("monitor", Some("8"))
+    )
 }
 
 /// Returns `true` if any resource in a node's `<lrm>` element may be active, which means that its

@@ -15,7 +15,7 @@ use crate::core::graph::{ActionId, TransitionGraph};
 use crate::core::in_flight::executing_node;
 use crate::core::interface::{Effect, Now};
 use crate::core::link::LinkState;
-use crate::core::scheduler_input::is_active;
+use crate::core::scheduler_input::is_active_but_for_failure;
 use crate::core::state::Urgency;
 
 /// Returns the beginning of the exit reason with which a DC records a failed link.
@@ -44,7 +44,7 @@ impl Controller {
                 one.state == RecordState::Active && self.nodes.view().has_boot(node, one.boot)
             })
             && self.members.is_responsive(router)
-            && is_active(self.status(), router, connection.as_str())
+            && is_active_but_for_failure(self.status(), router, connection.as_str())
             && !self.is_moving(remote);
         if has_returned {
             self.forget_last_failure(router, &connection, out);
