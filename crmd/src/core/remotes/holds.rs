@@ -280,10 +280,13 @@ impl Controller {
         let needed = self.needed_for_connections(graph);
         select(&|action| {
             use AgentAction::{MigrateTo, Promote, Start};
-            matches!(action.task, Task::Agent(Start | Promote | MigrateTo))
+            let is_unsafe = matches!(action.task, Task::Agent(Start | Promote | MigrateTo))
                 && action.resource.as_ref().is_some_and(|resource| resource.class != "stonith")
-                && (all_leave || unknown.iter().any(|one| one.endangers(action)))
-                && !needed.contains(&action.id)
+                && (all_leave || unknown.iter().any(|one| one.endangers(action)));
+            // A failed probe would end the transition, and with it the record of what waits.
+            let lacks_connection = action.is_probe()
+                && unknown.iter().any(|one| executing_node(action) == Some(one.node));
+            (is_unsafe || lacks_connection) && !needed.contains(&action.id)
         })
     }
 
