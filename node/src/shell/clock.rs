@@ -4,7 +4,7 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use crmd::core::Now;
 use model::{Monotonic, WallTime};
-use rustix::time::{ClockId, clock_gettime};
+use nix::time::{ClockId, clock_gettime};
 
 /// A monotonic clock that starts with the daemon, together with the wall clock.
 #[derive(Clone, Copy, Debug)]
@@ -38,7 +38,7 @@ impl Clock {
 
 /// Returns the time since the host booted, which no change of the wall clock affects.
 pub(super) fn uptime_ms() -> u64 {
-    let time = Duration::try_from(clock_gettime(ClockId::Boottime)).unwrap_or_default();
+    let time = clock_gettime(ClockId::CLOCK_BOOTTIME).map(Duration::from).unwrap_or_default();
     u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
 }
 
