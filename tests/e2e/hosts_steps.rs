@@ -361,7 +361,7 @@ const BOOTH: &[Step] =
         succeeds(2, "PATH=/run/bin:$PATH pcs booth disable", &["booth@booth disabled"]).then(
             2,
             "cat /run/asked",
-            &["enable booth@booth\nstart booth@booth\nstop booth@booth\ndisable booth@booth"],
+            &["add-wants multi-user.target booth@booth\nstart booth@booth\nstop booth@booth\ndisable booth@booth"],
         ),
         succeeds(2, "rmdir /run/systemd/system", &[]),
         succeeds(0, "pcs booth create ip 172.25.0.77 --force", &[]).then(

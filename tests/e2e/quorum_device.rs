@@ -111,7 +111,12 @@ const SHOW: &[Step] = &[
         &["not connected: it refuses the connection", "gives no vote", "partition with quorum"],
     ),
     fails(0, "pcs cluster doctor", &["gives no vote", "without the quorum device, the next loss"]),
-    fails(0, "pcs cluster stop ser2", &["loss of the quorum"]),
+    succeeds(0, "pcs cluster stop ser2", &[]).then(
+        0,
+        "pcs status",
+        &["OFFLINE: [ ser2 ]", "partition with quorum"],
+    ),
+    succeeds(0, "pcs cluster start ser2 --wait=90", &[]),
     succeeds(2, "pcs qdevice start net", &[]).then(0, "pcs status", &[GRANTED]),
 ];
 
