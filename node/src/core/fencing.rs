@@ -72,7 +72,7 @@ impl NodeCore {
     }
 
     /// Sends the membership view and the current fencing targets to the controller. See
-    /// [`super::state::Admitted`].
+    /// `Admitted` in `state/admitted.rs`.
     pub(super) fn admit_members(&mut self, now: Now) {
         let targets: BTreeSet<NodeId> = self.fencer.targets().filter_map(|one| one.node).collect();
         let must_wait = |member: &Member| self.fencer.delays_join(member.id, member.boot);
