@@ -19,6 +19,7 @@ use membership::raft::record::Record;
 use model::WallTime;
 
 use super::event_writer::EventWriter;
+use super::input_backlog::InputBacklog;
 use super::pending_change::{ChangeResult, ResultSender, UnsavedChange};
 use super::restart::RestartFiles;
 use crate::core::host_facts::WriteFailure;
@@ -217,7 +218,8 @@ pub(crate) type WriteErrorReceiver = watch::Receiver<Option<WriteFailure>>;
 /// The handle of the thread that writes the CIB, scheduler inputs and other files.
 #[derive(Debug)]
 pub(crate) struct FileWriter {
-    /// The request queue. When it is dropped, the thread finishes all writes and exits.
+    /// The request queue. When it is dropped, the thread finishes all writes and exits. It may skip
+    /// scheduler inputs then: see [`InputBacklog`].
     pub(crate) sender: std_mpsc::Sender<FileWrite>,
     /// The current error in writing `cib.xml`, if there is one.
     pub(crate) write_error: WriteErrorReceiver,
@@ -246,9 +248,8 @@ pub(crate) fn spawn_file_writer(
         documents: VecDeque::new(),
         unwritten: None,
         unsaved_changes: BTreeMap::new(),
-        waiting: VecDeque::new(),
+        waiting: InputBacklog::new(),
         flush: None,
-        ending: false,
     };
     let thread = std::thread::Builder::new().name("papers".to_owned()).spawn(move || {
         // Lower this thread's priority (on Linux, the nice value is per thread). Compressing a
@@ -277,11 +278,10 @@ struct Writer {
     unwritten: Option<Arc<Element>>,
     /// The newest text of each file with changes without the log, if writing it failed.
     unsaved_changes: BTreeMap<PathBuf, String>,
-    waiting: VecDeque<(Severity, Arc<Element>, WallTime)>,
+    /// The unsaved scheduler inputs. Closed once the sender is dropped, which ends the throttling.
+    waiting: InputBacklog<(Severity, Arc<Element>, WallTime)>,
     /// The sender of the `Flush` request that is in progress.
     flush: Option<std_mpsc::Sender<()>>,
-    /// `true` once the sender is dropped. The remaining files are then written without throttling.
-    ending: bool,
 }
 
 impl Writer {
@@ -310,7 +310,7 @@ impl Writer {
                 Err(std_mpsc::RecvTimeoutError::Timeout) => self.retry_document(),
                 Err(std_mpsc::RecvTimeoutError::Disconnected) => return,
             }
-            while let Some((severity, input, now)) = self.waiting.pop_front() {
+            while let Some((severity, input, now)) = self.waiting.pop(Instant::now()) {
                 self.keep(severity, &input, now);
             }
         }
@@ -392,7 +392,7 @@ impl Writer {
                 self.events_fail = added.is_err();
             }
             FileWrite::Input { severity, document, now } => {
-                self.waiting.push_back((severity, document, now));
+                self.waiting.push((severity, document, now));
             }
         }
     }
@@ -401,7 +401,7 @@ impl Writer {
     /// are queued. Then writes the pending CIB versions, which take priority over those inputs.
     fn rest(&mut self, time: Duration) {
         let until = Instant::now() + time;
-        while !self.ending {
+        while !self.waiting.is_closed() {
             let left = match self.waiting.len() < BACKLOG_MAX {
                 true => until.saturating_duration_since(Instant::now()),
                 false => Duration::ZERO,
@@ -409,7 +409,7 @@ impl Writer {
             match self.file_writes.recv_timeout(left) {
                 Ok(request) => self.take(request),
                 Err(std_mpsc::RecvTimeoutError::Timeout) => break,
-                Err(std_mpsc::RecvTimeoutError::Disconnected) => self.ending = true,
+                Err(std_mpsc::RecvTimeoutError::Disconnected) => self.waiting.close(Instant::now()),
             }
         }
         while let Some(document) = self.documents.pop_front() {

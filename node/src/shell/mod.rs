@@ -20,6 +20,7 @@ mod fencing_file;
 mod file_access;
 mod heartbeats;
 mod info;
+mod input_backlog;
 mod liveness_checks;
 mod log_lines;
 mod move_over;
