@@ -224,19 +224,35 @@ impl Effect {
 /// If the CIB is in maintenance mode, resources may be running, so the marker is set to the phase
 /// `Arrived`, even if there was no marker before. If the CIB is not in maintenance mode, the marker
 /// is removed.
+///
+/// Each cluster node restores its saved state from its own file. A remote node has no such file, so
+/// the list of its resources stays in the CIB for [`may_run_on`].
 pub fn mark_arrived(document: &mut Element) {
-    let time = Mark::of(document).map_or(0, |mark| mark.time);
+    // A finished move back has no saved state, although its marker keeps the time.
+    let mark = Mark::of(document).filter(|mark| mark.phase != Phase::Left);
+    let time = mark.map_or(0, |mark| mark.time);
+    // The ID of a remote node is its name.
+    let busy_remotes: Vec<SavedNode> = saved(document)
+        .into_iter()
+        .filter(|node| node.id == node.name && !node.running.is_empty())
+        .map(|node| SavedNode { attributes: Vec::new(), ..node })
+        .collect();
     remove_properties(document, &[MARK, SAVED]);
     if !is_in_maintenance(document) {
         return;
     }
-    let id = format!("cib-bootstrap-options-{MARK}");
-    let value = Mark { phase: Phase::Arrived, time }.to_string();
+    let pair = |name: &str, value: String| {
+        let id = format!("cib-bootstrap-options-{name}");
+        Element::new("nvpair").with("id", id).with("name", name).with("value", value)
+    };
     let sets = document.at_mut(&["configuration", "crm_config"]);
     let is_the_set =
         |set: &&mut Element| set.children().any(|pair| pair.get("name") == Some(MAINTENANCE));
     if let Some(set) = sets.and_then(|sets| sets.children_mut().find(is_the_set)) {
-        set.push(Element::new("nvpair").with("id", id).with("name", MARK).with("value", value));
+        set.push(pair(MARK, Mark { phase: Phase::Arrived, time }.to_string()));
+        if !busy_remotes.is_empty() {
+            set.push(pair(SAVED, encode(&busy_remotes, &[])));
+        }
     }
 }
 
@@ -319,6 +335,31 @@ mod tests {
             assert_eq!(property(&document, MARK), stored, "{mark} {maintenance}");
             assert_eq!(Mark::of_pacemaker(&document), None);
         }
+    }
+
+    #[test]
+    fn the_resources_of_a_remote_node_are_known_until_the_move_ends() {
+        // Saved by `prepare --force` under Pacemaker 2.1.5, with an idle remote node added.
+        let nodes = "<nodes><node id='2' uname='ser2'/><node id='1' uname='ser1'>\
+            <running id='ser3'/><running id='home'/></node><node id='ser3' uname='ser3'>\
+            <running id='web'/><running id='only'/></node><node id='idle' uname='idle'/></nodes>";
+        let mut moving = document(&[(MAINTENANCE, "true"), (MARK, "prepared 7"), (SAVED, nodes)]);
+        for _ in 0..2 {
+            mark_arrived(&mut moving);
+            assert!(may_run_on(&moving, "ser3") && !may_run_on(&moving, "idle"));
+            assert_eq!(saved(&moving).len(), 1);
+        }
+        let mut ended = without_maintenance(&moving);
+        assert_eq!(Effect::of(&moving, &ended), Effect::Ends);
+        normalize(&mut ended);
+        assert_eq!((property(&ended, MARK), property(&ended, SAVED)), (None, None));
+    }
+
+    #[test]
+    fn an_unprepared_second_move_may_have_left_resources_on_any_remote_node() {
+        let mut moving = document(&[(MAINTENANCE, "true"), (MARK, "left 7")]);
+        mark_arrived(&mut moving);
+        assert!(may_run_on(&moving, "ser3"));
     }
 
     #[test]
