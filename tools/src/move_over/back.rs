@@ -88,12 +88,7 @@ pub(super) fn finish(force: bool) -> Result<(), MoveError> {
     let mark = Mark::of(&cluster::query()?)
         .filter(|mark| mark.phase == Phase::Leaving)
         .ok_or(MoveError::NotPrepared)?;
-    let is_complete = || {
-        Ok(client::move_over::state(&cluster::query()?)
-            .nodes
-            .iter()
-            .all(|node| node.online && !node.pending))
-    };
+    let is_complete = || Ok(have_all_joined(&cluster::query()?));
     match cluster::wait_for("the start of all nodes", is_complete) {
         Err(MoveError::Timeout(_)) if force => {}
         result => result?,
@@ -101,6 +96,7 @@ pub(super) fn finish(force: bool) -> Result<(), MoveError> {
     cluster::wait_until_idle()?;
     restore_attributes()?;
     restore_tickets()?;
+    restore_stopped_remote_nodes()?;
     cluster::wait_until_idle()?;
     let objections = client::move_over::objections(&cluster::query()?);
     if !objections.is_empty() && !force {
@@ -125,6 +121,21 @@ pub(super) fn finish(force: bool) -> Result<(), MoveError> {
         .into_iter()
         .for_each(progress);
     print_line("Pacemaker manages the cluster again.");
+    Ok(())
+}
+
+/// Returns `true` if all cluster nodes are online. Remote nodes do not connect in maintenance mode.
+fn have_all_joined(document: &Element) -> bool {
+    let mut nodes = client::move_over::state(document).nodes.into_iter();
+    nodes.all(|node| !node.kind.is_cluster_node() || (node.online && !node.pending))
+}
+
+/// Tells Pacemaker which remote nodes were stopped in order.
+fn restore_stopped_remote_nodes() -> Result<(), MoveError> {
+    for state in super::remote_nodes::stopped_states(&cluster::query()?) {
+        let arguments = ["--modify", "--allow-create", "--scope=status", "--xml-pipe"];
+        cluster::output("cibadmin", &arguments, Some(&state.to_xml()))?;
+    }
     Ok(())
 }
 
@@ -224,6 +235,14 @@ mod tests {
                 .collect(),
             running: running.iter().map(|id| (*id).to_owned()).collect(),
         }]
+    }
+
+    #[test]
+    fn the_move_back_waits_for_cluster_nodes_but_not_for_a_remote_node() {
+        let recorded = include_str!("recorded/remote_moved_back.xml");
+        assert!(have_all_joined(&cib::parse(recorded).unwrap()));
+        let joining = recorded.replacen("join=\"member\"", "join=\"pending\"", 1);
+        assert!(!have_all_joined(&cib::parse(&joining).unwrap()));
     }
 
     #[test]

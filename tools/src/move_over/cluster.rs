@@ -191,8 +191,13 @@ fn save_attributes(phase: Phase) -> Result<(), MoveError> {
 pub(super) fn read_conf() -> Result<Conf, MoveError> {
     let path = client::hosts::paths().corosync_conf();
     let name = path.display().to_string();
-    let bytes = std::fs::read(&path)
-        .map_err(|error| MoveError::Conf(format!("cannot read {name}: {error}")))?;
+    let bytes = std::fs::read(&path).map_err(|error| {
+        if error.kind() == std::io::ErrorKind::NotFound {
+            MoveError::NoClusterNode(name.clone())
+        } else {
+            MoveError::Conf(format!("cannot read {name}: {error}"))
+        }
+    })?;
     corosync_conf::load(bytes, &name)
         .map_err(|error| MoveError::Conf(format!("Systole cannot use this file: {error}")))
 }

@@ -21,6 +21,8 @@ pub(super) enum MoveError {
     Tool { command: String, reason: String },
     #[error("{0}")]
     Conf(String),
+    #[error("{0} does not exist; run this command on a cluster node, not on a remote node")]
+    NoClusterNode(String),
     #[error("nothing was changed; remove what blocks the move, or add --force")]
     Blocked,
     #[error(

@@ -109,7 +109,7 @@ fn check(is_local: bool) -> Result<Report, MoveError> {
     if cluster::is_systole() {
         return Err(MoveError::SystoleRuns);
     }
-    let (document, conf) = (cluster::query()?, cluster::read_conf()?);
+    let (conf, document) = (cluster::read_conf()?, cluster::query()?);
     let me = cluster::local_node(&conf)?;
     let mut findings = Vec::new();
     if !is_local {

@@ -21,7 +21,11 @@ impl Owner {
     fn finding(&self, is_online: bool, package: &str) -> Finding {
         let (id, text, work) = match self {
             Self::Connection(id) => {
-                (id, format!("the remote node {id}"), format!("install {package} on {id}"))
+                let work = format!(
+                    "on {id} stop pacemaker_remote, install {package} and run \
+                     'systemctl enable --now pacemaker_remote'"
+                );
+                (id, format!("the remote node {id}"), work)
             }
             Self::Guest { resource, node } => {
                 (resource, format!("the guest node {node}"), format!("install {package} in {node}"))
@@ -35,7 +39,7 @@ impl Owner {
         let enable = format!("after the move run 'pcs resource enable {id}'");
         if !is_online {
             return Finding::warning(
-                format!("{text} needs {package}"),
+                format!("{text} needs {package}, which was not checked"),
                 format!("{work}; {enable}"),
             );
         }
@@ -78,6 +82,31 @@ pub(super) fn findings(document: &Element, package: &str) -> Vec<Finding> {
     owners.iter().map(|(owner, is_online)| owner.finding(*is_online, package)).collect()
 }
 
+/// Returns a `node_state` element for each remote node that ran nothing when the move was prepared,
+/// and has no state yet.
+///
+/// Pacemaker starts with an empty status section, and fences a remote node that has no state and a
+/// disabled connection.
+pub(super) fn stopped_states(document: &Element) -> Vec<Element> {
+    let has_state = |name: &str| {
+        let status = document.child("status").into_iter();
+        status.flat_map(|all| all.children_named("node_state")).any(|one| one.id() == Some(name))
+    };
+    pengine::remote_nodes(document)
+        .into_iter()
+        .filter(|(_, container)| container.is_none())
+        .map(|(name, _)| name.to_string())
+        .filter(|name| !has_state(name) && !cib::move_over::may_run_on(document, name))
+        .map(|name| {
+            Element::new("node_state")
+                .with("id", &name)
+                .with("uname", &name)
+                .with("remote_node", "true")
+                .with("in_ccm", "false")
+        })
+        .collect()
+}
+
 /// Returns a warning if Pacemaker will need the key, which Systole writes for root alone.
 pub(super) fn key_owner(document: &Element) -> Option<Finding> {
     (!pengine::remote_nodes(document).is_empty()).then(|| {
@@ -90,6 +119,7 @@ pub(super) fn key_owner(document: &Element) -> Option<Finding> {
 
 #[cfg(test)]
 mod tests {
+    use super::super::finding::Severity;
     use super::*;
 
     const RESOURCES: &str = "\
@@ -121,10 +151,12 @@ mod tests {
     fn a_stopped_node_gets_a_warning_and_a_plain_bundle_nothing() {
         let warning = |what: &str, work: &str, id: &str| {
             let remedy = format!("{work}; after the move run 'pcs resource enable {id}'");
-            Finding::warning(format!("the {what} needs Systole"), remedy)
+            Finding::warning(format!("the {what} needs Systole, which was not checked"), remedy)
         };
+        let on_far = "on far stop pacemaker_remote, install Systole and run \
+                      'systemctl enable --now pacemaker_remote'";
         let expected = [
-            warning("remote node far", "install Systole on far", "far"),
+            warning("remote node far", on_far, "far"),
             warning("guest node guest", "install Systole in guest", "vm"),
             warning("bundle db", "build its image with Systole on every host", "db"),
         ];
@@ -135,9 +167,43 @@ mod tests {
     fn a_node_that_is_online_blocks_the_move() {
         let expected = Finding::blocker(
             "the remote node far is online, and its executor cannot stay during the move",
-            "run 'pcs resource disable far --wait', and install Systole on far; after the move run \
+            "run 'pcs resource disable far --wait', and on far stop pacemaker_remote, install \
+             Systole and run 'systemctl enable --now pacemaker_remote'; after the move run \
              'pcs resource enable far'",
         );
         assert_eq!(found(FAR_IS_ONLINE).first(), Some(&expected));
+    }
+
+    // The files in `recorded` are the output of `cibadmin --query` under Pacemaker 2.1.5.
+    const MOVED_BACK: &str = include_str!("recorded/remote_moved_back.xml");
+
+    #[test]
+    fn a_remote_node_of_pacemaker_blocks_the_move_until_it_is_disabled() {
+        let severities = |recorded: &str| {
+            let all = findings(&cib::parse(recorded).unwrap(), "Systole");
+            all.into_iter().map(|finding| finding.severity).collect::<Vec<_>>()
+        };
+        assert_eq!(severities(include_str!("recorded/remote_online.xml")), [Severity::Blocker]);
+        assert_eq!(severities(include_str!("recorded/remote_disabled.xml")), [Severity::Warning]);
+    }
+
+    #[test]
+    fn a_remote_node_that_was_stopped_is_not_fenced_after_the_move_back() {
+        let mut document = cib::parse(MOVED_BACK).unwrap();
+        assert!(!client::move_over::objections(&document).is_empty());
+        for state in stopped_states(&document) {
+            document.child_or_insert("status").push(state);
+        }
+        assert_eq!(client::move_over::objections(&document), []);
+        assert!(stopped_states(&document).is_empty());
+    }
+
+    #[test]
+    fn a_remote_node_that_ran_resources_is_not_recorded_as_stopped() {
+        let busy = MOVED_BACK.replace(
+            "uname=&quot;ser3&quot;/&gt;",
+            "uname=&quot;ser3&quot;&gt;&lt;running id=&quot;only&quot;/&gt;&lt;/node&gt;",
+        );
+        assert!(stopped_states(&cib::parse(&busy).unwrap()).is_empty());
     }
 }
