@@ -1,7 +1,7 @@
 //! Tests the migration of a running Pacemaker cluster to Systole, back to Pacemaker, and to Systole
 //! again.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use lab::qnetd::Qnetd;
 
@@ -23,6 +23,8 @@ pub(crate) const TESTS: &[Scenario] = &[
         QNETD,
         Need::File("/usr/sbin/corosync-qdevice", "corosync-qdevice"),
     ]),
+    scenario("a_remote_node_moves_over_and_back", || World::with_hosts(3, 1, with_remote_node))
+        .needs(&[PACEMAKER, PACEMAKER_REMOTED, PROCPS]),
     scenario("a_move_without_preparation_stays_in_maintenance_mode", || {
         World::with_hosts(2, 1, unprepared)
     }),
@@ -46,6 +48,19 @@ const PACEMAKER: Need = Need::Check(|| {
         .all(|path| Path::new(path).is_file() && !Path::new(path).is_symlink());
     (!is_installed).then(|| {
         "Pacemaker is not installed; on Debian: apt-get install pacemaker pacemaker-cli-utils"
+            .to_owned()
+    })
+});
+
+/// Returns the path of Pacemaker's executor for remote nodes, if it has been unpacked.
+fn original_executor() -> Option<PathBuf> {
+    std::env::var_os("SYSTOLE_PACEMAKER_REMOTED").map(PathBuf::from).filter(|path| path.is_file())
+}
+
+const PACEMAKER_REMOTED: Need = Need::Check(|| {
+    original_executor().is_none().then(|| {
+        "Pacemaker's executor is missing; unpack the package pacemaker-remote, and set \
+         SYSTOLE_PACEMAKER_REMOTED to its usr/sbin/pacemaker-remoted"
             .to_owned()
     })
 });
@@ -97,9 +112,9 @@ fn move_over(world: &mut World) -> TestResult {
     world.until_absent(0, "pcs property", "systole-move")
 }
 
-/// Gives both hosts the files of a Pacemaker cluster, whose resources are stopped.
+/// Gives the first two hosts the files of a Pacemaker cluster, whose resources are stopped.
 fn set_up_pacemaker(world: &World) -> TestResult {
-    world.cluster.set_up("mycluster")?;
+    world.cluster.set_up_with("mycluster", 2, "")?;
     let schema = r#"<cib validate-with="pacemaker-3.5" epoch="1" num_updates="0" admin_epoch="0">"#;
     for node in 0..2 {
         world.run_ok(node, "rm -rf /var/lib/pacemaker/cib")?;
@@ -276,6 +291,63 @@ fn with_quorum_device(world: &mut World) -> TestResult {
     start_with_original_client(world)?;
     let finished = world.expect_output(0, &unpacked("move-back finish"), &["manages"])?.combined();
     ensure(!finished.contains("does not vote"), || finished)
+}
+
+/// Runs `program` as the executor of the remote node `ser3`, in place of the current one.
+fn replace_executor(world: &World, program: &str) -> TestResult {
+    let listeners = "ss -Hltn sport = :3121";
+    world.run_ok(2, "[ ! -e /run/executor.pid ] || kill $(cat /run/executor.pid)")?;
+    world.until_absent(2, listeners, "LISTEN")?;
+    world.run_ok(2, &format!("({program} >/dev/null 2>&1 & echo $! > /run/executor.pid)"))?;
+    world.until_output(2, listeners, &["LISTEN"])
+}
+
+/// `ruled` needs the attribute `link`, which only the remote node has.
+const ADD_REMOTE_NODE: &str = r#"cibadmin -C -o resources -X '<primitive id="ser3" class="ocf" provider="pacemaker" type="remote"/>' &&
+    cibadmin -C -o nodes -X '<node id="ser3" uname="ser3" type="remote"><instance_attributes id="a">
+    <nvpair id="link" name="link" value="up"/></instance_attributes></node>' &&
+    crm_attribute --type rsc_defaults -n resource-stickiness -v 1 && crm_attribute -n stop-all-resources -D"#;
+
+fn with_remote_node(world: &mut World) -> TestResult {
+    let original = lab::enter::directory().join("pacemaker-remoted");
+    std::fs::copy(original_executor().unwrap_or_default(), &original)?;
+    let original = format!("env PATH=/usr/sbin:/usr/bin:/sbin:/bin {}", original.display());
+    let old = |line: &str| format!("{USE_DISTRIBUTION_TOOLS} {line}");
+    let (locate, on_remote) = ("crm_resource -W -r ruled", ["ruled is running on: ser3"]);
+    set_up_pacemaker(world)?;
+    for host in 0..3 {
+        world.host(host).write_file("/etc/pacemaker/authkey", &"key ".repeat(64))?;
+        world.run_ok(host, "chmod 400 /etc/pacemaker/authkey")?;
+        world.run_ok(host, "chown -R hacluster:haclient /etc/pacemaker")?;
+    }
+    replace_executor(world, &original)?;
+    start_pacemaker(world)?;
+    world.until_output(0, &old("crm_mon -1"), &["Online: [ ser1 ser2 ]"])?;
+    world.run_ok(0, &old(ADD_REMOTE_NODE))?;
+    world.until_output(0, &old(locate), &on_remote)?;
+    world.expect_failure(0, &unpacked("move-over check"), &["remote node ser3 is online"])?;
+    world.expect_failure(2, &unpacked("move-over check"), &["on a cluster node"])?;
+
+    let disable = "crm_resource -r ser3 --meta -p target-role -v Stopped && crm_resource --wait";
+    let enable = "crm_resource -r ser3 --meta -d target-role";
+    world.run_ok(0, &old(disable))?;
+    replace_executor(world, "pacemaker-remoted")?;
+    world.expect_output(0, &unpacked("move-over prepare"), &["The cluster is ready"])?;
+    stop_pacemaker(world)?;
+    world.run_ok(0, "pcs cluster start --all --wait")?;
+    world.until_output(0, "pcs resource config", &["ruled"])?;
+    world.run_ok(0, &format!("pcs property set maintenance-mode=false && {enable}"))?;
+    world.until_output(0, locate, &on_remote)?;
+
+    world.run_ok(0, disable)?;
+    replace_executor(world, &original)?;
+    world.run_ok(0, "systole move-back prepare && pcs cluster stop --all")?;
+    start_pacemaker(world)?;
+    world.expect_output(0, &unpacked("move-back finish"), &["Pacemaker manages"])?;
+    world.expect_output(0, &old("cibadmin -Q -o status"), &["remote_node=\"true\""])?;
+    world.run_ok(0, &old(enable))?;
+    world.until_output(0, &old(locate), &on_remote)?;
+    world.check_never_active_twice()
 }
 
 fn unprepared(world: &mut World) -> TestResult {
