@@ -67,6 +67,8 @@ fn endpoint(call: &Call) -> Result<Endpoint, Failure> {
 }
 
 /// Tries to connect until `deadline`, or until an attempt shows that none can succeed.
+///
+/// The DC takes a generic error for a node that was not reached, and ends that failure by itself.
 fn connect(call: &Call, paths: &Paths, deadline: Instant) -> Result<Connection, Failure> {
     let endpoint = endpoint(call)?;
     let request = Request::Connect { name: call.instance().into(), endpoint: endpoint.clone() };
@@ -77,6 +79,7 @@ fn connect(call: &Call, paths: &Paths, deadline: Instant) -> Result<Connection, 
             Ok(Response::Failed(LinkError::Rejected(why))) => {
                 return fail(OcfCode::InvalidParam, why);
             }
+            Ok(Response::GaveUp(error)) => return fail(OcfCode::UnknownError, error.to_string()),
             Ok(Response::Failed(error)) => reason = error.to_string(),
             Err(error) if error.kind() != io::ErrorKind::WouldBlock => {
                 reason = format!("the node daemon does not respond: {error}");

@@ -173,5 +173,7 @@ pub enum Request {
 pub enum Response {
     Connected(Session),
     Failed(LinkError),
+    /// The remote node was not reached, and further attempts would delay a member that reaches it.
+    GaveUp(LinkError),
     Disconnected,
 }

@@ -116,7 +116,8 @@ impl Controller {
         // An earlier cleanup must not erase this failure.
         self.postponed_cleanups.cancel(node, &record.resource);
         let operation = record.recorded_name().to_string();
-        let (resource, fatal) = (&record.resource, self.is_fatal(record));
+        let has_given_up = self.classify_connection_failure(node, record, out);
+        let (resource, fatal) = (&record.resource, has_given_up || self.is_fatal(record));
         let name = format!("fail-count-{resource}#{operation}");
         let request = if fatal { "INFINITY" } else { "value++" };
         let count = super::attributes::evaluate(request, self.attributes.get(node, &name));
@@ -231,6 +232,7 @@ impl Controller {
         for name in names {
             self.set_attribute(node, &name, None, out);
         }
+        self.unmark_unreached(node, resource, out);
     }
 
     /// Releases the shutdown locks of a node whose shutdown has ended with a fencing.

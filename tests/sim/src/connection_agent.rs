@@ -85,6 +85,7 @@ impl World {
                 self.end_connection_agent(node, process, 0);
             }
             Response::Failed(LinkError::Rejected(_)) => self.end_connection_agent(node, process, 2),
+            Response::GaveUp(_) => self.end_connection_agent(node, process, 1),
             Response::Failed(_) | Response::Disconnected => {
                 let now = self.now;
                 let began = self.host(node).processes.get(&process).map_or(now, |one| one.began);

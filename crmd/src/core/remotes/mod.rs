@@ -10,6 +10,7 @@
 //! [`moves`] handles interrupted migrations of connections, and [`removed`] deleted nodes.
 //! [`surveys`] looks for another router before a node counts as lost.
 //! [`returns`] cancels the fencing of a node that is back.
+//! [`unreached`] ends the failures of members that reach a node again.
 //! [`holds`] decides what waits for a node without a connection, from the lists of [`inventory`].
 
 mod cleared;
@@ -26,6 +27,7 @@ mod removed;
 mod returns;
 mod routes;
 mod surveys;
+mod unreached;
 mod watchdogs;
 
 pub(super) use premature_stops::premature_stops;

@@ -8,6 +8,7 @@
 //! - The DC stops a connection whose link has failed, and records no failure. The remote node is
 //!   then in the same state as after the loss of its router.
 //! - A listed member gives up a start at its first failed attempt, and the DC forgets that failure.
+//!   [`super::unreached`] ends the failures that are recorded.
 //! - `dc-deadtime` does not run while another member waits for its attempt.
 //!
 //! The search ends. Each member has one attempt until the remote node responds to the DC again, and
@@ -60,13 +61,13 @@ impl Controller {
         self.set_attribute(node, UNREACHABLE_FROM_ATTRIBUTE, value, out);
     }
 
-    fn may_survey(&self) -> bool {
+    pub(super) fn may_survey(&self) -> bool {
         (self.duty() == Duty::Dc || self.ignores_missing_quorum())
             && Safeguard::RouterAsksMajority.is_enabled()
     }
 
     /// Returns a remote node that has no connection, if a new one can still spare it its fencing.
-    fn sought(&self, node: NodeId) -> Option<&Remote> {
+    pub(super) fn sought(&self, node: NodeId) -> Option<&Remote> {
         self.remotes.get(node).filter(|remote| {
             !self.nodes.view().members.contains_key(&node)
                 && self.may_survey()
@@ -133,12 +134,13 @@ impl Controller {
             self.list_cut_off(node, &BTreeSet::new(), out);
         }
         if is_over {
-            return self.remotes.end_reach(node);
+            self.remotes.end_search(node);
         }
         let facts = ReachFacts {
             trouble: self.trouble(node),
             responds: self.members.is_responsive(node),
-            is_watched: has_list || self.may_return(node),
+            is_watched: (!is_over && (has_list || self.may_return(node)))
+                || !self.unreached_members(node).is_empty(),
         };
         let step = self.remotes.follow_reach(node, now.monotonic, facts);
         if step.begins_survey {
@@ -160,11 +162,14 @@ impl Controller {
         out: &mut Vec<Effect>,
     ) {
         reached.retain(|member| self.members.is_responsive(*member));
+        self.remotes.note_misses(node, missed);
+        self.end_unreached_failures(now, node, &reached, out);
         let (before, trouble) = (self.cut_off_members(node), self.trouble(node));
         if !self.remotes.conclude_survey(node, now.monotonic, trouble, &reached) {
             return;
         }
-        let Some(remote) = self.remotes.get(node) else { return };
+        let is_over = !self.nodes.view().members.contains_key(&node) && self.is_empty(node);
+        let Some(remote) = self.remotes.get(node).filter(|_| !is_over) else { return };
         let reach = remote.reach();
         let mut listed = before.clone();
         listed.retain(|member| missed.contains(member) || !reach.trusts(*member));

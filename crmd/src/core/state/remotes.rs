@@ -417,10 +417,27 @@ impl Remotes {
         step
     }
 
-    pub(in crate::core) fn end_reach(&mut self, node: NodeId) {
+    pub(in crate::core) fn end_search(&mut self, node: NodeId) {
         if let Some(remote) = self.nodes.get_mut(&node) {
-            remote.watch.reach = Reach::default();
+            remote.watch.reach.end_search();
         }
+    }
+
+    pub(in crate::core) fn note_misses(&mut self, node: NodeId, missed: &BTreeSet<NodeId>) {
+        if let Some(remote) = self.nodes.get_mut(&node) {
+            remote.watch.reach.note_misses(missed);
+        }
+    }
+
+    /// Returns `true` if a member that has failed to connect, and now reaches the node, gets
+    /// another attempt.
+    pub(in crate::core) fn readmit(
+        &mut self,
+        node: NodeId,
+        member: NodeId,
+        now: Monotonic,
+    ) -> bool {
+        self.nodes.get_mut(&node).is_some_and(|remote| remote.watch.reach.readmit(member, now))
     }
 
     /// Handles the end of a survey. Returns `false` if the survey is outdated.

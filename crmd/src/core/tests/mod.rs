@@ -17,6 +17,7 @@ mod remote_moves;
 mod remote_removals;
 mod remote_returns;
 mod remote_surveys;
+mod remote_unreached;
 mod remote_watchdogs;
 mod shutdown_locks;
 mod stale_status;

@@ -210,12 +210,16 @@ impl Cluster {
 
     /// Lets a slow operation fail, such as `start far`.
     pub(super) fn fail(&mut self, name: &str) {
+        self.fail_with(name, 1);
+    }
+
+    pub(super) fn fail_with(&mut self, name: &str, rc: i32) {
         let is_meant = |one: &Operation| format!("{} {}", one.action, one.resource) == name;
         let operation = self.running.remove(self.running.iter().position(is_meant).unwrap());
         let node = self.id(&operation.node);
         let call_id = *self.calls.entry(node).and_modify(|id| *id += 1).or_insert(1);
         let record = pending_record(self.world.clock(), &operation);
-        self.world.report(node.0, OpRecord { call_id, rc: 1, status: ExecStatus::Done, ..record });
+        self.world.report(node.0, OpRecord { call_id, rc, status: ExecStatus::Done, ..record });
     }
 
     /// Ends a resource on a node, and lets its monitor notice that.

@@ -227,13 +227,14 @@ impl Remotes {
                 let is_cut_off = is_new
                     && facts.controller.is_unreachable_from(name.as_str(), facts.settings.me);
                 let me = facts.name_of(facts.settings.me);
-                Some(Response::Failed(match gives_up {
-                    true => {
-                        LinkError::Rejected(format!("{error}, and {me} is leaving the cluster"))
-                    }
-                    false if is_cut_off => LinkError::Rejected(error.to_string()),
-                    false => error,
-                }))
+                Some(if gives_up {
+                    let reason = format!("{error}, and {me} is leaving the cluster");
+                    Response::Failed(LinkError::Rejected(reason))
+                } else if is_cut_off && !matches!(error, LinkError::Rejected(_)) {
+                    Response::GaveUp(error)
+                } else {
+                    Response::Failed(error)
+                })
             }
         };
         self.connections.touch();

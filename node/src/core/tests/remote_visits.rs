@@ -100,7 +100,7 @@ fn a_member_that_is_listed_as_cut_off_gives_up_at_its_first_failed_attempt() {
     };
     controller.handle(now, Event::Attribute(listed), &mut Vec::new());
     let down = link_input(&cluster, other, LinkEvent::Down(LinkError::Silent));
-    let response = Response::Failed(LinkError::Rejected(LinkError::Silent.to_string()));
+    let response = Response::GaveUp(LinkError::Silent);
     let expected = RemoteOutput::Respond { id: 1, response };
     let sent = outputs(&mut cluster, other, down);
     assert!(sent.iter().any(|one| matches!(one, Output::Remote(one) if *one == expected)));

@@ -71,8 +71,10 @@ pub(in crate::core) struct Reach {
     survey: Survey,
     /// The members that have had their attempt since the remote node last responded to the DC.
     tried: BTreeSet<NodeId>,
-    /// The number of links that each member has lost although it reached the remote node, and the
-    /// time of the last one.
+    /// The members that have failed a visit since they were last readmitted.
+    missed: BTreeSet<NodeId>,
+    /// The number of links that each member has lost although it reached the remote node, plus its
+    /// repeated attempts, and the time of the last one.
     strikes: BTreeMap<NodeId, (u32, Monotonic)>,
 }
 
@@ -149,8 +151,7 @@ impl Reach {
         let router = trouble.router();
         let had_link = trouble == Trouble::LinkFailed(router);
         if had_link && former == Verdict::Pending && reached.contains(&router) {
-            let count = self.strikes.get(&router).map_or(0, |(count, _)| *count);
-            self.strikes.insert(router, (count + 1, now));
+            self.strike(router, now);
         }
         // The scheduler chooses a member twice only if none of the others may hold the connection.
         let has_hope = !self.tried.contains(&router)
@@ -162,8 +163,35 @@ impl Reach {
     /// Returns `true` if a member that reaches the remote node can be expected to hold its
     /// connection.
     pub(in crate::core) fn trusts(&self, member: NodeId) -> bool {
-        !self.tried.contains(&member)
-            && self.strikes.get(&member).is_none_or(|(count, _)| *count < STRIKES_MAX)
+        !self.tried.contains(&member) && self.strikes_of(member) < STRIKES_MAX
+    }
+
+    fn strikes_of(&self, member: NodeId) -> u32 {
+        self.strikes.get(&member).map_or(0, |(count, _)| *count)
+    }
+
+    fn strike(&mut self, member: NodeId, now: Monotonic) {
+        self.strikes.insert(member, (self.strikes_of(member) + 1, now));
+    }
+
+    pub(super) fn note_misses(&mut self, missed: &BTreeSet<NodeId>) {
+        self.missed.extend(missed);
+    }
+
+    /// Gives another attempt to a member that reaches the remote node after a failed visit. A second
+    /// attempt in one search is a strike, so that an unsteady network cannot put off a fencing.
+    pub(super) fn readmit(&mut self, member: NodeId, now: Monotonic) -> bool {
+        let is_due = self.strikes_of(member) < STRIKES_MAX && self.missed.remove(&member);
+        if is_due && self.tried.remove(&member) {
+            self.strike(member, now);
+        }
+        is_due
+    }
+
+    /// Forgets the search for a node that runs nothing. Surveys go on while it is watched.
+    pub(super) fn end_search(&mut self) {
+        let missed = std::mem::take(&mut self.missed);
+        *self = Self { survey: self.survey, missed, ..Self::default() };
     }
 
     /// Records a failed attempt to connect. Returns `true` if it was the member's first.
@@ -192,5 +220,16 @@ mod tests {
         let step = reach.advance(now, ReachFacts { trouble: None, ..facts });
         assert_eq!(step.replaced, Some(NodeId(1)));
         assert!(!reach.trusts(NodeId(1)));
+    }
+
+    #[test]
+    fn a_member_of_a_remote_search_is_readmitted_once_for_each_miss_and_not_for_ever() {
+        let (mut reach, member, now) = (Reach::default(), NodeId(1), Monotonic(0));
+        for round in 0..=STRIKES_MAX {
+            reach.note_attempt(member);
+            assert!(!reach.readmit(member, now));
+            reach.note_misses(&[member].into());
+            assert_eq!(reach.readmit(member, now), round < STRIKES_MAX);
+        }
     }
 }

@@ -1,0 +1,120 @@
+//! Ends the failure of a connection that only means that a member did not reach the remote node.
+//!
+//! The fail count of a `start` or `migrate_from` keeps the connection from that member. If the agent
+//! has reported a generic error, the member is marked, and [`super::surveys`] go on. The failure
+//! ends once the member's visits have failed too, and one succeeds again. The agent has other exit
+//! codes for a wrong key and for an invalid configuration, and those failures stay.
+//!
+//! The mark is a transient attribute like the fail count, so it outlasts the DC and the history.
+
+use std::collections::BTreeSet;
+
+use cib::Element;
+use model::{AgentAction, NodeId, OcfCode, OpRecord, OperationName, ResourceId};
+
+use crate::core::controller::Controller;
+use crate::core::interface::{Effect, Now};
+use crate::core::state::Urgency;
+
+/// The operations that connect to a remote node.
+const CONNECTING: [&str; 2] = ["start", "migrate_from"];
+
+/// Returns the name of the attribute that marks a member's failure to reach a remote node.
+fn mark_name(connection: &str) -> String {
+    format!("#unreached-{connection}")
+}
+
+impl Controller {
+    /// Marks or unmarks a member whose failure is being counted. Returns `true` if the member has
+    /// given up at its first attempt, which it must not repeat before it reaches the node.
+    pub(in crate::core) fn classify_connection_failure(
+        &mut self,
+        member: NodeId,
+        record: &OpRecord,
+        out: &mut Vec<Effect>,
+    ) -> bool {
+        let name = record.resource.as_str();
+        let remote = self.remotes.id(name).and_then(|node| self.remotes.get(node));
+        if !matches!(record.action, AgentAction::Start | AgentAction::MigrateFrom)
+            || remote.is_none_or(|one| one.container().is_some())
+        {
+            return false;
+        }
+        let is_unreached = record.rc == OcfCode::UnknownError.code();
+        self.set_unreached(member, name, is_unreached, out);
+        self.is_unreachable_from(name, member)
+    }
+
+    /// Removes the mark of a member whose fail counts for `resource` are cleared.
+    pub(in crate::core) fn unmark_unreached(
+        &mut self,
+        member: NodeId,
+        resource: &ResourceId,
+        out: &mut Vec<Effect>,
+    ) {
+        let is_counted = |action: &&str| {
+            let name = format!("fail-count-{resource}#{}", OperationName::new(*action, 0));
+            self.attributes.get(member, &name).is_some()
+        };
+        if !CONNECTING.iter().any(is_counted) {
+            self.set_unreached(member, resource.as_str(), false, out);
+        }
+    }
+
+    fn set_unreached(&mut self, member: NodeId, name: &str, is_set: bool, out: &mut Vec<Effect>) {
+        let mark = mark_name(name);
+        if is_set != self.attributes.get(member, &mark).is_some() {
+            self.set_attribute(member, &mark, is_set.then(|| "true".to_owned()), out);
+        }
+    }
+
+    /// Returns the members with a failure that ends when they reach a remote node.
+    pub(super) fn unreached_members(&self, node: NodeId) -> Vec<NodeId> {
+        let mark = mark_name(self.name(node).as_str());
+        let members = self.nodes.cluster_view().members.keys().copied();
+        members.filter(|member| self.attributes.get(*member, &mark).is_some()).collect()
+    }
+
+    /// Ends the failures of the members that have `reached` a remote node again.
+    pub(super) fn end_unreached_failures(
+        &mut self,
+        now: Now,
+        node: NodeId,
+        reached: &BTreeSet<NodeId>,
+        out: &mut Vec<Effect>,
+    ) {
+        let may_connect = self.nodes.view().members.contains_key(&node)
+            || self.is_empty(node)
+            || self.sought(node).is_some()
+            || self.may_return(node);
+        if !may_connect || !self.may_survey() || self.is_being_fenced(node) {
+            return;
+        }
+        let connection = ResourceId::from(self.name(node).as_str());
+        for member in self.unreached_members(node) {
+            if !reached.contains(&member)
+                || self.in_flight.of(member, &connection).any(|(key, _)| key.runs_once())
+                || !self.remotes.readmit(node, member, now.monotonic)
+            {
+                continue;
+            }
+            for action in CONNECTING {
+                self.clear_counts(member, &connection, Some(&OperationName::new(action, 0)), out);
+            }
+            let connects =
+                |one: &Element| one.get("operation").is_some_and(|name| CONNECTING.contains(&name));
+            match self.last_failure(member, &connection).is_some_and(connects) {
+                true if self.router(node) == Some(member) => {
+                    self.forget_last_failure(member, &connection, out);
+                }
+                true => {
+                    self.forget_history(now, member, &connection, "plan", out);
+                }
+                false => {}
+            }
+            self.planning.discard_pending_plan();
+            let reason = format!("{} reaches {connection} again", self.name(member));
+            self.want_plan(now, Urgency::Soon, reason);
+        }
+    }
+}

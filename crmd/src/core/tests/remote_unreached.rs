@@ -1,0 +1,111 @@
+//! Tests of failures that only mean that a member did not reach a remote node.
+
+use model::NodeId;
+
+use super::remote_cluster::{Cluster, FAR, WEB};
+use crate::core::interface::Event;
+
+/// Returns a cluster whose connection stays on ser2, because its move to ser3 has failed with `rc`.
+/// ser1 may not hold the connection.
+fn failed_move(rc: i32, reaching: &[u32]) -> Cluster {
+    let mut cluster = Cluster::new(&[FAR, WEB], &[("far", "ser2"), ("web", "far")]);
+    cluster.world.reaching = reaching.iter().copied().map(NodeId).collect();
+    cluster.constraints = "<rsc_location id='no' rsc='far' node='ser1' score='-INFINITY'/>".into();
+    cluster.slow = vec!["migrate_from far"];
+    cluster.configure(&[FAR, WEB], &[("far", "ser3"), ("web", "far")]);
+    cluster.run(500);
+    cluster.fail_with("migrate_from far", rc);
+    cluster.slow.clear();
+    cluster.run(3_000);
+    assert_undisturbed(&cluster, "ser2");
+    cluster
+}
+
+fn assert_undisturbed(cluster: &Cluster, router: &str) {
+    assert!(!cluster.wants_fencing("far"), "{:?}", cluster.sent);
+    assert_eq!(cluster.sent_like("stop web"), [""; 0]);
+    let actual = cluster.world.controller.router(cluster.id("far"));
+    assert_eq!(actual, Some(cluster.id(router)), "{:?}", cluster.sent);
+}
+
+/// Lets each start of the connection fail, until no member tries any more.
+fn fail_starts(cluster: &mut Cluster) {
+    let mut failed = 0;
+    while cluster.sent_like("start far").len() > failed {
+        cluster.fail("start far");
+        cluster.run(2_000);
+        failed += 1;
+        assert!(failed < 9, "{:?}", cluster.sent);
+    }
+    assert!(failed > 0, "{:?}", cluster.sent);
+    cluster.slow.clear();
+}
+
+#[test]
+fn a_failed_move_ends_when_its_target_reaches_the_node() {
+    let mut cluster = failed_move(1, &[2]);
+    cluster.replace_dc();
+    cluster.run(3_000);
+    cluster.world.reaching.insert(NodeId(3));
+    cluster.run(3_000);
+    assert_undisturbed(&cluster, "ser3");
+    assert_eq!(
+        cluster.world.controller.attributes.names(NodeId(3)).find(|n| n.contains("far")),
+        None
+    );
+}
+
+#[test]
+fn the_target_of_a_failed_move_takes_over_from_a_router_that_is_cut_off() {
+    let mut cluster = failed_move(1, &[2]);
+    cluster.world.reaching = [NodeId(3)].into();
+    cluster.fail_link("far");
+    cluster.run(5_000);
+    assert_undisturbed(&cluster, "ser3");
+}
+
+#[test]
+fn a_wrong_key_and_the_failure_of_a_member_that_reaches_the_node_stay() {
+    for (rc, reaching) in [(2, &[2][..]), (1, &[2, 3][..])] {
+        let mut cluster = failed_move(rc, reaching);
+        cluster.world.reaching.insert(NodeId(3));
+        cluster.run(5_000);
+        assert_undisturbed(&cluster, "ser2");
+    }
+}
+
+#[test]
+fn a_failed_start_does_not_keep_a_fencing_from_being_cancelled() {
+    let mut cluster = Cluster::new(&[FAR, WEB], &[("far", "ser2"), ("web", "far")]);
+    cluster.slow = vec!["start far"];
+    cluster.lose("ser2");
+    cluster.confirm_off("ser2");
+    cluster.run(2_000);
+    fail_starts(&mut cluster);
+    cluster.run(30_000);
+    assert!(cluster.wants_fencing("far"));
+    let node = cluster.id("far");
+    let (boot, reason) = (cluster.world.boot(node), "no route to the device".to_owned());
+    cluster.world.handle(Event::FencingFailed { node, boot, ends_boot: true, reason });
+    cluster.world.reaching.insert(NodeId(3));
+    cluster.run(5_000);
+    cluster.world.effects.clear();
+    cluster.run(30_000);
+    assert_undisturbed(&cluster, "ser3");
+}
+
+#[test]
+fn a_fenced_node_that_returns_late_is_connected_without_a_cleanup() {
+    let mut cluster = Cluster::new(&[FAR, WEB], &[("far", "ser2"), ("web", "far")]);
+    cluster.slow = vec!["start far"];
+    cluster.fail_link("far");
+    cluster.run(1_000);
+    cluster.confirm_off("far");
+    cluster.run(2_000);
+    fail_starts(&mut cluster);
+    cluster.run(3_000);
+    assert_eq!(cluster.world.controller.router(cluster.id("far")), None);
+    cluster.world.reaching.insert(NodeId(3));
+    cluster.run(3_000);
+    assert_eq!(cluster.world.controller.router(cluster.id("far")), Some(NodeId(3)));
+}
