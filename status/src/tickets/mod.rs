@@ -66,7 +66,7 @@ pub struct Ticket {
     /// The part of `resources` that does not run at all without the ticket.
     #[serde(skip)]
     pub(crate) stops: Vec<String>,
-    /// The part of `stops` that is active on this site.
+    /// The part of `stops` that is active on this site, also on a node that is not fenced yet.
     #[serde(skip)]
     pub(crate) active: Vec<String>,
 }
@@ -156,7 +156,7 @@ pub(crate) fn read(cib: &Element, status: &Status, now: Time) -> Vec<Ticket> {
 
 fn collect_active<'a>(resources: &'a [ResourceStatus], ids: &mut BTreeSet<&'a str>) {
     for resource in resources {
-        if resource.active && !resource.unclean {
+        if resource.active {
             ids.insert(resource.configured_id());
         }
         collect_active(&resource.children, ids);

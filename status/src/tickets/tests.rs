@@ -166,3 +166,14 @@ fn a_resource_that_is_active_without_its_ticket_is_a_problem() {
         assert_eq!(kind, is_problem.then_some(ProblemKind::ActiveWithoutTicket), "{state}");
     }
 }
+
+#[test]
+fn a_resource_on_an_unclean_node_is_still_active_without_its_ticket() {
+    let mut document = document(r#"granted="false""#);
+    document.at_mut(&["status", "node_state"]).unwrap().push(cib::parse(DB_STARTED).unwrap());
+    let mut status = pengine::status::read(&document, WallTime(0), &pengine::Options::default());
+    status.resources.iter_mut().for_each(|resource| resource.unclean = true);
+    let tickets = read(&document, &status, Time::from_unix_secs(1000));
+    let kind = tickets[0].problem().map(|problem| problem.kind);
+    assert_eq!(kind, Some(ProblemKind::ActiveWithoutTicket));
+}
