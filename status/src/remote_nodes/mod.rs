@@ -264,9 +264,18 @@ impl<'a> Index<'a> {
             || (self.obstacle(name) == Some(Obstacle::NoQuorum) && !node.running.is_empty())
         {
             RemoteState::Unreachable
+        } else if container.is_none() && !node.running.is_empty() && self.has_lost_router(name) {
+            // No DC marks the node while the survivor of a pair fences its peer.
+            RemoteState::Awaited
         } else {
             RemoteState::Offline
         }
+    }
+
+    /// Returns `true` if the connection to a node was last active on a node that must be fenced.
+    fn has_lost_router(&self, name: &str) -> bool {
+        self.status.fencing
+            && self.resources.get(name).is_some_and(|(connection, _)| connection.unclean)
     }
 
     /// Returns `true` if a node was confirmed off. The DC sets the same mark when it skips the

@@ -129,6 +129,13 @@ fn an_awaited_node_is_offline_and_its_failed_fencing_is_not_over() {
 }
 
 #[test]
+fn a_node_with_resources_is_awaited_while_its_router_is_fenced() {
+    let text = shown([Start::Done, Start::None, Start::Done], &unconnected());
+    check(&text, &["awaited: far", "Started far (UNCLEAN)"], &["its connection does not run"]);
+    check(&shown([Start::None; 3], &unconnected()), &["offline: far"], &["awaited: far"]);
+}
+
+#[test]
 fn a_node_whose_fencing_fails_is_unclean_while_its_connection_starts() {
     let starts = [Start::Done, Start::Pending, Start::Done];
     let mut info = unconnected();
