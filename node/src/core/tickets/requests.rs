@@ -118,6 +118,9 @@ impl Tickets {
         out: &mut Vec<Effect>,
     ) {
         if facts.duty == Duty::Coordinator || facts.dc.is_none() {
+            if edit.touches(EXPIRES) && !edit.revokes() {
+                self.note_refused_renewal(&edit.ticket);
+            }
             return out.push(Effect::RefuseWithoutDc(id));
         }
         let remaining_ms = self.lease_time(now, facts, &mut edit);

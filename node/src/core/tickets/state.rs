@@ -81,6 +81,8 @@ pub(in crate::core) struct Tickets {
     saved_revocations: Vec<LeaseReport>,
     /// The time at which this DC last proposed the end of each lease.
     proposed: BTreeMap<LeaseId, Monotonic>,
+    /// The lease that each ticket had when this node last refused to renew it.
+    unrenewed: BTreeMap<String, LeaseId>,
     has_unlogged_loss: bool,
     /// The time since which the partition has had quorum but no DC.
     leaderless_since: Option<Monotonic>,
@@ -220,6 +222,18 @@ impl Tickets {
             self.element = element.map(Arc::new);
         }
         has_changed
+    }
+
+    /// Records that this node has refused to renew the present lease of `ticket`.
+    pub(super) fn note_refused_renewal(&mut self, ticket: &str) {
+        if let Some(record) = self.table.get(ticket) {
+            self.unrenewed.insert(ticket.to_owned(), record.lease);
+        }
+    }
+
+    /// Returns `true` if this node has refused to renew the present lease of `ticket`.
+    pub(super) fn has_refused_renewal(&self, ticket: &str) -> bool {
+        self.table.get(ticket).is_some_and(|one| self.unrenewed.get(ticket) == Some(&one.lease))
     }
 
     /// Returns `true` if a grant has ended and the log does not say so yet.

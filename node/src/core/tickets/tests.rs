@@ -223,6 +223,23 @@ fn a_grant_expires_without_quorum_under_every_policy() {
 }
 
 #[test]
+fn an_expiry_after_a_refused_renewal_does_not_blame_booth() {
+    for is_refused in [false, true] {
+        let mut cluster = site(&[FENCED, &[("no-quorum-policy", "freeze")]].concat(), "stop");
+        cluster.devices_work = false;
+        cluster.grant_for(cluster.dc(), 10);
+        let home = cluster.split_all();
+        if is_refused {
+            cluster.set_ticket(home, &[(GRANTED, "true"), (EXPIRES, "9999999999")]);
+        }
+        cluster.run(10_000);
+        let text = cluster.core(home).tickets.expired_tickets()[0].to_string();
+        assert_eq!(text.contains("refused the renewal"), is_refused, "{text}");
+        assert_eq!(text.contains("boothd"), !is_refused, "{text}");
+    }
+}
+
+#[test]
 fn an_expiry_with_loss_policy_fence_fences_the_node() {
     let mut cluster = site(FENCED, "fence");
     cluster.grant_for(cluster.dc(), 5);

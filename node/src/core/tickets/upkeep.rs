@@ -199,11 +199,19 @@ impl Tickets {
         let states = self.element().into_iter().flat_map(|all| all.children());
         let expired = states.filter(|state| cib::tickets::attributes(state).is_expired());
         let problem = |ticket: &str| {
-            let message = format!("ticket {ticket} has expired, because it was not renewed");
-            let remedy = Remedy::run(
-                "Check that boothd runs at this site and reaches the other sites",
-                ["pcs", "booth", "status"],
-            );
+            let mut message = format!("ticket {ticket} has expired, because it was not renewed");
+            let remedy = if self.has_refused_renewal(ticket) {
+                message.push_str(": this node refused the renewal while it had no DC");
+                Remedy::manual(
+                    "A renewal needs quorum and a DC, which the survivor of a pair has only after \
+                     the fencing. If that was the cause, raise the ticket's 'expire' in booth",
+                )
+            } else {
+                Remedy::run(
+                    "Check that boothd runs at this site and reaches the other sites",
+                    ["pcs", "booth", "status"],
+                )
+            };
             let subject = Subject::Ticket(ticket.to_owned());
             Problem::new(ProblemKind::TicketExpired, Severity::Warning, subject, message)
                 .with_remedy(remedy)
