@@ -365,6 +365,18 @@ fn a_ticket_must_exist_in_booth_and_leave_time_for_the_stops() {
 }
 
 #[test]
+fn a_ticket_of_a_pair_must_outlast_a_fencing() {
+    for (seconds, is_short) in [(59, false), (60, true)] {
+        let mut facts = with_booth("stop", "ticket = T\nacquire-after = 25\nexpire = 120");
+        let fencing = &mut facts.info.fencings[0];
+        "ser2".clone_into(&mut fencing.target);
+        (fencing.began, fencing.ended) = (100, Some(100 + seconds));
+        let text = texts(&facts).join("\n");
+        assert_eq!(text.contains("a renewal can wait only 60s"), is_short, "{text}");
+    }
+}
+
+#[test]
 fn the_files_of_booth_must_be_equal_and_private_on_all_nodes() {
     use pcs::cluster::protocol::BoothFacts;
     let good = BoothFacts { key_digest: Some("k".to_owned()), ..BoothFacts::default() };

@@ -8,6 +8,8 @@ use cib::Element;
 use model::grant::GRACE_MS;
 use pcs::booth::{Config, site_resources};
 use pcs::cluster::protocol::BoothFacts;
+use pengine::status::NodeKind;
+use status::fencings::Outcome;
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 use status::summary_text::interval;
 use status::tickets::dependents::{DependencyGraph, constraints, longest_path};
@@ -82,6 +84,7 @@ pub(super) fn check(facts: &Facts) -> Vec<Problem> {
             Some((name, config)) => {
                 problems.extend(frozen(facts, ticket));
                 problems.extend(overlap(facts, &graph, name, config, ticket));
+                problems.extend(expiry_during_fencing(facts, name, config, ticket));
             }
             // Without booth, the administrator grants tickets with `crm_ticket`.
             None if configs().count() < facts.booth.len().max(1) => {}
@@ -178,6 +181,36 @@ fn overlap(
         let change = format!("Lower those timeouts, or set 'acquire-after = {seconds}' for the ticket");
         let subject = Subject::Ticket(ticket.to_owned());
         warning(ProblemKind::TicketOverlap, subject, message, edit_advice(name, &change))
+    })
+}
+
+/// Warns if a ticket can expire while the survivor of a pair fences its peer and so renews nothing.
+/// The measure is the longest fencing of a cluster node in the history.
+fn expiry_during_fencing(
+    facts: &Facts,
+    name: &str,
+    config: &Config,
+    ticket: &str,
+) -> Option<Problem> {
+    let has_arbitrator = facts.status.nodes.iter().any(|node| node.kind == NodeKind::Arbitrator);
+    if facts.nodes().count() != 2 || has_arbitrator || !facts.status.fencing {
+        return None;
+    }
+    let timing = config.timing(ticket).ok().filter(|_| !config.is_manual(ticket))?;
+    let left = timing.expire.saturating_sub(timing.renewal).as_secs();
+    let longest = (facts.info.fencings.iter())
+        .filter(|one| one.outcome == Outcome::Done && one.action != "on" && !one.devices.is_empty())
+        .filter(|one| facts.nodes().any(|node| node.name == one.target))
+        .filter_map(|one| u64::try_from(one.ended?.saturating_sub(one.began)).ok())
+        .max()?;
+    (longest >= left).then(|| {
+        let message = format!(
+            "ticket {ticket} can expire while one node fences the other: a fencing has taken \
+             {longest}s, and a renewal can wait only {left}s (expire less renewal-freq)"
+        );
+        let change = "Raise 'expire' for the ticket, or lower its 'renewal-freq'";
+        let subject = Subject::Ticket(ticket.to_owned());
+        warning(ProblemKind::BoothSetting, subject, message, edit_advice(name, change))
     })
 }
 
