@@ -161,6 +161,30 @@ pub(super) fn nodes(document: &Element) -> Vec<SavedNode> {
     nodes
 }
 
+/// Returns the state of the nodes to save for `phase`.
+///
+/// A move back can begin before the move to Systole has ended. A remote node that has not connected
+/// meanwhile may still run the resources that were saved then.
+fn nodes_to_save(document: &Element, phase: Phase) -> Vec<SavedNode> {
+    let mut all = nodes(document);
+    // Pacemaker keeps the saved state of a move that was given up, so it can be outdated there.
+    if phase != Phase::Leaving {
+        return all;
+    }
+    let state = client::move_over::state(document);
+    let is_offline_remote = |name: &str| {
+        let mut remotes = state.nodes.iter().filter(|node| !node.kind.is_cluster_node());
+        remotes.any(|node| node.name == name && !node.online)
+    };
+    for earlier in move_over::saved(document) {
+        if !earlier.running.is_empty() && is_offline_remote(&earlier.name) {
+            all.retain(|node| node.name != earlier.name);
+            all.push(earlier);
+        }
+    }
+    all
+}
+
 /// Turns maintenance mode on and saves the transient attributes in the configuration.
 pub(super) fn save(phase: Phase) -> Result<(), MoveError> {
     progress("Turning maintenance mode on ...");
@@ -171,7 +195,8 @@ pub(super) fn save(phase: Phase) -> Result<(), MoveError> {
 fn save_attributes(phase: Phase) -> Result<(), MoveError> {
     wait_until_idle()?;
     let document = query()?;
-    let (nodes, tickets) = (nodes(&document), super::tickets::to_save(&document, is_systole()));
+    let nodes = nodes_to_save(&document, phase);
+    let tickets = super::tickets::to_save(&document, is_systole());
     let mark = Mark { phase, time: jiff::Timestamp::now().as_second() };
     set_mark(mark, &nodes, &tickets)?;
     let file = client::hosts::paths().cib_dir().join("cib.xml");
@@ -200,4 +225,26 @@ pub(super) fn read_conf() -> Result<Conf, MoveError> {
     })?;
     corosync_conf::load(bytes, &name)
         .map_err(|error| MoveError::Conf(format!("Systole cannot use this file: {error}")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_move_back_keeps_the_resources_of_a_remote_node_that_has_not_connected() {
+        let arrived = include_str!("recorded/remote_moved_back.xml")
+            .replace("leaving 1798879510", "arrived 1798879510")
+            .replace(
+                "uname=&quot;ser3&quot;/&gt;",
+                "uname=&quot;ser3&quot;&gt;&lt;running id=&quot;only&quot;/&gt;&lt;/node&gt;",
+            );
+        let document = cib::parse(&arrived).unwrap();
+        let on_remote = |phase: Phase| -> Vec<String> {
+            let all = nodes_to_save(&document, phase).into_iter();
+            all.filter(|node| node.name == "ser3").flat_map(|node| node.running).collect()
+        };
+        assert_eq!(on_remote(Phase::Leaving), ["only"]);
+        assert!(on_remote(Phase::Prepared).is_empty());
+    }
 }
