@@ -24,6 +24,8 @@ pub struct Options {
     pub no_quorum_policy: String,
     /// The `maintenance-mode` property.
     pub maintenance: bool,
+    /// The resources and nodes that other settings leave to the administrator.
+    pub manual_control: pengine::ManualControl,
     pub start_failure_is_fatal: bool,
     pub dc_deadtime_ms: u64,
     /// The time after an operation's timeout at which its result is overdue (`cluster-delay`).
@@ -93,6 +95,7 @@ impl Options {
             no_quorum_policy: get("no-quorum-policy")
                 .map_or_else(|| "stop".to_owned(), |policy| policy.to_ascii_lowercase()),
             maintenance: options.maintenance,
+            manual_control: pengine::ManualControl::of(config),
             start_failure_is_fatal: options.start_failure_is_fatal,
             dc_deadtime_ms: span("dc-deadtime", 20_000),
             // An overdue result is requested again at this interval.

@@ -12,6 +12,7 @@ mod explain_order;
 mod explain_rule;
 pub(crate) mod fence_devices;
 pub(crate) mod links;
+pub(crate) mod manual_control;
 pub mod parameter_digests;
 pub mod relations;
 pub mod status;

@@ -1,14 +1,16 @@
 //! Keeps in the replicated log which resources may be active on each remote node.
 //!
 //! A resource is listed before it starts there, and taken off the list when the cluster is idle and
-//! the resource has stopped. A node has no list until it has been probed, or if resources can start
-//! without the log. Any resource may be active on such a node.
+//! the resource has stopped. An unmanaged resource is listed for every node, because it may be started
+//! by hand. A node has no list until it has been probed, or if all resources can start there without
+//! the log. Any resource may be active on such a node.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Element;
 use model::{AgentAction, NodeId};
 
+use super::removed::bundle_of;
 use crate::core::controller::Controller;
 use crate::core::entry::{Inventory, NodeRecord, RecordState};
 use crate::core::graph::{ActionId, GraphAction};
@@ -23,14 +25,21 @@ impl Controller {
     /// Returns the resources that the log lists for a remote node, or `None` if any may be active.
     pub(super) fn listed_resources(&self, node: NodeId) -> Option<Vec<&str>> {
         // A doubted node may have started resources with another copy of the log.
-        if !self.keeps_inventories() || !self.doubts.unproven().is_empty() {
+        if !self.keeps_inventory(node) || !self.doubts.unproven().is_empty() {
             return None;
         }
         let mut listed: Vec<&str> = self.inventory(self.records.get(node)?)?.resources().collect();
         if let Some(proposed) = self.records.proposed(node) {
             listed.extend(self.inventory(proposed)?.resources());
         }
+        listed.extend(self.unmanaged_resources(node));
         Some(listed)
+    }
+
+    /// Returns the resources that may be started by hand on a node. A replica of a bundle has none.
+    fn unmanaged_resources(&self, node: NodeId) -> impl Iterator<Item = &str> {
+        let is_replica = self.remotes.get(node).and_then(bundle_of).is_some();
+        self.config.options().manual_control.resources().filter(move |_| !is_replica)
     }
 
     /// Returns the resources that a node's history does not show as stopped.
@@ -39,13 +48,29 @@ impl Controller {
         active.filter_map(Element::id).map(base_id)
     }
 
-    /// Returns `true` if each start needs the log. In maintenance, resources are started by hand.
-    fn keeps_inventories(&self) -> bool {
+    /// Returns `true` if each start of a managed resource on a node needs the log.
+    fn keeps_inventory(&self, node: NodeId) -> bool {
         let options = self.config.options();
         self.duty() == Duty::Dc
             && options.fencing
             && !options.ignores_quorum()
-            && !options.maintenance
+            && !self.may_be_in_maintenance(node)
+    }
+
+    /// Returns `true` if any resource may be started by hand on a node.
+    ///
+    /// This reads the settings, because the node's mark follows only with the next plan.
+    fn may_be_in_maintenance(&self, node: NodeId) -> bool {
+        let options = self.config.options();
+        let manual = &options.manual_control;
+        let is_configured = |remote: &Remote| {
+            manual.has_node(remote.name().as_str())
+                || manual.has_resource(remote.name().as_str())
+                || remote.container().is_some_and(|id| manual.has_resource(id.as_str()))
+        };
+        options.maintenance
+            || self.attributes.get(node, "maintenance").is_some_and(model::is_true)
+            || self.remotes.get(node).is_some_and(is_configured)
     }
 
     fn inventory<'a>(&self, record: &'a NodeRecord) -> Option<&'a Inventory> {
@@ -123,7 +148,7 @@ impl Controller {
 
     fn current_inventory(&self, remote: &Remote, record: &NodeRecord) -> Option<Inventory> {
         let node = record.node;
-        if !self.keeps_inventories() || !record.proof.is_empty() {
+        if !self.keeps_inventory(node) || !record.proof.is_empty() {
             return None;
         }
         let is_known = self.is_idle()
@@ -132,6 +157,7 @@ impl Controller {
             && !remote.contents().is_unprobed()
             && !self.has_cleared_resources(node);
         let mut resources: Vec<&str> = self.resources_seen_on(node).collect();
+        resources.extend(self.unmanaged_resources(node));
         if !is_known {
             resources.extend(self.inventory(record)?.resources());
         }

@@ -1,8 +1,12 @@
 //! Tests of which resources wait for a guest that boots, or for a remote node without a connection.
 
+use std::sync::Arc;
+
+use cib::Element;
 use model::{Generation, NodeId, Term};
 
-use super::remote_cluster::{Cluster, FAR, GUEST, WEB, primitive};
+use super::remote_cluster::{Cluster, FAR, GUEST, WEB, meta_attributes, primitive};
+use crate::core::attributes::Changed;
 use crate::core::entry::Inventory;
 use crate::core::interface::Event;
 use crate::core::waiting::Waiting;
@@ -219,6 +223,47 @@ fn a_node_has_no_list_while_resources_can_start_without_the_log() {
         cluster.configure(&[FAR, WEB, APP], &[("far", "ser2"), ("web", "far"), ("app", "ser3")]);
         cluster.run(1_000);
         assert_eq!(listed(&cluster), None, "{property:?}");
+    }
+}
+
+#[test]
+fn a_node_has_no_list_while_it_is_in_maintenance() {
+    let homes = [("far", "ser2"), ("web", "far"), ("app", "ser3")];
+    let mut cluster = with_remote_node();
+    let meta = meta_attributes("far", &[("is-managed", "false")]);
+    cluster.configure(&[&FAR.replace("/>", &format!(">{meta}</primitive>")), WEB, APP], &homes);
+    assert_eq!(listed(&cluster), None);
+    cluster.configure(&[FAR, WEB, APP], &homes);
+    cluster.run(1_000);
+    assert_eq!(listed(&cluster), Some(vec!["web"]));
+
+    let (node, name, value) = (cluster.id("far"), "maintenance".to_owned(), Some("on".to_owned()));
+    cluster.world.handle(Event::Attribute(Changed { node, set: None, name, value }));
+    cluster.run(1_000);
+    assert_eq!(listed(&cluster), None);
+}
+
+#[test]
+fn a_missing_node_delays_everything_after_its_maintenance() {
+    let mut cluster = with_missing_node(2, false);
+    let mut document = Element::clone(cluster.world.controller.config.document().unwrap());
+    let node = "<node id='far' uname='far' type='remote'><instance_attributes id='i'>\
+        <nvpair id='p' name='maintenance' value='true'/></instance_attributes></node>";
+    document.at_mut(&["configuration", "nodes"]).unwrap().push(cib::parse(node).unwrap());
+    cluster.world.handle(Event::Config(Arc::new(document)));
+    assert_eq!(listed(&cluster), None);
+    assert_eq!(move_app(&mut cluster), "");
+}
+
+#[test]
+fn a_missing_node_delays_a_resource_that_was_unmanaged() {
+    for setting in [("is-managed", "false"), ("maintenance", "true")] {
+        let mut cluster = with_missing_node(2, false);
+        let app = APP.replace("/>", &format!(">{}</primitive>", meta_attributes("app", &[setting])));
+        cluster.configure(&[FAR, WEB, &app], &[("web", "far"), ("app", "ser3")]);
+        cluster.run(1_000);
+        assert_eq!(listed(&cluster), Some(vec!["app", "web"]), "{setting:?}");
+        assert_eq!(move_app(&mut cluster), "", "{setting:?}");
     }
 }
 
