@@ -4,7 +4,8 @@
 //! The scheduler orders each start after the probes on every node that is about to connect. A node
 //! that connects causes a new plan, so those probes never run and only make others wait. The
 //! controller removes the ones that could find nothing. The scheduler also orders each start after
-//! every fencing, which the controller narrows in the same way.
+//! every fencing, and after the stop of a guest that it has not probed. The controller narrows both in
+//! the same way.
 
 use std::collections::BTreeSet;
 
@@ -115,6 +116,7 @@ impl Controller {
     ) -> Option<BTreeSet<&'a str>> {
         let mut own = match self.listed_resources(node) {
             Some(listed) => listed,
+            None if self.is_booting(node) => Vec::new(),
             // A replica runs only its bundle's resource, which is a relative of its container.
             None => {
                 vec![remote.container().filter(|id| !self.hosts_any_resource(id))?.as_str()]
@@ -168,48 +170,68 @@ impl Controller {
         graph.remove(&needless);
     }
 
-    /// Lets the resources that cannot be active on a lost remote node start without its fencing.
+    /// Lets the resources that cannot be active on a remote node or guest start before its end.
     pub(in crate::core) fn free_from_fencings(&self, graph: &mut TransitionGraph) {
-        let TransitionGraph { actions, synapses, .. } = graph;
-        let fencings = actions.values().filter(|one| one.is_fencing());
-        let fencings: Vec<(ActionId, NodeId)> =
-            fencings.filter_map(|one| Some((one.id, executing_node(one)?))).collect();
-        for &(_, node) in &fencings {
-            let Some(concerned) = self.resources_behind_fencing(node) else { continue };
-            // The replicas of bundles end with their host.
-            let ends_with_node = |target: NodeId| {
-                let replica = self.remotes.get(target).filter(|one| bundle_of(one).is_some());
-                let container = replica.and_then(|one| one.container());
-                target == node || container.is_some_and(|id| concerned.contains(id.as_str()))
-            };
-            let needless: BTreeSet<ActionId> =
-                fencings.iter().filter(|one| ends_with_node(one.1)).map(|one| one.0).collect();
+        let all = graph.actions.values().take_while(|_| !self.remotes.is_empty());
+        let ends: Vec<(ActionId, NodeId)> =
+            all.filter_map(|one| Some((one.id, self.ended_node(one)?))).collect();
+        for (end, node) in ends {
+            let Some(concerned) = self.resources_behind_end(node) else { continue };
             let name = self.name(node);
             let is_free = |action: &GraphAction| {
-                activates(action)
-                    && action.base_id().is_some_and(|id| !concerned.contains(id))
+                action.base_id().is_some_and(|id| !concerned.contains(id))
                     && executing_node(action) != Some(node)
                     && action.migration().is_none_or(|(_, target)| target != name.as_str())
             };
-            for synapse in synapses.iter_mut() {
-                if synapse.actions.iter().all(|id| actions.get(id).is_some_and(is_free)) {
-                    synapse.inputs.retain(|input| !needless.contains(input));
+            let may_go_ahead = |id: &ActionId| match graph.actions.get(id) {
+                // The start of a group, clone or bundle names no resource.
+                Some(one)
+                    if one.kind == ActionKind::Pseudo
+                        && one.task == Task::Agent(AgentAction::Start) =>
+                {
+                    let later = graph.with_followers(vec![*id]);
+                    let later = later.iter().filter_map(|id| graph.actions.get(id));
+                    let starts: Vec<&GraphAction> = later.filter(|one| activates(one)).collect();
+                    !starts.is_empty() && starts.into_iter().all(is_free)
                 }
+                Some(one) => activates(one) && is_free(one),
+                None => false,
+            };
+            let freed: Vec<bool> = graph
+                .synapses
+                .iter()
+                .map(|one| one.inputs.contains(&end) && one.actions.iter().all(may_go_ahead))
+                .collect();
+            for (synapse, _) in graph.synapses.iter_mut().zip(freed).filter(|one| one.1) {
+                synapse.inputs.retain(|input| *input != end);
             }
         }
     }
 
-    /// Returns the resources that must wait for the fencing of a lost remote node, including its
-    /// connection. Returns `None` if all must wait, and for any other node.
-    fn resources_behind_fencing(&self, node: NodeId) -> Option<BTreeSet<&str>> {
-        let remote = self.remotes.get(node).filter(|one| {
-            one.is_listed()
-                && one.container().is_none()
-                && !self.nodes.view().members.contains_key(&node)
-        })?;
+    /// Returns the node that an action fences, or the guest whose resource it stops.
+    fn ended_node(&self, action: &GraphAction) -> Option<NodeId> {
+        if action.is_fencing() {
+            return executing_node(action);
+        }
+        let stopped = action.base_id().filter(|_| action.runs(&AgentAction::Stop))?;
+        let mut all = self.remotes.listed();
+        let guest = all.find(|(_, one)| one.container().is_some_and(|id| id.as_str() == stopped));
+        guest.map(|(node, _)| node)
+    }
+
+    /// Returns the resources that must wait for the fencing of a remote node or the stop of a guest,
+    /// including its connection and its container. Returns `None` if all must wait, and for any other
+    /// node.
+    pub(super) fn resources_behind_end(&self, node: NodeId) -> Option<BTreeSet<&str>> {
+        let remote = self.remotes.get(node).filter(|one| one.is_listed())?;
+        let relations = self.config.relations();
         let mut resources = self.possible_resources(node, remote)?;
+        if let Some(container) = remote.container() {
+            resources.insert(container.as_str());
+            resources.extend(relations.set_of(container.as_str()).iter().map(String::as_str));
+        }
         // A deleted resource has no known relatives, and another one may have replaced it.
-        if resources.iter().any(|id| self.config.relations().set_of(id).is_empty()) {
+        if resources.iter().any(|id| relations.set_of(id).is_empty()) {
             return None;
         }
         resources.insert(remote.name().as_str());

@@ -175,10 +175,11 @@ impl Controller {
             .cloned()
             .collect();
         for record in records {
-            // The current plan may start resources without the node's fencing.
+            // The current plan may start resources without the node's fencing, or a guest's stop.
             let is_unclean =
                 self.remotes.get(record.node).is_some_and(|one| one.absence().is_unclean());
-            if is_unclean && self.duty() == Duty::Dc {
+            let may_stop = self.is_guest(record.node) && !self.transitions.is_idle();
+            if (is_unclean || may_stop) && self.duty() == Duty::Dc {
                 let reason = format!("{} may run any resource", self.name(record.node));
                 self.want_plan(now, Urgency::Now, reason);
             }

@@ -7,6 +7,7 @@ use model::{AgentAction, NodeId, ResourceId};
 use crate::core::controller::Controller;
 use crate::core::graph::{ActionId, GraphAction, TransitionGraph};
 use crate::core::in_flight::{OperationKey, executing_node};
+use crate::core::journal::base_id;
 use crate::core::runner::{ActionState, Runner};
 use crate::core::scheduler_input::{has_history, is_active};
 use crate::core::task::Task;
@@ -181,8 +182,8 @@ impl Controller {
     /// Returns the starts and promotions that must wait for an operation on a guest's resource.
     ///
     /// After a cleanup, for example, a guest looks off until its resource and its connection are
-    /// probed. A guest that stops is not probed any more, so resources without a history there wait
-    /// for its stop.
+    /// probed. A guest that stops is not probed any more, so resources that could be active there
+    /// and have no history there wait for its stop.
     pub(in crate::core) fn starts_held_for_guests(&self, runner: &Runner) -> BTreeSet<ActionId> {
         let guests = || {
             let all = self.remotes.listed().filter(|(node, _)| !self.is_empty(*node));
@@ -212,9 +213,11 @@ impl Controller {
         let mut held: BTreeSet<ActionId> = later.iter().map(|action| action.id).collect();
         for (node, guest, container) in guests() {
             if guest.contents().is_unprobed() && self.hosts_any_resource(container) {
+                let concerned = self.resources_behind_end(node);
                 let may_run_there = |action: &&&GraphAction| {
                     action.resource.as_ref().is_some_and(|one| {
                         one.class != "stonith"
+                            && concerned.as_ref().is_none_or(|all| all.contains(base_id(&one.id)))
                             && self.remotes.id(&one.id).is_none()
                             && !has_history(self.status(), node, &one.id)
                     })

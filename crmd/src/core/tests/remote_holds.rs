@@ -197,6 +197,48 @@ fn the_fencing_of_a_remote_node_without_a_list_delays_everything() {
     assert!(!cluster.next_calls().contains("start app"));
 }
 
+/// Returns a cluster in which `web` runs in a guest on ser2 that stops slowly, and `app` on ser3.
+fn with_slow_guest(app: &str) -> Cluster {
+    let homes = [("vm", "ser2"), ("web", "inner"), ("app", "ser3")];
+    let mut cluster = Cluster::new(&[GUEST, WEB, app], &homes);
+    cluster.slow.push("stop vm");
+    cluster
+}
+
+#[test]
+fn the_fencing_of_a_guest_delays_only_what_could_be_active_there() {
+    for is_connected in [false, true] {
+        let mut cluster = with_slow_guest(APP);
+        if is_connected {
+            cluster.world.handle(Event::Fail { node: NodeId(2), resource: "vm".into() });
+        } else {
+            cluster.fail_link("inner");
+        }
+        cluster.clock_error_ms = 2_000;
+        cluster.configure(&[GUEST, WEB, APP], &[("vm", "ser2"), ("web", "ser3"), ("app", "ser1")]);
+        let calls = cluster.next_calls();
+        assert!(calls.contains("stop vm") && calls.contains("start app on ser1"), "{calls}");
+        assert!(!calls.contains("start web") && !calls.contains("start vm"), "{calls}");
+    }
+}
+
+#[test]
+fn the_stop_of_an_unprobed_guest_delays_only_what_could_be_active_there() {
+    let off = "<nvpair id='off' name='target-role' value='Stopped'/></meta_attributes>";
+    let disabled = GUEST.replace("</meta_attributes>", off);
+    for app in [APP.to_owned(), format!("<group id='g'>{APP}</group>")] {
+        let mut cluster = with_slow_guest(&app);
+        cluster.schedules = false;
+        cluster.configure(&[&disabled, WEB, &app], &[("app", "ser1")]);
+        cluster.restart_executor("inner");
+        cluster.schedules = true;
+        let calls = cluster.next_calls();
+        assert!(calls.contains("stop vm") && calls.contains("start app on ser1"), "{calls}");
+        assert!(!calls.contains("start web"), "{calls}");
+        assert!(cluster.release().contains("start web"));
+    }
+}
+
 #[test]
 fn a_resource_is_listed_from_before_its_start_until_after_its_stop() {
     let mut cluster = with_remote_node();
@@ -259,7 +301,8 @@ fn a_missing_node_delays_everything_after_its_maintenance() {
 fn a_missing_node_delays_a_resource_that_was_unmanaged() {
     for setting in [("is-managed", "false"), ("maintenance", "true")] {
         let mut cluster = with_missing_node(2, false);
-        let app = APP.replace("/>", &format!(">{}</primitive>", meta_attributes("app", &[setting])));
+        let app =
+            APP.replace("/>", &format!(">{}</primitive>", meta_attributes("app", &[setting])));
         cluster.configure(&[FAR, WEB, &app], &[("web", "far"), ("app", "ser3")]);
         cluster.run(1_000);
         assert_eq!(listed(&cluster), Some(vec!["app", "web"]), "{setting:?}");
