@@ -6,6 +6,7 @@
 //! codes for a wrong key and for an invalid configuration, and those failures stay.
 //!
 //! The mark is a transient attribute like the fail count, so it outlasts the DC and the history.
+//! A new DC does not know the earlier visits, and gives each marked member one attempt.
 
 use std::collections::BTreeSet;
 
@@ -34,12 +35,13 @@ impl Controller {
         out: &mut Vec<Effect>,
     ) -> bool {
         let name = record.resource.as_str();
-        let remote = self.remotes.id(name).and_then(|node| self.remotes.get(node));
+        let Some(node) = self.remotes.id(name) else { return false };
         if !matches!(record.action, AgentAction::Start | AgentAction::MigrateFrom)
-            || remote.is_none_or(|one| one.container().is_some())
+            || self.remotes.get(node).is_none_or(|one| one.container().is_some())
         {
             return false;
         }
+        self.remotes.note_failure(node, member);
         let is_unreached = record.rc == OcfCode::UnknownError.code();
         self.set_unreached(member, name, is_unreached, out);
         self.is_unreachable_from(name, member)

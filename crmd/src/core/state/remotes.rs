@@ -423,6 +423,13 @@ impl Remotes {
         }
     }
 
+    /// Records that this DC has counted a member's failure to connect.
+    pub(in crate::core) fn note_failure(&mut self, node: NodeId, member: NodeId) {
+        if let Some(remote) = self.nodes.get_mut(&node) {
+            remote.watch.reach.note_failure(member);
+        }
+    }
+
     pub(in crate::core) fn note_misses(&mut self, node: NodeId, missed: &BTreeSet<NodeId>) {
         if let Some(remote) = self.nodes.get_mut(&node) {
             remote.watch.reach.note_misses(missed);

@@ -56,6 +56,15 @@ fn a_failed_move_ends_when_its_target_reaches_the_node() {
 }
 
 #[test]
+fn a_failed_move_ends_although_only_a_former_dc_has_seen_a_visit_fail() {
+    let mut cluster = failed_move(1, &[2]);
+    cluster.world.reaching.insert(NodeId(3));
+    cluster.replace_dc();
+    cluster.run(5_000);
+    assert_undisturbed(&cluster, "ser3");
+}
+
+#[test]
 fn the_target_of_a_failed_move_takes_over_from_a_router_that_is_cut_off() {
     let mut cluster = failed_move(1, &[2]);
     cluster.world.reaching = [NodeId(3)].into();

@@ -73,6 +73,9 @@ pub(in crate::core) struct Reach {
     tried: BTreeSet<NodeId>,
     /// The members that have failed a visit since they were last readmitted.
     missed: BTreeSet<NodeId>,
+    /// The members whose failure this DC has counted or ended. The visits of any other member may
+    /// have failed under a former DC.
+    observed: BTreeSet<NodeId>,
     /// The number of links that each member has lost although it reached the remote node, plus its
     /// repeated attempts, and the time of the last one.
     strikes: BTreeMap<NodeId, (u32, Monotonic)>,
@@ -87,6 +90,7 @@ impl Reach {
         let replaced = self.follow(now, facts.trouble);
         if facts.responds {
             self.tried.clear();
+            self.forget_old_strikes(now);
         }
         ReachStep { begins_survey: self.take_survey(now, facts.is_watched), replaced }
     }
@@ -146,12 +150,14 @@ impl Reach {
             return false;
         }
         self.survey = Survey::Idle;
-        self.strikes.retain(|_, (_, at)| now < *at + STRIKES_LAST_MS);
         let Some((trouble, former)) = self.case else { return true };
         let router = trouble.router();
         let had_link = trouble == Trouble::LinkFailed(router);
-        if had_link && former == Verdict::Pending && reached.contains(&router) {
-            self.strike(router, now);
+        if had_link && former == Verdict::Pending {
+            self.forget_old_strikes(now);
+            if reached.contains(&router) {
+                self.strike(router, now);
+            }
         }
         // The scheduler chooses a member twice only if none of the others may hold the connection.
         let has_hope = !self.tried.contains(&router)
@@ -174,6 +180,16 @@ impl Reach {
         self.strikes.insert(member, (self.strikes_of(member) + 1, now));
     }
 
+    /// Forgets expired strikes. Do not call this during a search, which they must end even if its
+    /// attempts are slow.
+    fn forget_old_strikes(&mut self, now: Monotonic) {
+        self.strikes.retain(|_, (_, at)| now < *at + STRIKES_LAST_MS);
+    }
+
+    pub(super) fn note_failure(&mut self, member: NodeId) {
+        self.observed.insert(member);
+    }
+
     pub(super) fn note_misses(&mut self, missed: &BTreeSet<NodeId>) {
         self.missed.extend(missed);
     }
@@ -181,17 +197,23 @@ impl Reach {
     /// Gives another attempt to a member that reaches the remote node after a failed visit. A second
     /// attempt in one search is a strike, so that an unsteady network cannot put off a fencing.
     pub(super) fn readmit(&mut self, member: NodeId, now: Monotonic) -> bool {
-        let is_due = self.strikes_of(member) < STRIKES_MAX && self.missed.remove(&member);
-        if is_due && self.tried.remove(&member) {
+        let may_have_missed = self.missed.contains(&member) || !self.observed.contains(&member);
+        if !may_have_missed || self.strikes_of(member) >= STRIKES_MAX {
+            return false;
+        }
+        self.missed.remove(&member);
+        self.observed.insert(member);
+        if self.tried.remove(&member) {
             self.strike(member, now);
         }
-        is_due
+        true
     }
 
     /// Forgets the search for a node that runs nothing. Surveys go on while it is watched.
     pub(super) fn end_search(&mut self) {
-        let missed = std::mem::take(&mut self.missed);
-        *self = Self { survey: self.survey, missed, ..Self::default() };
+        self.case = None;
+        self.tried.clear();
+        self.strikes.clear();
     }
 
     /// Records a failed attempt to connect. Returns `true` if it was the member's first.
@@ -227,9 +249,32 @@ mod tests {
         let (mut reach, member, now) = (Reach::default(), NodeId(1), Monotonic(0));
         for round in 0..=STRIKES_MAX {
             reach.note_attempt(member);
+            reach.note_failure(member);
             assert!(!reach.readmit(member, now));
             reach.note_misses(&[member].into());
             assert_eq!(reach.readmit(member, now), round < STRIKES_MAX);
         }
+    }
+
+    #[test]
+    fn a_failure_from_a_former_dc_earns_one_attempt() {
+        let (mut reach, member, now) = (Reach::default(), NodeId(1), Monotonic(0));
+        assert!(reach.readmit(member, now));
+        reach.end_search();
+        assert!(!reach.readmit(member, now));
+    }
+
+    #[test]
+    fn strikes_last_until_the_node_responds() {
+        let (mut reach, member) = (Reach::default(), NodeId(1));
+        (0..STRIKES_MAX).for_each(|_| reach.strike(member, Monotonic(0)));
+        let (trouble, late) = (Some(Trouble::Connecting(NodeId(2))), Monotonic(STRIKES_LAST_MS));
+        let facts = ReachFacts { trouble, responds: false, is_watched: false };
+        reach.advance(Monotonic(0), facts);
+        assert!(reach.advance(late, facts).begins_survey);
+        assert!(reach.conclude(late, trouble, &[member].into()));
+        assert!(!reach.others_wait() && !reach.readmit(member, late));
+        reach.advance(late, ReachFacts { trouble: None, responds: true, ..facts });
+        assert!(reach.trusts(member));
     }
 }
