@@ -40,8 +40,8 @@ pub use read::arbitrators::{
 pub use read::configuration::unfencing_provided;
 pub use read::history::UNVERIFIED_ATTRIBUTE;
 pub use read::node_status::{
-    ABSENT_ATTRIBUTE, QUARANTINE_ATTRIBUTE, SLOW_ATTRIBUTE, UNREACHABLE_ATTRIBUTE,
-    lists_left_running,
+    ABSENT_ATTRIBUTE, QUARANTINE_ATTRIBUTE, RECONNECTING_ATTRIBUTE, SLOW_ATTRIBUTE,
+    UNREACHABLE_ATTRIBUTE, lists_left_running,
 };
 pub use read::remote_names::{all_history_ids, history_ids, remote_nodes, replica_endpoint};
 pub use read::remote_reach::{UNREACHABLE_FROM_ATTRIBUTE, remote_endpoint, unreachable_from};

@@ -219,6 +219,7 @@ impl Controller {
         self.keep_failed_links(&mut graph);
         self.order_guest_ends(&mut graph);
         self.probe_connections_first(&mut graph);
+        self.reconnect_replicas_first(&mut graph);
         self.stop_targets_first(&mut graph);
         self.drop_needless_probes(&mut graph);
         self.free_from_fencings(&mut graph);
@@ -230,7 +231,8 @@ impl Controller {
         if is_void {
             self.hide_cleared_histories();
         }
-        if is_void || self.needs_cleared_histories(&graph) {
+        if is_void || self.needs_cleared_histories(&graph) || self.give_up_stopping_replicas(&graph)
+        {
             self.planning.want_again(self.plan_due_time(now, 0), asked);
             return;
         }

@@ -131,6 +131,7 @@ impl Controller {
         self.show_forgotten_remotes(&mut section);
         self.undo_broken_moves(&mut section);
         self.show_orphans_disconnected(&mut section);
+        self.show_reconnecting_replicas(&mut section);
         self.show_outdated_links(&mut section);
         self.hide_monitors_of_failed_links(&mut section);
         self.hide_failed_starts(&mut section);

@@ -18,6 +18,10 @@ use crate::state::cluster::{Cluster, QuorumPolicy};
 /// had no connection for too long. It is fenced without further attempts to connect.
 pub const UNREACHABLE_ATTRIBUTE: &str = "#unreachable";
 
+/// The node attribute with which the controller marks a bundle's replica that has lost its router.
+/// Its resource counts as healthy while its connection is stopped.
+pub const RECONNECTING_ATTRIBUTE: &str = "#reconnecting";
+
 /// The node attribute with which the controller marks a node that may be cut off from its storage.
 /// Nothing migrates from there, because its memory may be older than its disk.
 pub const QUARANTINE_ATTRIBUTE: &str = "#quarantine";
@@ -322,6 +326,9 @@ fn unpack_histories(unpacked: &mut Unpacked, status: &Element, all: bool) -> boo
             cluster[node].is_absent = values::truth(state.get(ABSENT_ATTRIBUTE));
             update_remote_online(cluster, node);
             remote_attributes(cluster, node, state);
+            if is_reconnecting(cluster, node) {
+                cluster[node].online = true;
+            }
         }
         crate::read::history::unpack_node(unpacked, node, state);
         fence_if_unreachable(unpacked, node);
@@ -329,6 +336,14 @@ fn unpack_histories(unpacked: &mut Unpacked, status: &Element, all: bool) -> boo
         any = true;
     }
     any
+}
+
+/// Returns `true` if a node has the [`RECONNECTING_ATTRIBUTE`], and neither its container nor its
+/// connection has failed.
+fn is_reconnecting(cluster: &Cluster, node: NodeIx) -> bool {
+    cluster.attribute(node, RECONNECTING_ATTRIBUTE).is_some()
+        && !cluster[node].requires_reset
+        && cluster[node].connection.is_some_and(|connection| !cluster[connection].failed)
 }
 
 fn fence_if_unreachable(unpacked: &mut Unpacked, node: NodeIx) {

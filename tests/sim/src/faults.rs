@@ -382,7 +382,8 @@ impl World {
         {
             let mut spared = self.setting.remote_hosts();
             spared.retain(|one| {
-                let needs = [self.host_of_guest(*one), self.router_of(*one)];
+                let router = self.router_of(*one).filter(|_| !bundle::is_replica(*one));
+                let needs = [self.host_of_guest(*one), router];
                 !remotes::is_guest(*one) || !needs.contains(&Some(node))
             });
             self.causes.spare_remote_nodes(&spared);

@@ -9,6 +9,7 @@
 //! [`migration`] handles the live migration of guests, and [`cleared`] cleanups that no probe follows.
 //! [`moves`] handles interrupted migrations of connections, and [`removed`] deleted nodes.
 //! [`surveys`] looks for another router before a node counts as lost.
+//! [`replicas`] keeps the replica of a bundle running when its router is lost.
 //! [`returns`] cancels the fencing of a node that is back.
 //! [`unreached`] ends the failures of members that reach a node again.
 //! [`holds`] decides what waits for a node without a connection, from the lists of [`inventory`].
@@ -24,6 +25,7 @@ mod moves;
 mod ordering;
 mod premature_stops;
 mod removed;
+mod replicas;
 mod returns;
 mod routes;
 mod surveys;

@@ -172,3 +172,53 @@ fn a_replica_is_restarted_if_no_member_that_reaches_it_may_hold_its_connection()
         assert_eq!(cluster.sent_like("start db-podman-0").len(), 1, "{:?}", cluster.sent);
     }
 }
+
+/// Returns a cluster with one replica on ser2, whose router ser3 has just been lost.
+fn replica_without_router() -> Cluster {
+    let mut cluster = cut_off_replica(&[3], "");
+    cluster.run(3_000);
+    assert_eq!(cluster.world.controller.router(cluster.id("db-0")), Some(NodeId(3)));
+    cluster.sent.clear();
+    cluster.world.reaching = [NodeId(1), NodeId(2)].into();
+    cluster.lose("ser3");
+    cluster
+}
+
+#[test]
+fn a_replica_keeps_running_when_its_router_is_lost() {
+    for fencing_ms in [0, 2 * DEADTIME_MS] {
+        let mut cluster = replica_without_router();
+        cluster.run(fencing_ms);
+        cluster.confirm_off("ser3");
+        cluster.run(2 * DEADTIME_MS);
+        assert_eq!(cluster.world.controller.router(cluster.id("db-0")), Some(NodeId(2)));
+        for call in ["stop db-podman", "stop web", "start web"] {
+            assert_eq!(cluster.sent_like(call), [""; 0], "{:?}", cluster.sent);
+        }
+    }
+}
+
+#[test]
+fn a_replica_is_restarted_if_its_next_router_cannot_connect() {
+    let mut cluster = replica_without_router();
+    cluster.slow.push("start db-0");
+    cluster.confirm_off("ser3");
+    cluster.run(500);
+    assert_eq!(cluster.sent_like("stop db-podman"), [""; 0], "{:?}", cluster.sent);
+    cluster.fail("start db-0");
+    cluster.slow.clear();
+    cluster.run(3_000);
+    assert_eq!(cluster.sent_like("stop db-podman").len(), 1, "{:?}", cluster.sent);
+}
+
+#[test]
+fn a_replica_without_a_router_can_be_stopped() {
+    let mut cluster = replica_without_router();
+    let bundle =
+        format!("<bundle id='db'><podman image='i'/><network control-port='3122'/>{WEB}</bundle>");
+    cluster.constraints = "<rsc_location id='off' rsc='db' node='ser2' score='-INFINITY'/>".into();
+    cluster.configure(&[&bundle], &[]);
+    cluster.confirm_off("ser3");
+    cluster.run(3_000);
+    assert_eq!(cluster.sent_like("stop db-podman").len(), 1, "{:?}", cluster.sent);
+}

@@ -1,7 +1,7 @@
 //! Invariant 7, second part: the container of a guest or of a replica is not stopped without a cause.
 //!
 //! These are no causes, if nothing else has happened to a cluster whose resources were all running:
-//! - a fault of a node that is neither the guest, nor its host or its router;
+//! - a fault of a node that is neither the guest nor its host, even of the router of a replica;
 //! - a restart of the whole cluster in maintenance mode.
 
 use model::{AgentAction, NodeId, Operation};
