@@ -82,6 +82,9 @@ pub enum Refusal {
     AddressChanged,
     #[error("the cluster has removed this node from the lockspace; reboot the node")]
     NotMember,
+    /// Only the local node daemon gives this reason, and only if [`Report::knows_link_down`].
+    #[error("the first link is down between this node and a member of the lockspace; repair it")]
+    LinkDown,
 }
 
 /// A message from `dlm_controld` to its node daemon.

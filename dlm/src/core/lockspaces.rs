@@ -214,6 +214,7 @@ impl Lockspaces {
             withdrawn: self.withdrawn.clone(),
             unreplayable: unreplayable.unwrap_or_default(),
             stale: self.stale.clone(),
+            knows_link_down: true,
         }
     }
 

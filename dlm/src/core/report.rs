@@ -23,6 +23,9 @@ pub struct Report {
     pub unreplayable: BTreeMap<String, Vec<NodeId>>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub stale: Vec<StaleVolume>,
+    /// `true` if the daemon can read [`Refusal::LinkDown`](super::link::Refusal::LinkDown).
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub knows_link_down: bool,
 }
 
 /// A shared volume that has grown, and may still have its old size on a node.

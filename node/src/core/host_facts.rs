@@ -2,6 +2,7 @@
 //! problem reports from them.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
 
 use corosync_conf::Conf;
 use membership::core::Warning;
@@ -119,6 +120,34 @@ impl Links {
 
     pub fn address(&self, node: NodeId, link: LinkId) -> Option<&str> {
         self.addresses.get(&(node, link)).map(String::as_str)
+    }
+
+    /// Returns `true` if the members have more than one link.
+    pub(super) fn is_redundant(&self) -> bool {
+        self.addresses.keys().map(|(_, link)| link).collect::<BTreeSet<_>>().len() > 1
+    }
+
+    /// Returns `true` if the heartbeats of `node` arrive, but not on the link where it has `address`.
+    pub(super) fn is_down_at(&self, node: NodeId, address: IpAddr) -> bool {
+        self.down.iter().any(|(link, nodes)| {
+            let listed = self.address(node, *link).and_then(|text| text.parse::<IpAddr>().ok());
+            nodes.contains(&node) && listed == Some(address)
+        })
+    }
+
+    /// Creates two links. Each node comes with its address on the first link, and with `true` if that
+    /// link is down.
+    #[cfg(test)]
+    pub(super) fn pair(nodes: impl Iterator<Item = (NodeId, IpAddr, bool)>) -> Self {
+        let mut links = Self::default();
+        for (node, address, is_down) in nodes {
+            links.addresses.insert((node, LinkId(0)), address.to_string());
+            links.addresses.insert((node, LinkId(1)), format!("10.0.1.{node}"));
+            let state = if is_down { &mut links.down } else { &mut links.up };
+            state.entry(LinkId(0)).or_default().insert(node);
+            links.up.entry(LinkId(1)).or_default().insert(node);
+        }
+        links
     }
 }
 

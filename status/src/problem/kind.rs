@@ -164,8 +164,8 @@ pub enum ProblemKind {
     LockspaceAwaitsFencing,
     /// Locking is paused because the partition has no quorum.
     LockspaceWithoutQuorum,
-    /// Locking is paused because a member's `dlm_controld` is not running or does not respond, or
-    /// because the replicated log cannot be written.
+    /// Locking is paused because a member's `dlm_controld` is not running or does not respond,
+    /// because the replicated log cannot be written, or because the first link is down.
     LockspaceStalled,
     /// A node still has a lockspace from which the cluster has removed it, and must reboot.
     LockspaceExpelled,

@@ -484,6 +484,7 @@ fn errno(refusal: &Refusal) -> Errno {
     match refusal {
         Refusal::OlderNodes(_) => Errno::EPROTONOSUPPORT,
         Refusal::AddressChanged => Errno::EADDRNOTAVAIL,
+        Refusal::LinkDown => Errno::EHOSTUNREACH,
         Refusal::FencingDisabled | Refusal::Arbitrator | Refusal::Fenced | Refusal::NotMember => {
             Errno::EPERM
         }

@@ -139,6 +139,11 @@ fn explain(refusal: &Refusal, me: &str) -> (String, Remedy) {
             "the address of the node has changed while it uses other lockspaces",
             Remedy::manual(format!("Stop all shared storage on {me} first, or reboot it")),
         ),
+        Refusal::LinkDown => (
+            "the first link, which the lock manager needs, is down between the node and a member",
+            Remedy::run("Repair it, and try again. To see all links", ["corosync-cfgtool", "-s"])
+                .on_node(me),
+        ),
         Refusal::NotMember => ("the cluster has removed the node from the lockspace", reboot()),
     };
     (reason.to_owned(), remedy)

@@ -12,6 +12,7 @@ use membership::raft::Consensus;
 use model::{BootId, NodeId, View};
 use stonithd::core::Fencer;
 
+use crate::core::host_facts::Links;
 use crate::core::interface::Settings;
 use crate::core::journal::Journal;
 use crate::core::message::{DlmInput, LockspaceMessage};
@@ -62,6 +63,8 @@ pub(in crate::core) enum Event {
     Message { from: NodeId, message: LockspaceMessage },
     /// The connection to a peer is established or restored.
     PeerUp(NodeId),
+    /// The periodic report on this node's links.
+    Links(Links),
     /// The response to [`Effect::CheckDoubts`].
     DoubtsChecked { from: (NodeId, BootId), request: Request, has_doubt: bool },
     /// A change of the members has been committed.

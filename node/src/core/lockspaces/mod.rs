@@ -3,11 +3,13 @@
 //! This module tells that daemon about the view and the members of all lockspaces, and passes on its
 //! requests and its messages for other nodes. [`dc`] decides what is written to the log. [`overview`],
 //! [`events`], [`volumes`] and [`withdrawals`] report to the status and the journal.
+//! [`link_outage`] acts on a failure of the kernels' link.
 
 mod dc;
 mod dlm_client;
 mod events;
 mod interface;
+mod link_outage;
 mod overview;
 mod pauses;
 mod refused_joins;
@@ -25,8 +27,11 @@ use model::{BootId, NodeId};
 
 use super::interface::Settings;
 use super::message::{DlmInput, LockspaceMessage};
+use super::roster::Roster;
+use super::state::Condition;
 use super::store::Store;
 use dlm_client::DlmClient;
+use link_outage::{JoinVerdict, LinkOutage};
 use pauses::LockspacePauses;
 use refused_joins::RefusedJoins;
 
@@ -41,6 +46,7 @@ pub(super) fn has_lockspace(store: &Store, settings: &Settings) -> bool {
 #[derive(Debug, Default)]
 pub(super) struct Lockspaces {
     dlm: DlmClient,
+    link_outage: LinkOutage,
     pauses: LockspacePauses,
     refused_joins: RefusedJoins,
 }
@@ -60,6 +66,7 @@ impl Lockspaces {
                 self.handle_lockspace_message(now, facts, from, message, out)
             }
             Event::PeerUp(node) => self.tell_dlm(FromNode::Interrupted(node), out),
+            Event::Links(links) => self.link_outage.update(now.monotonic, facts, &links, out),
             Event::DoubtsChecked { from: (node, boot), request, has_doubt } => {
                 match facts.decide_request((node, boot), &request, has_doubt, out) {
                     Ok(()) => {}
@@ -101,6 +108,11 @@ impl Lockspaces {
         self.dlm.has_reported_lockspace()
     }
 
+    /// Returns the problem for `pcs status` if locking hangs because the kernels' link is down.
+    pub(super) fn link_condition(&self, roster: &Roster<'_>) -> Option<Condition> {
+        self.link_outage.condition(roster)
+    }
+
     fn handle_dlm_input(
         &mut self,
         now: Now,
@@ -133,6 +145,17 @@ impl Lockspaces {
         out: &mut Vec<Effect>,
     ) {
         let (me, boot) = (facts.settings.me, facts.settings.boot);
+        if matches!(request.action, Action::Join { .. }) {
+            let table = facts.store.lockspaces();
+            let can_refuse = self.dlm.report().is_some_and(|report| report.knows_link_down);
+            match self.link_outage.join_verdict(now.monotonic, table, &request.lockspace) {
+                JoinVerdict::Submit => {}
+                JoinVerdict::Refuse if can_refuse => {
+                    return self.refuse(now, facts, request, Refusal::LinkDown, out);
+                }
+                JoinVerdict::Wait | JoinVerdict::Refuse => return,
+            }
+        }
         // A DC of an older version could not even refuse the request. Any other DC decides, because
         // this node may not have the log yet.
         let dc_level = facts.dc.and_then(|dc| facts.peer_reports.get(dc)).map(|one| one.level);

@@ -30,6 +30,7 @@ impl NodeCore {
         of_partition.extend(self.conf_mismatch(now, facts));
         of_partition.extend(self.invalid_remote_tokens());
         of_partition.extend(self.older_nodes(facts));
+        of_partition.extend(self.lockspaces.link_condition(&self.roster()));
         self.problems.partition.update(now, of_partition);
         self.update_wait_starts(now);
 

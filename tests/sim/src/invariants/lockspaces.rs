@@ -244,6 +244,7 @@ pub(crate) fn check_refusal(world: &World, node: NodeId, reason: &Refusal) -> Re
                 || world.causes.has_slight_and_other_fault(node)
         }
         Refusal::AddressChanged => false,
+        Refusal::LinkDown => world.counts.link_losses > 0,
     };
     if is_justified {
         return Ok(());

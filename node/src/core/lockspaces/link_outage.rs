@@ -1,0 +1,215 @@
+//! Ends the hang of locking when the kernels' link fails while heartbeats use another link.
+//!
+//! Each member of a lockspace shares the members that it does not hear on the kernels' link. So all
+//! nodes derive the same [`Hang`], and the same node whose fencing ends it. That node asks to be
+//! fenced if the result stays the same for [`FENCING_DELAY_MS`].
+
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crmd::core::TERMINATE;
+use dlm::core::table::Table;
+use model::{Monotonic, NodeId};
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+
+use super::has_lockspace;
+use super::interface::{Effect, Facts};
+use crate::core::host_facts::Links;
+use crate::core::problems::wording::list;
+use crate::core::roster::Roster;
+use crate::core::state::Condition;
+
+/// The private node attribute that lists the members of lockspaces that a node does not hear on the
+/// kernels' link, as JSON. It is absent with one link, without a lockspace, and in older versions.
+const ATTRIBUTE: &str = "#dlm-unreachable";
+
+/// The time after which a hang is shown. The links of a node do not all change at the same moment.
+const PROBLEM_DELAY_MS: u64 = 2_000;
+
+/// The time for which a join waits for the link before it is refused.
+const REFUSAL_DELAY_MS: u64 = 15_000;
+
+/// The time after which a node is fenced. The fencing should end before the monitors of file
+/// systems time out, which has healthy nodes fenced. The manual gives them 120 s.
+const FENCING_DELAY_MS: u64 = 60_000;
+
+/// The members that each node does not hear on the kernels' link.
+type Observations = BTreeMap<NodeId, BTreeSet<NodeId>>;
+
+/// The lockspaces whose kernels cannot all reach each other.
+#[derive(Debug, Default)]
+struct Hang {
+    lockspaces: BTreeSet<String>,
+    /// The pairs of nodes that share a lockspace and are cut apart, with the lower ID first.
+    pairs: BTreeSet<[NodeId; 2]>,
+}
+
+impl Hang {
+    fn of(table: &Table, observations: &Observations) -> Self {
+        let mut hang = Self::default();
+        for (name, lockspace) in table.lockspaces() {
+            let is_member = |node: &NodeId| lockspace.members.contains_key(node);
+            for (node, unreachable) in observations.iter().filter(|(node, _)| is_member(node)) {
+                for other in unreachable.iter().filter(|other| is_member(other)) {
+                    hang.lockspaces.insert(name.clone());
+                    hang.pairs.insert([*node.min(other), *node.max(other)]);
+                }
+            }
+        }
+        hang
+    }
+
+    /// Returns the node without which all others reach each other. Of two such nodes, it is the one
+    /// that has joined last.
+    fn isolated_node(&self, table: &Table) -> Option<NodeId> {
+        let candidates = self.pairs.first()?.iter().copied();
+        candidates
+            .filter(|node| self.pairs.iter().all(|pair| pair.contains(node)))
+            .max_by_key(|node| table.hosts().get(node).map(|host| host.since))
+    }
+}
+
+/// The treatment of this node's request to join a lockspace.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum JoinVerdict {
+    Submit,
+    /// The link to a member has just failed. `dlm_controld` repeats the request.
+    Wait,
+    /// The join would make locking hang on all members.
+    Refuse,
+}
+
+/// The failures of the link that the kernels use.
+#[derive(Debug, Default)]
+pub(super) struct LinkOutage {
+    /// The members of lockspaces that this node does not hear on that link, and since when.
+    unreachable: BTreeMap<NodeId, Monotonic>,
+    hang: Hang,
+    /// The node whose fencing would end the hang, and since when.
+    target: Option<(NodeId, Monotonic)>,
+}
+
+impl LinkOutage {
+    /// Takes in the current state of this node's links.
+    pub(super) fn update(
+        &mut self,
+        now: Monotonic,
+        facts: &Facts<'_>,
+        links: &Links,
+        out: &mut Vec<Effect>,
+    ) {
+        let (me, table) = (facts.settings.me, facts.store.lockspaces());
+        let present = table.holders().filter(|(node, boot)| facts.view.has_boot(*node, *boot));
+        let present: BTreeSet<NodeId> = present.map(|(node, _)| node).collect();
+        let before = std::mem::take(&mut self.unreachable);
+        for (node, host) in table.hosts() {
+            if present.contains(node) && links.is_down_at(*node, host.address) {
+                self.unreachable.insert(*node, before.get(node).copied().unwrap_or(now));
+            }
+        }
+        let own = (links.is_redundant() && has_lockspace(facts.store, facts.settings))
+            .then(|| self.unreachable.keys().copied().collect::<BTreeSet<NodeId>>());
+        let value = own.as_ref().and_then(|own| serde_json::to_string(own).ok());
+        out.push(Effect::Share { name: ATTRIBUTE, value });
+
+        let observation = |node: &NodeId| {
+            let mut unreachable: BTreeSet<NodeId> = match *node == me {
+                true => own.clone()?,
+                false => serde_json::from_str(facts.attributes.get(*node, ATTRIBUTE)?).ok()?,
+            };
+            unreachable.retain(|other| present.contains(other));
+            Some((*node, unreachable))
+        };
+        let observations: Observations = present.iter().filter_map(observation).collect();
+        self.hang = Hang::of(table, &observations);
+        // A member that is lost or of an older version may be cut off from further nodes.
+        let is_complete = table.holders().all(|(node, _)| observations.contains_key(&node));
+        let target = self.hang.isolated_node(table);
+        let target = target.filter(|node| is_complete && facts.may_fence_for_link(*node));
+        let known = self.target.filter(|(node, _)| Some(*node) == target);
+        self.target = known.or(target.map(|node| (node, now)));
+
+        let is_due =
+            |(node, since): (NodeId, Monotonic)| node == me && now.since(since) >= FENCING_DELAY_MS;
+        if self.target.is_some_and(is_due) && !facts.has_asked_for_fencing(me) {
+            let warning = format!(
+                "this node is fenced, because for {} s {}",
+                FENCING_DELAY_MS / 1_000,
+                self.cause(&facts.roster())
+            );
+            out.push(Effect::RequestFencing { warning });
+        }
+    }
+
+    /// Decides whether this node may ask to join `lockspace`.
+    pub(super) fn join_verdict(
+        &self,
+        now: Monotonic,
+        table: &Table,
+        lockspace: &str,
+    ) -> JoinVerdict {
+        let members = table.lockspaces().get(lockspace).into_iter().flat_map(|one| &one.members);
+        match members.filter_map(|(node, _)| self.unreachable.get(node)).min() {
+            None => JoinVerdict::Submit,
+            Some(since) if now.since(*since) < REFUSAL_DELAY_MS => JoinVerdict::Wait,
+            Some(_) => JoinVerdict::Refuse,
+        }
+    }
+
+    /// Returns the problem for `pcs status`, if locking hangs.
+    pub(super) fn condition(&self, roster: &Roster<'_>) -> Option<Condition> {
+        let names = &self.hang.lockspaces;
+        let subject = Subject::Lockspace(names.first()?.clone());
+        let plural = if names.len() == 1 { "" } else { "s" };
+        let message =
+            format!("locking in lockspace{plural} {} hangs: {}", list(names), self.cause(roster));
+        let advice = match self.target {
+            Some((node, _)) => format!(
+                "Repair that link. Otherwise {} is fenced after {} s, and the other nodes continue",
+                roster.name_of(node),
+                FENCING_DELAY_MS / 1_000
+            ),
+            None => {
+                "Repair that link, or run 'pcs stonith fence NODE' until the remaining members \
+                     reach each other on it. No node is fenced for this by itself"
+                    .to_owned()
+            }
+        };
+        let problem =
+            Problem::new(ProblemKind::LockspaceStalled, Severity::Critical, subject, message);
+        let problem = problem.with_remedy(Remedy::manual(advice));
+        Some(Condition { problem, delay_ms: PROBLEM_DELAY_MS })
+    }
+
+    fn cause(&self, roster: &Roster<'_>) -> String {
+        let pair = |[one, other]: &[NodeId; 2]| {
+            format!("from {} to {}", roster.name_of(*one), roster.name_of(*other))
+        };
+        let pairs = list(self.hang.pairs.iter().map(pair));
+        format!("the first link, which the lock manager needs, has been down {pairs}")
+    }
+}
+
+impl Facts<'_> {
+    fn has_asked_for_fencing(&self, node: NodeId) -> bool {
+        self.attributes.get(node, TERMINATE).is_some_and(model::is_true)
+    }
+
+    /// Returns `true` if `node` can be fenced now, and the cluster can do without it.
+    fn may_fence_for_link(&self, node: NodeId) -> bool {
+        let (members, listed) = (&self.view.members, self.settings.nodelist.len());
+        let is_spare = members.len() >= listed || 2 * members.len().saturating_sub(1) > listed;
+        let is_in_maintenance = self.policy.is_in_maintenance
+            || self.attributes.get(node, "maintenance").is_some_and(model::is_true);
+        let awaits_other =
+            members.keys().any(|other| *other != node && self.has_asked_for_fencing(*other));
+        self.policy.fencing
+            && self.policy.can_fence
+            && self.view.quorate
+            && is_spare
+            && !is_in_maintenance
+            && !awaits_other
+    }
+}

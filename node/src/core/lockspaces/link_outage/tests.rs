@@ -1,0 +1,143 @@
+//! Tests of a failure of the kernels' link. The tests play `dlm_controld` and the heartbeats.
+
+use std::net::{IpAddr, Ipv4Addr};
+
+use dlm::core::link::{FromNode, Refusal, ToNode};
+use dlm::core::report::Report;
+use dlm::core::table::{Action, Instance, Request};
+use model::NodeId;
+use status::problem::ProblemKind;
+
+use crate::core::host_facts::{HostFacts, Links};
+use crate::core::testing::{Cluster, FENCED};
+use crate::core::{DlmInput, Input};
+
+fn address(node: u32) -> IpAddr {
+    Ipv4Addr::from(node).into()
+}
+
+/// Asks to join as a `dlm_controld` of this or an older version, and returns the refusal.
+fn join(cluster: &mut Cluster, node: u32, knows_link_down: bool) -> Option<Refusal> {
+    let (id, address) = (NodeId(node), address(node));
+    let (instance, action) = (Instance(1), Action::Join { address });
+    let request = Request { lockspace: "data".to_owned(), instance, action, is_orderly: false };
+    let report = Report { knows_link_down, ..Report::default() };
+    cluster.input(id, Input::Dlm(DlmInput::Up { address }));
+    cluster.input(id, Input::Dlm(DlmInput::Message(ToNode::Report(report))));
+    cluster.input(id, Input::Dlm(DlmInput::Message(ToNode::Request(request))));
+    cluster.run(100);
+    cluster.host(id).for_dlm.drain(..).find_map(|message| {
+        let FromNode::Refused { reason, .. } = message else { return None };
+        Some(reason)
+    })
+}
+
+fn joined(nodes: u32, members: &[u32], properties: &[(&str, &str)]) -> Cluster {
+    let mut cluster = Cluster::with(nodes, properties, &[]);
+    for node in members {
+        assert_eq!(join(&mut cluster, *node, true), None);
+    }
+    cluster
+}
+
+/// Lets the nodes `reporters` observe for some time that the first link is down between `pairs`.
+fn observe(cluster: &mut Cluster, reporters: &[u32], pairs: &[[u32; 2]], seconds: u32) {
+    for _ in 0..seconds {
+        for node in reporters {
+            let peer = |other: u32| {
+                let is_down = pairs.contains(&[*node, other]) || pairs.contains(&[other, *node]);
+                (NodeId(other), address(other), is_down)
+            };
+            let facts = HostFacts { links: Links::pair((1..=3).map(peer)), ..HostFacts::default() };
+            cluster.input(NodeId(*node), Input::HostFacts(Box::new(facts)));
+        }
+        cluster.run(1_000);
+    }
+}
+
+fn hang(cluster: &Cluster, node: u32) -> Option<String> {
+    let problems = cluster.core(NodeId(node)).problems(cluster.clocks());
+    let mut hangs = problems.iter().filter(|one| one.kind == ProblemKind::LockspaceStalled);
+    hangs.find(|one| one.message.contains("hangs")).map(ToString::to_string)
+}
+
+fn members(cluster: &Cluster, seen_by: u32) -> Vec<u32> {
+    cluster.core(NodeId(seen_by)).store().lockspaces().holders().map(|(node, _)| node.0).collect()
+}
+
+/// Checks that node 2 and no other is fenced within `seconds`, and lets the others continue.
+fn await_fencing_of_second(cluster: &mut Cluster, pairs: &[[u32; 2]], seconds: u32) {
+    for _ in 0..seconds {
+        if cluster.fenced.is_empty() {
+            observe(cluster, ALL, pairs, 1);
+        }
+    }
+    assert!(!cluster.fenced.is_empty());
+    cluster.view(&[1, 3].map(NodeId), true);
+    observe(cluster, &[1, 3], pairs, 8);
+    assert!(cluster.fenced.iter().all(|one| one.ends_with(" n2")), "{:?}", cluster.fenced);
+}
+
+const ALL: &[u32] = &[1, 2, 3];
+const SECOND_ALONE: &[[u32; 2]] = &[[1, 2], [2, 3]];
+
+#[test]
+fn the_node_that_has_lost_the_link_is_named_and_then_fenced() {
+    let mut cluster = joined(3, ALL, FENCED);
+    observe(&mut cluster, ALL, SECOND_ALONE, 55);
+    for node in ALL {
+        let text = hang(&cluster, *node).unwrap();
+        assert!(text.starts_with("locking in lockspace data hangs: the first link"), "{text}");
+        assert!(text.contains("n2 is fenced after 60 s"), "{text}");
+    }
+    assert_eq!(cluster.fenced, [""; 0]);
+    await_fencing_of_second(&mut cluster, SECOND_ALONE, 15);
+    assert_eq!((members(&cluster, 1), hang(&cluster, 1)), (vec![1, 3], None));
+}
+
+#[test]
+fn short_outages_do_not_add_up() {
+    let mut cluster = joined(3, ALL, FENCED);
+    for _ in 0..2 {
+        observe(&mut cluster, ALL, SECOND_ALONE, 40);
+        observe(&mut cluster, ALL, &[], 3);
+        assert_eq!(hang(&cluster, 1), None);
+    }
+    assert_eq!(cluster.fenced, [""; 0]);
+}
+
+#[test]
+fn of_two_members_only_the_later_one_is_fenced() {
+    let mut cluster = joined(3, &[3, 2], FENCED);
+    await_fencing_of_second(&mut cluster, &[[2, 3]], 75);
+    assert_eq!(members(&cluster, 3), [3]);
+}
+
+#[test]
+fn a_hang_is_only_shown_if_one_fencing_may_not_end_it_or_in_maintenance_mode() {
+    let maintenance: &[(&str, &str)] = &[("stonith-enabled", "true"), ("maintenance-mode", "true")];
+    let check = |properties: &[(&str, &str)], reporters: &[u32], pairs: &[[u32; 2]]| {
+        let mut cluster = joined(3, ALL, properties);
+        observe(&mut cluster, reporters, pairs, 70);
+        assert_eq!(cluster.fenced, [""; 0]);
+        assert!(hang(&cluster, 1).unwrap().contains("pcs stonith fence"));
+    };
+    check(FENCED, ALL, &[[1, 2], [1, 3], [2, 3]]);
+    // Node 3 runs an older version.
+    check(FENCED, &[1, 2], SECOND_ALONE);
+    check(maintenance, ALL, SECOND_ALONE);
+}
+
+#[test]
+fn a_node_does_not_join_while_it_cannot_reach_a_member() {
+    let mut cluster = joined(3, &[1, 3], FENCED);
+    observe(&mut cluster, ALL, SECOND_ALONE, 5);
+    assert_eq!(join(&mut cluster, 2, true), None);
+    observe(&mut cluster, ALL, SECOND_ALONE, 15);
+    assert_eq!(join(&mut cluster, 2, false), None);
+    assert_eq!(join(&mut cluster, 2, true), Some(Refusal::LinkDown));
+    assert_eq!((members(&cluster, 1), hang(&cluster, 1)), (vec![1, 3], None));
+    observe(&mut cluster, ALL, &[], 1);
+    assert_eq!(join(&mut cluster, 2, true), None);
+    assert_eq!(members(&cluster, 1), ALL);
+}
