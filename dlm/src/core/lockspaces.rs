@@ -166,6 +166,11 @@ impl Lockspaces {
         self.cluster.as_ref()
     }
 
+    /// Returns the state from which a later daemon can continue, once all effects are complete.
+    pub fn saved(&self) -> &Saved {
+        &self.saved
+    }
+
     /// Returns `true` if the daemon may end, because neither the kernel nor the log has a lockspace
     /// for this node.
     pub fn is_idle(&self) -> bool {

@@ -59,7 +59,7 @@ fn run_as(role: Option<Role>, arguments: &[String]) -> Result<(), ControlError> 
 fn keep(paths: &Paths, arguments: &[String], is_foreground: bool) -> Result<(), ControlError> {
     exec::daemon::reset_signals();
     let signals = begin(c"dlm-keeper")?;
-    let Some(_role) = Role::Keeper.take(paths)? else {
+    let Some(mut claim) = Role::Keeper.take(paths)? else {
         if is_foreground {
             return Err(ControlError::Failed("dlm_controld is already running".into()));
         }
@@ -76,12 +76,12 @@ fn keep(paths: &Paths, arguments: &[String], is_foreground: bool) -> Result<(), 
     } else {
         process::report_ready();
     }
-    Ok(keeper.run().inspect_err(|error| tracing::error!("the keeper ends: {error}"))?)
+    Ok(keeper.run(&mut claim).inspect_err(|error| tracing::error!("the keeper ends: {error}"))?)
 }
 
 fn work(paths: &Paths, options: &Options) -> Result<(), ControlError> {
     let signals = begin(c"dlm_controld")?;
-    let Some(_role) = Role::Worker.take(paths)? else {
+    let Some(mut claim) = Role::Worker.take(paths)? else {
         return Err(ControlError::Failed("dlm_controld is already running".into()));
     };
     let settings = Settings::load(paths, options);
@@ -91,7 +91,7 @@ fn work(paths: &Paths, options: &Options) -> Result<(), ControlError> {
     let uevents = Uevents(io::stdin().as_fd().try_clone_to_owned()?);
     let worker = Worker::start(paths, settings, uevents, signals)?;
     process::report_ready();
-    Ok(worker.run().inspect_err(|error| tracing::error!("dlm_controld ends: {error}"))?)
+    Ok(worker.run(&mut claim).inspect_err(|error| tracing::error!("dlm_controld ends: {error}"))?)
 }
 
 /// Names the process, exempts it from the OOM killer, and takes over its signals.

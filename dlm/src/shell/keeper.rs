@@ -18,7 +18,8 @@ use model::Paths;
 
 use super::error::{ControlError, cannot};
 use super::kernel::Kernel;
-use super::process::{self, Role};
+use super::process::{self, Claim, Renewal, Role};
+use super::runtime_files::FileCheck;
 use super::signals::{Order, Signals, wait};
 use super::status::Detail;
 use super::uevent::Uevents;
@@ -67,13 +68,13 @@ impl Keeper {
         Ok(keeper)
     }
 
-    /// Keeps a worker running until one ends in order.
-    pub(super) fn run(mut self) -> io::Result<()> {
+    /// Keeps a worker running until one ends in order, or another keeper has taken over.
+    pub(super) fn run(mut self, claim: &mut Claim) -> io::Result<()> {
         let mut failures = 0;
         loop {
             let began = Instant::now();
             if let Some(worker) = self.worker.take()
-                && self.watch(worker)?
+                && self.watch(worker, claim)?
             {
                 return Ok(());
             }
@@ -107,12 +108,20 @@ impl Keeper {
     }
 
     /// Waits for the end of a worker, and passes signals on to it. Returns `true` if it has
-    /// stopped for good.
-    fn watch(&self, worker: Worker) -> io::Result<bool> {
+    /// stopped for good, or has another keeper.
+    fn watch(&self, worker: Worker, claim: &mut Claim) -> io::Result<bool> {
+        let mut check = FileCheck::begin();
         loop {
+            let renewal = claim.renew(&self.paths);
+            if matches!(renewal, Ok(Renewal::Taken)) {
+                tracing::warn!("the keeper ends, because another one has replaced its lock file");
+                return Ok(true);
+            }
+            check.finish(renewal.map(|renewal| renewal == Renewal::Restored));
+            let left = check.due_at().saturating_duration_since(Instant::now());
             let fds = [worker.pidfd.as_fd(), self.signals.as_fd()];
             let mut polled = fds.map(|fd| PollFd::new(fd, PollFlags::POLLIN));
-            wait(&mut polled, PollTimeout::NONE)?;
+            wait(&mut polled, PollTimeout::try_from(left).unwrap_or(PollTimeout::MAX))?;
             if polled[0].any() == Some(true) {
                 break;
             }

@@ -12,6 +12,7 @@ mod node_link;
 mod plocks;
 pub(crate) mod process;
 pub(crate) mod refresh;
+mod runtime_files;
 pub(crate) mod settings;
 mod signals;
 mod state;

@@ -2,13 +2,12 @@
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, BufRead as _, BufReader, Read as _, Write as _};
-use std::os::unix::fs::OpenOptionsExt as _;
+use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _};
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
-use exec::files::{Owner, make_directory};
 use rustix::fs::{FlockOperation, fcntl_lock};
 use rustix::io::Errno;
 use rustix::process::{Flock, FlockType, Pid, fcntl_getlk};
@@ -16,6 +15,7 @@ use rustix::process::{Flock, FlockType, Pid, fcntl_getlk};
 use model::Paths;
 
 use super::error::{ControlError, cannot, file_error};
+use super::runtime_files;
 
 /// The line that a process prints once it serves. Otherwise it prints its error and exits.
 const READY: &str = "ready\n";
@@ -61,15 +61,14 @@ impl Role {
         })
     }
 
-    /// Takes this role until the file is closed. Returns `None` if another process has it.
-    pub(super) fn take(self, paths: &Paths) -> io::Result<Option<File>> {
+    /// Takes this role until the claim is dropped. Returns `None` if another process has it.
+    pub(super) fn take(self, paths: &Paths) -> io::Result<Option<Claim>> {
         let path = self.lock_file(paths);
         let locked = (|| {
-            make_directory(&paths.run_dir(), 0o755, Owner::Writer)?;
-            make_directory(&paths.dlm_dir(), 0o700, Owner::Writer)?;
+            runtime_files::make(&paths.dlm_dir())?;
             let file = OpenOptions::new().append(true).create(true).mode(0o600).open(&path)?;
             match fcntl_lock(&file, FlockOperation::NonBlockingLockExclusive) {
-                Ok(()) => Ok(Some(file)),
+                Ok(()) => Ok(Some(Claim { role: self, file })),
                 Err(Errno::AGAIN | Errno::ACCESS) => Ok(None),
                 Err(errno) => Err(errno.into()),
             }
@@ -82,6 +81,36 @@ impl Role {
     pub(crate) fn holder(self, paths: &Paths) -> Option<Pid> {
         let file = File::open(self.lock_file(paths)).ok()?;
         fcntl_getlk(&file, &Flock::from(FlockType::WriteLock)).ok()??.pid
+    }
+}
+
+/// The locked file by which a process has its role.
+#[derive(Debug)]
+pub(super) struct Claim {
+    role: Role,
+    file: File,
+}
+
+/// The result of [`Claim::renew`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Renewal {
+    Needless,
+    Restored,
+    /// Another process has taken the role since the file was deleted.
+    Taken,
+}
+
+impl Claim {
+    /// Takes the role again if the lock file was deleted.
+    pub(super) fn renew(&mut self, paths: &Paths) -> io::Result<Renewal> {
+        let own = self.file.metadata()?;
+        let current = self.role.lock_file(paths).metadata();
+        if current.is_ok_and(|one| (one.dev(), one.ino()) == (own.dev(), own.ino())) {
+            return Ok(Renewal::Needless);
+        }
+        let Some(claim) = self.role.take(paths)? else { return Ok(Renewal::Taken) };
+        *self = claim;
+        Ok(Renewal::Restored)
     }
 }
 
@@ -121,6 +150,18 @@ mod tests {
     fn run(script: &str) -> Result<(), ControlError> {
         let child = spawn(Command::new("sh").args(["-c", script]).stdout(Stdio::piped()));
         child.map(|mut child| assert!(child.wait().unwrap().success()))
+    }
+
+    #[test]
+    fn a_deleted_lock_file_is_made_again_in_a_private_directory() {
+        let root = tempfile::tempdir().unwrap();
+        let paths = Paths::under(Some(root.path().into()));
+        let mut claim = Role::Worker.take(&paths).unwrap().unwrap();
+        assert_eq!(claim.renew(&paths).unwrap(), Renewal::Needless);
+        std::fs::remove_dir_all(paths.dlm_dir()).unwrap();
+        assert_eq!(claim.renew(&paths).unwrap(), Renewal::Restored);
+        assert_eq!(claim.renew(&paths).unwrap(), Renewal::Needless);
+        assert_eq!(paths.dlm_dir().metadata().unwrap().mode() & 0o777, 0o700);
     }
 
     #[test]

@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use model::{BootId, Paths};
 
 use super::error::file_error;
+use super::runtime_files;
 use crate::core::saved::Saved;
 
 #[derive(Serialize, Deserialize)]
@@ -57,14 +58,38 @@ impl StateFile {
 
     pub(super) fn save(&self, saved: &Saved) -> io::Result<()> {
         let bytes = serde_json::to_vec(&Stored { boot: self.boot, saved })?;
-        let written = replace(&self.path, &bytes, FileOptions::RUNTIME);
+        let written = self.path.parent().map_or(Ok(()), runtime_files::make);
+        let written = written.and_then(|()| replace(&self.path, &bytes, FileOptions::RUNTIME));
         written.map_err(|error| file_error("write", &self.path, error))
+    }
+
+    /// Saves the state again if its file was deleted. Returns `true` if it was.
+    pub(super) fn restore(&self, saved: &Saved) -> io::Result<bool> {
+        if self.path.exists() || *saved == Saved::default() {
+            return Ok(false);
+        }
+        self.save(saved).map(|()| true)
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_deleted_state_is_saved_again() {
+        let root = tempfile::tempdir().unwrap();
+        let paths = Paths::under(Some(root.path().into()));
+        let file = StateFile::new(&paths, BootId(1));
+        assert!(!file.restore(&Saved::default()).unwrap());
+        let text = r#"{"last_instance":1,"hosts":{},"lockspaces":{}}"#;
+        let saved: Saved = serde_json::from_str(text).unwrap();
+        file.save(&saved).unwrap();
+        assert!(!file.restore(&saved).unwrap());
+        fs::remove_dir_all(paths.dlm_dir()).unwrap();
+        assert!(file.restore(&saved).unwrap());
+        assert_eq!(file.load(&["data".to_owned()]).unwrap(), Some(saved));
+    }
 
     #[test]
     fn lockspaces_need_the_readable_state_of_this_boot() {

@@ -11,6 +11,7 @@ use std::sync::atomic::{Ordering, compiler_fence};
 use super::mapping::Mapping;
 use crate::core::plock::ledger::Entry;
 use crate::core::plock::record::{RECORD_SIZE, Record};
+use crate::shell::runtime_files;
 
 /// The start of the file, with the version of its layout.
 const HEADER: &[u8] = b"systole plocks 1\n";
@@ -74,6 +75,7 @@ impl Journal {
             buffer[0] = length;
             bytes.extend_from_slice(&buffer[..=length.into()]);
         }
+        path.parent().map_or(Ok(()), runtime_files::make)?;
         let (end, draft) = (bytes.len(), path.with_extension("new"));
         let mut mapping = Mapping::create(&draft, 2 * end + 2 * ENTRY_MAX + spare)?;
         mapping.bytes()[..end].copy_from_slice(&bytes);

@@ -135,6 +135,15 @@ impl<D: Read + Write> Plocks<D> {
         self.locks.dump()
     }
 
+    /// Writes the journal again if it was deleted. Returns `true` if it was.
+    pub(super) fn restore(&mut self) -> io::Result<bool> {
+        if self.journal.path().exists() {
+            return Ok(false);
+        }
+        self.store()?;
+        self.compact().map(|()| true)
+    }
+
     /// Stores the new entries, and writes all answers that are due.
     fn commit(&mut self) -> io::Result<()> {
         self.store()?;

@@ -73,6 +73,14 @@ impl Refresher {
         }
     }
 
+    /// Listens on a new `refresh.sock` if it was deleted. Returns `true` if it was.
+    pub(super) fn restore_socket(&self) -> io::Result<bool> {
+        if clients::socket(&self.paths).exists() {
+            return Ok(false);
+        }
+        clients::listen(&self.paths, ROOT, self.poster.clone()).map(|()| true)
+    }
+
     /// Queues a message of another node for the next [`Self::advance`].
     pub(super) fn receive(&self, from: NodeId, text: &str) {
         match Message::decode(text) {

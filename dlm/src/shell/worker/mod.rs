@@ -17,8 +17,9 @@ use model::Paths;
 use super::cmap;
 use super::error::ControlError;
 use super::node_link::NodeLink;
-use super::process::Role;
+use super::process::{Claim, Renewal, Role};
 use super::refresh;
+use super::runtime_files::FileCheck;
 use super::settings::{Settings, SettingsError};
 use super::signals::{Order, Signals, wait};
 use super::status::{Detail, Status, StatusSocket};
@@ -81,12 +82,16 @@ impl Worker {
     }
 
     /// Serves until a signal asks for a restart, or for the end while no lockspace is left.
-    pub(super) fn run(mut self) -> io::Result<()> {
+    pub(super) fn run(mut self, claim: &mut Claim) -> io::Result<()> {
+        let mut check = FileCheck::begin();
         loop {
+            if Instant::now() >= check.due_at() {
+                check.finish(self.restore_files(claim));
+            }
             self.steering.finish_lost_leave(&self.uevents)?;
             self.connect();
             self.flush()?;
-            let readable = self.wait()?;
+            let readable = self.wait(check.due_at())?;
             // The node daemon's messages refer to lockspaces, so their uevents come first.
             if readable.uevents {
                 self.read_uevents(false)?;
@@ -104,6 +109,7 @@ impl Worker {
                 Some(Order::Stop) if self.steering.try_close()? => break,
                 Some(Order::Restart) => {
                     tracing::info!("dlm_controld restarts on request");
+                    check.finish(self.restore_files(claim));
                     return self.flush();
                 }
                 Some(Order::Stop) | None => {}
@@ -117,14 +123,27 @@ impl Worker {
         Ok(())
     }
 
-    fn wait(&self) -> io::Result<Readable> {
+    /// Makes the deleted files and sockets again. Returns `true` if there were any.
+    fn restore_files(&mut self, claim: &mut Claim) -> io::Result<bool> {
+        // A second worker gives the role up again, because it finds this one's socket for lvmlockd.
+        let mut has_restored = claim.renew(&self.paths)? == Renewal::Restored;
+        has_restored |= self.steering.restore_files()?;
+        for (detail, socket) in &mut self.sockets {
+            if !detail.socket(&self.paths).exists() {
+                *socket = StatusSocket::bind(&self.paths, *detail)?;
+                has_restored = true;
+            }
+        }
+        Ok(has_restored)
+    }
+
+    fn wait(&self, check_at: Instant) -> io::Result<Readable> {
         let reconnect = self.link.is_none().then_some(self.connect_at);
-        let deadline = reconnect.into_iter().chain(self.steering.next_deadline()).min();
-        let timeout = deadline.map_or(PollTimeout::NONE, |at| {
-            // Round up, so that the deadline has passed afterwards.
-            let left = at.saturating_duration_since(Instant::now()) + Duration::from_millis(1);
-            PollTimeout::try_from(left).unwrap_or(PollTimeout::MAX)
-        });
+        let deadlines = reconnect.into_iter().chain(self.steering.next_deadline());
+        let deadline = deadlines.fold(check_at, Instant::min);
+        // Round up, so that the deadline has passed afterwards.
+        let left = deadline.saturating_duration_since(Instant::now()) + Duration::from_millis(1);
+        let timeout = PollTimeout::try_from(left).unwrap_or(PollTimeout::MAX);
         let input = |fd| PollFd::new(fd, PollFlags::POLLIN);
         let mut fds = Vec::with_capacity(7);
         fds.extend(

@@ -140,6 +140,15 @@ impl Steering {
         }
     }
 
+    /// Restores the deleted files of the lockspaces, the POSIX locks and the refreshes. Returns
+    /// `true` if there were any.
+    pub(super) fn restore_files(&mut self) -> io::Result<bool> {
+        // A successor that finds the state without the journal would forget the POSIX locks.
+        let lacked_journal = self.plocks.restore()?;
+        let lacked_state = self.state.restore(self.core.saved())?;
+        Ok(self.refresher.restore_socket()? || lacked_journal || lacked_state)
+    }
+
     pub(super) fn cluster(&self) -> Option<&Cluster> {
         self.core.cluster()
     }

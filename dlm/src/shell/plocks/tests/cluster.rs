@@ -153,6 +153,13 @@ impl Cluster {
         self.join_all(node);
     }
 
+    /// Deletes the directory of a daemon, and lets it restore its journal.
+    pub(super) fn delete_journal(&mut self, node: usize) {
+        std::fs::remove_dir_all(self.nodes[node].directory.path()).unwrap();
+        assert!(self.nodes[node].daemon.restore().unwrap());
+        assert!(!self.nodes[node].daemon.restore().unwrap());
+    }
+
     /// Replaces a daemon with one that continues from its journal.
     pub(super) fn restart(&mut self, node: usize) {
         self.kernel(node).note_kill();

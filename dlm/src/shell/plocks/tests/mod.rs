@@ -173,6 +173,19 @@ fn many_locks_survive_a_kill_and_the_loss_of_the_master() {
 }
 
 #[test]
+fn locks_survive_the_deletion_of_the_journal_and_a_kill() {
+    let mut cluster = Cluster::new(2, &[1], 4_096);
+    assert_eq!(results(&mut cluster, 1, exclusive(1, 0)), [0]);
+    cluster.delete_journal(1);
+    assert_eq!(results(&mut cluster, 1, exclusive(1, 2)), [0]);
+    cluster.restart(1);
+    cluster.settle();
+    for byte in [0, 2] {
+        assert_eq!(results(&mut cluster, 0, exclusive(2, byte)), [-EAGAIN]);
+    }
+}
+
+#[test]
 fn doubtful_answer_is_followed_by_an_error_once_no_request_is_open() {
     let reads = [exclusive(1, 0), exclusive(2, 1)].map(Entry::Read);
     let rest = [Entry::Reply(0, Reply::Done), Entry::Reply(1, Reply::Done), Entry::Answering(0)];
