@@ -67,7 +67,7 @@ pub struct Hello {
     pub dial: Dial,
     /// The cluster's token.
     pub token_ms: u64,
-    /// The times of a node with its own `remote-token`. Earlier versions ignore them.
+    /// The times of a node with a `remote-token` or a watchdog. Earlier versions ignore them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub custom_timing: Option<Timing>,
 }

@@ -24,7 +24,7 @@ pub struct Timing {
     /// The node's `remote-token`, or else the cluster's token.
     pub silence_ms: u64,
     /// The [`Armed::ends_after_ms`](crate::remote::Armed::ends_after_ms) that the replicated log has
-    /// for a node with an [excess](Self::excess_ms).
+    /// for the node.
     pub recorded_ms: Option<u64>,
 }
 
@@ -37,6 +37,11 @@ impl Timing {
     /// Returns `true` if `remote-token` differs from the cluster's token.
     pub fn is_custom(self) -> bool {
         self.silence_ms != self.token_ms
+    }
+
+    /// Returns `true` if the cluster's token alone describes these times.
+    pub fn is_only_token(self) -> bool {
+        self == Self::of_token(self.token_ms)
     }
 
     /// Returns the time by which `remote-token` exceeds the cluster's token.

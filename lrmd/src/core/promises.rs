@@ -1,4 +1,4 @@
-//! Decides by how much `remote-token` extends the lease of a remote node.
+//! Decides by how much a raised token and `remote-token` extend the lease of a remote node.
 //!
 //! The node *promises* the DC a time after which its watchdog has ended it, and the fencer waits as
 //! long as the promise in the replicated log says. A lease must be covered by that promise, and by
@@ -13,6 +13,8 @@ use serde::{Deserialize, Serialize};
 
 use model::remote_token::Timing;
 
+use super::lease;
+
 /// The promises of one remote node in this boot, and the times of its last router.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Promises {
@@ -20,6 +22,9 @@ pub struct Promises {
     last: Option<Promise>,
     /// The shortest time that the log has, or may still get.
     covered_ms: u64,
+    /// The lowest token on which such a time is based, or `None` before the first promise.
+    #[serde(default)]
+    covered_token_ms: Option<u64>,
     /// The times that were promised, or that a router has found in the log.
     used: BTreeSet<u64>,
 }
@@ -28,6 +33,8 @@ pub struct Promises {
 struct Promise {
     needed_ms: u64,
     given_ms: u64,
+    #[serde(default)]
+    token_ms: u64,
 }
 
 impl Promises {
@@ -39,7 +46,7 @@ impl Promises {
         self.timing = timing;
         self.used.extend(timing.recorded_ms);
         if let Some(last) = self.last.filter(|last| timing.recorded_ms == Some(last.given_ms)) {
-            self.covered_ms = last.given_ms;
+            (self.covered_ms, self.covered_token_ms) = (last.given_ms, Some(last.token_ms));
         }
     }
 
@@ -47,21 +54,47 @@ impl Promises {
     /// no extension.
     pub fn give(&mut self, plain_ms: u64) -> u64 {
         let needed_ms = plain_ms + self.timing.excess_ms();
-        if let Some(last) = self.last.filter(|last| last.needed_ms == needed_ms) {
+        let token_ms = self.timing.token_ms;
+        let is_same = |last: &Promise| (last.needed_ms, last.token_ms) == (needed_ms, token_ms);
+        if let Some(last) = self.last.filter(is_same) {
             return last.given_ms;
         }
+        let covered_token_ms = self.lease_token_ms(plain_ms);
+        let is_extended = needed_ms > plain_ms || token_ms > covered_token_ms;
         let mut given_ms = needed_ms;
-        while given_ms > plain_ms && self.used.contains(&given_ms) {
+        while is_extended && self.used.contains(&given_ms) {
             given_ms += 1;
         }
         self.used.insert(given_ms);
-        self.last = Some(Promise { needed_ms, given_ms });
+        self.last = Some(Promise { needed_ms, given_ms, token_ms });
         self.covered_ms = self.covered_ms.min(given_ms);
+        self.covered_token_ms = Some(covered_token_ms);
         given_ms
     }
 
+    /// Returns the length of a lease. `plain_times_ms` returns the watchdog's timeout and the
+    /// argument of [`Self::give`] for a token. If it returns `None`, the length is zero.
+    pub fn lease_ms(&self, plain_times_ms: impl Fn(u64) -> Option<(u64, u64)>) -> u64 {
+        let Some((_, wanted_ms)) = plain_times_ms(self.timing.token_ms) else { return 0 };
+        let token_ms = self.lease_token_ms(wanted_ms);
+        plain_times_ms(token_ms).map_or(0, |(watchdog_ms, plain_ms)| {
+            lease::length_ms(token_ms, watchdog_ms) + self.extension_ms(plain_ms)
+        })
+    }
+
+    /// Returns the token on which a lease may be based. A raised one counts once the log has it.
+    fn lease_token_ms(&self, plain_ms: u64) -> u64 {
+        let Timing { token_ms, recorded_ms, .. } = self.timing;
+        match self.covered_token_ms {
+            Some(covered_ms) => covered_ms.min(token_ms),
+            // The log may have a promise that an earlier run of the executor has not saved.
+            None if recorded_ms.is_some_and(|recorded_ms| recorded_ms < plain_ms) => 0,
+            None => token_ms,
+        }
+    }
+
     /// Returns the time that a longer `remote-token` adds to a lease, so that it outlasts the silence.
-    pub fn extension_ms(&self, plain_ms: u64) -> u64 {
+    fn extension_ms(&self, plain_ms: u64) -> u64 {
         self.timing.excess_ms().min(self.covered_ms.saturating_sub(plain_ms))
     }
 }
@@ -100,6 +133,39 @@ mod tests {
             assert_eq!(tell(promises, 61_000, Some(recorded_ms)), (76_501, 0));
         }
         assert_eq!(tell(promises, 61_000, Some(76_501)), (76_501, 60_000));
+    }
+
+    /// Applies a router's token. Returns the lease before the next promise, and that promise.
+    fn set_token(promises: &mut Promises, token_ms: u64, recorded_ms: Option<u64>) -> (u64, u64) {
+        let plain_ms = |token_ms: u64| PLAIN_MS - 4_000 + 4 * token_ms;
+        let lease_ms = |all: &Promises| all.lease_ms(|token_ms| Some((5_000, plain_ms(token_ms))));
+        promises.set_timing(Timing { recorded_ms, ..Timing::of_token(token_ms) });
+        let before_ms = lease_ms(promises);
+        let given_ms = promises.give(plain_ms(token_ms));
+        assert_eq!(lease_ms(promises), before_ms, "a promise alone extends nothing");
+        (before_ms, given_ms)
+    }
+
+    #[test]
+    fn a_raised_token_extends_a_lease_only_when_the_log_has_the_longer_wait() {
+        let promises = &mut Promises::default();
+        assert_eq!(set_token(promises, 1_000, None), (7_000, 16_500));
+        assert_eq!(set_token(promises, 10_000, None), (7_000, 52_500));
+        assert_eq!(set_token(promises, 10_000, Some(16_500)), (7_000, 52_500));
+        assert_eq!(set_token(promises, 10_000, Some(52_500)), (25_000, 52_500));
+        assert_eq!(set_token(promises, 1_000, Some(52_500)), (7_000, 16_500));
+        for _ in 0..2 {
+            let why = "the lower promise may still reach the log";
+            assert_eq!(set_token(promises, 10_000, Some(52_500)), (7_000, 52_501), "{why}");
+        }
+        assert_eq!(set_token(promises, 10_000, Some(52_501)), (25_000, 52_501));
+    }
+
+    #[test]
+    fn a_forgotten_promise_in_the_log_keeps_a_lease_short() {
+        let promises = &mut Promises::default();
+        assert_eq!(set_token(promises, 10_000, Some(16_500)), (5_000, 52_500));
+        assert_eq!(set_token(promises, 10_000, Some(52_500)), (25_000, 52_500));
     }
 
     #[test]

@@ -82,7 +82,7 @@ impl Link {
     ///
     /// An earlier version gets only the cluster's token, on which its watchdog depends.
     pub fn set_timing(&self, timing: Timing) {
-        let frame = match timing.is_custom() && self.takes_timing.load(Ordering::SeqCst) {
+        let frame = match !timing.is_only_token() && self.takes_timing.load(Ordering::SeqCst) {
             true => Frame::Timing(timing),
             false => Frame::Token(timing.token_ms),
         };

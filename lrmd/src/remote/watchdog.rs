@@ -116,7 +116,8 @@ impl Watchdog {
 
     /// Returns what the cluster may rely on, in response to the request `by` to arm.
     pub(super) fn promise(&mut self, by: Authority) -> Option<Armed> {
-        let (watchdog_ms, plain_ms) = self.plain_times_ms().filter(|_| self.lease.is_armed())?;
+        let times = self.plain_times_ms(self.promises.timing().token_ms);
+        let (watchdog_ms, plain_ms) = times.filter(|_| self.lease.is_armed())?;
         let ends_after_ms = self.promises.give(plain_ms);
         self.save();
         Some(Armed { by, watchdog_ms, ends_after_ms })
@@ -141,16 +142,12 @@ impl Watchdog {
     /// Returns the length of a lease. With shared disks it is zero, because a fencing through a
     /// disk does not wait for it.
     fn length_ms(&self) -> u64 {
-        self.plain_times_ms().map_or(0, |(watchdog_ms, plain_ms)| {
-            lease::length_ms(self.promises.timing().token_ms, watchdog_ms)
-                + self.promises.extension_ms(plain_ms)
-        })
+        self.promises.lease_ms(|token_ms| self.plain_times_ms(token_ms))
     }
 
     /// Returns the watchdog's timeout, and the longest time from the loss of the last connection
     /// until this host is down, if `remote-token` does not extend the lease.
-    fn plain_times_ms(&self) -> Option<(u64, u64)> {
-        let token_ms = self.promises.timing().token_ms;
+    fn plain_times_ms(&self, token_ms: u64) -> Option<(u64, u64)> {
         let (watchdog_ms, ends_after_ms) = report::guard(&self.paths)?.times_ms(token_ms)?;
         Some((watchdog_ms, lease::length_ms(token_ms, watchdog_ms) + ends_after_ms))
     }

@@ -55,15 +55,14 @@ impl World {
     }
 
     /// Returns the watchdog's timeout, and the time until a host is down if its lease has no extension.
-    fn plain_times_ms(&self) -> Option<(u64, u64)> {
-        let (watchdog_ms, ends_after_ms) = self.sbd_protection().times_ms(TOKEN_MS)?;
-        Some((watchdog_ms, lease::length_ms(TOKEN_MS, watchdog_ms) + ends_after_ms))
+    fn plain_times_ms(&self, token_ms: u64) -> Option<(u64, u64)> {
+        let (watchdog_ms, ends_after_ms) = self.sbd_protection().times_ms(token_ms)?;
+        Some((watchdog_ms, lease::length_ms(token_ms, watchdog_ms) + ends_after_ms))
     }
 
     fn lease_ms(&mut self, node: NodeId) -> u64 {
-        let Some((watchdog_ms, plain_ms)) = self.plain_times_ms() else { return 0 };
-        let extension_ms = self.host(node).gateway.promises.extension_ms(plain_ms);
-        lease::length_ms(TOKEN_MS, watchdog_ms) + extension_ms
+        let promises = self.host(node).gateway.promises.clone();
+        promises.lease_ms(|token_ms| self.plain_times_ms(token_ms))
     }
 
     fn report_lease(&mut self, node: NodeId) {
@@ -122,7 +121,7 @@ impl World {
     }
 
     fn promise(&mut self, node: NodeId, by: Authority) -> Option<Armed> {
-        let (watchdog_ms, plain_ms) = self.plain_times_ms()?;
+        let (watchdog_ms, plain_ms) = self.plain_times_ms(TOKEN_MS)?;
         let host = self.host(node);
         let is_armed = host.sbd.is_relied_on && host.gateway.lease.is_armed();
         let ends_after_ms = is_armed.then(|| host.gateway.promises.give(plain_ms))?;

@@ -175,7 +175,8 @@ impl Remotes {
         let timing = facts.timing_of(&name);
         let Some(link) = self.connections.links.get_mut(&name) else { return };
         (link.attempt, link.timing) = (attempt, timing);
-        let (token_ms, custom_timing) = (timing.token_ms, timing.is_custom().then_some(timing));
+        let (token_ms, custom_timing) =
+            (timing.token_ms, (!timing.is_only_token()).then_some(timing));
         let hello = Hello { name, router: router.into(), dial, token_ms, custom_timing };
         out.push(Effect::Remote(RemoteOutput::Dial {
             attempt,

@@ -29,7 +29,6 @@ impl Facts<'_> {
             let record = self.store.records().get(&self.controller.remote_id(name.as_str())?)?;
             Some(record.watchdog?.ends_after_ms)
         };
-        let recorded_ms = if silence_ms > token_ms { recorded() } else { None };
-        Timing { token_ms, silence_ms, recorded_ms }
+        Timing { token_ms, silence_ms, recorded_ms: recorded() }
     }
 }

@@ -148,3 +148,10 @@ fn a_survivor_extends_no_lease_if_its_peer_would_not_wait_for_that() {
     cluster.run(2_000);
     assert!(!cluster.core(survivor).bridges_leases(), "the peer may have continued alone");
 }
+
+#[test]
+fn a_router_tells_a_remote_node_without_a_remote_token_which_wait_the_log_has() {
+    surviving(|cluster, _, router| {
+        assert_eq!(cluster.core(router).remotes.links()["far"].timing.recorded_ms, Some(16_500));
+    });
+}
