@@ -251,15 +251,19 @@ impl Operations {
         self.all.range(from..).take_while(move |(key, _)| key.is_for(node, resource))
     }
 
-    /// Returns the overdue operations and moves their deadlines to `more_ms` from now.
-    pub(super) fn take_late(&mut self, now: Monotonic, more_ms: u64) -> Vec<OperationKey> {
+    /// Returns the overdue operations and moves their deadlines to their node's `more_ms` from now.
+    pub(super) fn take_late(
+        &mut self,
+        now: Monotonic,
+        more_ms: impl Fn(NodeId) -> u64,
+    ) -> Vec<OperationKey> {
         if self.no_deadline_before.is_none_or(|at| now < at) {
             return Vec::new();
         }
         let mut late = Vec::new();
         for (key, under_way) in &mut self.all {
             if under_way.deadline.is_some_and(|at| now >= at) {
-                under_way.deadline = Some(now + more_ms);
+                under_way.deadline = Some(now + more_ms(key.node));
                 late.push(key.clone());
             }
         }
@@ -351,12 +355,12 @@ mod tests {
         operations.insert(late.clone(), under_way(Some(200)));
         operations.insert(early.clone(), under_way(Some(100)));
         operations.insert(never, under_way(None));
-        assert!(operations.take_late(Monotonic(99), 1_000).is_empty());
-        assert_eq!(operations.take_late(Monotonic(100), 1_000), std::slice::from_ref(&early));
-        assert!(operations.take_late(Monotonic(150), 1_000).is_empty());
+        assert!(operations.take_late(Monotonic(99), |_| 1_000).is_empty());
+        assert_eq!(operations.take_late(Monotonic(100), |_| 1_000), std::slice::from_ref(&early));
+        assert!(operations.take_late(Monotonic(150), |_| 1_000).is_empty());
         operations.remove(&early);
-        assert_eq!(operations.take_late(Monotonic(200), 1_000), std::slice::from_ref(&late));
-        assert!(operations.take_late(Monotonic(1_100), 1_000).is_empty());
-        assert_eq!(operations.take_late(Monotonic(1_200), 1_000), [late]);
+        assert_eq!(operations.take_late(Monotonic(200), |_| 1_000), std::slice::from_ref(&late));
+        assert!(operations.take_late(Monotonic(1_100), |_| 1_000).is_empty());
+        assert_eq!(operations.take_late(Monotonic(1_200), |_| 1_000), [late]);
     }
 }

@@ -13,7 +13,7 @@ use super::history;
 use super::in_flight::{InFlight, OperationKey, Withdrawal, pending_record};
 use super::interface::{Effect, Now};
 use super::journal::base_id;
-use super::state::{MemberState, Urgency};
+use super::state::{MemberState, Remote, Urgency};
 use super::status::StatusChange;
 use super::transitions::Terms;
 
@@ -143,7 +143,7 @@ impl Controller {
         out: &mut Vec<Effect>,
     ) {
         under_way.sequence = Some(self.mandate.next_sequence());
-        under_way.deadline = Some(now.monotonic + self.config.options().cluster_delay_ms);
+        under_way.deadline = Some(now.monotonic + self.result_delay_ms(key.node));
         self.cancel(&key, under_way.transition_key.clone(), out);
         self.in_flight.insert(key, under_way);
     }
@@ -201,9 +201,8 @@ impl Controller {
     /// necessary.
     fn send(&mut self, now: Now, node: NodeId, under_way: &mut InFlight, out: &mut Vec<Effect>) {
         let Some(operation) = under_way.operation.as_deref().cloned() else { return };
-        let allowed_ms = operation.timeout_ms
-            + operation.start_delay_ms
-            + self.config.options().cluster_delay_ms;
+        let allowed_ms =
+            operation.timeout_ms + operation.start_delay_ms + self.result_delay_ms(node);
         if operation.start_delay_ms > 0 {
             under_way.begins_at = now.monotonic + operation.start_delay_ms;
         }
@@ -366,10 +365,17 @@ impl Controller {
         }
     }
 
+    fn result_delay_ms(&self, node: NodeId) -> u64 {
+        self.config.options().result_delay_ms(self.remote_name(node))
+    }
+
     /// Handles the operations whose result has not arrived within their timeout plus
-    /// `cluster-delay`.
+    /// `cluster-delay` and any `remote-token`.
     pub(super) fn check_operations(&mut self, now: Now, out: &mut Vec<Effect>) {
-        for key in self.in_flight.take_late(now.monotonic, self.config.options().cluster_delay_ms) {
+        let (options, remotes) = (self.config.options(), &self.remotes);
+        let more_ms = |node: NodeId| options.result_delay_ms(remotes.get(node).map(Remote::name));
+        let late = self.in_flight.take_late(now.monotonic, more_ms);
+        for key in late {
             self.operation_overdue(now, &key, out);
         }
     }
@@ -431,7 +437,7 @@ impl Controller {
         let relations = self.config.relations().clone();
         InFlight {
             // The time in the queue is unknown, so ask the node periodically.
-            deadline: Some(now.monotonic + self.config.options().cluster_delay_ms),
+            deadline: Some(now.monotonic + self.result_delay_ms(key.node)),
             details: record.request.clone(),
             begins_at: if has_begun(record) || key.runs_once() {
                 since

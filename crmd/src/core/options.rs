@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use cib::Element;
-use model::{Interval, NodeId, NodeName, ResourceId, WallTime};
+use model::{Interval, NodeId, NodeName, ResourceId, WallTime, remote_token};
 
 /// The cluster options that affect the controller.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -116,6 +116,15 @@ impl Options {
             remote_tokens: pengine::remote_tokens(config, now),
             properties: options.values,
         }
+    }
+}
+
+impl Options {
+    /// Returns the time after an operation's timeout at which its result is overdue. A remote node
+    /// may also be silent for its `remote-token`.
+    pub(super) fn result_delay_ms(&self, remote: Option<&NodeName>) -> u64 {
+        let token = remote.and_then(|name| self.remote_tokens.get(name));
+        self.cluster_delay_ms + token.and_then(|text| remote_token::parse(text)).unwrap_or(0)
     }
 }
 

@@ -10,6 +10,7 @@ mod overlap;
 mod plans;
 mod remote_bundles;
 mod remote_cluster;
+mod remote_deadlines;
 mod remote_fencing;
 mod remote_holds;
 mod remote_losses;
