@@ -1,5 +1,6 @@
 //! Messages between node daemons, and requests from tools.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
@@ -9,7 +10,10 @@ use crmd::core::link::Links;
 use crmd::core::status::StatusUpdate;
 use dlm::core::{link, table};
 use model::remote::ToRemote;
-use model::{BootId, ExecutorCommand, ExecutorReport, ExitCode, NodeId, NodeName, ResourceId};
+use model::{
+    BootId, ExecutorCommand, ExecutorReport, ExitCode, Incarnation, Monotonic, NodeId, NodeName,
+    ResourceId,
+};
 
 use super::decisions::{Decision, Subject};
 use super::journal::JournalMessage;
@@ -85,6 +89,18 @@ pub enum RemoteMessage {
     Probe { name: NodeName, survey: u64 },
     /// The response to a `Probe`.
     Probed { survey: u64, is_reached: bool },
+    /// A request for the receiver's `Feeds`. Only a member that has announced visits gets it.
+    FeedsWanted(FeedQuery),
+    /// The time since the daemon `by` has last extended the lease of each remote node by a visit.
+    Feeds { query: FeedQuery, by: Incarnation, ages_ms: BTreeMap<NodeName, u64> },
+}
+
+/// The sender and the time of a [`RemoteMessage::FeedsWanted`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FeedQuery {
+    pub by: Incarnation,
+    /// The time on the sender's clock.
+    pub at: Monotonic,
 }
 
 /// A message between node daemons about lockspaces.

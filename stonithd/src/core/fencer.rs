@@ -206,6 +206,11 @@ impl Fencer {
         fencings.map(|record| &record.request.target)
     }
 
+    /// Returns `true` if this node coordinates any fencing.
+    pub fn is_coordinating(&self) -> bool {
+        !self.fencings.is_empty()
+    }
+
     /// Returns `true` if a node that joins in `boot` must wait for the end of a fencing.
     ///
     /// It need not wait for one that was requested for this boot while it was a member, and has not

@@ -442,6 +442,9 @@ impl Fencing {
             Verdict::Wait if is_late && watchdogs.may_be_fed(cluster.view(), target) => {
                 Some(format!("the watchdog of {} has not reset it", target.name))
             }
+            Verdict::Wait if is_late && watchdogs.may_be_visited(now.monotonic, target) => {
+                Some(format!("a silent member may still feed the watchdog of {}", target.name))
+            }
             Verdict::Wait => return Transition::Wait(Phase::Selecting),
         };
         let why = self.selection.explain(context, &self.request, &self.offers);

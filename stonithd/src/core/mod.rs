@@ -55,4 +55,4 @@ pub use fencing::forecast::{Forecaster, Loss, Method};
 pub use history::{Readmissions, Record, State};
 pub use interface::{AgentCall, CallOrigin, Effect, Event, Message, Now};
 pub use request::{Action, ClientId, FencingId, Request, Target};
-pub use self_fencing::{DEVICE as WATCHDOG_DEVICE, GuardedRemote, WatchdogGuarantee};
+pub use self_fencing::{DEVICE as WATCHDOG_DEVICE, GuardedRemote, Unfed, WatchdogGuarantee};

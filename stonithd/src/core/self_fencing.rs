@@ -7,7 +7,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::{BootId, Incarnation, Interval, Monotonic, NodeId, NodeName, View};
+use model::{BootId, Incarnation, Interval, Member, Monotonic, NodeId, NodeName, View};
 use serde::{Deserialize, Serialize};
 
 use super::request::Target;
@@ -17,6 +17,9 @@ pub(super) const PROPERTY: &str = "fencing-watchdog-timeout";
 
 /// The device name that is recorded for a watchdog fencing.
 pub const DEVICE: &str = "watchdog";
+
+/// The age of an [`Unfed`] period at which a member counts as silent about its visits.
+const UNFED_AGE_MS_MAX: u64 = 10_000;
 
 /// A host's guarantee to fence itself, valid for one boot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -44,8 +47,17 @@ impl WatchdogGuarantee {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GuardedRemote {
     pub name: NodeName,
-    /// `true` while a node may let it feed its watchdog, through a connection or by visits.
+    /// `true` while it may have a connection, or the other half of the cluster may visit it.
     pub is_connected: bool,
+    /// The time in which no member has extended its lease by a visit, if that is known.
+    pub unfed: Option<Unfed>,
+}
+
+/// A period in which no member has extended the lease of a remote node by a visit.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Unfed {
+    pub from: Monotonic,
+    pub until: Monotonic,
 }
 
 /// The result of checking whether a node has fenced itself.
@@ -83,8 +95,8 @@ pub(super) struct SelfFencing {
     quorate_since: Option<Monotonic>,
     /// The time at which each absent node was lost.
     lost_at: BTreeMap<NodeId, Monotonic>,
-    /// The time at which any member was last lost. It may have had a connection to a remote node
-    /// that it could no longer report.
+    /// The time at which any member was last lost or restarted its daemon. It may have given a
+    /// remote node a lease that it could no longer report.
     last_loss: Monotonic,
     remotes: BTreeMap<NodeId, GuardedRemote>,
 }
@@ -173,6 +185,13 @@ impl SelfFencing {
             self.lost_at.insert(*node, now);
             self.last_loss = now;
         }
+        let has_restarted = |old: &Member| {
+            let new = view.members.get(&old.id);
+            new.is_some_and(|new| (new.boot, new.incarnation) != (old.boot, old.incarnation))
+        };
+        if former.members.values().any(has_restarted) {
+            self.last_loss = now;
+        }
         self.lost_at.retain(|node, _| !view.members.contains_key(node));
         let lives = view.members.values();
         self.seen.extend(lives.map(|member| (member.id, (member.boot, member.incarnation))));
@@ -187,9 +206,11 @@ impl SelfFencing {
         &self.remotes
     }
 
-    /// Replaces the remote nodes. The wait for each one that has changed begins again.
+    /// Replaces the remote nodes. The wait for each one whose connection has changed begins again.
     pub(super) fn set_remotes(&mut self, now: Monotonic, remotes: BTreeMap<NodeId, GuardedRemote>) {
-        let changed = remotes.iter().filter(|(node, one)| self.remotes.get(node) != Some(one));
+        let was_connected = |node: &NodeId| self.remotes.get(node).map(|one| one.is_connected);
+        let changed =
+            remotes.iter().filter(|(node, one)| was_connected(node) != Some(one.is_connected));
         self.lost_at.extend(changed.map(|(node, _)| (*node, now)));
         self.remotes = remotes;
     }
@@ -212,6 +233,14 @@ impl SelfFencing {
             view.members.contains_key(&node)
                 || self.remotes.get(&node).is_some_and(|one| one.is_connected)
         })
+    }
+
+    /// Returns `true` if the target is a remote node, and a member does not say whether it extends
+    /// that node's lease.
+    pub(super) fn may_be_visited(&self, now: Monotonic, target: &Target) -> bool {
+        let is_old = |unfed: Unfed| now > unfed.until + UNFED_AGE_MS_MAX;
+        let remote = target.node.and_then(|node| self.remotes.get(&node));
+        remote.is_some_and(|one| one.unfed.is_none_or(is_old))
     }
 
     /// Checks whether the target must have fenced itself by now.
@@ -240,9 +269,15 @@ impl SelfFencing {
             return Verdict::Wait;
         }
         let since = self.lost_at.get(&node).map_or(since, |lost| since.max(*lost));
-        let since = remote.map_or(since, |_| since.max(self.last_loss));
+        let (since, until) = match remote.map(|one| one.unfed) {
+            None => (since, now),
+            Some(None) => return Verdict::Wait,
+            Some(Some(Unfed { from, until })) => {
+                (since.max(self.last_loss).max(from), until.min(now))
+            }
+        };
         let wanted_ms = self.timeout_ms.unwrap_or(2 * guard.watchdog_ms);
-        let passed_ms = now.since(since);
+        let passed_ms = until.since(since);
         if passed_ms < wanted_ms.max(guard.ends_after_ms) {
             return Verdict::Wait;
         }
@@ -272,7 +307,7 @@ fn fill_incarnation(guard: &mut WatchdogGuarantee, (boot, life): (BootId, Incarn
 mod tests {
     use model::{BootId, Incarnation, Member, Monotonic, NodeId, View};
 
-    use super::{GuardedRemote, SelfFencing, Verdict, WatchdogGuarantee};
+    use super::{GuardedRemote, SelfFencing, Unfed, Verdict, WatchdogGuarantee};
     use crate::core::request::Target;
 
     const LOST: NodeId = NodeId(3);
@@ -329,7 +364,9 @@ mod tests {
 
     #[test]
     fn the_wait_for_a_remote_node_begins_when_no_member_can_have_a_connection() {
-        let remote = |is_connected| [(LOST, GuardedRemote { name: "n3".into(), is_connected })];
+        let unfed = Some(Unfed { from: Monotonic(0), until: Monotonic(u64::MAX) });
+        let remote =
+            |is_connected| [(LOST, GuardedRemote { name: "n3".into(), is_connected, unfed })];
         let mut all = SelfFencing::default();
         all.set_logged_guarantees(vec![guard(LOST, 1)]);
         all.view_changed(Monotonic(1_000), &View::default(), &view(&[1, 2, 4], true));
@@ -340,6 +377,30 @@ mod tests {
         assert_eq!(off_after(&all), Some(12));
         all.view_changed(Monotonic(15_000), &view(&[1, 2, 4], true), &view(&[1, 2], true));
         assert_eq!(off_after(&all), Some(15));
+    }
+
+    #[test]
+    fn a_remote_node_is_off_only_if_no_member_has_extended_its_lease_for_the_whole_wait() {
+        let with = |unfed: Option<(u64, u64)>| {
+            let unfed =
+                unfed.map(|(from, until)| Unfed { from: Monotonic(from), until: Monotonic(until) });
+            let remote = GuardedRemote { name: "n3".into(), is_connected: false, unfed };
+            let mut all = after_loss(None);
+            all.set_remotes(Monotonic(10_000), [(LOST, remote)].into());
+            all
+        };
+        assert_eq!(off_after(&with(None)), None);
+        assert_eq!(off_after(&with(Some((0, 20_000)))), Some(10));
+        assert_eq!(off_after(&with(Some((14_000, 23_000)))), None);
+        let mut all = with(Some((14_000, 30_000)));
+        assert_eq!(off_after(&all), Some(14));
+        assert!(!all.may_be_visited(Monotonic(31_000), &target()));
+        assert!(all.may_be_visited(Monotonic(41_000), &target()));
+
+        let mut restarted = view(&[1, 2], true);
+        restarted.members.get_mut(&NodeId(2)).unwrap().incarnation = Incarnation(2);
+        all.view_changed(Monotonic(17_000), &view(&[1, 2], true), &restarted);
+        assert_eq!(off_after(&all), Some(17), "the new daemon does not know of earlier visits");
     }
 
     #[test]

@@ -1,57 +1,87 @@
-//! Keeps the watchdogs of remote nodes fed while half of the cluster fences the other half.
+//! Keeps the watchdogs of remote nodes fed while no router does.
 //!
-//! That half has no DC meanwhile, so it cannot replace a lost router. In a pair, it may not even
-//! grant leases on its own connections. Its coordinator therefore *bridges* the time: it visits each
-//! remote node that has a watchdog, and grants a lease that counts from the previous visit.
+//! Members *bridge* that time: they visit each remote node that has a watchdog and is not being
+//! fenced, and grant a lease that counts from the previous visit. With a majority, every member visits
+//! the nodes without a connection. A half has no DC, and in a pair it may not even grant leases on its
+//! own connections, so its coordinator visits all nodes.
 //!
 //! # The safety argument
 //!
-//! A remote node may count as off by its watchdog only after every node that could have granted it a
-//! lease is confirmed off, lacks quorum, or refuses. The fencer waits for a whole lease and the
-//! watchdog's timeout. The wait begins at the latest of three times: when its partition gained
-//! quorum, when that lost a member, and when the remote node last counted as connected.
+//! A node bridges only if no fencer can count the remote node as off without it. A fencer waits for a
+//! whole lease and the watchdog's timeout, and each other node is in one of three positions:
 //!
-//! - A coordinator without quorum grants nothing, just like a router. The first two times cover it.
-//! - Both nodes of a split pair have quorum, and each bridges until the other one has fenced it. So
-//!   every remote node counts as connected on every member of a half, until that half has continued
-//!   without the other one. That needs the confirmation that the other half is off.
-//! - The same rule covers the coordinator of the fencer's own half, which stops at that
-//!   confirmation. It also refuses a remote node that is being fenced.
+//! - It is a member. The fencer asks it for the time of its last grant, and counts only the time from
+//!   that grant until the query. The wait begins again when a member is lost or restarts its daemon.
+//! - It has no quorum, and grants nothing. The wait begins no earlier than the fencer's quorum.
+//! - It is in the other half, which may have quorum, too. Every remote node counts as connected on
+//!   every member of a half, until the other half is confirmed off.
 //!
-//! A node does not bridge if the other half might not wait in this way:
+//! So a node does not bridge in these cases:
 //!
-//! - A voter or a member runs an earlier version.
-//! - This node has not been a voter under a leader since it started, or since it last met the other
-//!   half. That half may have continued without it long ago.
-//! - A device cuts nodes off from their storage. This node would keep running after its fencing.
+//! - A member, or a voter of the other half, runs an earlier version.
+//! - The log has no record of this boot. A fencer does not ask such a member.
+//! - The other half may have continued without this node long ago. See [`super::lease_bridge`].
+//! - Half of the voters are lost, and a device cuts nodes off from their storage. This node would keep
+//!   running after its fencing, and would not know of it.
+
+use std::collections::BTreeMap;
 
 use crmd::core::Now;
+use crmd::core::entry::{Entry, NodeRecord};
 use crmd::core::interface::Duty;
-use model::NodeId;
+use model::{Incarnation, NodeId, NodeName};
 
 use super::Remotes;
 use super::interface::{Effect, Facts};
+use crate::core::message::{FeedQuery, RemoteMessage};
 use crate::core::remote_io::{Errand, RemoteOutput};
+use crate::core::store;
 
 /// The time limit of a visit. A later stamp would be worth little.
 const VISIT_MS: u64 = 3_000;
 
+/// The level of the first version whose fencer allows for visits.
+const VISITS_LEVEL: u32 = 4;
+
 impl Remotes {
     /// Returns `true` if this node extends leases by visits.
     pub(in crate::core) fn bridges_leases(&self, facts: &Facts<'_>) -> bool {
-        self.bridge.is_open()
-            && facts.duty == Duty::Coordinator
-            && facts.awaits_lost_voter
-            && !facts.policy.unfencing
-            && facts
-                .store
-                .records()
-                .values()
-                .any(|one| one.name.is_some() && one.watchdog.is_some())
-            && facts.lost_voters.as_ref().is_some_and(|missing| {
-                let mut all = missing.iter().chain(facts.view.members.keys());
-                all.all(|node| facts.knows_visits(*node))
-            })
+        !self.bridged_nodes(facts).is_empty()
+    }
+
+    /// Returns the records of the remote nodes whose leases this node extends by visits.
+    fn bridged_nodes<'a>(&self, facts: &Facts<'a>) -> Vec<&'a NodeRecord> {
+        let is_unfed = |record: &&NodeRecord| {
+            let boot = (record.node, record.boot);
+            record.watchdog.is_some()
+                && record.may_run()
+                && record.name.as_ref().is_some_and(|name| !facts.is_target(name))
+                && (facts.lost_voters.is_some()
+                    || facts.controller.remote_boots().all(|connected| connected != boot))
+        };
+        let unfed: Vec<_> = facts.store.records().values().filter(is_unfed).collect();
+        if !unfed.is_empty() && self.may_bridge(facts) { unfed } else { Vec::new() }
+    }
+
+    /// Returns `true` if every fencer waits for the leases of this node's visits.
+    fn may_bridge(&self, facts: &Facts<'_>) -> bool {
+        let (me, members) = (facts.settings.me, &facts.view.members);
+        let is_awaited = if facts.lost_voters.is_some() {
+            self.bridge.is_open()
+                && facts.duty == Duty::Coordinator
+                && facts.awaits_lost_voter
+                && !facts.policy.unfencing
+        } else {
+            // A single member may belong to a split pair.
+            self.bridge.is_ready()
+                && facts.view.quorate
+                && members.len() > 1
+                && facts.consensus.has_voter_majority()
+                && facts.policy.fencing
+                && !facts.controller.is_arbitrator(me)
+        };
+        let mut all = facts.lost_voters.iter().flatten().chain(members.keys());
+        is_awaited && facts.may_visit(me) && all.all(|node| facts.allows_for_visits(*node))
     }
 
     /// Updates this node's right to bridge.
@@ -61,7 +91,7 @@ impl Remotes {
             facts.view.members.contains_key(&leader) && facts.roster().shares_log(leader)
         };
         if let Some(missing) = facts.lost_voters.clone() {
-            self.bridge.note_loss(missing);
+            self.bridge.note_loss(missing, || facts.is_active_in_pair());
         } else if !self.bridge.is_ready()
             && facts.leadership.leader.is_some_and(is_followed)
             && facts.consensus.has_voter_majority()
@@ -71,22 +101,59 @@ impl Remotes {
         }
     }
 
-    /// Visits each remote node that has a watchdog and is not being fenced, if that is due.
+    /// Visits the remote nodes whose leases this node extends, if that is due.
     pub(super) fn bridge_leases(&mut self, now: Now, facts: &Facts<'_>, out: &mut Vec<Effect>) {
-        if !self.bridges_leases(facts) {
-            return;
-        }
-        let Some(mut stamps) = self.bridge.take_due(now.monotonic) else { return };
-        for record in facts.store.records().values() {
-            let Some(name) = record.watchdog.and(record.name.as_ref()) else { continue };
-            if !record.may_run() || facts.fencer.targets().any(|one| one.name == name.as_str()) {
-                continue;
-            }
+        let Some(mut stamps) = self.feeds.take_visits(now.monotonic) else { return };
+        for record in self.bridged_nodes(facts) {
+            let Some(name) = &record.name else { continue };
             let Some(endpoint) = facts.endpoint_of(now, name) else { continue };
             let grant = stamps.remove(name).filter(|stamp| stamp.boot == record.boot);
+            if grant.is_some() {
+                self.feeds.note_grant(now.monotonic, name.clone());
+            }
             let errand = Errand::Lease(name.clone());
             let visit = RemoteOutput::Visit { errand, endpoint, grant, limit_ms: VISIT_MS };
             out.push(Effect::Remote(visit));
+        }
+    }
+
+    /// Asks the other members for their last grants, while the fencer may wait for a watchdog.
+    pub(super) fn query_feeds(&mut self, now: Now, facts: &Facts<'_>, out: &mut Vec<Effect>) {
+        let mut guarded = facts.fencer.guarded_remotes().values();
+        if !guarded.any(|one| facts.awaits_end_of(&one.name))
+            || !self.feeds.take_query(now.monotonic)
+        {
+            return;
+        }
+        let query = FeedQuery { by: facts.settings.incarnation, at: now.monotonic };
+        for member in facts.other_visitors() {
+            match facts.knows_visits(member) {
+                true => facts.send_remote_message(member, RemoteMessage::FeedsWanted(query), out),
+                false => out.push(Effect::Ping(member)),
+            }
+        }
+    }
+
+    /// Records the response of the daemon `by` of a member.
+    pub(super) fn note_feeds(
+        &mut self,
+        now: Now,
+        facts: &Facts<'_>,
+        (member, by): (NodeId, Incarnation),
+        query: FeedQuery,
+        ages_ms: BTreeMap<NodeName, u64>,
+    ) {
+        // A new daemon knows nothing of earlier grants. The fencer allows for them once the view has it.
+        let is_known = facts.view.members.get(&member).is_some_and(|one| one.incarnation == by);
+        if is_known && query.by == facts.settings.incarnation {
+            self.feeds.note_response(now.monotonic, member, query.at, ages_ms);
+        }
+    }
+
+    /// Takes the response to a ping as that to a query, if the member's version makes no visits.
+    pub(super) fn note_version(&mut self, now: Now, facts: &Facts<'_>, member: NodeId) {
+        if !facts.knows_visits(member) {
+            self.feeds.note_response(now.monotonic, member, now.monotonic, BTreeMap::new());
         }
     }
 }
@@ -97,5 +164,49 @@ impl Facts<'_> {
         let is_half = 2 * self.view.members.len() <= self.settings.nodelist.len();
         self.lost_voters.is_some()
             || (is_half && self.view.quorate && !self.consensus.has_voter_majority())
+    }
+
+    /// Returns `true` if any member is fencing the node `name`.
+    fn is_target(&self, name: &NodeName) -> bool {
+        self.fencer.targets().any(|one| one.name == name.as_str())
+    }
+
+    /// Returns `true` if this node's fencer may be waiting for the watchdog of the node `name`.
+    pub(super) fn awaits_end_of(&self, name: &NodeName) -> bool {
+        self.fencer.is_coordinating() && self.is_target(name)
+    }
+
+    /// Returns the other members that a fencer must ask for their grants.
+    pub(super) fn other_visitors(&self) -> Vec<NodeId> {
+        let members = self.view.members.keys().copied();
+        members.filter(|node| *node != self.settings.me && self.may_visit(*node)).collect()
+    }
+
+    /// Returns `true` if the log has a record of a member's current boot.
+    fn may_visit(&self, node: NodeId) -> bool {
+        self.store.records().get(&node).is_some_and(|record| self.view.has_boot(node, record.boot))
+    }
+
+    /// Returns `true` if a node's fencer waits for the leases of visits. The log tells that for a node
+    /// that has never responded to this daemon.
+    fn allows_for_visits(&self, node: NodeId) -> bool {
+        self.knows_visits(node)
+            || (self.peer_reports.get(node).is_none() && self.store.feature_level() >= VISITS_LEVEL)
+    }
+
+    /// Returns `true` if this node is one of two voters, and no entry ends the record of its boot.
+    ///
+    /// A pair commits nothing that this node has not stored, so the peer must fence it to continue.
+    fn is_active_in_pair(&self) -> bool {
+        let (me, voters) = (self.settings.me, self.consensus.voters());
+        let is_active = |record: &NodeRecord| record.boot == self.settings.boot && record.may_run();
+        let ends_record = |data: &[u8]| {
+            matches!(store::decode(data), Ok(Entry::Node(record))
+                if record.node == me && !is_active(&record))
+        };
+        voters.len() == 2
+            && voters.contains(&me)
+            && self.store.records().get(&me).is_some_and(is_active)
+            && !self.consensus.unapplied().any(ends_record)
     }
 }

@@ -1,25 +1,23 @@
-//! This node's right to extend the leases of remote nodes while its half of the cluster has no DC.
+//! This node's right to extend the leases of remote nodes by visits.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use model::remote::Stamp;
-use model::{Monotonic, NodeId, NodeName, View};
-
-/// The interval between two visits to each remote node.
-const INTERVAL_MS: u64 = 1_000;
+use model::{NodeId, View};
 
 #[derive(Debug, Default)]
 enum Phase {
-    /// The other nodes may not count this node as a voter, and would not wait for its end.
+    /// This daemon has met no other node, so only its log tells how the others count this node.
     #[default]
+    Started,
+    /// The other nodes may not count this node as a voter, and would not wait for its end.
     Closed,
     /// This node is a voter that has followed a leader.
     Ready,
-    /// This node was ready when it lost the voters in `missing`.
-    Open { missing: BTreeSet<NodeId>, next_at: Monotonic, stamps: BTreeMap<NodeName, Stamp> },
+    /// The voters in `missing` are lost, and cannot continue before this node has ended.
+    Open { missing: BTreeSet<NodeId> },
 }
 
-/// The state of the visits that extend leases.
+/// The standing of this node with the other voters.
 #[derive(Debug, Default)]
 pub(super) struct LeaseBridge(Phase);
 
@@ -37,35 +35,27 @@ impl LeaseBridge {
         self.0 = Phase::Ready;
     }
 
-    /// Records that this node has quorum, and has lost half of the voters.
-    pub(super) fn note_loss(&mut self, missing: BTreeSet<NodeId>) {
-        if self.is_ready() {
-            self.0 = Phase::Open { missing, next_at: Monotonic(0), stamps: BTreeMap::new() };
+    /// Records that this node has quorum, and has lost half of the voters. `log_binds_them` returns
+    /// `true` if the log alone shows that they must wait for this node's end.
+    pub(super) fn note_loss(
+        &mut self,
+        missing: BTreeSet<NodeId>,
+        log_binds_them: impl FnOnce() -> bool,
+    ) {
+        if self.is_ready() || (matches!(self.0, Phase::Started) && log_binds_them()) {
+            self.0 = Phase::Open { missing };
         }
     }
 
-    /// Ends the right if a lost voter has returned, because its log may have continued alone.
+    /// Ends the right if an absent voter has returned, because its log may have continued alone.
     pub(super) fn note_view(&mut self, view: &View) {
-        if let Phase::Open { missing, .. } = &self.0
-            && missing.iter().any(|node| view.members.contains_key(node))
-        {
+        let has_met = match &self.0 {
+            Phase::Started => view.members.len() > 1,
+            Phase::Open { missing } => missing.iter().any(|node| view.members.contains_key(node)),
+            Phase::Closed | Phase::Ready => false,
+        };
+        if has_met {
             self.0 = Phase::Closed;
         }
-    }
-
-    pub(super) fn note_stamp(&mut self, name: NodeName, stamp: Stamp) {
-        if let Phase::Open { stamps, .. } = &mut self.0 {
-            stamps.insert(name, stamp);
-        }
-    }
-
-    /// Returns the stamps since the last visits, if the next ones are due.
-    pub(super) fn take_due(&mut self, now: Monotonic) -> Option<BTreeMap<NodeName, Stamp>> {
-        let Phase::Open { next_at, stamps, .. } = &mut self.0 else { return None };
-        if now < *next_at {
-            return None;
-        }
-        *next_at = now + INTERVAL_MS;
-        Some(std::mem::take(stamps))
     }
 }

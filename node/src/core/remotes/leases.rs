@@ -46,7 +46,11 @@ impl Remotes {
                         .links
                         .get(&name)
                         .is_some_and(|link| link.reaches(record.boot)));
-            Some((record.node, GuardedRemote { name, is_connected }))
+            let unfed = match facts.awaits_end_of(&name) {
+                true => self.feeds.unfed(&name, facts.other_visitors()),
+                false => None,
+            };
+            Some((record.node, GuardedRemote { name, is_connected, unfed }))
         };
         let nodes: BTreeMap<_, _> = facts.store.records().values().filter_map(guarded).collect();
         if nodes != *facts.fencer.guarded_remotes() {

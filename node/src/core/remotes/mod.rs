@@ -4,6 +4,7 @@
 //! members how the connections stand. The controller decides what a lost connection means.
 
 mod bridge;
+mod feeds;
 mod interface;
 mod lease_bridge;
 mod leases;
@@ -30,6 +31,7 @@ use super::alerts::AlertEvent;
 use super::message::RemoteMessage;
 use super::remote_io::{Errand, LinkEvent, RemoteInput, RemoteOutput};
 use super::store;
+use feeds::Feeds;
 use lease_bridge::LeaseBridge;
 use links::{RemoteLink, RemoteLinks, Standing};
 use surveys::Surveys;
@@ -49,6 +51,7 @@ pub(super) struct Remotes {
     connections: RemoteLinks,
     surveys: Surveys,
     bridge: LeaseBridge,
+    feeds: Feeds,
     /// The settings last sent to this node's remote nodes.
     terms: Terms,
     /// The boots of remote nodes that the attribute store knows.
@@ -74,9 +77,11 @@ impl Remotes {
             Event::LinksWanted(node) => self.send_links(facts, node, out),
             Event::PeerResponded(node) => {
                 self.connections.links.values_mut().for_each(|link| link.note_witness(node));
+                self.note_version(now, facts, node);
             }
             Event::Update => {
                 self.end_surveys(now, facts, out);
+                self.query_feeds(now, facts, out);
                 out.push(Effect::Continue(Event::UpdateLinks));
             }
             Event::UpdateLinks => self.update_remote_links(now, facts, out),
@@ -323,6 +328,13 @@ impl Remotes {
             }
             RemoteMessage::Probed { survey, is_reached } => {
                 self.surveys.note_response(survey, from, is_reached);
+            }
+            RemoteMessage::FeedsWanted(query) => {
+                let (by, ages_ms) = (facts.settings.incarnation, self.feeds.ages_ms(now.monotonic));
+                facts.send_remote_message(from, RemoteMessage::Feeds { query, by, ages_ms }, out);
+            }
+            RemoteMessage::Feeds { query, by, ages_ms } => {
+                self.note_feeds(now, facts, (from, by), query, ages_ms);
             }
         }
     }

@@ -62,7 +62,7 @@ impl Remotes {
                 let message = RemoteMessage::Probed { survey, is_reached: stamp.is_some() };
                 facts.send_remote_message(asker, message, out);
             }
-            (Errand::Lease(name), Some(stamp)) => self.bridge.note_stamp(name, stamp),
+            (Errand::Lease(name), Some(stamp)) => self.feeds.note_stamp(name, stamp),
             (Errand::Lease(_), None) => {}
         }
     }

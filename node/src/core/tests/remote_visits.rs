@@ -5,9 +5,9 @@ use crmd::core::attributes::Changed;
 use model::remote::{
     Armed, Endpoint, FromRemote, Greeting, LinkError, Request, Response, Session, Stamp,
 };
-use model::{BootId, ExecutorId, ExecutorReport, Monotonic, NodeId};
+use model::{BootId, ExecutorId, ExecutorReport, Incarnation, Monotonic, NodeId};
 
-use crate::core::message::{Outcome, PeerMessage, RemoteMessage};
+use crate::core::message::{FeedQuery, Outcome, PeerMessage, RemoteMessage};
 use crate::core::testing::{Cluster, FENCED};
 use crate::core::{Errand, Input, LinkEvent, Output, RemoteInput, RemoteOutput};
 
@@ -16,7 +16,11 @@ const STAMP: Stamp = Stamp { boot: GREETING.boot, at: Monotonic(5) };
 
 /// Returns a pair with the remote node `far`, its DC and its other node. The DC is connecting.
 fn connecting() -> (Cluster, NodeId, NodeId) {
-    let mut cluster = Cluster::with(2, FENCED, &[]);
+    connecting_among(2)
+}
+
+fn connecting_among(nodes: u32) -> (Cluster, NodeId, NodeId) {
+    let mut cluster = Cluster::with(nodes, FENCED, &[]);
     let (dc, other) = (cluster.dc(), cluster.follower());
     let far = "<primitive id='far' class='ocf' provider='pacemaker' type='remote'/>";
     cluster.change(dc, &format!("<resources>{far}</resources>"));
@@ -32,10 +36,9 @@ fn link_input(cluster: &Cluster, router: NodeId, event: LinkEvent) -> Input {
     Input::Remote(RemoteInput::Link { name: "far".into(), attempt, event })
 }
 
-/// Returns a pair whose router is lost and cannot be fenced, and its survivor. The log has the
-/// watchdog of `far`. `prepare` gets the survivor and the router before the loss.
-fn surviving(prepare: impl FnOnce(&mut Cluster, NodeId, NodeId)) -> (Cluster, NodeId) {
-    let (mut cluster, router, survivor) = connecting();
+/// Returns a cluster whose log has the watchdog of `far`, its router and another node.
+fn guarded(nodes: u32) -> (Cluster, NodeId, NodeId) {
+    let (mut cluster, router, other) = connecting_among(nodes);
     let up = link_input(&cluster, router, LinkEvent::Up(GREETING));
     cluster.input(router, up);
     let (authority, _) = cluster.core(router).remotes.links()["far"].joined_by.unwrap();
@@ -47,6 +50,13 @@ fn surviving(prepare: impl FnOnce(&mut Cluster, NodeId, NodeId)) -> (Cluster, No
         cluster.input(router, input);
     }
     cluster.run(1_000);
+    (cluster, router, other)
+}
+
+/// Returns a pair whose router is lost and cannot be fenced, and its survivor. The log has the
+/// watchdog of `far`. `prepare` gets the survivor and the router before the loss.
+fn surviving(prepare: impl FnOnce(&mut Cluster, NodeId, NodeId)) -> (Cluster, NodeId) {
+    let (mut cluster, router, survivor) = guarded(2);
     prepare(&mut cluster, survivor, router);
     cluster.devices_work = false;
     cluster.power_off(router);
@@ -143,6 +153,7 @@ fn a_survivor_extends_no_lease_if_its_peer_would_not_wait_for_that() {
     let (mut cluster, survivor) = surviving(|_, _, _| {});
     cluster.view(&[survivor], false);
     assert!(!cluster.core(survivor).bridges_leases(), "it has no quorum");
+    cluster.power_off(survivor);
     cluster.start(survivor, false);
     cluster.view(&[survivor], true);
     cluster.run(2_000);
@@ -154,4 +165,45 @@ fn a_router_tells_a_remote_node_without_a_remote_token_which_wait_the_log_has() 
     surviving(|cluster, _, router| {
         assert_eq!(cluster.core(router).remotes.links()["far"].timing.recorded_ms, Some(16_500));
     });
+}
+
+#[test]
+fn a_survivor_extends_leases_after_a_restart_of_its_daemon() {
+    let (mut cluster, survivor) = surviving(|cluster, _, router| {
+        // A later entry makes the survivor store that the earlier ones are committed.
+        let web = "<primitive id='web' class='ocf' provider='sim' type='Thing'/>";
+        cluster.change(router, &format!("<resources>{web}</resources>"));
+        cluster.run(1_000);
+    });
+    cluster.start(survivor, false);
+    cluster.view(&[survivor], true);
+    cluster.run(2_000);
+    assert!(cluster.core(survivor).bridges_leases());
+}
+
+#[test]
+fn any_member_extends_the_lease_of_a_node_without_a_router_and_reports_that() {
+    let (mut cluster, router, _) = guarded(3);
+    let rest: Vec<NodeId> = (1..=3).map(NodeId).filter(|node| *node != router).collect();
+    assert!(rest.iter().all(|node| !cluster.core(*node).bridges_leases()));
+    cluster.devices_work = false;
+    cluster.power_off(router);
+    cluster.view(&rest, true);
+    cluster.run(1_000);
+    assert!(rest.iter().all(|node| cluster.core(*node).bridges_leases()));
+
+    let (asker, visitor, errand) = (rest[0], rest[1], Errand::Lease("far".into()));
+    let visited = RemoteInput::Visited { errand: errand.clone(), stamp: Some(STAMP) };
+    cluster.input(visitor, Input::Remote(visited));
+    let made = visits(&mut cluster, visitor, Input::Remote(RemoteInput::Sound));
+    assert_eq!(made, [(errand, Some(STAMP))]);
+
+    let query = FeedQuery { by: Incarnation(1), at: Monotonic(9) };
+    let message = PeerMessage::Remotes(RemoteMessage::FeedsWanted(query));
+    let (by, ages_ms) = (cluster.core(visitor).settings().incarnation, [("far".into(), 0)].into());
+    let response = PeerMessage::Remotes(RemoteMessage::Feeds { query, by, ages_ms });
+    let sent = outputs(&mut cluster, visitor, Input::Peer { from: asker, message });
+    assert!(sent.iter().any(
+        |one| matches!(one, Output::Send { to, message, .. } if *to == asker && *message == response)
+    ));
 }

@@ -167,7 +167,7 @@ fn the_wait_for_the_watchdog_of_a_connected_remote_node_has_a_deadline() {
     let (node, request) = (NodeId(11), request(11, Action::Reboot, true));
     let (boot, life) = (request.target.boot.unwrap(), model::Incarnation(1));
     let guard = WatchdogGuarantee { node, boot, life, watchdog_ms: 2_000, ends_after_ms: 5_000 };
-    let remote = GuardedRemote { name: "n11".into(), is_connected: true };
+    let remote = GuardedRemote { name: "n11".into(), is_connected: true, unfed: None };
     world.send_event(NodeId(1), Event::WatchdogGuarantees(vec![guard]));
     world.send_event(NodeId(1), Event::GuardedRemotes([(node, remote)].into()));
     let timeout_ms = request.timeout_ms;
