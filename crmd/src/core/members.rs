@@ -82,7 +82,6 @@ impl Controller {
         self.in_flight.clear();
         self.fencings = Fencings::default();
         self.quarantines = Quarantines::default();
-        self.tickets.forget_fencings();
         self.reunion = Reunion::default();
         self.watchdogs.end_all_waits();
         self.remotes.end_watch();

@@ -239,7 +239,7 @@ impl Controller {
         self.note_unclean_remotes(&graph);
         self.planning.recheck(self.recheck_time(now, &graph), &asked);
         self.forget_needless_fencings(&graph, out);
-        self.note_ticket_fencings(&asked.document, &graph);
+        self.note_ticket_fencings(&asked.document, &graph, out);
         self.note_quarantine_probes(&graph);
         self.in_flight.keep_delays_of(&graph);
         let terms = Terms::new(plan, self.planning.begin_transition(), asked.relations.clone());

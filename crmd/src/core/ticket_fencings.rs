@@ -1,63 +1,109 @@
-//! Keeps a fencing for `loss-policy=fence` due while the executor stops the resource by itself.
+//! Keeps a fencing for `loss-policy=fence` due after the resource has been stopped in another way.
 //!
-//! The scheduler fences a node only while the resource is active there. The executor's stop would
-//! therefore cancel a slow or failing fencing. So the scheduler does not see that stop as long as
-//! each plan fences the node. A stop that precedes the first such plan causes no fencing.
+//! The scheduler fences a node only while the resource is active there. A stop by the executor or by
+//! a coordinator would therefore cancel a slow or failing fencing. So a DC marks the resource in a
+//! transient attribute of the node, and no DC shows the scheduler the stop of a marked resource. A
+//! stop that precedes the first plan with the fencing causes none.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cib::Element;
-use model::NodeId;
-use model::operation::UNPLANNED_TRANSITION_KEY;
+use model::{AgentAction, NodeId};
 
 use super::controller::Controller;
 use super::graph::{ActionKind, GraphAction, TransitionGraph};
 use super::in_flight::executing_node;
+use super::interface::{Duty, Effect};
 use super::journal::base_id;
-use super::scheduler_input::{history, history_mut, newest, shows_activity};
-use super::status::is_state_of;
+use super::scheduler_input::{has_history, history, newest, show_success, shows_activity};
+use super::status::state_of;
 
-/// Returns the `<lrm_resources>` element of a node in the scheduler's input.
-fn histories(input: &Element, node: NodeId) -> Option<&Element> {
-    let id = node.to_string();
-    let state = input.child("status")?.children().find(|state| is_state_of(state, &id))?;
-    state.at(&["lrm", "lrm_resources"])
+/// The beginning of the name of a mark. The ID of the resource follows. The value is the action that
+/// has given the resource its role.
+const MARK_PREFIX: &str = "#ticket-fencing-";
+
+/// Returns the histories of the resources on a node.
+fn histories(section: &Element, node: NodeId) -> impl Iterator<Item = &Element> {
+    let all = state_of(section, node).and_then(|state| state.at(&["lrm", "lrm_resources"]));
+    all.into_iter().flat_map(Element::children)
+}
+
+/// Returns the action that gives an active resource the role which its history shows.
+fn activation(history: &Element) -> AgentAction {
+    // OCF exit codes 8 and 9 are those of a promoted instance.
+    let is_promoted = newest(history, |_| true).is_some_and(|last| {
+        last.get("operation") == Some("promote") || matches!(last.get("rc-code"), Some("8" | "9"))
+    });
+    if is_promoted { AgentAction::Promote } else { AgentAction::Start }
 }
 
 impl Controller {
-    /// Records the active resources without their ticket on the nodes that a plan fences.
-    pub(super) fn note_ticket_fencings(&mut self, input: &Element, graph: &TransitionGraph) {
-        let is_real = |one: &&GraphAction| one.kind == ActionKind::Cluster && one.is_fencing();
-        let mut holders = Vec::new();
-        for node in graph.actions.values().filter(is_real).filter_map(executing_node) {
-            let resources = self.fenced_for_tickets();
-            let all = histories(input, node).into_iter().flat_map(Element::children);
-            let own = all.filter(|one| one.id().is_some_and(|id| resources.contains(base_id(id))));
-            holders.extend(own.filter(|one| shows_activity(one)).map(|one| (node, one.clone())));
-        }
-        self.tickets.note_fencings(holders);
+    /// Returns the node, the resource and the value of each mark.
+    fn ticket_marks(&self) -> impl Iterator<Item = (NodeId, &str, &str)> {
+        self.attributes.nodes().flat_map(move |node| {
+            self.attributes.names(node).filter_map(move |name| {
+                Some((node, name.strip_prefix(MARK_PREFIX)?, self.attributes.get(node, name)?))
+            })
+        })
     }
 
-    /// Shows these resources as they were before their executors stopped or demoted them.
-    pub(super) fn keep_ticket_fencings(&self, section: &mut Arc<Element>) {
-        let holders = self.tickets.fenced_holders();
-        if holders.is_empty() {
+    /// Marks the active resources without their ticket on the members that a plan fences, and removes
+    /// the marks that no longer call for a fencing.
+    pub(super) fn note_ticket_fencings(
+        &mut self,
+        input: &Element,
+        graph: &TransitionGraph,
+        out: &mut Vec<Effect>,
+    ) {
+        let Some(section) = input.child("status").filter(|_| self.duty() == Duty::Dc) else {
+            return;
+        };
+        let is_real = |one: &&GraphAction| one.kind == ActionKind::Cluster && one.is_fencing();
+        let fenced: BTreeSet<NodeId> =
+            graph.actions.values().filter(is_real).filter_map(executing_node).collect();
+        if fenced.is_empty() && self.ticket_marks().next().is_none() {
             return;
         }
         let resources = self.fenced_for_tickets();
-        for (node, before) in holders {
-            let id = before.id().unwrap_or_default();
-            let last = history(section, *node, id).and_then(|all| newest(all, |_| true));
-            let is_unplanned =
-                last.is_some_and(|one| one.get("transition-key") == Some(UNPLANNED_TRANSITION_KEY));
+        let is_member = |node: NodeId| self.nodes.view().members.contains_key(&node);
+        let mut changes: BTreeMap<(NodeId, String), Option<String>> = BTreeMap::new();
+        for (node, id, _) in self.ticket_marks() {
+            // A plan decides nothing about a node whose executor has not reported to this DC.
+            let is_silent = self.members.all().any(|(one, state)| one == node && state.is_silent());
+            let is_known = is_member(node) && !is_silent && has_history(section, node, id);
+            let is_spared = is_known && !fenced.contains(&node);
+            if is_spared || self.is_empty(node) || !resources.contains(base_id(id)) {
+                changes.insert((node, id.to_owned()), None);
+            }
+        }
+        for &node in fenced.iter().filter(|node| is_member(**node) && !self.is_empty(**node)) {
+            for one in histories(section, node).filter(|one| shows_activity(one)) {
+                if let Some(id) = one.id().filter(|id| resources.contains(base_id(id))) {
+                    changes.insert((node, id.to_owned()), Some(activation(one).to_string()));
+                }
+            }
+        }
+        for ((node, id), value) in changes {
+            self.set_attribute(node, &format!("{MARK_PREFIX}{id}"), value, out);
+        }
+    }
+
+    /// Shows the marked resources in the role that they had before their stop or demotion. A
+    /// coordinator does not fence for a ticket, and so sees the real state.
+    pub(super) fn keep_ticket_fencings(&self, section: &mut Arc<Element>) {
+        if self.duty() != Duty::Dc || self.ticket_marks().next().is_none() {
+            return;
+        }
+        let resources = self.fenced_for_tickets();
+        for (node, id, action) in self.ticket_marks() {
+            let last = history(section, node, id).and_then(|all| newest(all, |_| true));
+            let is_released =
+                last.is_some_and(|one| matches!(one.get("operation"), Some("stop" | "demote")));
             // An active resource on a node that has been fenced would cause a second fencing.
-            let is_unfenced = self.nodes.view().members.contains_key(node) && !self.is_empty(*node);
-            if is_unplanned
-                && is_unfenced
-                && resources.contains(base_id(id))
-                && let Some(shown) = history_mut(Arc::make_mut(section), *node, id)
-            {
-                shown.clone_from(before);
+            let is_unfenced = self.nodes.view().members.contains_key(&node) && !self.is_empty(node);
+            if is_released && is_unfenced && resources.contains(base_id(id)) {
+                show_success(Arc::make_mut(section), node, id, action, &self.identity.uuid);
             }
         }
     }
@@ -65,9 +111,11 @@ impl Controller {
 
 #[cfg(test)]
 mod tests {
-    use model::{BootId, Operation};
+    use model::operation::UNPLANNED_TRANSITION_KEY;
+    use model::{BootId, Generation, Operation, Term};
 
     use super::*;
+    use crate::core::attributes::Changed;
     use crate::core::interface::Event;
     use crate::core::testing::{
         CONFIG, World, cluster_event, fence_requests, graph, operation, planned, with_nodes,
@@ -118,6 +166,66 @@ mod tests {
         world.advance(10);
         assert!(!is_fencing_due(&world));
         assert!(planned(&world).iter().any(|one| one.starts_with("start web")));
+        assert_eq!(world.controller.ticket_marks().count(), 0);
+    }
+
+    /// Returns the controller of another node, which has the attributes that `former` has set.
+    fn successor(former: &World) -> World {
+        let mut world = World::new();
+        let config = former.controller.config.document().unwrap();
+        world.handle(Event::Config(Arc::new(Element::clone(config))));
+        world.set_view(&[1, 2, 3], true);
+        world.records.clone_from(&former.records);
+        world.handle(Event::NodeRecords(former.records.clone()));
+        for effect in &former.effects {
+            if let Effect::SetAttribute(one) = effect {
+                let (node, name, value) = (one.node, one.name.clone(), one.value.clone());
+                world.handle(Event::Attribute(Changed { node, set: None, name, value }));
+            }
+        }
+        world
+    }
+
+    #[test]
+    fn the_next_dc_fences_although_the_resource_has_stopped() {
+        let (mut former, stop) = without_ticket();
+        replan(&mut former, &cluster_event(1, "stonith", 2));
+        let mut world = successor(&former);
+        let stopped = world.record_of(&stop, 0);
+        world.histories.insert(NodeId(2), vec![stopped]);
+        world.lead(2);
+        world.advance(10);
+        assert!(is_fencing_due(&world));
+    }
+
+    #[test]
+    fn a_coordinator_leaves_the_fencing_to_the_next_dc() {
+        let (mut world, stop) = without_ticket();
+        replan(&mut world, &cluster_event(1, "stonith", 2));
+        let stopped = world.record_of(&stop, 0);
+        world.histories.insert(NodeId(2), vec![stopped]);
+        let (duty, generation, term) = (Duty::Coordinator, Generation(1), Term(1));
+        world.handle(Event::TakeOver { duty, generation, term });
+        world.advance(10);
+        assert_eq!(world.controller.ticket_marks().count(), 1);
+        world.lead(2);
+        world.advance(10);
+        assert!(is_fencing_due(&world));
+    }
+
+    #[test]
+    fn a_promoted_instance_is_marked_with_its_role() {
+        for (operation, rc, expected) in [
+            ("promote", 0, AgentAction::Promote),
+            ("monitor", 8, AgentAction::Promote),
+            ("demote", 0, AgentAction::Start),
+        ] {
+            let history = format!(
+                "<lrm_resource id='db'><lrm_rsc_op id='db_last_0' operation='{operation}' \
+                 call-id='1' rc-code='{rc}' op-status='0' interval='0'/></lrm_resource>"
+            );
+            assert_eq!(activation(&cib::parse(&history).unwrap()), expected, "{operation}");
+        }
     }
 
     #[test]
