@@ -293,8 +293,8 @@ fn change(
         return Err(no_such_ticket(&id));
     }
     require_force(options, &edit, state.as_ref())?;
-    edit.manual = source.is_live() && booth_mode::is_manual(&edit);
     let now = WallTime(Timestamp::now().as_millisecond());
+    edit.manual = source.is_live() && booth_mode::is_manual(&edit, state.as_ref(), now);
     let warning = source.change_ticket(&edit, now).map_err(|error| {
         fail(error.code(), format!("Could not modify ticket: {}", error.chain()))
     })?;

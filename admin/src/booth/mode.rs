@@ -1,8 +1,8 @@
 //! Decides from booth's files whether a ticket is manual, and so never expires.
 //!
 //! boothd grants a manual ticket with the same arguments as an automatic one, but never renews it,
-//! and its `expires` has already passed. Only the files tell the two apart. If they leave a doubt,
-//! the ticket expires: that can stop a service, but cannot run it on two sites.
+//! and its `expires` has already passed. Only the files tell it from a delayed automatic grant. If
+//! they leave a doubt, the ticket expires: that can stop a service, but cannot run it on two sites.
 
 use std::fs;
 use std::os::unix::fs::MetadataExt as _;
@@ -38,14 +38,20 @@ pub(super) enum Doubt<'a> {
     UnknownTicket,
     #[error("it is manual in '{}', but not in '{}'", manual.display(), automatic.display())]
     Disagreement { manual: &'a Path, automatic: &'a Path },
+    #[error("booth has granted it as an automatic one, or its file has changed since the grant")]
+    GrantedAsAutomatic,
 }
 
 impl Doubt<'_> {
     /// Returns the warning for a ticket that is manual, or may be.
     pub(super) fn problem(&self, ticket: &str) -> Problem {
         let message = format!("ticket {ticket} expires here even in manual mode: {self}");
-        let remedy = "Correct the files in /etc/booth. If the ticket is manual and has expired, \
-                      revoke it and grant it again";
+        let remedy = if matches!(self, Self::GrantedAsAutomatic) {
+            "Revoke the ticket, restart booth on all sites and arbitrators, and grant it again"
+        } else {
+            "Correct the files in /etc/booth. If the ticket is manual and has expired, revoke it \
+             and grant it again"
+        };
         let subject = Subject::Ticket(ticket.to_owned());
         Problem::new(ProblemKind::BoothSetting, Severity::Warning, subject, message)
             .with_remedy(Remedy::manual(remedy))

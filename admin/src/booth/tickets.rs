@@ -13,6 +13,7 @@ use status::tickets::dependents::constraints;
 use status::tickets::{Ticket, site_id};
 
 use super::members::members;
+use super::mode::{Doubt, Mode};
 use super::program::{program, run};
 use super::{BoothError, DAEMON_ATTRIBUTE, Instance, TicketModes};
 use crate::{DEFAULT_WAIT_TIMEOUT, Error, Result, Session};
@@ -162,7 +163,11 @@ pub(crate) fn expired_in_doubt(paths: &Paths, cib: &Element) -> Vec<Problem> {
         if !state.is_expired() || state.get("owner").is_none() {
             return None;
         }
-        Some(modes.mode(state.get(DAEMON_ATTRIBUTE), id).err()?.problem(id))
+        match modes.mode(state.get(DAEMON_ATTRIBUTE), id) {
+            Ok(Mode::Automatic) => None,
+            Ok(Mode::Manual) => Some(Doubt::GrantedAsAutomatic.problem(id)),
+            Err(doubt) => Some(doubt.problem(id)),
+        }
     };
     cib::tickets::states(cib).filter_map(problem).collect()
 }
@@ -201,7 +206,8 @@ mod tests {
 
     #[test]
     fn a_manual_ticket_that_has_expired_here_is_shown_with_the_cause() {
-        let (ticket, _) = shown(CONFIG, "expired='true'");
+        let (ticket, problems) = shown(CONFIG, "expired='true'");
+        assert!(problems[0].message.contains("expires here even in manual mode"), "{problems:?}");
         assert_eq!(ticket.state, status::tickets::TicketState::Expired);
         let (_, problems) = shown(&format!("\u{feff}{CONFIG}"), "expired='true'");
         assert!(problems[0].message.contains("byte-order mark"), "{problems:?}");

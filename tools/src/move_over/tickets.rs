@@ -1,6 +1,7 @@
 //! Saves the states of tickets for a migration, because `cib.xml` does not have them.
 
 use cib::Element;
+use model::WallTime;
 use model::ticket::{EXPIRED, EXPIRES, TicketEdit, VALID_UNTIL};
 use status::summary_text;
 
@@ -8,12 +9,13 @@ use crate::booth_mode;
 
 /// Returns the edits that recreate the tickets of a live CIB.
 pub(super) fn to_save(document: &Element, is_systole: bool) -> Vec<TicketEdit> {
+    let now = WallTime(jiff::Timestamp::now().as_millisecond());
     let edit = |state: &Element| {
         let mut set = cib::tickets::attributes(state);
         let is_limited = set.get(VALID_UNTIL).is_some();
         [EXPIRED, VALID_UNTIL].into_iter().for_each(|name| set.remove(name));
         let edit = TicketEdit { ticket: state.id()?.to_owned(), set, ..TicketEdit::default() };
-        let manual = if is_systole { !is_limited } else { booth_mode::is_manual(&edit) };
+        let manual = if is_systole { !is_limited } else { booth_mode::is_manual(&edit, None, now) };
         Some(TicketEdit { manual, ..edit })
     };
     cib::tickets::states(document).filter_map(edit).collect()
