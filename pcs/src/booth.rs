@@ -3,6 +3,7 @@
 
 mod syntax;
 mod timing;
+mod values;
 
 use cib::Element;
 use serde::Serialize;
@@ -100,7 +101,16 @@ impl Config {
 
     /// Returns an option of a ticket, or else that of the sections `__defaults__` before it.
     pub fn ticket_option(&self, ticket: &str, name: &str) -> Option<&str> {
-        let position = self.tickets.iter().position(|one| one.name == ticket)?;
+        self.option_at(self.position_of(ticket)?, name)
+    }
+
+    fn position_of(&self, ticket: &str) -> Option<usize> {
+        self.tickets.iter().position(|one| one.name == ticket)
+    }
+
+    /// Returns the option that is in effect at the end of the section at `position`.
+    fn option_at(&self, position: usize, name: &str) -> Option<&str> {
+        let ticket = self.tickets.get(position)?.name.as_str();
         let sections = self.tickets.iter().take(position + 1);
         let sections = sections.filter(|one| one.name == ticket || one.name == DEFAULTS);
         let found = sections.flat_map(|one| &one.options).rfind(|(key, _)| key == name);

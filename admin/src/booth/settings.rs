@@ -40,7 +40,10 @@ pub(crate) fn problems(name: &str, config: &Config) -> Vec<Problem> {
             "Create a key of 8 to 64 bytes with mode 0600, and name it as 'authfile'",
         ));
     }
-    problems.extend(config.validate().err().map(|error| {
+    let invalid: Vec<_> =
+        config.ticket_names().filter_map(|ticket| config.timing(ticket).err()).collect();
+    let other = config.validate().err().filter(|error| !invalid.contains(error));
+    problems.extend(other.map(|error| {
         warning(format!("booth does not start with its configuration: {error}"), "Correct that")
     }));
     for ticket in config.ticket_names().filter(|ticket| !config.is_manual(ticket)) {
@@ -52,8 +55,7 @@ pub(crate) fn problems(name: &str, config: &Config) -> Vec<Problem> {
             ));
         }
     }
-    let invalid = config.ticket_names().filter_map(|ticket| config.timing(ticket).err());
-    problems.extend(invalid.map(|error| warning(error.to_string(), "Correct the ticket")));
+    problems.extend(invalid.iter().map(|error| warning(error.to_string(), "Correct the ticket")));
     problems
 }
 

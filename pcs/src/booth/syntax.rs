@@ -5,7 +5,7 @@
 
 use std::borrow::Cow;
 
-use super::{Config, DEFAULTS, GLOBAL_OPTIONS, TICKET_NAME_MAX, Ticket, VALUE_MAX};
+use super::{Config, DEFAULTS, GLOBAL_OPTIONS, TICKET_NAME_MAX, Ticket, values};
 use crate::message::{BoothMessage, TICKET_OPTIONS};
 
 /// The maximum length of a line with its line break. booth reads the rest of a longer line as
@@ -41,7 +41,7 @@ fn write_value(value: &str) -> Cow<'_, str> {
 }
 
 impl Config {
-    /// Parses a configuration file. [`Self::validate`] checks the names in it.
+    /// Parses a configuration file. [`Self::validate`] checks its names and values.
     ///
     /// # Errors
     /// Returns an error if a line is neither `name = value` nor a comment.
@@ -59,6 +59,7 @@ impl Config {
                 continue;
             }
             let pair = line.split_once('=').and_then(|(name, rest)| {
+                let rest = Some(rest).filter(|rest| !trim(rest).is_empty())?;
                 // Only a comment may have bytes that are not UTF-8, because an edit would lose them.
                 let is_text = |value: &&str| !value.contains(char::REPLACEMENT_CHARACTER);
                 Some((trim(name), read_value(rest).filter(is_text)?.to_owned()))
@@ -77,7 +78,7 @@ impl Config {
         Ok(config)
     }
 
-    /// Checks the names of the options and tickets, and the lengths of the values.
+    /// Checks the names of the options and tickets, the values, and the times of each section.
     ///
     /// # Errors
     /// Returns the first part with which booth does not start.
@@ -90,11 +91,15 @@ impl Config {
             if !known.contains(&name.as_str()) {
                 return Err(BoothMessage::UnexpectedOption { name: name.clone() });
             }
-            if value.len() > VALUE_MAX {
-                let (name, value) = (name.clone(), value.clone());
-                let expected = "at most 64 bytes, which is booth's limit";
-                return Err(BoothMessage::TicketValueInvalid { name, value, expected });
-            }
+            values::check(name, value)?;
+        }
+        if self.values("transport").count() > 1 {
+            return Err(BoothMessage::UnexpectedOption { name: "transport".to_owned() });
+        }
+        let mut members = std::collections::BTreeSet::new();
+        let mut addresses = self.values("site").chain(self.values("arbitrator"));
+        if let Some(address) = addresses.find(|address| !members.insert(*address)) {
+            return Err(BoothMessage::AddressDuplication { addresses: vec![address.to_owned()] });
         }
         let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '/');
         let mut seen = std::collections::BTreeSet::new();
@@ -105,6 +110,10 @@ impl Config {
             if !seen.insert(name) {
                 return Err(BoothMessage::TicketDuplicate { name: name.clone() });
             }
+        }
+        // booth also checks the times of `__defaults__` and of manual tickets.
+        for (position, section) in self.tickets.iter().enumerate() {
+            self.timing_at(&section.name, Some(position))?;
         }
         Ok(())
     }
@@ -151,6 +160,8 @@ mod tests {
             ("ticket = a\nmode = manual\nmode = other", "a"),
             ("ticket = a\nport = 9929\nmode = manual", "a*"),
             ("ticket = a\nmode = manual\0x", "a*"),
+            ("ticket = a\nmode = ''\nretries = 0x5\nexpire = ' 600'", "a"),
+            ("transport = UDP\nticket = a\nweights = 1, 2;3\nattr-prereq = auto a eq b # c", "a"),
             ("# caf\u{fffd}\nticket = a/b\nmode = manual", "a/b*"),
             ("ticket = __defaults__\nmode = manual\nticket = a\nticket = b\nmode = auto", "a* b"),
             ("ticket = a\nticket = __defaults__\nmode = manual\nticket = b", "a b*"),
@@ -179,6 +190,18 @@ mod tests {
             "mode = manual\nticket = a",
             "ticket = a\nmode = manual\nticket = a",
             "\u{feff}ticket = a",
+            "ticket = a\nmode =",
+            "site = 10.0.0.1 # north",
+            "site = 10.0.0.1\narbitrator = 10.0.0.1",
+            "transport = tcp",
+            "transport = udp\ntransport = udp",
+            "ticket = a\nretries = 08",
+            "ticket = a\nweights = 1,2,3 # c",
+            "ticket = a\nattr-prereq = auto a eq",
+            "ticket = a\nattr-prereq = AUTO a eq b",
+            "ticket = a\nexpire = x\nexpire = 600",
+            "ticket = a\nmode = manual\nexpire = 60",
+            "ticket = __defaults__\nexpire = 60\nticket = a\nexpire = 600",
         ] {
             assert_eq!(tickets(text), None, "{text:?}");
         }

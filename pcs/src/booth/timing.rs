@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::Config;
+use super::{Config, values};
 use crate::message::BoothMessage;
 
 const DEFAULT_EXPIRE: Duration = Duration::from_secs(600);
@@ -23,35 +23,24 @@ pub struct Timing {
     pub retries: u32,
 }
 
-/// Parses whole seconds such as `60`, or milliseconds such as `500ms`.
-fn parse_time(text: &str) -> Option<Duration> {
-    match text.strip_suffix("ms") {
-        Some(ms) => Some(Duration::from_millis(ms.parse::<u32>().ok()?.into())),
-        None => Some(Duration::from_secs(text.parse::<u32>().ok()?.into())),
-    }
-}
-
 impl Config {
     /// Returns the times of a ticket.
     ///
     /// # Errors
     /// Returns an error if booth would refuse to start with these times.
     pub fn timing(&self, ticket: &str) -> Result<Timing, BoothMessage> {
-        let invalid = |name: &str, value: &str, expected| BoothMessage::TicketValueInvalid {
-            name: name.to_owned(),
-            value: value.to_owned(),
-            expected,
-        };
-        let time = |name| {
-            let Some(value) = self.ticket_option(ticket, name) else { return Ok(None) };
-            let time = parse_time(value).filter(|time| name == "acquire-after" || !time.is_zero());
-            time.map(Some).ok_or_else(|| invalid(name, value, "seconds without a unit, such as 60"))
-        };
-        let retries = match self.ticket_option(ticket, "retries") {
-            None => DEFAULT_RETRIES,
-            Some(value) => (value.parse().ok().filter(|count| (3..=100).contains(count)))
-                .ok_or_else(|| invalid("retries", value, "a number from 3 to 100"))?,
-        };
+        self.timing_at(ticket, self.position_of(ticket))
+    }
+
+    /// Returns the times at the end of the section at `position`, or booth's defaults without one.
+    pub(super) fn timing_at(
+        &self,
+        ticket: &str,
+        position: Option<usize>,
+    ) -> Result<Timing, BoothMessage> {
+        let option = |name: &str| self.option_at(position?, name);
+        let time = |name: &str| option(name).map(|value| values::time(name, value)).transpose();
+        let retries = option("retries").map_or(Ok(DEFAULT_RETRIES), values::retries)?;
         let expire = time("expire")?.unwrap_or(DEFAULT_EXPIRE);
         let timing = Timing {
             expire,
