@@ -186,6 +186,13 @@ mod tests {
         world
     }
 
+    fn fences_as_dc(world: &mut World) -> bool {
+        world.graphs.extend([(); 3].map(|()| graph(&cluster_event(1, "stonith", 2))));
+        world.lead(2);
+        world.advance(10);
+        is_fencing_due(world)
+    }
+
     #[test]
     fn the_next_dc_fences_although_the_resource_has_stopped() {
         let (mut former, stop) = without_ticket();
@@ -193,9 +200,7 @@ mod tests {
         let mut world = successor(&former);
         let stopped = world.record_of(&stop, 0);
         world.histories.insert(NodeId(2), vec![stopped]);
-        world.lead(2);
-        world.advance(10);
-        assert!(is_fencing_due(&world));
+        assert!(fences_as_dc(&mut world));
     }
 
     #[test]
@@ -208,9 +213,7 @@ mod tests {
         world.handle(Event::TakeOver { duty, generation, term });
         world.advance(10);
         assert_eq!(world.controller.ticket_marks().count(), 1);
-        world.lead(2);
-        world.advance(10);
-        assert!(is_fencing_due(&world));
+        assert!(fences_as_dc(&mut world));
     }
 
     #[test]
