@@ -4,7 +4,7 @@
 use corosync_conf::{Document, Section};
 
 use super::ClusterMessage;
-use super::options::{Pairs, any_error, error, unwritable_names};
+use super::options::{Pairs, any_error, error, unwritable_names, writable};
 use super::setup::set_two_node;
 use crate::message::Message;
 use crate::report::{Failed, Outcome, Report};
@@ -105,7 +105,15 @@ impl Validator<'_> {
         }
     }
 
+    /// Reports values that would change the structure of corosync.conf.
+    fn unwritable_values(&mut self, pairs: &Pairs) {
+        for (name, _) in pairs.iter().filter(|(_, value)| !writable(value)) {
+            self.reports.push(error(ClusterMessage::UnwritableCharacters { what: name.clone() }));
+        }
+    }
+
     fn values(&mut self, pairs: &Pairs, known: &[(&str, AllowedValues)]) {
+        self.unwritable_values(pairs);
         let (needed, others): (Vec<&_>, Vec<&_>) =
             known.iter().partition(|(name, _)| REQUIRED.contains(name));
         for (name, wanted) in needed.into_iter().chain(others) {
@@ -265,6 +273,7 @@ pub fn add(document: &mut Document, request: &DeviceRequest, reports: &mut Vec<R
             &request.options.iter().map(|(name, _)| name.clone()).collect::<Vec<_>>(),
             MODEL,
         );
+        check.unwritable_values(&request.options);
     }
     check.generic(&request.generic);
     if let Some(heuristics) = &request.heuristics {
@@ -435,6 +444,21 @@ mod tests {
         remove(&mut document).unwrap();
         assert_eq!(document.section("quorum").unwrap().get("two_node"), Some("1"));
         assert!(remove(&mut document).is_err());
+    }
+
+    #[test]
+    fn not_even_force_writes_a_value_that_changes_the_structure_of_the_file() {
+        let mut document = Document::parse(PAIR, "corosync.conf").unwrap();
+        add(&mut document, &net(&["algorithm=lms", "host=q"]), &mut Vec::new()).unwrap();
+        let before = document.to_string();
+        let command = DeviceRequest { heuristics: Some(pairs(&["exec_a=x\n}"])), ..net(&[]) };
+        let generic = DeviceRequest { generic: pairs(&["timeout=1\nvotes: 9"]), ..net(&[]) };
+        for request in [net(&["host=q{"]), command, generic] {
+            let (request, mut reports) = (DeviceRequest { force: true, ..request }, Vec::new());
+            assert!(update(&mut document, &request, &mut reports).is_err());
+            assert!(reports[0].text().contains("cannot contain"), "{reports:?}");
+            assert_eq!(document.to_string(), before);
+        }
     }
 
     #[test]
