@@ -6,8 +6,9 @@ use model::remote::{
     Armed, Endpoint, FromRemote, Greeting, LinkError, Request, Response, Session, Stamp,
 };
 use model::{BootId, ExecutorId, ExecutorReport, Incarnation, Monotonic, NodeId};
+use stonithd::core::State;
 
-use crate::core::message::{FeedQuery, Outcome, PeerMessage, RemoteMessage};
+use crate::core::message::{Action, FeedQuery, FenceParams, Outcome, PeerMessage, RemoteMessage};
 use crate::core::testing::{Cluster, FENCED};
 use crate::core::{Errand, Input, LinkEvent, Output, RemoteInput, RemoteOutput};
 
@@ -206,4 +207,62 @@ fn any_member_extends_the_lease_of_a_node_without_a_router_and_reports_that() {
     assert!(sent.iter().any(
         |one| matches!(one, Output::Send { to, message, .. } if *to == asker && *message == response)
     ));
+}
+
+/// Makes an operator on the node `at` request the fencing of `target`.
+fn fence(cluster: &mut Cluster, at: NodeId, target: &str) {
+    let params = FenceParams {
+        target: target.to_owned(),
+        action: stonithd::core::Action::Reboot,
+        timeout_ms: 0,
+        delay_ms: Some(0),
+        tolerance_ms: 0,
+    };
+    cluster.act(at, Action::Fence(params));
+}
+
+/// Returns three nodes whose router is lost, a node that is fencing `far`, and a node that has just
+/// extended the lease of `far`. No fence device works.
+fn fencing_after_a_visit() -> (Cluster, NodeId, NodeId) {
+    let (mut cluster, router, _) = guarded(3);
+    let mut rest: Vec<NodeId> = (1..=3).map(NodeId).filter(|node| *node != router).collect();
+    cluster.devices_work = false;
+    cluster.power_off(router);
+    cluster.view(&rest, true);
+    cluster.run(1_000);
+    rest.sort_by_key(|node| cluster.core(*node).dc() != Some(*node));
+    let (fencer, visitor, errand) = (rest[0], rest[1], Errand::Lease("far".into()));
+    let visited = RemoteInput::Visited { errand: errand.clone(), stamp: Some(STAMP) };
+    cluster.input(visitor, Input::Remote(visited));
+    let made = visits(&mut cluster, visitor, Input::Remote(RemoteInput::Sound));
+    assert_eq!(made, [(errand, Some(STAMP))]);
+    fence(&mut cluster, fencer, "far");
+    (cluster, fencer, visitor)
+}
+
+fn counts_as_off(cluster: &Cluster, fencer: NodeId) -> bool {
+    let records = cluster.core(fencer).fencer().records();
+    records.iter().any(|one| one.request.target.name == "far" && one.state == State::Done)
+}
+
+#[test]
+fn a_remote_node_is_off_a_whole_wait_after_the_last_grant_of_another_member() {
+    let (mut cluster, fencer, visitor) = fencing_after_a_visit();
+    cluster.run(16_400);
+    assert!(!cluster.core(visitor).bridges_leases(), "it knows of the fencing");
+    assert!(!counts_as_off(&cluster, fencer));
+    cluster.run(5_000);
+    assert!(counts_as_off(&cluster, fencer), "{:?}", cluster.core(fencer).fencer().records());
+}
+
+#[test]
+fn a_remote_node_is_not_off_before_every_member_has_responded() {
+    let (mut cluster, fencer, visitor) = fencing_after_a_visit();
+    cluster.run(16_000);
+    cluster.held.insert((visitor, fencer));
+    cluster.run(2_000);
+    assert!(!counts_as_off(&cluster, fencer));
+    cluster.held.clear();
+    cluster.run(5_000);
+    assert!(counts_as_off(&cluster, fencer), "{:?}", cluster.core(fencer).fencer().records());
 }
