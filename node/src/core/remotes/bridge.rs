@@ -19,7 +19,7 @@
 //! So a node does not bridge in these cases:
 //!
 //! - A member, or a voter of the other half, runs an earlier version.
-//! - The log has no record of this boot. A fencer does not ask such a member.
+//! - The log has no record of this boot. The DC does not ask such a member.
 //! - The other half may have continued without this node long ago. See [`super::lease_bridge`].
 //! - Half of the voters are lost, and a device cuts nodes off from their storage. This node would keep
 //!   running after its fencing, and would not know of it.
@@ -179,7 +179,16 @@ impl Facts<'_> {
     /// Returns the other members that a fencer must ask for their grants.
     pub(super) fn other_visitors(&self) -> Vec<NodeId> {
         let members = self.view.members.keys().copied();
-        members.filter(|node| *node != self.settings.me && self.may_visit(*node)).collect()
+        members.filter(|node| *node != self.settings.me && !self.is_unrecorded(*node)).collect()
+    }
+
+    /// Returns `true` if no copy of the log has a record of a member's current boot. Only the DC knows
+    /// that, because the log of any other node may lag behind that of the member.
+    fn is_unrecorded(&self, node: NodeId) -> bool {
+        let is_its_record = |data: &[u8]| matches!(store::decode(data), Ok(Entry::Node(record)) if record.node == node);
+        self.duty == Duty::Dc
+            && !self.may_visit(node)
+            && !self.consensus.unapplied().any(is_its_record)
     }
 
     /// Returns `true` if the log has a record of a member's current boot.

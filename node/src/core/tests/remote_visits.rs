@@ -266,3 +266,23 @@ fn a_remote_node_is_not_off_before_every_member_has_responded() {
     cluster.run(5_000);
     assert!(counts_as_off(&cluster, fencer), "{:?}", cluster.core(fencer).fencer().records());
 }
+
+#[test]
+fn a_fencer_with_a_stale_log_asks_a_member_whose_boot_it_does_not_know() {
+    let (mut cluster, dc, stale) = guarded(3);
+    let all = [1, 2, 3].map(NodeId);
+    let rebooted = all.into_iter().find(|node| ![dc, stale].contains(node)).unwrap();
+    cluster.devices_work = false;
+    cluster.held.insert((dc, stale));
+    cluster.power_off(rebooted);
+    cluster.start(rebooted, false);
+    cluster.view(&all, true);
+    fence(&mut cluster, stale, "far");
+    cluster.run(400);
+    cluster.held.insert((stale, rebooted));
+    cluster.run(400);
+    let sent = cluster.in_flight(stale, rebooted);
+    assert!(
+        sent.iter().any(|one| matches!(one, PeerMessage::Remotes(RemoteMessage::FeedsWanted(_))))
+    );
+}
