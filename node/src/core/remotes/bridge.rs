@@ -2,8 +2,8 @@
 //!
 //! Members *bridge* that time: they visit each remote node that has a watchdog and is not being
 //! fenced, and grant a lease that counts from the previous visit. With a majority, every member visits
-//! the nodes without a connection. A half has no DC, and in a pair it may not even grant leases on its
-//! own connections, so its coordinator visits all nodes.
+//! the nodes whose router is missing or is being fenced. A half has no DC, and in a pair it may not even
+//! grant leases on its own connections, so its coordinator visits all nodes.
 //!
 //! # The safety argument
 //!
@@ -52,12 +52,10 @@ impl Remotes {
     /// Returns the records of the remote nodes whose leases this node extends by visits.
     fn bridged_nodes<'a>(&self, facts: &Facts<'a>) -> Vec<&'a NodeRecord> {
         let is_unfed = |record: &&NodeRecord| {
-            let boot = (record.node, record.boot);
             record.watchdog.is_some()
                 && record.may_run()
                 && record.name.as_ref().is_some_and(|name| !facts.is_target(name))
-                && (facts.lost_voters.is_some()
-                    || facts.controller.remote_boots().all(|connected| connected != boot))
+                && (facts.lost_voters.is_some() || !facts.has_granting_router(record))
         };
         let unfed: Vec<_> = facts.store.records().values().filter(is_unfed).collect();
         if !unfed.is_empty() && self.may_bridge(facts) { unfed } else { Vec::new() }
@@ -169,6 +167,14 @@ impl Facts<'_> {
     /// Returns `true` if any member is fencing the node `name`.
     fn is_target(&self, name: &NodeName) -> bool {
         self.fencer.targets().any(|one| one.name == name.as_str())
+    }
+
+    /// Returns `true` if a remote node is connected, and its router is not being fenced. Such a router
+    /// would grant no lease.
+    fn has_granting_router(&self, record: &NodeRecord) -> bool {
+        let is_fenced = |router: NodeId| self.fencer.targets().any(|one| one.node == Some(router));
+        self.controller.remote_boots().any(|connected| connected == (record.node, record.boot))
+            && !self.controller.router(record.node).is_some_and(is_fenced)
     }
 
     /// Returns `true` if this node's fencer may be waiting for the watchdog of the node `name`.

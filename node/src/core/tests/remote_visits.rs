@@ -286,3 +286,13 @@ fn a_fencer_with_a_stale_log_asks_a_member_whose_boot_it_does_not_know() {
         sent.iter().any(|one| matches!(one, PeerMessage::Remotes(RemoteMessage::FeedsWanted(_))))
     );
 }
+
+#[test]
+fn the_other_members_extend_a_lease_during_a_slow_fencing_of_the_router() {
+    let (mut cluster, router, other) = guarded(3);
+    assert!(!cluster.core(other).bridges_leases());
+    cluster.slow_agents = Some(Vec::new());
+    fence(&mut cluster, other, &format!("n{router}"));
+    cluster.run(500);
+    assert!(cluster.core(other).bridges_leases());
+}
