@@ -4,7 +4,7 @@
 //! router grants it only while it would feed its own watchdog. A lease counts from the request, so
 //! a delayed response extends nothing. It lasts long enough for another router to connect.
 //!
-//! While half of the cluster has no DC, its coordinator extends the lease by visits.
+//! While no router grants a lease, the other members extend it by visits.
 
 use serde::{Deserialize, Serialize};
 

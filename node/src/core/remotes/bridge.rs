@@ -3,7 +3,7 @@
 //! Members *bridge* that time: they visit each remote node that has a watchdog and is not being
 //! fenced, and grant a lease that counts from the previous visit. With a majority, every member visits
 //! the nodes whose router is missing or is being fenced. A half has no DC, and in a pair it may not even
-//! grant leases on its own connections, so its coordinator visits all nodes.
+//! grant leases on its own connections, so its members with the newest log visit all nodes.
 //!
 //! # The safety argument
 //!
@@ -65,8 +65,11 @@ impl Remotes {
     fn may_bridge(&self, facts: &Facts<'_>) -> bool {
         let (me, members) = (facts.settings.me, &facts.view.members);
         let is_awaited = if facts.lost_voters.is_some() {
+            // The coordinator loses its right when its daemon restarts. An older log may lack a device.
+            let could_coordinate =
+                facts.consensus.has_newest_log() && !facts.controller.is_arbitrator(me);
             self.bridge.is_open()
-                && facts.duty == Duty::Coordinator
+                && (facts.duty == Duty::Coordinator || could_coordinate)
                 && facts.awaits_lost_voter
                 && !facts.policy.unfencing
         } else {
@@ -157,7 +160,7 @@ impl Remotes {
 }
 
 impl Facts<'_> {
-    /// Returns `true` if the coordinator of this half, or of the other one, may extend leases.
+    /// Returns `true` if a member of this half, or of the other one, may extend leases.
     pub(super) fn may_be_bridged(&self) -> bool {
         let is_half = 2 * self.view.members.len() <= self.settings.nodelist.len();
         self.lost_voters.is_some()

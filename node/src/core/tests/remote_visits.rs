@@ -296,3 +296,21 @@ fn the_other_members_extend_a_lease_during_a_slow_fencing_of_the_router() {
     cluster.run(500);
     assert!(cluster.core(other).bridges_leases());
 }
+
+#[test]
+fn a_half_extends_leases_after_a_restart_of_the_daemon_of_its_coordinator() {
+    let (mut cluster, router, _) = guarded(4);
+    let mut half: Vec<NodeId> = (1..=4).map(NodeId).filter(|node| *node != router).collect();
+    cluster.devices_work = false;
+    for lost in [router, half.pop().unwrap()] {
+        cluster.power_off(lost);
+    }
+    cluster.view(&half, true);
+    cluster.run(2_000);
+    let coordinator = cluster.core(half[0]).first_survivor().unwrap();
+    assert!(half.iter().all(|node| cluster.core(*node).bridges_leases()));
+    cluster.start(coordinator, false);
+    cluster.view(&half, true);
+    cluster.run(2_000);
+    assert!(half.iter().any(|node| cluster.core(*node).bridges_leases()));
+}
