@@ -38,6 +38,56 @@ pub struct SbdReporter {
     is_withheld: bool,
     /// See [`Self::is_sound`].
     is_sound: bool,
+    token: KnownToken,
+}
+
+/// The token for which the other nodes certainly wait before they count this node as off.
+///
+/// A token that is raised while this node is cut off would otherwise keep its watchdog, and those of
+/// remote nodes, fed after that wait.
+#[derive(Clone, Copy, Debug, Default)]
+enum KnownToken {
+    /// This daemon has had no view. Its first heartbeats carry its token.
+    #[default]
+    Unset,
+    /// The other nodes allow for the current token.
+    Current { token_ms: u64 },
+    /// The token was raised to `token_ms` at `at`. The other nodes may only know `known_ms`.
+    Raised { known_ms: u64, token_ms: u64, at: Duration },
+}
+
+impl KnownToken {
+    /// Follows the current token. `is_recorded` is `false` while the log has a shorter guarantee than
+    /// this node has announced.
+    fn update(&mut self, now: Duration, silence: Silence, is_recorded: impl FnOnce() -> bool) {
+        let token_ms = silence.token_ms;
+        let (known_ms, at) = match *self {
+            Self::Unset => (token_ms, now),
+            Self::Current { token_ms: known_ms } => (known_ms, now),
+            Self::Raised { known_ms, token_ms: last_ms, at } => {
+                (known_ms, if last_ms == token_ms { at } else { now })
+            }
+        };
+        // A member that had missed all heartbeats since the change would have said so by this time.
+        let noticed_at = at + Duration::from_millis(known_ms) + STANDSTILL;
+        let silent = Duration::from_millis(silence.all_ms.max(silence.majority_ms));
+        let is_heard = now.saturating_sub(silent) >= noticed_at;
+        *self = match token_ms <= known_ms || (is_heard && is_recorded()) {
+            true => Self::Current { token_ms },
+            false => Self::Raised { known_ms, token_ms, at },
+        };
+    }
+
+    /// Returns `false` if a majority has been silent for longer than the other nodes may allow for.
+    fn covers(self, silence: Silence) -> bool {
+        match self {
+            Self::Unset | Self::Current { .. } => true,
+            Self::Raised { known_ms, .. } => {
+                Duration::from_millis(silence.majority_ms)
+                    <= Duration::from_millis(known_ms) + STANDSTILL
+            }
+        }
+    }
 }
 
 impl SbdReporter {
@@ -65,7 +115,13 @@ impl SbdReporter {
         let (view, me) = (core.view(), core.settings().me);
         let may_be_split = two_node && !core.is_safe_sole_voter();
         let awake = now.saturating_sub(self.stall_ended);
-        self.is_withheld = !silence.is_some_and(|silence| is_current(view.number, silence, awake));
+        if let Some(silence) = silence {
+            self.token.update(now, silence, || is_guarantee_recorded(core));
+        }
+        let is_valid = |silence: Silence| {
+            is_current(view.number, silence, awake) && self.token.covers(silence)
+        };
+        self.is_withheld = !silence.is_some_and(is_valid);
         let fencings = core.fencer().records();
         self.is_sound =
             !self.is_withheld && state(view, me, false, &fencings) == ClusterState::Healthy;
@@ -85,6 +141,19 @@ pub fn watchdog_guarantee(guard: report::Protection, token_ms: u64) -> Input {
     let times = guard.times_ms(token_ms);
     let (watchdog_ms, ends_after_ms) = times.unwrap_or((0, WatchdogGuarantee::NEVER));
     Input::Guarded { watchdog_ms, ends_after_ms }
+}
+
+/// Returns `false` if the log has a shorter guarantee for this boot than this node has announced.
+fn is_guarantee_recorded(core: &NodeCore) -> bool {
+    let (me, boot) = (core.settings().me, core.settings().boot);
+    let record = core.store.records().get(&me).filter(|record| record.boot == boot);
+    let Some(recorded) = record.and_then(|record| record.watchdog) else { return true };
+    let is_longer = |guard: &WatchdogGuarantee| {
+        (guard.node, guard.boot) == (me, boot)
+            && guard.ends_after_ms != WatchdogGuarantee::NEVER
+            && guard.ends_after_ms > recorded.ends_after_ms
+    };
+    !core.fencer().guards().iter().any(is_longer)
 }
 
 /// Returns `true` if the membership view with the number `view` is still valid. All members must
@@ -122,6 +191,7 @@ fn state(view: &View, me: NodeId, may_be_split: bool, fencings: &[&Record]) -> C
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::core::testing::{Cluster, FENCED};
 
     fn silence(majority_ms: u64, all_ms: u64) -> Silence {
         Silence { view: 7, token_ms: 1_000, majority_ms, all_ms }
@@ -150,6 +220,42 @@ mod tests {
         assert!(is_current(7, raised, Duration::from_secs(60)));
         assert!(is_current(7, raised, Duration::from_secs(1)), "it stood still for a moment");
         assert!(!is_current(7, silence(100, 6_000), Duration::from_secs(60)));
+    }
+
+    #[test]
+    fn a_raised_token_counts_only_when_the_members_and_the_log_have_it() {
+        let raised = |silent_ms| Silence { token_ms: 10_000, ..silence(silent_ms, silent_ms) };
+        let mut token = KnownToken::default();
+        token.update(Duration::from_secs(10), silence(100, 100), || true);
+        for (second, silent_ms, is_recorded, counts) in [
+            (11, 500, true, false),
+            (15, 4_500, true, false),
+            (16, 100, false, false),
+            (17, 100, true, true),
+        ] {
+            token.update(Duration::from_secs(second), raised(silent_ms), || is_recorded);
+            assert_eq!(token.covers(raised(2_001)), counts, "at {second} s");
+            assert!(token.covers(Silence { majority_ms: 100, ..raised(9_000) }), "one has died");
+        }
+        token.update(Duration::from_secs(18), silence(100, 100), || true);
+        token.update(Duration::from_secs(19), raised(100), || true);
+        assert!(!token.covers(raised(2_001)), "the others may have the lower token");
+    }
+
+    #[test]
+    fn a_token_that_is_raised_on_an_isolated_node_does_not_feed_its_watchdog() {
+        let cluster = Cluster::with(3, FENCED, &[]);
+        let (core, mut reporter) = (cluster.core(cluster.follower()), SbdReporter::default());
+        let mut is_fed = |ms: u64, token_ms: u64| {
+            let silent_ms = ms.saturating_sub(10_000);
+            let view = core.view().number;
+            let silence = Silence { view, token_ms, ..silence(silent_ms, silent_ms) };
+            reporter.report(Duration::from_millis(ms), core, false, Some(silence)).is_some()
+        };
+        assert!(is_fed(10_000, 1_000));
+        for ms in (10_500..20_000).step_by(500) {
+            assert_eq!(is_fed(ms, 10_000), ms <= 12_000, "at {ms} ms");
+        }
     }
 
     #[test]
