@@ -59,16 +59,16 @@ impl Controller {
 
     /// Returns `true` if any resource may be started by hand on a node.
     ///
-    /// This reads the settings, because the node's mark follows only with the next plan.
+    /// The node's mark follows only with the next plan, so this also reads the settings. Only the mark
+    /// shows a maintenance that the node has from its router.
     fn may_be_in_maintenance(&self, node: NodeId) -> bool {
-        let options = self.config.options();
-        let manual = &options.manual_control;
+        let manual = &self.config.options().manual_control;
         let is_configured = |remote: &Remote| {
             manual.has_node(remote.name().as_str())
                 || manual.has_resource(remote.name().as_str())
                 || remote.container().is_some_and(|id| manual.has_resource(id.as_str()))
         };
-        options.maintenance
+        self.is_in_maintenance(node)
             || self.attributes.get(node, "maintenance").is_some_and(model::is_true)
             || self.remotes.get(node).is_some_and(is_configured)
     }

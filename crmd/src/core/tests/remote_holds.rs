@@ -286,6 +286,17 @@ fn a_node_has_no_list_while_it_is_in_maintenance() {
 }
 
 #[test]
+fn a_node_has_no_list_while_its_router_is_in_maintenance() {
+    let mut cluster = with_remote_node();
+    for (value, expected) in [("on", None), ("off", Some(vec!["web"]))] {
+        let (name, value) = ("maintenance".to_owned(), Some(value.to_owned()));
+        cluster.world.handle(Event::Attribute(Changed { node: NodeId(2), set: None, name, value }));
+        cluster.run(1_000);
+        assert_eq!(listed(&cluster), expected);
+    }
+}
+
+#[test]
 fn a_missing_node_delays_everything_after_its_maintenance() {
     let mut cluster = with_missing_node(2, false);
     let mut document = Element::clone(cluster.world.controller.config.document().unwrap());
