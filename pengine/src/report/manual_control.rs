@@ -25,10 +25,13 @@ impl ManualControl {
         else {
             return found;
         };
-        let is_affected = |part: &Element| {
-            let references = part.descendants().filter_map(|one| one.get("id-ref"));
-            has_setting(part) || references.filter_map(|id| document.find_id(id)).any(may_lend)
-        };
+        let referenced: BTreeSet<&str> = references(configuration).collect();
+        let lenders: BTreeSet<&str> = configuration
+            .descendants()
+            .filter_map(|one| one.id().filter(|id| referenced.contains(id) && may_lend(one)))
+            .collect();
+        let is_affected =
+            |part: &Element| has_setting(part) || references(part).any(|id| lenders.contains(id));
         if let Some(all) = configuration.child("resources") {
             let templates = all.children_named("template");
             let is_general = templates.chain(configuration.child("rsc_defaults")).any(is_affected);
@@ -69,7 +72,11 @@ fn has_setting(part: &Element) -> bool {
 
 /// Returns `true` if the target of a reference has a setting, or refers to a further element.
 fn may_lend(target: &Element) -> bool {
-    has_setting(target) || target.descendants().any(|one| one.get("id-ref").is_some())
+    has_setting(target) || references(target).next().is_some()
+}
+
+fn references(part: &Element) -> impl Iterator<Item = &str> {
+    part.descendants().filter_map(|one| one.get("id-ref"))
 }
 
 #[cfg(test)]
