@@ -7,6 +7,7 @@
 //! every fencing, and after the stop of a guest that it has not probed. The controller narrows both in
 //! the same way.
 
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 
 use model::{AgentAction, NodeId, NodeName, ResourceId, Safeguard};
@@ -183,16 +184,22 @@ impl Controller {
                     && executing_node(action) != Some(node)
                     && action.migration().is_none_or(|(_, target)| target != name.as_str())
             };
+            // The actions that lead to a free start, and those that lead to any other one.
+            let leading = LazyCell::new(|| {
+                [true, false].map(|wanted| {
+                    let all = graph.actions.values();
+                    let starts = all.filter(|one| activates(one) && is_free(one) == wanted);
+                    graph.with_inputs(starts.map(|one| one.id).collect())
+                })
+            });
             let may_go_ahead = |id: &ActionId| match graph.actions.get(id) {
                 // The start of a group, clone or bundle names no resource.
                 Some(one)
                     if one.kind == ActionKind::Pseudo
                         && one.task == Task::Agent(AgentAction::Start) =>
                 {
-                    let later = graph.with_followers(vec![*id]);
-                    let later = later.iter().filter_map(|id| graph.actions.get(id));
-                    let starts: Vec<&GraphAction> = later.filter(|one| activates(one)).collect();
-                    !starts.is_empty() && starts.into_iter().all(is_free)
+                    let [to_free, to_other] = &*leading;
+                    to_free.contains(id) && !to_other.contains(id)
                 }
                 Some(one) => activates(one) && is_free(one),
                 None => false,
@@ -202,6 +209,7 @@ impl Controller {
                 .iter()
                 .map(|one| one.inputs.contains(&end) && one.actions.iter().all(may_go_ahead))
                 .collect();
+            drop(leading);
             for (synapse, _) in graph.synapses.iter_mut().zip(freed).filter(|one| one.1) {
                 synapse.inputs.retain(|input| *input != end);
             }
