@@ -116,7 +116,7 @@ impl Controller {
         // An earlier cleanup must not erase this failure.
         self.postponed_cleanups.cancel(node, &record.resource);
         let operation = record.recorded_name().to_string();
-        let has_given_up = self.classify_connection_failure(node, record, out);
+        let has_given_up = self.classify_connection_failure(now, node, record, out);
         let (resource, fatal) = (&record.resource, has_given_up || self.is_fatal(record));
         let name = format!("fail-count-{resource}#{operation}");
         let request = if fatal { "INFINITY" } else { "value++" };

@@ -2,8 +2,9 @@
 //!
 //! The fail count of a `start` or `migrate_from` keeps the connection from that member. If the agent
 //! has reported a generic error, the member is marked, and [`super::surveys`] go on. The failure
-//! ends once the member's visits have failed too, and one succeeds again. The agent has other exit
-//! codes for a wrong key and for an invalid configuration, and those failures stay.
+//! ends once a visit succeeds. It stays if the member was seen to reach the node just before or during
+//! its attempt, and no visit has failed. The agent has other exit codes for a wrong key and for an
+//! invalid configuration, and those failures stay too.
 //!
 //! The mark is a transient attribute like the fail count, so it outlasts the DC and the history.
 //! A new DC does not know the earlier visits, and gives each marked member one attempt.
@@ -30,6 +31,7 @@ impl Controller {
     /// given up at its first attempt, which it must not repeat before it reaches the node.
     pub(in crate::core) fn classify_connection_failure(
         &mut self,
+        now: Now,
         member: NodeId,
         record: &OpRecord,
         out: &mut Vec<Effect>,
@@ -41,7 +43,7 @@ impl Controller {
         {
             return false;
         }
-        self.remotes.note_failure(node, member);
+        self.remotes.note_failure(node, member, now.monotonic);
         let is_unreached = record.rc == OcfCode::UnknownError.code();
         self.set_unreached(member, name, is_unreached, out);
         self.is_unreachable_from(name, member)

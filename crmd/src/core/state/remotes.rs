@@ -424,9 +424,9 @@ impl Remotes {
     }
 
     /// Records that this DC has counted a member's failure to connect.
-    pub(in crate::core) fn note_failure(&mut self, node: NodeId, member: NodeId) {
+    pub(in crate::core) fn note_failure(&mut self, node: NodeId, member: NodeId, now: Monotonic) {
         if let Some(remote) = self.nodes.get_mut(&node) {
-            remote.watch.reach.note_failure(member);
+            remote.watch.reach.note_failure(member, now);
         }
     }
 

@@ -5,15 +5,20 @@ use model::NodeId;
 use super::remote_cluster::{Cluster, FAR, WEB};
 use crate::core::interface::Event;
 
-/// Returns a cluster whose connection stays on ser2, because its move to ser3 has failed with `rc`.
-/// ser1 may not hold the connection.
-fn failed_move(rc: i32, reaching: &[u32]) -> Cluster {
+/// Returns a cluster whose connection is moving from ser2 to ser3. ser1 may not hold the connection.
+fn moving(reaching: &[u32]) -> Cluster {
     let mut cluster = Cluster::new(&[FAR, WEB], &[("far", "ser2"), ("web", "far")]);
     cluster.world.reaching = reaching.iter().copied().map(NodeId).collect();
     cluster.constraints = "<rsc_location id='no' rsc='far' node='ser1' score='-INFINITY'/>".into();
-    cluster.slow = vec!["migrate_from far"];
+    cluster.slow = vec!["migrate_from far on ser3"];
     cluster.configure(&[FAR, WEB], &[("far", "ser3"), ("web", "far")]);
     cluster.run(500);
+    cluster
+}
+
+/// Returns that cluster after the move has failed with `rc`, so that the connection stays on ser2.
+fn failed_move(rc: i32, reaching: &[u32]) -> Cluster {
+    let mut cluster = moving(reaching);
     cluster.fail_with("migrate_from far", rc);
     cluster.slow.clear();
     cluster.run(3_000);
@@ -74,13 +79,32 @@ fn the_target_of_a_failed_move_takes_over_from_a_router_that_is_cut_off() {
 }
 
 #[test]
-fn a_wrong_key_and_the_failure_of_a_member_that_reaches_the_node_stay() {
-    for (rc, reaching) in [(2, &[2][..]), (1, &[2, 3][..])] {
-        let mut cluster = failed_move(rc, reaching);
-        cluster.world.reaching.insert(NodeId(3));
-        cluster.run(5_000);
-        assert_undisturbed(&cluster, "ser2");
-    }
+fn the_failure_for_a_wrong_key_stays() {
+    let mut cluster = failed_move(2, &[2]);
+    cluster.world.reaching.insert(NodeId(3));
+    cluster.run(5_000);
+    assert_undisturbed(&cluster, "ser2");
+}
+
+#[test]
+fn a_failure_ends_although_the_network_heals_before_the_first_survey() {
+    let mut cluster = moving(&[2, 3]);
+    cluster.fail("migrate_from far");
+    cluster.slow.clear();
+    cluster.run(5_000);
+    assert_undisturbed(&cluster, "ser3");
+}
+
+#[test]
+fn the_second_failure_of_a_member_that_reaches_the_node_stays() {
+    let mut cluster = moving(&[2, 3]);
+    cluster.fail("migrate_from far");
+    cluster.run(3_000);
+    cluster.fail("migrate_from far");
+    cluster.slow.clear();
+    cluster.run(8_000);
+    assert_eq!(cluster.sent_like("migrate_from far on ser3").len(), 2, "{:?}", cluster.sent);
+    assert_undisturbed(&cluster, "ser2");
 }
 
 #[test]

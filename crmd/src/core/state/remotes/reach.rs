@@ -73,9 +73,9 @@ pub(in crate::core) struct Reach {
     tried: BTreeSet<NodeId>,
     /// The members that have failed a visit since they were last readmitted.
     missed: BTreeSet<NodeId>,
-    /// The members whose failure this DC has counted or ended. The visits of any other member may
-    /// have failed under a former DC.
-    observed: BTreeSet<NodeId>,
+    /// The last time at which each member reached the remote node just before or during an attempt to
+    /// connect. Any other member may have been cut off while no survey of this DC ran.
+    witnessed: BTreeMap<NodeId, Monotonic>,
     /// The number of links that each member has lost although it reached the remote node, plus its
     /// repeated attempts, and the time of the last one.
     strikes: BTreeMap<NodeId, (u32, Monotonic)>,
@@ -159,6 +159,9 @@ impl Reach {
                 self.strike(router, now);
             }
         }
+        if !had_link && reached.contains(&router) {
+            self.witnessed.insert(router, now);
+        }
         // The scheduler chooses a member twice only if none of the others may hold the connection.
         let has_hope = !self.tried.contains(&router)
             && reached.iter().any(|member| self.trusts(*member) && (had_link || *member != router));
@@ -186,23 +189,26 @@ impl Reach {
         self.strikes.retain(|_, (_, at)| now < *at + STRIKES_LAST_MS);
     }
 
-    pub(super) fn note_failure(&mut self, member: NodeId) {
-        self.observed.insert(member);
+    /// Records that a member has failed to connect. An old visit proves nothing about that attempt.
+    pub(super) fn note_failure(&mut self, member: NodeId, now: Monotonic) {
+        self.witnessed.retain(|one, at| *one != member || now < *at + STRIKES_LAST_MS);
     }
 
     pub(super) fn note_misses(&mut self, missed: &BTreeSet<NodeId>) {
         self.missed.extend(missed);
     }
 
-    /// Gives another attempt to a member that reaches the remote node after a failed visit. A second
-    /// attempt in one search is a strike, so that an unsteady network cannot put off a fencing.
+    /// Gives another attempt to a member that reaches the remote node and may have been cut off before.
+    /// A second attempt in one search is a strike, so that an unsteady network cannot put off a
+    /// fencing.
     pub(super) fn readmit(&mut self, member: NodeId, now: Monotonic) -> bool {
-        let may_have_missed = self.missed.contains(&member) || !self.observed.contains(&member);
+        let may_have_missed =
+            self.missed.contains(&member) || !self.witnessed.contains_key(&member);
         if !may_have_missed || self.strikes_of(member) >= STRIKES_MAX {
             return false;
         }
         self.missed.remove(&member);
-        self.observed.insert(member);
+        self.witnessed.insert(member, now);
         if self.tried.remove(&member) {
             self.strike(member, now);
         }
@@ -247,9 +253,10 @@ mod tests {
     #[test]
     fn a_member_of_a_remote_search_is_readmitted_once_for_each_miss_and_not_for_ever() {
         let (mut reach, member, now) = (Reach::default(), NodeId(1), Monotonic(0));
+        assert!(reach.readmit(member, now));
         for round in 0..=STRIKES_MAX {
             reach.note_attempt(member);
-            reach.note_failure(member);
+            reach.note_failure(member, now);
             assert!(!reach.readmit(member, now));
             reach.note_misses(&[member].into());
             assert_eq!(reach.readmit(member, now), round < STRIKES_MAX);
@@ -262,6 +269,16 @@ mod tests {
         assert!(reach.readmit(member, now));
         reach.end_search();
         assert!(!reach.readmit(member, now));
+    }
+
+    #[test]
+    fn a_failure_that_no_survey_has_seen_earns_one_attempt() {
+        let (mut reach, member) = (Reach::default(), NodeId(1));
+        for (ms, expected) in [(0, true), (60_000, false), (STRIKES_LAST_MS, true)] {
+            reach.note_failure(member, Monotonic(ms));
+            assert_eq!(reach.readmit(member, Monotonic(ms)), expected, "{ms}");
+        }
+        assert!(!reach.readmit(member, Monotonic(3 * STRIKES_LAST_MS)));
     }
 
     #[test]
