@@ -8,6 +8,7 @@ use cib::Element;
 use status::live::LiveInfo;
 
 use crate::plan::simulate_lost;
+use crate::replicas::mark_reconnecting;
 use crate::{Result, Session};
 
 /// Marks absent nodes as down if the fencer has confirmed that they are off. Does nothing if the
@@ -45,19 +46,20 @@ pub(crate) fn mark_unreachable(document: &mut Element, info: &LiveInfo) -> bool 
 }
 
 impl Session {
-    /// Applies [`mark_unreachable`] to a copy of the running cluster's CIB. Asks the daemon only if
-    /// a remote node has no connection.
+    /// Applies [`mark_unreachable`] and [`mark_reconnecting`] to a copy of the running cluster's CIB.
+    /// Asks the daemon only if a remote node has no connection.
     pub(crate) fn mark_unreachable(&mut self, document: &mut Element) -> bool {
+        let has_kept = self.is_live() && mark_reconnecting(document, &[]);
         let is_absent = |state: &Element| {
             state.get("remote_node") == Some("true") && state.get("in_ccm") != Some("true")
         };
         let has_absent = document.child("status").is_some_and(|all| all.children().any(is_absent));
         if !has_absent || !self.is_live() {
-            return false;
+            return has_kept;
         }
         // Access lists may hide the state from a user who can read the configuration.
         let info = self.cluster().ok().and_then(|live| live.info_with_obstacles().ok());
-        info.is_some_and(|info| mark_unreachable(document, &info))
+        info.is_some_and(|info| mark_unreachable(document, &info)) || has_kept
     }
 }
 

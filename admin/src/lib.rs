@@ -72,6 +72,7 @@ pub mod plan;
 pub mod progress;
 pub mod qnetd;
 pub mod quorum;
+mod replicas;
 pub mod resource;
 mod sbd_mode;
 mod session;

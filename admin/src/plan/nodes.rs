@@ -160,6 +160,7 @@ pub(crate) fn simulate_lost(
     nodes: &[String],
     is_fenced: impl Fn(&str) -> bool,
 ) -> Result {
+    crate::replicas::mark_reconnecting(cib, nodes);
     for host in nodes.iter().filter(|name| is_fenced(name)) {
         remote_nodes::end_guests_of(cib, host);
     }

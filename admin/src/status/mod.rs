@@ -63,6 +63,7 @@ impl Session {
         if let Some(info) = &live {
             crate::fenced::mark_down(&mut cib, info)?;
             crate::fenced::mark_unreachable(&mut cib, info);
+            crate::replicas::mark_reconnecting(&mut cib, &[]);
         }
         let mut snapshot = ClusterSnapshot::of(&cib, now, &options);
         if let Some(info) = &live {
