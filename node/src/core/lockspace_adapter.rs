@@ -1,5 +1,7 @@
 //! Gives [`lockspaces`] its facts, and carries out its effects.
 
+use std::collections::BTreeSet;
+
 use crmd::core::entry::Entry;
 use crmd::core::interface::Duty;
 use crmd::core::journal::{JournalEntry, JournalEvent};
@@ -9,6 +11,7 @@ use membership::raft;
 use model::NodeId;
 use status::lockspaces::Lockspace;
 
+use super::host_facts::Links;
 use super::interface::Output;
 use super::lockspaces::{self, Effect, Event, Facts};
 use super::message::PeerMessage;
@@ -46,6 +49,18 @@ impl NodeCore {
         for effect in effects {
             self.handle_lockspace_effect(now, effect, out);
         }
+    }
+
+    pub(super) fn report_links_to_lockspaces(
+        &mut self,
+        now: Now,
+        links: Links,
+        out: &mut Vec<Output>,
+    ) {
+        let holders = self.store.lockspaces().holders().map(|(node, _)| node);
+        let spare_nodes: BTreeSet<NodeId> =
+            holders.filter(|node| self.has_quorum_without(&BTreeSet::from([*node]))).collect();
+        self.notify_lockspaces(now, Event::Links { links, spare_nodes }, out);
     }
 
     fn handle_lockspace_effect(&mut self, now: Now, effect: Effect, out: &mut Vec<Output>) {

@@ -63,8 +63,8 @@ pub(in crate::core) enum Event {
     Message { from: NodeId, message: LockspaceMessage },
     /// The connection to a peer is established or restored.
     PeerUp(NodeId),
-    /// The periodic report on this node's links.
-    Links(Links),
+    /// The periodic report on this node's links, with the members whose loss leaves quorum.
+    Links { links: Links, spare_nodes: BTreeSet<NodeId> },
     /// The response to [`Effect::CheckDoubts`].
     DoubtsChecked { from: (NodeId, BootId), request: Request, has_doubt: bool },
     /// A change of the members has been committed.

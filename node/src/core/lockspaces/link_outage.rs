@@ -9,10 +9,11 @@ mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crmd::core::TERMINATE;
+use crmd::core::{Now, TERMINATE};
 use dlm::core::table::Table;
-use model::{Monotonic, NodeId};
+use model::{Monotonic, NodeId, WallTime};
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use status::tickets::dependents::DependencyGraph;
 
 use super::has_lockspace;
 use super::interface::{Effect, Facts};
@@ -61,11 +62,12 @@ impl Hang {
         hang
     }
 
-    /// Returns the node without which all others reach each other. Of two such nodes, it is the one
-    /// that has joined last.
-    fn isolated_node(&self, table: &Table) -> Option<NodeId> {
+    /// Returns the node in `spare_nodes` without which all others reach each other. Of two such
+    /// nodes, it is the one that has joined last.
+    fn isolated_node(&self, table: &Table, spare_nodes: &BTreeSet<NodeId>) -> Option<NodeId> {
         let candidates = self.pairs.first()?.iter().copied();
         candidates
+            .filter(|node| spare_nodes.contains(node))
             .filter(|node| self.pairs.iter().all(|pair| pair.contains(node)))
             .max_by_key(|node| table.hosts().get(node).map(|host| host.since))
     }
@@ -95,11 +97,13 @@ impl LinkOutage {
     /// Takes in the current state of this node's links.
     pub(super) fn update(
         &mut self,
-        now: Monotonic,
+        now: Now,
         facts: &Facts<'_>,
         links: &Links,
+        spare_nodes: &BTreeSet<NodeId>,
         out: &mut Vec<Effect>,
     ) {
+        let (now, wall) = (now.monotonic, now.wall);
         let (me, table) = (facts.settings.me, facts.store.lockspaces());
         let present = table.holders().filter(|(node, boot)| facts.view.has_boot(*node, *boot));
         let present: BTreeSet<NodeId> = present.map(|(node, _)| node).collect();
@@ -126,8 +130,8 @@ impl LinkOutage {
         self.hang = Hang::of(table, &observations);
         // A member that is lost or of an older version may be cut off from further nodes.
         let is_complete = table.holders().all(|(node, _)| observations.contains_key(&node));
-        let target = self.hang.isolated_node(table);
-        let target = target.filter(|node| is_complete && facts.may_fence_for_link(*node));
+        let target = self.hang.isolated_node(table, spare_nodes);
+        let target = target.filter(|node| is_complete && facts.may_fence_for_link(*node, wall));
         let known = self.target.filter(|(node, _)| Some(*node) == target);
         self.target = known.or(target.map(|node| (node, now)));
 
@@ -197,19 +201,24 @@ impl Facts<'_> {
         self.attributes.get(node, TERMINATE).is_some_and(model::is_true)
     }
 
+    fn is_in_maintenance(&self, node: NodeId, now: WallTime) -> bool {
+        let configured = DependencyGraph::of(self.store.committed()).nodes_in_maintenance(now);
+        self.policy.is_in_maintenance
+            || self.attributes.get(node, "maintenance").is_some_and(model::is_true)
+            || configured.contains(&self.name_of(node))
+    }
+
     /// Returns `true` if `node` can be fenced now, and the cluster can do without it.
-    fn may_fence_for_link(&self, node: NodeId) -> bool {
+    fn may_fence_for_link(&self, node: NodeId, now: WallTime) -> bool {
         let (members, listed) = (&self.view.members, self.settings.nodelist.len());
         let is_spare = members.len() >= listed || 2 * members.len().saturating_sub(1) > listed;
-        let is_in_maintenance = self.policy.is_in_maintenance
-            || self.attributes.get(node, "maintenance").is_some_and(model::is_true);
         let awaits_other =
             members.keys().any(|other| *other != node && self.has_asked_for_fencing(*other));
         self.policy.fencing
             && self.policy.can_fence
             && self.view.quorate
             && is_spare
-            && !is_in_maintenance
+            && !self.is_in_maintenance(node, now)
             && !awaits_other
     }
 }

@@ -2,10 +2,12 @@
 
 use std::net::{IpAddr, Ipv4Addr};
 
+use corosync_conf::TieBreaker;
 use dlm::core::link::{FromNode, Refusal, ToNode};
 use dlm::core::report::Report;
 use dlm::core::table::{Action, Instance, Request};
-use model::NodeId;
+use membership::core::quorum::EvenSplit;
+use model::{ExitCode, NodeId};
 use status::problem::ProblemKind;
 
 use crate::core::host_facts::{HostFacts, Links};
@@ -140,4 +142,31 @@ fn a_node_does_not_join_while_it_cannot_reach_a_member() {
     observe(&mut cluster, ALL, &[], 1);
     assert_eq!(join(&mut cluster, 2, true), None);
     assert_eq!(members(&cluster, 1), ALL);
+}
+
+#[test]
+fn a_node_that_the_configuration_puts_in_maintenance_is_not_fenced() {
+    let mut cluster = joined(3, ALL, FENCED);
+    let nodes = "<configuration><nodes><node id='2' uname='n2'><instance_attributes id='own'>\
+                 <nvpair id='own-m' name='maintenance' value='true'/></instance_attributes>\
+                 </node></nodes></configuration>";
+    let id = cluster.change(NodeId(1), nodes);
+    cluster.run(2_000);
+    assert_eq!(cluster.code(id), Some(ExitCode::Ok));
+    observe(&mut cluster, ALL, SECOND_ALONE, 70);
+    assert_eq!(cluster.fenced, [""; 0]);
+    assert!(hang(&cluster, 2).unwrap().contains("pcs stonith fence"));
+}
+
+#[test]
+fn the_node_with_the_tie_breaker_of_a_pair_stays_although_it_joined_later() {
+    let mut cluster = joined(2, &[2, 1], FENCED);
+    for node in [1, 2] {
+        cluster.input(NodeId(node), Input::EvenSplit(EvenSplit::ByTieBreaker(TieBreaker::Lowest)));
+    }
+    observe(&mut cluster, &[1, 2], &[[1, 2]], 5);
+    for node in [1, 2] {
+        let text = hang(&cluster, node).unwrap();
+        assert!(text.contains("n2 is fenced after 60 s"), "{text}");
+    }
 }
