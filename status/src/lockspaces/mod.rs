@@ -40,6 +40,8 @@ pub enum LockspaceState {
     NoQuorum,
     /// A change does not finish, usually because a member's `dlm_controld` does not take part.
     Stalled,
+    /// Locking hangs, because the first link is down between members.
+    LinkDown,
     /// Only expelled nodes still have the lockspace.
     Expelled,
     /// This partition has no quorum and no member. The lockspace may run in another partition.

@@ -22,6 +22,7 @@ impl Lockspace {
                 [] => "paused until the replicated log can be written".to_owned(),
                 nodes => format!("waiting for dlm_controld on {}", joined(nodes)),
             },
+            LockspaceState::LinkDown => "hanging because the first link is down".to_owned(),
             LockspaceState::Expelled => "stopped".to_owned(),
             LockspaceState::Unknown => "unknown without quorum".to_owned(),
         }

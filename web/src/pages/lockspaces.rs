@@ -23,6 +23,7 @@ fn row(lockspace: &Lockspace) -> Markup {
         LockspaceState::AwaitsFencing
         | LockspaceState::NoQuorum
         | LockspaceState::Stalled
+        | LockspaceState::LinkDown
         | LockspaceState::Expelled => State::Failed,
     };
     html! {

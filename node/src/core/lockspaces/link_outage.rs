@@ -89,6 +89,8 @@ pub(super) struct LinkOutage {
     /// The members of lockspaces that this node does not hear on that link, and since when.
     unreachable: BTreeMap<NodeId, Monotonic>,
     hang: Hang,
+    /// The beginning of the hang, if there is one.
+    hang_since: Option<Monotonic>,
     /// The node whose fencing would end the hang, and since when.
     target: Option<(NodeId, Monotonic)>,
 }
@@ -128,6 +130,7 @@ impl LinkOutage {
         };
         let observations: Observations = present.iter().filter_map(observation).collect();
         self.hang = Hang::of(table, &observations);
+        self.hang_since = (!self.hang.pairs.is_empty()).then_some(self.hang_since.unwrap_or(now));
         // A member that is lost or of an older version may be cut off from further nodes.
         let is_complete = table.holders().all(|(node, _)| observations.contains_key(&node));
         let target = self.hang.isolated_node(table, spare_nodes);
@@ -160,6 +163,12 @@ impl LinkOutage {
             Some(since) if now.since(*since) < REFUSAL_DELAY_MS => JoinVerdict::Wait,
             Some(_) => JoinVerdict::Refuse,
         }
+    }
+
+    /// Returns `true` if locking in `lockspace` has hung for long enough to be shown.
+    pub(super) fn stalls(&self, now: Monotonic, lockspace: &str) -> bool {
+        self.hang.lockspaces.contains(lockspace)
+            && self.hang_since.is_some_and(|since| now.since(since) >= PROBLEM_DELAY_MS)
     }
 
     /// Returns the problem for `pcs status`, if locking hangs.

@@ -30,10 +30,13 @@ type Reports = BTreeMap<NodeId, Report>;
 impl Lockspaces {
     /// Returns the lockspaces, sorted by name.
     pub(in crate::core) fn overview(&self, now: Now, facts: &Facts<'_>) -> Vec<Lockspace> {
-        self.lockspaces_with_changes(now, facts)
-            .into_iter()
-            .map(|(lockspace, _)| lockspace)
-            .collect()
+        let with_link = |(mut lockspace, _): (Lockspace, u64)| {
+            if lockspace.is_running() && self.link_outage.stalls(now.monotonic, &lockspace.name) {
+                lockspace.state = LockspaceState::LinkDown;
+            }
+            lockspace
+        };
+        self.lockspaces_with_changes(now, facts).into_iter().map(with_link).collect()
     }
 
     pub(super) fn lockspaces_with_changes(

@@ -97,7 +97,7 @@ impl LockspacePauses {
         for (lockspace, change) in lockspaces {
             let (name, known) = (&lockspace.name, before.remove(&lockspace.name));
             let phase = match lockspace.state {
-                LockspaceState::Running => {
+                LockspaceState::Running | LockspaceState::LinkDown => {
                     self.ended.extend(known.and_then(|pause| pause.end(now.monotonic, name)));
                     continue;
                 }
@@ -180,6 +180,7 @@ impl Pause {
             LockspaceState::NoQuorum
             | LockspaceState::Running
             | LockspaceState::Changing
+            | LockspaceState::LinkDown
             | LockspaceState::Expelled
             | LockspaceState::Unknown => return None,
         };

@@ -4,10 +4,11 @@ use std::net::{IpAddr, Ipv4Addr};
 
 use corosync_conf::TieBreaker;
 use dlm::core::link::{FromNode, Refusal, ToNode};
-use dlm::core::report::Report;
+use dlm::core::report::{LocalLockspace, Phase, Report};
 use dlm::core::table::{Action, Instance, Request};
 use membership::core::quorum::EvenSplit;
 use model::{ExitCode, NodeId};
+use status::lockspaces::LockspaceState;
 use status::problem::ProblemKind;
 
 use crate::core::host_facts::{HostFacts, Links};
@@ -169,4 +170,23 @@ fn the_node_with_the_tie_breaker_of_a_pair_stays_although_it_joined_later() {
         let text = hang(&cluster, node).unwrap();
         assert!(text.contains("n2 is fenced after 60 s"), "{text}");
     }
+}
+
+#[test]
+fn a_lockspace_is_not_listed_as_running_while_it_hangs() {
+    let mut cluster = joined(3, ALL, FENCED);
+    let change = cluster.core(NodeId(1)).store().lockspaces().lockspaces()["data"].change;
+    for node in ALL {
+        let local = LocalLockspace { phase: Phase::Joined, change, members: vec![], pause: None };
+        let lockspaces = [("data".to_owned(), local)].into();
+        let report = ToNode::Report(Report { lockspaces, ..Report::default() });
+        cluster.input(NodeId(*node), Input::Dlm(DlmInput::Message(report)));
+    }
+    let state = |cluster: &Cluster| cluster.core(NodeId(1)).lockspaces(cluster.clocks())[0].state;
+    observe(&mut cluster, ALL, SECOND_ALONE, 1);
+    assert_eq!(state(&cluster), LockspaceState::Running);
+    observe(&mut cluster, ALL, SECOND_ALONE, 4);
+    assert_eq!(state(&cluster), LockspaceState::LinkDown);
+    observe(&mut cluster, ALL, &[], 3);
+    assert_eq!(state(&cluster), LockspaceState::Running);
 }
