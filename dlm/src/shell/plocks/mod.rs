@@ -50,6 +50,21 @@ impl Plocks {
     }
 }
 
+/// Fails if the journal is missing although the kernel has the lockspaces `joined`. Their programs
+/// may hold locks that a new journal would grant a second time.
+pub(super) fn require_journal(state_dir: &Path, joined: &[String]) -> io::Result<()> {
+    let path = state_dir.join(JOURNAL);
+    if joined.is_empty() || path.exists() {
+        return Ok(());
+    }
+    Err(io::Error::other(format!(
+        "cannot take over the kernel's lockspaces {}: {} with their POSIX locks was removed; \
+         reboot this node",
+        joined.join(", "),
+        path.display()
+    )))
+}
+
 impl AsFd for Plocks {
     fn as_fd(&self) -> BorrowedFd<'_> {
         self.device.as_fd()

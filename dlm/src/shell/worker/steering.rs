@@ -24,7 +24,7 @@ use crate::shell::gfs2::Gfs2;
 use crate::shell::kernel::{Kernel, MAX_CLUSTER_NAME, usable_name};
 use crate::shell::module::{self, MONITOR_DEVICE, PLOCK_DEVICE};
 use crate::shell::narration::{Narration, log_error};
-use crate::shell::plocks::Plocks;
+use crate::shell::plocks::{Plocks, require_journal};
 use crate::shell::refresh::Refresher;
 use crate::shell::settings::{Settings, SettingsError};
 use crate::shell::state::StateFile;
@@ -84,6 +84,7 @@ impl Steering {
         if saved.is_none() && found.is_empty() {
             kernel.clear()?;
         }
+        require_journal(&paths.dlm_dir(), &joined)?;
         let mut plocks = Plocks::open(&paths.dlm_dir(), &module::device(paths, PLOCK_DEVICE)?)?;
         plocks.set_known(&joined.iter().map(|name| lockspace_id(name)).collect())?;
         kernel.prepare()?;
@@ -143,7 +144,6 @@ impl Steering {
     /// Restores the deleted files of the lockspaces, the POSIX locks and the refreshes. Returns
     /// `true` if there were any.
     pub(super) fn restore_files(&mut self) -> io::Result<bool> {
-        // A successor that finds the state without the journal would forget the POSIX locks.
         let lacked_journal = self.plocks.restore()?;
         let lacked_state = self.state.restore(self.core.saved())?;
         Ok(self.refresher.restore_socket()? || lacked_journal || lacked_state)

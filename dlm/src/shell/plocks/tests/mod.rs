@@ -201,6 +201,16 @@ fn doubtful_answer_is_followed_by_an_error_once_no_request_is_open() {
 }
 
 #[test]
+fn lockspaces_are_not_taken_over_without_the_journal() {
+    let (directory, joined) = (tempfile::tempdir().unwrap(), ["data".to_owned()]);
+    super::require_journal(directory.path(), &[]).unwrap();
+    let error = super::require_journal(directory.path(), &joined).unwrap_err();
+    assert!(error.to_string().ends_with("was removed; reboot this node"), "{error}");
+    Plocks::with_device(directory.path(), io::empty(), 0).unwrap();
+    super::require_journal(directory.path(), &joined).unwrap();
+}
+
+#[test]
 fn journal_of_another_version_is_refused_and_kept() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join(JOURNAL);
