@@ -20,7 +20,7 @@ use super::error::{ControlError, cannot};
 use super::kernel::Kernel;
 use super::process::{self, Claim, Renewal, Role};
 use super::runtime_files::FileCheck;
-use super::signals::{Order, Signals, wait};
+use super::signals::{Order, Signals, timeout_until, wait};
 use super::status::Detail;
 use super::uevent::Uevents;
 
@@ -110,20 +110,29 @@ impl Keeper {
     /// Waits for the end of a worker, and passes signals on to it. Returns `true` if it has
     /// stopped for good, or has another keeper.
     fn watch(&self, worker: Worker, claim: &mut Claim) -> io::Result<bool> {
-        let mut check = FileCheck::begin();
+        let mut check = FileCheck::begin(self.paths.dlm_dir());
         loop {
-            let renewal = claim.renew(&self.paths);
-            if matches!(renewal, Ok(Renewal::Taken)) {
+            let mut renewal = Renewal::Needless;
+            if check.is_due() {
+                check.run(|| {
+                    renewal = claim.renew(&self.paths)?;
+                    Ok(renewal == Renewal::Restored)
+                });
+            }
+            if renewal == Renewal::Taken {
                 tracing::warn!("the keeper ends, because another one has replaced its lock file");
                 return Ok(true);
             }
-            check.finish(renewal.map(|renewal| renewal == Renewal::Restored));
-            let left = check.due_at().saturating_duration_since(Instant::now());
-            let fds = [worker.pidfd.as_fd(), self.signals.as_fd()];
-            let mut polled = fds.map(|fd| PollFd::new(fd, PollFlags::POLLIN));
-            wait(&mut polled, PollTimeout::try_from(left).unwrap_or(PollTimeout::MAX))?;
+            let fds = [worker.pidfd.as_fd(), self.signals.as_fd()].into_iter().chain(check.fd());
+            let mut polled: Vec<_> = fds.map(|fd| PollFd::new(fd, PollFlags::POLLIN)).collect();
+            wait(&mut polled, timeout_until(check.due_at()))?;
             if polled[0].any() == Some(true) {
                 break;
+            }
+            let has_deletion = polled.get(2).is_some_and(|fd| fd.any() == Some(true));
+            drop(polled);
+            if has_deletion {
+                check.note_deletion();
             }
             let signal = match self.signals.take()? {
                 Some(Order::Stop) => Signal::TERM,

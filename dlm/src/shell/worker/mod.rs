@@ -10,7 +10,7 @@ use std::io;
 use std::os::fd::AsFd as _;
 use std::time::{Duration, Instant};
 
-use nix::poll::{PollFd, PollFlags, PollTimeout};
+use nix::poll::{PollFd, PollFlags};
 
 use model::Paths;
 
@@ -21,7 +21,7 @@ use super::process::{Claim, Renewal, Role};
 use super::refresh;
 use super::runtime_files::FileCheck;
 use super::settings::{Settings, SettingsError};
-use super::signals::{Order, Signals, wait};
+use super::signals::{Order, Signals, timeout_until, wait};
 use super::status::{Detail, Status, StatusSocket};
 use super::uevent::{Peeked, Uevents};
 use steering::Steering;
@@ -41,6 +41,7 @@ struct Readable {
     refreshes: bool,
     status: [bool; 2],
     link: bool,
+    deletions: bool,
 }
 
 /// A worker that has set up the kernel.
@@ -83,15 +84,18 @@ impl Worker {
 
     /// Serves until a signal asks for a restart, or for the end while no lockspace is left.
     pub(super) fn run(mut self, claim: &mut Claim) -> io::Result<()> {
-        let mut check = FileCheck::begin();
+        let mut check = FileCheck::begin(self.paths.dlm_dir());
         loop {
-            if Instant::now() >= check.due_at() {
-                check.finish(self.restore_files(claim));
+            if check.is_due() {
+                check.run(|| self.restore_files(claim));
             }
             self.steering.finish_lost_leave(&self.uevents)?;
             self.connect();
             self.flush()?;
-            let readable = self.wait(check.due_at())?;
+            let readable = self.wait(&check)?;
+            if readable.deletions {
+                check.note_deletion();
+            }
             // The node daemon's messages refer to lockspaces, so their uevents come first.
             if readable.uevents {
                 self.read_uevents(false)?;
@@ -109,7 +113,7 @@ impl Worker {
                 Some(Order::Stop) if self.steering.try_close()? => break,
                 Some(Order::Restart) => {
                     tracing::info!("dlm_controld restarts on request");
-                    check.finish(self.restore_files(claim));
+                    check.run(|| self.restore_files(claim));
                     return self.flush();
                 }
                 Some(Order::Stop) | None => {}
@@ -137,15 +141,12 @@ impl Worker {
         Ok(has_restored)
     }
 
-    fn wait(&self, check_at: Instant) -> io::Result<Readable> {
+    fn wait(&self, check: &FileCheck) -> io::Result<Readable> {
         let reconnect = self.link.is_none().then_some(self.connect_at);
-        let deadlines = reconnect.into_iter().chain(self.steering.next_deadline());
-        let deadline = deadlines.fold(check_at, Instant::min);
-        // Round up, so that the deadline has passed afterwards.
-        let left = deadline.saturating_duration_since(Instant::now()) + Duration::from_millis(1);
-        let timeout = PollTimeout::try_from(left).unwrap_or(PollTimeout::MAX);
+        let deadlines = [reconnect, self.steering.next_deadline(), check.due_at()];
+        let timeout = timeout_until(deadlines.into_iter().flatten().min());
         let input = |fd| PollFd::new(fd, PollFlags::POLLIN);
-        let mut fds = Vec::with_capacity(7);
+        let mut fds = Vec::with_capacity(8);
         fds.extend(
             [self.uevents.as_fd(), self.steering.plock_fd(), self.signals.as_fd()].map(input),
         );
@@ -155,7 +156,9 @@ impl Worker {
             let output = if link.has_output() { PollFlags::POLLOUT } else { PollFlags::empty() };
             PollFd::new(link.as_fd(), PollFlags::POLLIN | output)
         }));
+        fds.extend(check.fd().map(input));
         wait(&mut fds, timeout)?;
+        let deletions = check.fd().and_then(|_| fds.pop()).is_some_and(|fd| fd.any() == Some(true));
         let [uevents, plocks, signals, refreshes, lockspaces, with_plocks, link] =
             std::array::from_fn(|at| {
                 let events = fds.get(at).and_then(PollFd::revents);
@@ -168,6 +171,7 @@ impl Worker {
             refreshes,
             status: [lockspaces, with_plocks],
             link,
+            deletions,
         })
     }
 
