@@ -214,6 +214,12 @@ impl Config {
         let mut options: Pairs =
             options.iter().map(|(name, value)| (name.clone(), read(value))).collect();
         options.sort();
+        let is_list = |(name, _): &&(String, String)| name == "weights" || name == "attr-prereq";
+        for (name, value) in options.iter().filter(is_list) {
+            if let Err(message) = values::check(name, value) {
+                reports.push(Report::forceable(message.into(), force));
+            }
+        }
         let mut changed = self.clone();
         changed.tickets.push(Ticket { name: name.clone(), options });
         if let Err(message) = changed.timing(&name) {
@@ -443,6 +449,10 @@ mod tests {
         assert!(add(&[("mode", "manuel")]).starts_with("Error: 'manuel' is not a valid mode"));
         assert!(add(&[("weights", "1\nsite = x")]).starts_with("Error: '1\\nsite = x' is not"));
         assert!(add(&[("before-acquire-handler", &"x".repeat(65))]).contains("at most 64 bytes"));
+        assert!(add(&[("weights", "heavy")]).starts_with("Error: 'heavy' is not a valid weights"));
+        assert!(add(&[("attr-prereq", "auto a eq")]).starts_with("Error: 'auto a eq' is not"));
+        let valid = [("mode", "manual"), ("weights", "1,2"), ("attr-prereq", "auto a eq b")];
+        assert_eq!(add(&valid), "");
         assert!(add(&[("expire", "60")]).starts_with("Error: booth does not start with"));
     }
 
