@@ -110,6 +110,10 @@ pub enum HostsError {
     /// The preparation of the new host failed. The existing nodes were not changed.
     #[error("{}", self.messages().join("\n"))]
     NodeNotAdded { node: String, cause: Box<HostsError> },
+    /// The nodes have new certificates from the quorum device on `issuer`, but not all of them have
+    /// the new corosync.conf.
+    #[error("{}", self.messages().join("\n"))]
+    DeviceChangeIncomplete { issuer: String, cause: Box<HostsError> },
     #[error(
         "Stopping the {} will cause a loss of the quorum, use --force to override",
         if nodes.len() == 1 { "node" } else { "node(s)" }
@@ -253,6 +257,15 @@ impl HostsError {
                 );
                 followed_by(cause.messages(), advice)
             }
+            Self::DeviceChangeIncomplete { issuer, cause } => {
+                let advice = format!(
+                    "The nodes already have new certificates from '{issuer}'. A node whose \
+                     corosync.conf names another quorum device loses its vote at the next \
+                     connection. If a node has the new corosync.conf, run 'pcs cluster sync' and \
+                     'pcs cluster reload corosync' there. Otherwise run the same command again"
+                );
+                followed_by(cause.messages(), advice)
+            }
             other => vec![other.to_string()],
         }
     }
@@ -285,6 +298,16 @@ fn unknown_hosts(names: &[String]) -> String {
 mod tests {
     use super::*;
     use crate::hosts::HostAction;
+
+    #[test]
+    fn an_incomplete_change_of_the_device_names_the_state_and_the_remedy() {
+        let cause = Box::new(HostsError::OutdatedConf { node: "n2".to_owned() });
+        let messages =
+            HostsError::DeviceChangeIncomplete { issuer: "third".to_owned(), cause }.messages();
+        assert!(messages[0].starts_with("'n2' has a newer corosync.conf"));
+        assert!(messages[1].contains("already have new certificates from 'third'"));
+        assert!(messages[1].ends_with("run the same command again"));
+    }
 
     #[test]
     fn an_incomplete_setup_names_the_host_the_cause_and_the_remedy() {

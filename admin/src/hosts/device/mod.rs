@@ -105,7 +105,13 @@ impl Session {
                 self.require_usable_device(&before, &after, &peers, &new)
             })?;
         }
-        self.update_conf(&peers, &mut document)?;
+        self.update_conf(&peers, &mut document).map_err(|cause| match &issuer {
+            Some(issuer) => HostsError::DeviceChangeIncomplete {
+                issuer: issuer.name.clone(),
+                cause: Box::new(cause),
+            },
+            None => cause,
+        })?;
         match &after.quorum.device {
             Some(device) => {
                 let skipped: Vec<String> =
