@@ -130,7 +130,13 @@ impl Fencer {
             Event::GuardedRemotes(nodes) => {
                 self.context.self_fencing.set_remotes(now.monotonic, nodes)
             }
-            Event::Token(token_ms) => self.context.cluster.set_token(token_ms),
+            Event::Token(token_ms) => {
+                let former_ms = self.context.cluster.token_ms();
+                if token_ms < former_ms {
+                    self.context.self_fencing.note_lowered_token(now.monotonic, former_ms);
+                }
+                self.context.cluster.set_token(token_ms);
+            }
             Event::Tick => {}
         }
         self.judge_recent_returns(out);
@@ -440,6 +446,7 @@ impl Fencer {
                 let me = self.me();
                 for guard in guards.into_iter().filter(|guard| guard.node != me) {
                     if guard.node == from {
+                        self.context.self_fencing.note_token_of(self.context.now.monotonic, guard);
                         self.context.self_fencing.record_announcement(guard);
                     } else {
                         self.context.self_fencing.record_relayed(guard);

@@ -30,6 +30,7 @@ mod discovery;
 mod faults;
 mod fencer;
 mod fencing;
+mod former_tokens;
 mod handover;
 pub mod history;
 mod interface;

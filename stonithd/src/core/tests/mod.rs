@@ -4,6 +4,7 @@ mod devices;
 mod fencing;
 mod late;
 mod limit;
+mod lowered_token;
 mod order;
 mod properties;
 mod rivals;
