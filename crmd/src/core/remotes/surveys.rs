@@ -136,11 +136,13 @@ impl Controller {
         if is_over {
             self.remotes.end_search(node);
         }
+        let fencing_fails = self.may_return(node);
         let facts = ReachFacts {
             trouble: self.trouble(node),
             responds: self.members.is_responsive(node),
-            is_watched: (!is_over && (has_list || self.may_return(node)))
+            is_watched: (!is_over && (has_list || fencing_fails))
                 || !self.unreached_members(node).is_empty(),
+            fencing_fails,
         };
         let step = self.remotes.follow_reach(node, now.monotonic, facts);
         if step.begins_survey {

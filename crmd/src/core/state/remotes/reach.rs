@@ -54,6 +54,8 @@ pub(in crate::core) struct ReachFacts {
     pub(in crate::core) responds: bool,
     /// `true` if surveys are wanted even without trouble.
     pub(in crate::core) is_watched: bool,
+    /// `true` if the search has ended in a fencing, and that fencing has failed.
+    pub(in crate::core) fencing_fails: bool,
 }
 
 /// The work that follows a step of the search.
@@ -91,6 +93,8 @@ impl Reach {
         if facts.responds {
             self.tried.clear();
             self.forget_old_strikes(now);
+        } else if facts.fencing_fails {
+            self.renew_attempts(now);
         }
         ReachStep { begins_survey: self.take_survey(now, facts.is_watched), replaced }
     }
@@ -189,6 +193,15 @@ impl Reach {
         self.strikes.retain(|_, (_, at)| now < *at + STRIKES_LAST_MS);
     }
 
+    /// Gives another attempt to the members whose strikes have expired.
+    fn renew_attempts(&mut self, now: Monotonic) {
+        let expired = self.strikes.iter().filter(|(_, (_, at))| now >= *at + STRIKES_LAST_MS);
+        for (member, _) in expired {
+            self.tried.remove(member);
+        }
+        self.forget_old_strikes(now);
+    }
+
     /// Records that a member has failed to connect. An old visit proves nothing about that attempt.
     pub(super) fn note_failure(&mut self, member: NodeId, now: Monotonic) {
         self.witnessed.retain(|one, at| *one != member || now < *at + STRIKES_LAST_MS);
@@ -241,7 +254,8 @@ mod tests {
         let (mut reach, now) = (Reach::default(), Monotonic(0));
         let (trouble, reached) =
             (Some(Trouble::LinkFailed(NodeId(1))), BTreeSet::from([NodeId(2)]));
-        let facts = ReachFacts { trouble, responds: false, is_watched: false };
+        let facts =
+            ReachFacts { trouble, responds: false, is_watched: false, fencing_fails: false };
         assert!(reach.advance(now, facts).begins_survey && reach.others_wait());
         assert!(!reach.conclude(now, None, &reached));
         assert!(reach.conclude(now, trouble, &reached));
@@ -286,12 +300,31 @@ mod tests {
         let (mut reach, member) = (Reach::default(), NodeId(1));
         (0..STRIKES_MAX).for_each(|_| reach.strike(member, Monotonic(0)));
         let (trouble, late) = (Some(Trouble::Connecting(NodeId(2))), Monotonic(STRIKES_LAST_MS));
-        let facts = ReachFacts { trouble, responds: false, is_watched: false };
+        let facts =
+            ReachFacts { trouble, responds: false, is_watched: false, fencing_fails: false };
         reach.advance(Monotonic(0), facts);
         assert!(reach.advance(late, facts).begins_survey);
         assert!(reach.conclude(late, trouble, &[member].into()));
         assert!(!reach.others_wait() && !reach.readmit(member, late));
         reach.advance(late, ReachFacts { trouble: None, responds: true, ..facts });
         assert!(reach.trusts(member));
+    }
+
+    #[test]
+    fn strikes_expire_while_the_fencing_fails_and_end_the_next_search_again() {
+        let (mut reach, member) = (Reach::default(), NodeId(1));
+        let searching =
+            ReachFacts { trouble: None, responds: false, is_watched: true, fencing_fails: false };
+        let failing = ReachFacts { fencing_fails: true, ..searching };
+        for start in [Monotonic(0), Monotonic(2 * STRIKES_LAST_MS)] {
+            (0..STRIKES_MAX).for_each(|_| reach.strike(member, start));
+            reach.note_attempt(member);
+            reach.advance(start + (STRIKES_LAST_MS - 1), failing);
+            assert!(!reach.trusts(member));
+            reach.advance(start + STRIKES_LAST_MS, searching);
+            assert!(!reach.trusts(member));
+            reach.advance(start + STRIKES_LAST_MS, failing);
+            assert!(reach.trusts(member));
+        }
     }
 }
