@@ -7,11 +7,13 @@ use crmd::core::interface::Duty;
 use crmd::core::journal::{JournalEntry, JournalEvent};
 use crmd::core::{self as controller, Now};
 use dlm::core::report::Report;
+use membership::core::quorum::EvenSplit;
 use membership::raft;
 use model::NodeId;
+use model::quorum_device::DeviceVote;
 use status::lockspaces::Lockspace;
 
-use super::host_facts::Links;
+use super::host_facts::HostFacts;
 use super::interface::Output;
 use super::lockspaces::{self, Effect, Event, Facts};
 use super::message::PeerMessage;
@@ -54,13 +56,17 @@ impl NodeCore {
     pub(super) fn report_links_to_lockspaces(
         &mut self,
         now: Now,
-        links: Links,
+        host: &HostFacts,
         out: &mut Vec<Output>,
     ) {
         let holders = self.store.lockspaces().holders().map(|(node, _)| node);
         let spare_nodes: BTreeSet<NodeId> =
             holders.filter(|node| self.has_quorum_without(&BTreeSet::from([*node]))).collect();
-        self.notify_lockspaces(now, Event::Links { links, spare_nodes }, out);
+        let vote = host.device.as_ref().and_then(|device| device.vote);
+        let lacks_device_vote = *self.small_quorum.even_split() == EvenSplit::ByDevice
+            && vote != Some(DeviceVote::Granted);
+        let event = Event::Links { links: host.links.clone(), spare_nodes, lacks_device_vote };
+        self.notify_lockspaces(now, event, out);
     }
 
     fn handle_lockspace_effect(&mut self, now: Now, effect: Effect, out: &mut Vec<Output>) {

@@ -235,7 +235,7 @@ impl NodeCore {
             Input::Incident(incident) => self.handle_incident(now, incident, out),
             Input::HostFacts(facts) => {
                 self.sightings.set_unlisted_senders(facts.unlisted_senders());
-                self.report_links_to_lockspaces(now, facts.links.clone(), out);
+                self.report_links_to_lockspaces(now, &facts, out);
                 self.update_problems(now, &facts);
             }
             Input::AlertEnded { id, path, result } => {

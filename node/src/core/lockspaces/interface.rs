@@ -64,7 +64,12 @@ pub(in crate::core) enum Event {
     /// The connection to a peer is established or restored.
     PeerUp(NodeId),
     /// The periodic report on this node's links, with the members whose loss leaves quorum.
-    Links { links: Links, spare_nodes: BTreeSet<NodeId> },
+    Links {
+        links: Links,
+        spare_nodes: BTreeSet<NodeId>,
+        /// `true` if there is a quorum device, and it does not vote for this node now.
+        lacks_device_vote: bool,
+    },
     /// The response to [`Effect::CheckDoubts`].
     DoubtsChecked { from: (NodeId, BootId), request: Request, has_doubt: bool },
     /// A change of the members has been committed.

@@ -26,6 +26,9 @@ use crate::core::state::Condition;
 /// kernels' link, as JSON. It is absent with one link, without a lockspace, and in older versions.
 const ATTRIBUTE: &str = "#dlm-unreachable";
 
+/// The private node attribute of a member of a lockspace for which the quorum device does not vote.
+const NO_VOTE_ATTRIBUTE: &str = "#dlm-no-device-vote";
+
 /// The time after which a hang is shown. The links of a node do not all change at the same moment.
 const PROBLEM_DELAY_MS: u64 = 2_000;
 
@@ -103,6 +106,7 @@ impl LinkOutage {
         facts: &Facts<'_>,
         links: &Links,
         spare_nodes: &BTreeSet<NodeId>,
+        lacks_device_vote: bool,
         out: &mut Vec<Effect>,
     ) {
         let (now, wall) = (now.monotonic, now.wall);
@@ -119,6 +123,8 @@ impl LinkOutage {
             .then(|| self.unreachable.keys().copied().collect::<BTreeSet<NodeId>>());
         let value = own.as_ref().and_then(|own| serde_json::to_string(own).ok());
         out.push(Effect::Share { name: ATTRIBUTE, value });
+        let value = (own.is_some() && lacks_device_vote).then(|| "true".to_owned());
+        out.push(Effect::Share { name: NO_VOTE_ATTRIBUTE, value });
 
         let observation = |node: &NodeId| {
             let mut unreachable: BTreeSet<NodeId> = match *node == me {
@@ -133,7 +139,18 @@ impl LinkOutage {
         self.hang_since = (!self.hang.pairs.is_empty()).then_some(self.hang_since.unwrap_or(now));
         // A member that is lost or of an older version may be cut off from further nodes.
         let is_complete = table.holders().all(|(node, _)| observations.contains_key(&node));
-        let target = self.hang.isolated_node(table, spare_nodes);
+        let lacks_vote = |node: &NodeId| match *node == me {
+            true => lacks_device_vote,
+            false => facts.attributes.get(*node, NO_VOTE_ATTRIBUTE).is_some(),
+        };
+        // Without a majority, the nodes that stay need the vote of the quorum device.
+        let leaves_quorum = |node: &NodeId| {
+            facts.has_majority_without_one()
+                || !present.iter().any(|other| other != node && lacks_vote(other))
+        };
+        let spare_nodes: BTreeSet<NodeId> =
+            spare_nodes.iter().copied().filter(leaves_quorum).collect();
+        let target = self.hang.isolated_node(table, &spare_nodes);
         let target = target.filter(|node| is_complete && facts.may_fence_for_link(*node, wall));
         let known = self.target.filter(|(node, _)| Some(*node) == target);
         self.target = known.or(target.map(|node| (node, now)));
@@ -217,10 +234,14 @@ impl Facts<'_> {
             || configured.contains(&self.name_of(node))
     }
 
+    fn has_majority_without_one(&self) -> bool {
+        2 * self.view.members.len().saturating_sub(1) > self.settings.nodelist.len()
+    }
+
     /// Returns `true` if `node` can be fenced now, and the cluster can do without it.
     fn may_fence_for_link(&self, node: NodeId, now: WallTime) -> bool {
         let (members, listed) = (&self.view.members, self.settings.nodelist.len());
-        let is_spare = members.len() >= listed || 2 * members.len().saturating_sub(1) > listed;
+        let is_spare = members.len() >= listed || self.has_majority_without_one();
         let awaits_other =
             members.keys().any(|other| *other != node && self.has_asked_for_fencing(*other));
         self.policy.fencing

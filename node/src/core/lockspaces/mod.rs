@@ -66,8 +66,8 @@ impl Lockspaces {
                 self.handle_lockspace_message(now, facts, from, message, out)
             }
             Event::PeerUp(node) => self.tell_dlm(FromNode::Interrupted(node), out),
-            Event::Links { links, spare_nodes } => {
-                self.link_outage.update(now, facts, &links, &spare_nodes, out);
+            Event::Links { links, spare_nodes, lacks_device_vote } => {
+                self.link_outage.update(now, facts, &links, &spare_nodes, lacks_device_vote, out);
             }
             Event::DoubtsChecked { from: (node, boot), request, has_doubt } => {
                 match facts.decide_request((node, boot), &request, has_doubt, out) {

@@ -7,6 +7,7 @@ use dlm::core::link::{FromNode, Refusal, ToNode};
 use dlm::core::report::{LocalLockspace, Phase, Report};
 use dlm::core::table::{Action, Instance, Request};
 use membership::core::quorum::EvenSplit;
+use model::quorum_device::{DeviceStatus, DeviceVote};
 use model::{ExitCode, NodeId};
 use status::lockspaces::LockspaceState;
 use status::problem::ProblemKind;
@@ -189,4 +190,34 @@ fn a_lockspace_is_not_listed_as_running_while_it_hangs() {
     assert_eq!(state(&cluster), LockspaceState::LinkDown);
     observe(&mut cluster, ALL, &[], 3);
     assert_eq!(state(&cluster), LockspaceState::Running);
+}
+
+#[test]
+fn a_node_of_a_pair_is_fenced_only_if_the_quorum_device_votes_for_the_other() {
+    use DeviceVote::{Granted, Unreachable};
+    for (votes, expected) in [
+        ([Granted, Granted], "n2 is fenced after 60 s"),
+        ([Granted, Unreachable], "n2 is fenced after 60 s"),
+        ([Unreachable, Granted], "n1 is fenced after 60 s"),
+        ([Unreachable, Unreachable], "No node is fenced"),
+    ] {
+        let mut cluster = joined(2, &[1, 2], FENCED);
+        for node in [1, 2] {
+            cluster.input(NodeId(node), Input::EvenSplit(EvenSplit::ByDevice));
+        }
+        for _ in 0..5 {
+            for (node, vote) in [1, 2].into_iter().zip(votes) {
+                let peer = |other: u32| (NodeId(other), address(other), other != node);
+                let links = Links::pair((1..=2).map(peer));
+                let device = Some(DeviceStatus { vote: Some(vote), ..DeviceStatus::default() });
+                let facts = HostFacts { links, device, ..HostFacts::default() };
+                cluster.input(NodeId(node), Input::HostFacts(Box::new(facts)));
+            }
+            cluster.run(1_000);
+        }
+        for node in [1, 2] {
+            let text = hang(&cluster, node).unwrap();
+            assert!(text.contains(expected), "{votes:?}: {text}");
+        }
+    }
 }
