@@ -6,6 +6,9 @@
 use cib::Element;
 use status::facts::seen;
 
+/// The path from a `node_state` to the set that holds the mark.
+const ATTRIBUTES_PATH: &[&str] = &["transient_attributes", "instance_attributes"];
+
 /// Marks the replicas whose router is lost and whose host is not, in a copy of the CIB. The nodes in
 /// `losing` count as lost. Returns `true` if the document has changed.
 pub(crate) fn mark_reconnecting(cib: &mut Element, losing: &[String]) -> bool {
@@ -63,6 +66,39 @@ pub(crate) fn mark_reconnecting(cib: &mut Element, losing: &[String]) -> bool {
     !kept.is_empty()
 }
 
+/// Removes the mark from the replicas that no longer wait for a router, because simulated actions
+/// have stopped or connected them.
+pub(crate) fn unmark_settled(cib: &mut Element) {
+    let states = cib.child("status").into_iter().flat_map(Element::children);
+    let marked = states.filter(|state| has_mark(state)).filter_map(|state| state.get("uname"));
+    let mut settled: Vec<String> = marked.map(str::to_owned).collect();
+    if settled.is_empty() {
+        return;
+    }
+    let nodes = seen(cib).status.nodes;
+    settled.retain(|name| {
+        let is_running = nodes
+            .iter()
+            .any(|one| one.name == *name && one.host.is_some() && !one.running.is_empty());
+        !is_running || nodes.iter().any(|router| router.running.contains(name))
+    });
+    for state in cib.child_mut("status").into_iter().flat_map(Element::children_mut) {
+        if settled.iter().any(|name| state.get("uname") == Some(name.as_str()))
+            && let Some(set) = state.at_mut(ATTRIBUTES_PATH)
+        {
+            set.retain_children(|pair| !is_mark(pair));
+        }
+    }
+}
+
+fn has_mark(state: &Element) -> bool {
+    state.at(ATTRIBUTES_PATH).is_some_and(|set| set.children().any(is_mark))
+}
+
+fn is_mark(pair: &Element) -> bool {
+    pair.get("name") == Some(pengine::RECONNECTING_ATTRIBUTE)
+}
+
 fn add_mark(state: &mut Element, replica: &str) {
     let pair = Element::new("nvpair").with("id", format!("status-{replica}-.reconnecting"));
     let pair = pair.with("name", pengine::RECONNECTING_ATTRIBUTE).with("value", "true");
@@ -93,7 +129,7 @@ fn show_stopped(state: &mut Element, connection: &str) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::plan::simulate_lost;
+    use crate::plan::{DryRun, simulate_lost};
 
     const MEMBER: &str = "in_ccm='true' crmd='online' join='member' expected='member'";
     const LOST: &str = "in_ccm='0' crmd='0' join='down' expected='member'";
@@ -145,5 +181,23 @@ mod tests {
             simulate_lost(&mut cib, &["n2".to_owned()], |_| is_fenced).unwrap();
             assert!(is_healthy(&cib), "{is_fenced}");
         }
+    }
+
+    #[test]
+    fn the_mark_ends_with_the_step_that_stops_the_replica() {
+        let mut before = cluster(MEMBER, MEMBER);
+        simulate_lost(&mut before, &["n2".to_owned()], |_| true).unwrap();
+        unmark_settled(&mut before);
+        assert!(is_healthy(&before), "a replica that still waits keeps its mark");
+
+        let mut after = before.clone();
+        for state in after.child_mut("status").unwrap().children_mut() {
+            show_stopped(state, "web");
+            show_stopped(state, "db-podman-0");
+        }
+        let mut dry_run = DryRun::on(before.clone());
+        dry_run.record_change(&before, &after);
+        dry_run.simulate().unwrap();
+        assert!(!dry_run.cib().unwrap().descendants().any(is_mark));
     }
 }

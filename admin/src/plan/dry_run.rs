@@ -132,6 +132,7 @@ impl DryRun {
         let (now, options) = clock::scheduler();
         let known = simulation::known(&pengine::status::read(&cib, now, &options));
         simulation::execute(graph, &mut cib, &[], &known);
+        crate::replicas::unmark_settled(&mut cib);
         self.cib = Some(cib);
         Ok(())
     }
