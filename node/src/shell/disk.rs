@@ -19,7 +19,7 @@ use membership::raft::record::Record;
 use model::WallTime;
 
 use super::event_writer::EventWriter;
-use super::input_backlog::InputBacklog;
+use super::input_backlog::{InputBacklog, estimate_bytes};
 use super::pending_change::{ChangeResult, ResultSender, UnsavedChange};
 use super::restart::RestartFiles;
 use crate::core::host_facts::WriteFailure;
@@ -392,7 +392,8 @@ impl Writer {
                 self.events_fail = added.is_err();
             }
             FileWrite::Input { severity, document, now } => {
-                self.waiting.push((severity, document, now));
+                let bytes = estimate_bytes(&document);
+                self.waiting.push((severity, document, now), bytes);
             }
         }
     }
@@ -402,7 +403,7 @@ impl Writer {
     fn rest(&mut self, time: Duration) {
         let until = Instant::now() + time;
         while !self.waiting.is_closed() {
-            let left = match self.waiting.len() < BACKLOG_MAX {
+            let left = match self.waiting.len() < BACKLOG_MAX && !self.waiting.is_half_full() {
                 true => until.saturating_duration_since(Instant::now()),
                 false => Duration::ZERO,
             };
