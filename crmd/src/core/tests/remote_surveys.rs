@@ -208,7 +208,9 @@ fn a_replica_is_restarted_if_its_next_router_cannot_connect() {
     cluster.fail("start db-0");
     cluster.slow.clear();
     cluster.run(3_000);
-    assert_eq!(cluster.sent_like("stop db-podman").len(), 1, "{:?}", cluster.sent);
+    assert_eq!(cluster.sent_like("stop db-podman-0 on ser2").len(), 1, "{:?}", cluster.sent);
+    // The failure ends because ser2 reaches the replica, which then returns to its preferred host.
+    assert_eq!(cluster.world.controller.router(cluster.id("db-0")), Some(NodeId(2)));
 }
 
 #[test]
