@@ -11,6 +11,7 @@ use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::{Duration, Instant};
 
 use clap::Parser;
+use nix::time::ClockId;
 use sim::enumeration::Procedure;
 use sim::{Counts, Protection, RunOptions, Selector, detect, run};
 
@@ -96,13 +97,23 @@ fn protection(name: &str) -> Result<(String, Protection), String> {
     found.ok_or_else(|| format!("use one of {}", Protection::ALL.map(|(name, _)| name).join(", ")))
 }
 
+/// Returns the processor time that this process has used.
+fn processor_time() -> Option<Duration> {
+    ClockId::CLOCK_PROCESS_CPUTIME_ID.now().ok().map(Duration::from)
+}
+
 /// Runs `work`, and ends the program if a core loops for ever.
 #[allow(clippy::exit, reason = "a thread that loops cannot be stopped")]
 fn watched<T>(seed: u64, steps: u64, work: impl FnOnce() -> T) -> T {
     let (_running, ended) = mpsc::channel::<()>();
     let limit = Duration::from_millis(steps.max(1_000).saturating_mul(STEP_LIMIT_MS));
     std::thread::spawn(move || {
-        if ended.recv_timeout(limit) == Err(RecvTimeoutError::Timeout) {
+        let began = processor_time();
+        while ended.recv_timeout(limit) == Err(RecvTimeoutError::Timeout) {
+            // A search at low priority may get hardly any time on a busy machine.
+            if processor_time().zip(began).is_some_and(|(now, began)| now < began + limit) {
+                continue;
+            }
             println!(
                 "FAILED: --seed {seed} --steps {steps}: the run does not end; the search stops"
             );
