@@ -46,6 +46,7 @@ mod state_changes;
 mod storage;
 mod ticket_files;
 mod ticks;
+mod token_file;
 mod tools;
 mod trust;
 

@@ -36,6 +36,7 @@ use super::remote_links::RemoteLinks;
 use super::sbd_report::SbdClient;
 use super::storage::Storage;
 use super::ticks::Ticks;
+use super::token_file::TokenFile;
 use super::tools::ToolInput;
 
 /// The number of inputs taken from one source before the other sources are polled.
@@ -66,6 +67,7 @@ pub(super) struct Components {
     pub(super) checks: LivenessChecks,
     pub(super) alerts: Alerts,
     pub(super) sbd: SbdClient,
+    pub(super) token_file: TokenFile,
     pub(super) tool_inputs: mpsc::Receiver<ToolInput>,
     pub(super) publisher: Publisher,
     pub(super) rereads: Rereads,
@@ -112,6 +114,7 @@ impl Daemon {
                     self.ticks.ticked(self.clock.elapsed());
                     self.step(Input::Tick);
                     self.follow_token();
+                    self.io.token_file.save(&self.core);
                     self.io.planner.log_remarks();
                     self.check_host();
                     let now = self.clock.elapsed();

@@ -12,6 +12,7 @@ use super::clients::Clients;
 use super::context::Context;
 use super::discovery::Discovery;
 use super::fencing::{Cancellation, Fencing, distrust_reason};
+use super::former_tokens::RecentTokens;
 use super::handover::Handovers;
 use super::history::{Record, State};
 use super::interface::{Effect, Event, Message, Now};
@@ -133,9 +134,13 @@ impl Fencer {
             Event::Token(token_ms) => {
                 let former_ms = self.context.cluster.token_ms();
                 if token_ms < former_ms {
-                    self.context.self_fencing.note_lowered_token(now.monotonic, former_ms);
+                    self.context.self_fencing.former_tokens.add(now.monotonic, former_ms);
                 }
                 self.context.cluster.set_token(token_ms);
+            }
+            Event::EarlierTokens(earlier) => {
+                let own_ms = self.context.cluster.token_ms();
+                self.context.self_fencing.former_tokens.restore(now.monotonic, earlier, own_ms);
             }
             Event::Tick => {}
         }
@@ -247,6 +252,12 @@ impl Fencer {
     /// Returns `true` if this node has announced that its watchdog resets it when it loses the cluster.
     pub fn is_guarded(&self) -> bool {
         self.context.self_fencing.is_guarded(self.me())
+    }
+
+    /// Returns the value for [`Event::EarlierTokens`] in the next run of the node daemon.
+    pub fn recent_tokens(&self) -> RecentTokens {
+        let (now, own_ms) = (self.context.now.monotonic, self.context.cluster.token_ms());
+        self.context.self_fencing.former_tokens.recent(now, own_ms)
     }
 
     /// Returns the watchdogs that members have announced since their node daemons last started.

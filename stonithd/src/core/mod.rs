@@ -53,6 +53,7 @@ pub use archive::Archive;
 pub use faults::faults;
 pub use fencer::Fencer;
 pub use fencing::forecast::{Forecaster, Loss, Method};
+pub use former_tokens::RecentTokens;
 pub use history::{Readmissions, Record, State};
 pub use interface::{AgentCall, CallOrigin, Effect, Event, Message, Now};
 pub use request::{Action, ClientId, FencingId, Request, Target};

@@ -107,7 +107,7 @@ pub(super) struct SelfFencing {
     /// remote node a lease that it could no longer report.
     last_loss: Monotonic,
     remotes: BTreeMap<NodeId, GuardedRemote>,
-    former_tokens: FormerTokens,
+    pub(super) former_tokens: FormerTokens,
 }
 
 impl SelfFencing {
@@ -115,11 +115,6 @@ impl SelfFencing {
     pub(super) fn configure(&mut self, value: Option<&str>) {
         let value = value.filter(|value| !value.is_empty() && !value.starts_with('-'));
         self.timeout_ms = value.and_then(|text| text.parse().ok()).map(|Interval(ms)| ms);
-    }
-
-    /// Records that this node has lowered its token from `former_ms`.
-    pub(super) fn note_lowered_token(&mut self, now: Monotonic, former_ms: u64) {
-        self.former_tokens.add(now, former_ms);
     }
 
     /// Records a lowered token of another node if `guard` shows one. Call this before `guard` is

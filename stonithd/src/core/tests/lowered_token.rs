@@ -73,3 +73,45 @@ fn a_raised_token_does_not_extend_the_wait() {
     lose_n3(&mut world);
     assert_off_after(&mut world, 10_000);
 }
+
+/// Restarts the node daemon of n1 with `token_ms` and the tokens that its previous run has saved.
+fn restart_n1(world: &mut TestCluster, token_ms: u64) {
+    let earlier = world.fencers[&NodeId(1)].recent_tokens();
+    world.restart(1, &config(&[], ""));
+    world.send_event(NodeId(1), Event::Token(token_ms));
+    world.send_event(NodeId(1), Event::EarlierTokens(earlier));
+    world.send_event(NodeId(1), Event::WatchdogGuarantees(vec![guarantee(3, 1_000)]));
+    world.connect(1, 2);
+}
+
+#[test]
+fn a_restart_extends_the_wait_only_if_it_lowers_the_token() {
+    for (token_ms, wait_ms) in [(1_000, 40_000), (30_000, 10_000), (60_000, 10_000)] {
+        let mut world = cluster();
+        restart_n1(&mut world, token_ms);
+        lose_n3(&mut world);
+        assert_off_after(&mut world, wait_ms);
+    }
+}
+
+#[test]
+fn a_former_token_survives_restarts_until_it_expires() {
+    for (restarted_after_ms, wait_ms) in [(5_000, 40_000), (31_000, 10_000)] {
+        let mut world = cluster();
+        world.send_event(NodeId(1), Event::Token(1_000));
+        world.run(restarted_after_ms);
+        restart_n1(&mut world, 1_000);
+        restart_n1(&mut world, 1_000);
+        lose_n3(&mut world);
+        assert_off_after(&mut world, wait_ms);
+    }
+}
+
+#[test]
+fn the_former_token_of_another_member_survives_a_restart() {
+    let mut world = cluster();
+    world.send_event(NodeId(2), Event::Guarded(guarantee(2, 1_000)));
+    restart_n1(&mut world, 30_000);
+    lose_n3(&mut world);
+    assert_off_after(&mut world, 41_250);
+}
