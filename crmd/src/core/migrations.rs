@@ -237,14 +237,16 @@ impl Controller {
         }
     }
 
-    /// Returns the stops in a plan that are all that is left of a successful migration.
+    /// Returns the stops in a plan that are all that is left of a successful migration, or of
+    /// another change of a connection's router.
     pub(super) fn source_stops(&self, graph: &TransitionGraph) -> Vec<ActionId> {
         let has_arrived = |OperationKey { node, resource, .. }: OperationKey| {
             let entry =
                 self.departure_entry(node, &resource).filter(|one| one.get("rc-code") == Some("0"));
             let target = entry.and_then(ends).and_then(|(_, target)| self.member_named(target));
+            let is_on_target = |target| is_active(self.status(), target, resource.as_str());
             self.members.is_responsive(node)
-                && target.is_some_and(|target| is_active(self.status(), target, resource.as_str()))
+                && (target.is_some_and(is_on_target) || self.is_superseded(node, &resource))
         };
         let stops = graph.actions.values().filter(|action| action.runs(&AgentAction::Stop));
         stops

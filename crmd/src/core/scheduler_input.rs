@@ -130,6 +130,7 @@ impl Controller {
         self.show_removed_guests(&mut section);
         self.show_forgotten_remotes(&mut section);
         self.undo_broken_moves(&mut section);
+        self.show_superseded_connections(&mut section);
         self.show_orphans_disconnected(&mut section);
         self.show_reconnecting_replicas(&mut section);
         self.show_outdated_links(&mut section);

@@ -8,6 +8,7 @@
 //! [`watchdogs`] arms and disarms their watchdogs, and [`ordering`] corrects the order of plans.
 //! [`migration`] handles the live migration of guests, and [`cleared`] cleanups that no probe follows.
 //! [`moves`] handles interrupted migrations of connections, and [`removed`] deleted nodes.
+//! [`superseded`] stops the instances of a connection on its former routers.
 //! [`surveys`] looks for another router before a node counts as lost.
 //! [`replicas`] keeps the replica of a bundle running when its router is lost.
 //! [`returns`] cancels the fencing of a node that is back.
@@ -28,6 +29,7 @@ mod removed;
 mod replicas;
 mod returns;
 mod routes;
+mod superseded;
 mod surveys;
 mod unreached;
 mod watchdogs;

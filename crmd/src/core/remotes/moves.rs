@@ -169,14 +169,14 @@ fn ends_with(section: &Element, node: NodeId, resource: &str, operation: &str) -
         .is_some_and(|last| is_operation(last, operation) && has_succeeded(last))
 }
 
-fn is_operation(entry: &Element, operation: &str) -> bool {
+pub(super) fn is_operation(entry: &Element, operation: &str) -> bool {
     entry.get("operation") == Some(operation)
 }
 
-fn is_recurring(entry: &Element) -> bool {
+pub(super) fn is_recurring(entry: &Element) -> bool {
     entry.get("interval").is_some_and(|interval| interval != "0")
 }
 
-fn has_succeeded(entry: &Element) -> bool {
+pub(super) fn has_succeeded(entry: &Element) -> bool {
     entry.get("rc-code") == Some("0")
 }

@@ -140,6 +140,41 @@ fn an_abandoned_move_does_not_count_once_another_router_has_started_the_connecti
 }
 
 #[test]
+fn a_router_that_missed_its_stop_and_a_further_move_only_stops_the_connection() {
+    let mut cluster = moving("stop far on ser2");
+    cluster.lose("ser2");
+    cluster.slow.clear();
+    prefer(&mut cluster, "ser1");
+    cluster.run(1_000);
+    assert_undisturbed(&cluster, "ser1");
+
+    cluster.sent.clear();
+    cluster.world.set_view(&[1, 2, 3], true);
+    cluster.run(1_000);
+    cluster.world.handle(Event::Replan { reason: "a test".to_owned() });
+    cluster.run(1_000);
+    assert_undisturbed(&cluster, "ser1");
+    assert_eq!(cluster.sent_like("stop far on ser2").len(), 1);
+    assert_eq!(cluster.sent_like("stop far on ser1"), [""; 0]);
+    assert_eq!(cluster.sent_like("start far"), [""; 0]);
+}
+
+#[test]
+fn a_connection_that_is_also_active_on_a_former_router_is_only_stopped_there() {
+    for action in ["start", "migrate_from", "monitor"] {
+        let mut cluster = cluster();
+        let active = crate::core::testing::record("far", action, 0, 0, 0);
+        let (class, provider, kind) = ("ocf".into(), Some("pacemaker".into()), "remote".into());
+        let agent = model::AgentSpec { class, provider, kind };
+        cluster.world.histories.insert(NodeId(3), vec![OpRecord { agent, ..active }]);
+        cluster.replace_dc();
+        cluster.run(2_000);
+        assert_undisturbed(&cluster, "ser2");
+        assert_eq!(cluster.sent_like("stop far"), ["stop far on ser3"], "{action}");
+    }
+}
+
+#[test]
 fn the_last_routers_connect_and_stop_the_resources_of_a_remote_node_before_they_leave() {
     let mut cluster = cluster();
     cluster.lose("ser2");

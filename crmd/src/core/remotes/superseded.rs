@@ -1,0 +1,121 @@
+//! Stops the instances of a connection that a newer session has superseded.
+//!
+//! A remote node serves only its newest session, so an instance on a former router says nothing
+//! about the node. The scheduler knows that only while the router's history has the `migrate_from`
+//! that names the former router. It would otherwise take the connection for failed or multiply
+//! active. Its input therefore shows each such instance as the source of a migration to the router,
+//! which lacks only its stop.
+
+use std::sync::Arc;
+
+use cib::{Content, Element};
+use model::{NodeId, ResourceId};
+
+use super::moves::{has_succeeded, is_operation, is_recurring};
+use crate::core::controller::Controller;
+use crate::core::history::is_pending;
+use crate::core::link::LinkState;
+use crate::core::scheduler_input::{history, history_mut, is_active, newest, show_success};
+use crate::core::state::Remote;
+
+impl Controller {
+    /// Corrects the scheduler's input for each superseded instance of a connection.
+    pub(in crate::core) fn show_superseded_connections(&self, section: &mut Arc<Element>) {
+        for (_, remote) in self.remotes.listed() {
+            let Some(router) = active_router(section, remote) else { continue };
+            let resource = remote.name().as_str();
+            for node in self.nodes.nodelist().keys().copied().filter(|node| *node != router) {
+                let Some(last) = unstopped_instance(section, node, resource) else { continue };
+                if self.has_arrived_from(section, last, router, resource) {
+                    continue;
+                }
+                if self.members.is_responsive(node) {
+                    self.show_migrated(Arc::make_mut(section), node, router, resource);
+                } else if is_operation(last, "migrate_to") {
+                    // The stop follows if the node returns.
+                    let uuid = &self.identity.uuid;
+                    show_success(Arc::make_mut(section), node, resource, "stop", uuid);
+                }
+            }
+        }
+    }
+
+    /// Returns `true` if `resource` is a connection, and `node` has a superseded instance of it.
+    pub(in crate::core) fn is_superseded(&self, node: NodeId, resource: &ResourceId) -> bool {
+        let remote = self.remotes.id(resource.as_str()).and_then(|id| self.remotes.get(id));
+        let router = remote.and_then(|remote| active_router(self.status(), remote));
+        router.is_some_and(|router| router != node)
+            && unstopped_instance(self.status(), node, resource.as_str()).is_some()
+    }
+
+    /// Returns `true` if `last` is the first half of a migration that `router` has completed.
+    fn has_arrived_from(
+        &self,
+        section: &Element,
+        last: &Element,
+        router: NodeId,
+        resource: &str,
+    ) -> bool {
+        let is_second_half = |entry: &Element| {
+            is_operation(entry, "migrate_from")
+                && has_succeeded(entry)
+                && entry.get("migrate_source") == last.get("migrate_source")
+        };
+        is_operation(last, "migrate_to")
+            && last.get("migrate_target") == Some(self.name(router).as_str())
+            && history(section, router, resource)
+                .is_some_and(|all| all.children().any(is_second_half))
+    }
+
+    /// Shows both halves of a migration from `source`, as older than the history on `router`.
+    fn show_migrated(&self, section: &mut Element, source: NodeId, router: NodeId, resource: &str) {
+        let key = format!("0:0:0:{}", self.identity.uuid);
+        // Each half is a copy of a real entry, which has the digests of the parameters.
+        let half = |node: NodeId, operation: &str| {
+            let last = newest(history(section, node, resource)?, |entry| !is_recurring(entry))?;
+            let entry = Element::clone(last)
+                .with("id", format!("{resource}_{operation}_superseded_{source}"))
+                .with("operation_key", format!("{resource}_{operation}_0"))
+                .with("operation", operation)
+                .with("call-id", "0")
+                .with("rc-code", "0")
+                .with("op-status", "0")
+                .with("transition-key", &key)
+                .with("transition-magic", format!("0:0;{key}"))
+                .with("migrate_source", self.name(source).as_str())
+                .with("migrate_target", self.name(router).as_str());
+            Some(entry)
+        };
+        let halves = half(source, "migrate_to").zip(half(router, "migrate_from"));
+        let Some((departure, arrival)) = halves else { return };
+        if let Some(all) = history_mut(section, source, resource) {
+            all.retain_children(is_pending);
+            all.push(departure);
+        }
+        if let Some(all) = history_mut(section, router, resource) {
+            // The scheduler reads the first `migrate_from` that names the source.
+            all.content_mut().insert(0, Content::from(arrival));
+        }
+    }
+}
+
+/// Returns the member that has the newest session with a remote node, if its history shows the
+/// connection as active. The connection to a guest follows its container instead.
+fn active_router(section: &Element, remote: &Remote) -> Option<NodeId> {
+    let route = remote.route().filter(|route| route.link.state != LinkState::Displaced)?;
+    (remote.container().is_none() && is_active(section, route.router, remote.name().as_str()))
+        .then_some(route.router)
+}
+
+/// Returns the last operation of a connection on `node`, if it has left a healthy instance there
+/// and nothing but a stop is pending.
+fn unstopped_instance<'a>(
+    section: &'a Element,
+    node: NodeId,
+    resource: &str,
+) -> Option<&'a Element> {
+    let all = history(section, node, resource)?;
+    let is_changing = all.children().any(|entry| is_pending(entry) && !is_operation(entry, "stop"));
+    newest(all, |entry| !is_recurring(entry) || !has_succeeded(entry))
+        .filter(|last| !is_changing && has_succeeded(last) && !is_operation(last, "stop"))
+}
