@@ -10,6 +10,7 @@ use crate::core::in_flight::{OperationKey, executing_node};
 use crate::core::journal::base_id;
 use crate::core::runner::{ActionState, Runner};
 use crate::core::scheduler_input::{has_history, is_active};
+use crate::core::state::Remote;
 use crate::core::task::Task;
 
 impl Controller {
@@ -183,7 +184,8 @@ impl Controller {
     ///
     /// After a cleanup, for example, a guest looks off until its resource and its connection are
     /// probed. A guest that stops is not probed any more, so resources that could be active there
-    /// and have no history there wait for its stop.
+    /// and have no history there wait for its stop. The probes of its resource follow that stop, and
+    /// hold only the resources that could be active there.
     pub(in crate::core) fn starts_held_for_guests(&self, runner: &Runner) -> BTreeSet<ActionId> {
         let guests = || {
             let all = self.remotes.listed().filter(|(node, _)| !self.is_empty(*node));
@@ -192,24 +194,24 @@ impl Controller {
         if guests().next().is_none() {
             return BTreeSet::new();
         }
-        // The awaited probes, by resource and node. `None` stands for any node, because the host of
-        // a guest without a connection is unknown.
-        let mut probes: BTreeSet<(&str, Option<NodeId>)> = BTreeSet::new();
-        for (node, guest, container) in guests() {
-            probes.extend(self.hides_resources(node).then_some((container.as_str(), None)));
-            if let Some(router) = self.router(node) {
-                probes.extend(
-                    [container.as_str(), guest.name().as_str()].map(|id| (id, Some(router))),
-                );
+        // One search serves all guests, so that none holds a start that another one's probe needs.
+        let mut later = self.starts_after_probes(runner, guests());
+        let stops = self.in_flight.keys().filter(|key| key.is(&AgentAction::Stop));
+        let stopping: BTreeSet<&str> = stops.map(|key| key.resource.as_str()).collect();
+        let (ending, staying): (Vec<_>, Vec<_>) = guests().partition(|(node, _, container)| {
+            self.hides_resources(*node) && stopping.contains(container.as_str())
+        });
+        if !later.is_empty()
+            && !ending.is_empty()
+            && self.starts_after_probes(runner, staying.into_iter()).is_empty()
+        {
+            let concerned: Option<Vec<BTreeSet<&str>>> =
+                ending.iter().map(|(node, ..)| self.resources_behind_end(*node)).collect();
+            if let Some(sets) = concerned {
+                let is_concerned = |id: &str| sets.iter().any(|set| set.contains(id));
+                later.retain(|action| action.base_id().is_none_or(is_concerned));
             }
         }
-        // One search serves all guests, so that none holds a start that another one's probe needs.
-        let later = self.starts_after(runner, |key| {
-            key.is_probe()
-                && [None, Some(key.node)]
-                    .iter()
-                    .any(|at| probes.contains(&(key.resource.as_str(), *at)))
-        });
         let mut held: BTreeSet<ActionId> = later.iter().map(|action| action.id).collect();
         for (node, guest, container) in guests() {
             if guest.contents().is_unprobed() && self.hosts_any_resource(container) {
@@ -229,6 +231,32 @@ impl Controller {
             }
         }
         held
+    }
+
+    /// Returns the starts and promotions that can wait for the probes that show whether the given
+    /// guests run. Each guest is given with its container.
+    fn starts_after_probes<'a, 'b>(
+        &self,
+        runner: &'a Runner,
+        guests: impl Iterator<Item = (NodeId, &'b Remote, &'b ResourceId)>,
+    ) -> Vec<&'a GraphAction> {
+        // The awaited probes, by resource and node. `None` stands for any node, because the host of
+        // a guest without a connection is unknown.
+        let mut probes: BTreeSet<(&str, Option<NodeId>)> = BTreeSet::new();
+        for (node, guest, container) in guests {
+            probes.extend(self.hides_resources(node).then_some((container.as_str(), None)));
+            if let Some(router) = self.router(node) {
+                probes.extend(
+                    [container.as_str(), guest.name().as_str()].map(|id| (id, Some(router))),
+                );
+            }
+        }
+        self.starts_after(runner, |key| {
+            key.is_probe()
+                && [None, Some(key.node)]
+                    .iter()
+                    .any(|at| probes.contains(&(key.resource.as_str(), *at)))
+        })
     }
 
     /// Returns the waiting starts and promotions that can wait for the selected operations, or

@@ -223,6 +223,29 @@ fn the_fencing_of_a_guest_delays_only_what_could_be_active_there() {
 }
 
 #[test]
+fn a_probe_that_follows_the_fencing_of_a_guest_delays_only_what_could_be_active_there() {
+    let mut cluster = Cluster::new(&[GUEST, WEB], &[("vm", "ser2"), ("web", "inner")]);
+    cluster.slow = vec!["stop vm", "monitor app on ser3"];
+    cluster.fail_link("inner");
+    cluster.clock_error_ms = 2_000;
+    assert!(cluster.next_calls().contains("stop vm"));
+
+    let node = NodeId(3);
+    cluster.world.histories.insert(node, Vec::new());
+    cluster.world.executors.insert(node, model::ExecutorId(33));
+    cluster.world.handle(Event::Reconnected { node });
+    cluster.configure(&[GUEST, WEB, APP], &[("vm", "ser2"), ("web", "ser3"), ("app", "ser1")]);
+    assert_eq!(cluster.next_calls(), "", "a start waits for the probes of its own resource");
+    cluster.slow.pop();
+    assert_eq!(cluster.next_calls(), "start app on ser1");
+
+    cluster.slow.clear();
+    cluster.run(2_000);
+    assert_eq!(cluster.sent_like("monitor vm on ser3").len(), 1, "{:?}", cluster.sent);
+    assert_eq!(cluster.sent_like("start web"), ["start web on ser3"]);
+}
+
+#[test]
 fn the_stop_of_an_unprobed_guest_delays_only_what_could_be_active_there() {
     let off = "<nvpair id='off' name='target-role' value='Stopped'/></meta_attributes>";
     let disabled = GUEST.replace("</meta_attributes>", off);
