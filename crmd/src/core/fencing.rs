@@ -509,7 +509,11 @@ impl Controller {
     pub(super) fn awaited_fencings(&self, now: Now) -> Vec<Waiting> {
         let awaited = self.fencings.awaited(now.monotonic).into_iter();
         awaited
-            .map(|(node, progress)| Waiting::Fencing { node: self.name(node), progress })
+            .map(|(node, mut progress)| {
+                progress.delays_all =
+                    self.unknown_contents(node).filter(|_| !progress.is_unfencing);
+                Waiting::Fencing { node: self.name(node), progress }
+            })
             .collect()
     }
 }

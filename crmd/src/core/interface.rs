@@ -70,6 +70,19 @@ pub struct FencingProgress {
     pub failure: Option<String>,
     /// The time until the next attempt in milliseconds, if one is scheduled.
     pub retry_in_ms: Option<u64>,
+    /// The reason why all starts wait for the fencing of a remote node, if they do.
+    #[serde(default)]
+    pub delays_all: Option<UnknownContents>,
+}
+
+/// The reason why the cluster must assume that any resource is affected by a remote node's fencing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum UnknownContents {
+    /// The log has no valid list of the resources that may be active on the node.
+    NoList,
+    /// A resource on that list was deleted, and any other one may have replaced it.
+    DeletedResource,
 }
 
 /// The reason why a cluster member counts as unresponsive although it still sends heartbeats.

@@ -15,7 +15,7 @@ use crate::core::controller::Controller;
 use crate::core::entry::{Inventory, NodeRecord, RecordState};
 use crate::core::graph::{ActionId, GraphAction};
 use crate::core::in_flight::executing_node;
-use crate::core::interface::{Duty, Effect, Now};
+use crate::core::interface::{Duty, Effect, Now, UnknownContents};
 use crate::core::journal::base_id;
 use crate::core::runner::{ActionState, Runner};
 use crate::core::scheduler_input::shows_activity;
@@ -34,6 +34,18 @@ impl Controller {
         }
         listed.extend(self.unmanaged_resources(node));
         Some(listed)
+    }
+
+    /// Returns the reason why all starts wait for the fencing of a remote node, if they do.
+    pub(in crate::core) fn unknown_contents(&self, node: NodeId) -> Option<UnknownContents> {
+        let is_remote = self.remotes.get(node).is_some_and(|one| one.is_listed());
+        if !is_remote || self.resources_behind_end(node).is_some() {
+            return None;
+        }
+        Some(match self.listed_resources(node) {
+            Some(_) => UnknownContents::DeletedResource,
+            None => UnknownContents::NoList,
+        })
     }
 
     /// Returns the resources that may be started by hand on a node. A replica of a bundle has none.

@@ -8,7 +8,7 @@ use model::{Generation, NodeId, Term};
 use super::remote_cluster::{Cluster, FAR, GUEST, WEB, meta_attributes, primitive};
 use crate::core::attributes::Changed;
 use crate::core::entry::Inventory;
-use crate::core::interface::Event;
+use crate::core::interface::{Event, UnknownContents};
 use crate::core::waiting::Waiting;
 
 const APP: &str = "<primitive id='app' class='ocf' provider='test' type='Dummy'/>";
@@ -195,6 +195,25 @@ fn the_fencing_of_a_remote_node_without_a_list_delays_everything() {
     cluster.world.handle(Event::DoubtedNodeEnded(NodeId(2)));
     cluster.slow.pop();
     assert!(!cluster.next_calls().contains("start app"));
+}
+
+#[test]
+fn a_fencing_that_delays_all_starts_says_why() {
+    let cause = |cluster: &Cluster| {
+        let mut waits = cluster.world.controller.waiting(cluster.world.clock()).into_iter();
+        let cause = waits.find_map(|wait| {
+            let Waiting::Fencing { node, progress } = wait else { return None };
+            (node.as_str() == "far").then_some(progress.delays_all)
+        });
+        cause.unwrap()
+    };
+    assert_eq!(cause(&with_overdue_node(3)), Some(UnknownContents::NoList));
+
+    let mut cluster = with_overdue_node(2);
+    assert_eq!(cause(&cluster), None);
+    cluster.configure(&[FAR, &WEB.replace("web", "new"), APP], &[("app", "ser3")]);
+    cluster.next_calls();
+    assert_eq!(cause(&cluster), Some(UnknownContents::DeletedResource));
 }
 
 /// Returns a cluster in which `web` runs in a guest on ser2 that stops slowly, and `app` on ser3.

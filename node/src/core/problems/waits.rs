@@ -1,7 +1,7 @@
 //! Describes the conditions that the controller is waiting for.
 
 use crmd::core::Now;
-use crmd::core::interface::{Fault, FencingProgress};
+use crmd::core::interface::{Fault, FencingProgress, UnknownContents};
 use crmd::core::options::Options;
 use crmd::core::waiting::Waiting;
 use model::NodeName;
@@ -238,7 +238,9 @@ impl NodeCore {
     }
 
     fn fencing_wait(&self, node: &str, progress: FencingProgress) -> Problem {
-        let FencingProgress { is_unfencing, running_ms, failure, retry_in_ms } = progress;
+        let FencingProgress { is_unfencing, running_ms, failure, retry_in_ms, delays_all } =
+            progress;
+        let others = delays_all.map(|cause| all_starts_wait(node, cause)).unwrap_or_default();
         let seconds = running_ms.unwrap_or(0) / 1000;
         // Ask the fencer whether the fencing is on hold for an operator. The controller does not
         // know that.
@@ -256,7 +258,7 @@ impl NodeCore {
                 true => format!("{node} is being unfenced ({seconds} s so far)"),
                 false => format!(
                     "{node} is being fenced ({seconds} s so far), and its resources start elsewhere \
-                     after that. You need not confirm anything"
+                     after that. You need not confirm anything{others}"
                 ),
             };
             return notice(node_warning(ProblemKind::FencingInProgress, node, message));
@@ -265,12 +267,27 @@ impl NodeCore {
             true => format!("{node} must be unfenced before resources start there: {reason}"),
             false => {
                 format!(
-                    "{node} must be confirmed off before its resources start elsewhere: {reason}"
+                    "{node} must be confirmed off before its resources start elsewhere: \
+                     {reason}{others}"
                 )
             }
         };
         critical(node_warning(ProblemKind::FencingBlocked, node, message))
     }
+}
+
+/// Returns the sentence that ends the description of a fencing for which all starts wait.
+fn all_starts_wait(node: &str, cause: UnknownContents) -> String {
+    let cause = match cause {
+        UnknownContents::NoList => format!(
+            "the cluster has no valid list of what was started on {node}, as after maintenance, a \
+             recovery command, or an election of the DC that took several rounds"
+        ),
+        UnknownContents::DeletedResource => {
+            format!("a resource that may run on {node} was deleted, and another may replace it")
+        }
+    };
+    format!(". All other starts wait for this fencing too, because {cause}")
 }
 
 /// Adds the first of the resources that wait for an operation or a node to its description.
