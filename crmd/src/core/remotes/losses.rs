@@ -254,10 +254,9 @@ impl Controller {
 
     /// Shows all members whether this DC waits for a router to connect to a remote node.
     fn mark_awaited(&mut self, node: NodeId, out: &mut Vec<Effect>) {
-        let is_awaited = self
-            .remotes
-            .get(node)
-            .is_some_and(|remote| remote.route().is_none() && remote.absence().due().is_some());
+        let is_awaited = self.remotes.get(node).is_some_and(|remote| {
+            remote.route().is_none() && self.connection_deadline(remote).is_some()
+        });
         if is_awaited != self.has_mark(node, RemoteMark::Awaited(true)) {
             self.emit(StatusChange::Remote { node, mark: RemoteMark::Awaited(is_awaited) }, out);
         }
@@ -265,7 +264,26 @@ impl Controller {
 
     /// Returns the remote nodes that will be fenced unless a connection is made, with the time.
     fn awaited_remotes(&self) -> impl Iterator<Item = (&Remote, Monotonic)> {
-        self.remotes.listed().filter_map(|(_, remote)| Some((remote, remote.absence().due()?)))
+        let all = self.remotes.listed();
+        all.filter_map(|(_, remote)| Some((remote, self.connection_deadline(remote)?)))
+    }
+
+    /// Returns the time until which a connection can spare a remote node its fencing. A guest whose
+    /// resource is stopping has none, because that stop is its fencing.
+    fn connection_deadline(&self, remote: &Remote) -> Option<Monotonic> {
+        let is_stopping = |container: &ResourceId| {
+            let stops = self
+                .in_flight
+                .keys()
+                .filter(|key| key.resource == *container && key.is(&AgentAction::Stop));
+            let hosts: BTreeSet<NodeId> = stops.map(|key| key.node).collect();
+            // A migration also ends with a stop, on the former host.
+            let stays_on = |host: &NodeId| {
+                !hosts.contains(host) && is_active(self.status(), *host, container.as_str())
+            };
+            !hosts.is_empty() && !self.nodes.view().members.keys().any(stays_on)
+        };
+        remote.absence().due().filter(|_| !remote.container().is_some_and(is_stopping))
     }
 
     /// Returns `true` if the guest in `container` may run any resource. The container of a bundle

@@ -692,3 +692,14 @@ fn the_attempt_of_a_router_that_does_not_respond_does_not_count() {
     cluster.run(2 * DEADTIME_MS);
     assert!(!cluster.wants_fencing("far"), "{:?}", cluster.sent);
 }
+
+#[test]
+fn a_guest_whose_resource_is_stopping_is_not_awaited() {
+    let mut cluster = with_guest();
+    cluster.slow.push("stop vm");
+    cluster.fail_link("inner");
+    assert!(cluster.next_calls().contains("stop vm"));
+    cluster.run(5_000);
+    let waits = waiting(&cluster);
+    assert!(!waits.iter().any(|one| matches!(one, Waiting::RemoteNode { .. })), "{waits:?}");
+}
