@@ -226,8 +226,13 @@ impl MemberStatus {
                                   the local booth resets the count";
                     (BoothInvalidMessages, cause, advice.to_owned())
                 } else if counters.sent > 0 && counters.received == 0 {
-                    let cause = "runs, but none of its UDP packets has arrived".to_owned();
-                    (BoothUnreachable, cause, format!("Open UDP port {port} in both directions"))
+                    let cause = "runs, but none of its UDP packets has arrived since the local \
+                                 booth started";
+                    let advice = format!(
+                        "Check that UDP port {port} is open in both directions. After a repair, \
+                         this warning stays until the two exchange a packet, as for a grant"
+                    );
+                    (BoothUnreachable, cause.to_owned(), advice)
                 } else {
                     return None;
                 }
@@ -348,6 +353,7 @@ mod tests {
             (Ok(listed("ticket: A, leader: NONE")), good, "runs without ticket M"),
             (Ok(listed(LIST)), "pkts:7 error:1 authfail:0 invalid:2", "invalid messages (3 since"),
             (Ok(listed(LIST)), "pkts:0 error:0 authfail:0 invalid:0", "none of its UDP packets"),
+            (Ok(listed(LIST)), "pkts:0 error:0 authfail:0 invalid:0", "since the local booth"),
         ] {
             let message = message(&result, received);
             assert!(message.starts_with("booth's arbitrator 10.9.0.3 "), "{message}");
