@@ -265,7 +265,7 @@ impl Controller {
     /// Returns the remote nodes that will be fenced unless a connection is made, with the time.
     fn awaited_remotes(&self) -> impl Iterator<Item = (&Remote, Monotonic)> {
         let all = self.remotes.listed();
-        all.filter_map(|(_, remote)| Some((remote, self.connection_deadline(remote)?)))
+        all.filter_map(move |(_, remote)| Some((remote, self.connection_deadline(remote)?)))
     }
 
     /// Returns the time until which a connection can spare a remote node its fencing. A guest whose

@@ -698,8 +698,8 @@ fn a_guest_whose_resource_is_stopping_is_not_awaited() {
     let mut cluster = with_guest();
     cluster.slow.push("stop vm");
     cluster.fail_link("inner");
-    assert!(cluster.next_calls().contains("stop vm"));
     cluster.run(5_000);
+    assert!(!cluster.sent_like("stop vm").is_empty());
     let waits = waiting(&cluster);
     assert!(!waits.iter().any(|one| matches!(one, Waiting::RemoteNode { .. })), "{waits:?}");
 }
