@@ -129,10 +129,18 @@ impl Links {
 
     /// Returns `true` if the heartbeats of `node` arrive, but not on the link where it has `address`.
     pub(super) fn is_down_at(&self, node: NodeId, address: IpAddr) -> bool {
-        self.down.iter().any(|(link, nodes)| {
-            let listed = self.address(node, *link).and_then(|text| text.parse::<IpAddr>().ok());
-            nodes.contains(&node) && listed == Some(address)
-        })
+        self.down_addresses(node).any(|down| down == address)
+    }
+
+    /// Returns the addresses of `node` on the links that are down while another one works.
+    pub(super) fn down_addresses(&self, node: NodeId) -> impl Iterator<Item = IpAddr> {
+        let down = self.down.iter().filter(move |(_, nodes)| nodes.contains(&node));
+        down.filter_map(move |(link, _)| self.address(node, *link)?.parse::<IpAddr>().ok())
+    }
+
+    /// Returns `true` if the heartbeats of `node` arrive on any link.
+    pub(super) fn hears(&self, node: NodeId) -> bool {
+        self.up.values().any(|nodes| nodes.contains(&node))
     }
 
     /// Creates two links. Each node comes with its address on the first link, and with `true` if that

@@ -38,7 +38,8 @@ impl Lockspaces {
     ) {
         let me = facts.settings.me;
         let lockspaces = self.lockspaces_with_changes(now, facts);
-        for (recorder, event) in self.pauses.update(now, &lockspaces, first) {
+        let hang_start = |name: &str| self.link_outage.hang_start(name);
+        for (recorder, event) in self.pauses.update(now, &lockspaces, first, hang_start) {
             if recorder == me || (first == me && !facts.view.members.contains_key(&recorder)) {
                 out.push(Effect::Record(event));
             }

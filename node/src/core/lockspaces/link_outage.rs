@@ -8,6 +8,7 @@
 mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
 
 use crmd::core::{Now, TERMINATE};
 use dlm::core::table::Table;
@@ -17,6 +18,7 @@ use status::tickets::dependents::DependencyGraph;
 
 use super::has_lockspace;
 use super::interface::{Effect, Facts};
+use super::link_reports::LinkReport;
 use crate::core::host_facts::Links;
 use crate::core::problems::wording::list;
 use crate::core::roster::Roster;
@@ -80,7 +82,8 @@ impl Hang {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum JoinVerdict {
     Submit,
-    /// The link to a member has just failed. `dlm_controld` repeats the request.
+    /// The link to a member has just failed, or is not confirmed yet. `dlm_controld` repeats the
+    /// request.
     Wait,
     /// The join would make locking hang on all members.
     Refuse,
@@ -91,7 +94,12 @@ pub(super) enum JoinVerdict {
 pub(super) struct LinkOutage {
     /// The members of lockspaces that this node does not hear on that link, and since when.
     unreachable: BTreeMap<NodeId, Monotonic>,
+    /// The nodes that do not hear this node at one of its addresses, and since when.
+    unheard: BTreeMap<(NodeId, IpAddr), Monotonic>,
     hang: Hang,
+    /// The time at which each lockspace began to hang. It is kept while a member is silent, as
+    /// during its fencing, because locking does not resume then.
+    hang_starts: BTreeMap<String, Now>,
     /// The beginning of the hang, if there is one.
     hang_since: Option<Monotonic>,
     /// The node whose fencing would end the hang, and since when.
@@ -109,7 +117,9 @@ impl LinkOutage {
         lacks_device_vote: bool,
         out: &mut Vec<Effect>,
     ) {
-        let (now, wall) = (now.monotonic, now.wall);
+        LinkReport::share(facts, links, out);
+        self.update_unheard(now.monotonic, facts);
+        let (clocks, now, wall) = (now, now.monotonic, now.wall);
         let (me, table) = (facts.settings.me, facts.store.lockspaces());
         let present = table.holders().filter(|(node, boot)| facts.view.has_boot(*node, *boot));
         let present: BTreeSet<NodeId> = present.map(|(node, _)| node).collect();
@@ -136,6 +146,7 @@ impl LinkOutage {
         };
         let observations: Observations = present.iter().filter_map(observation).collect();
         self.hang = Hang::of(table, &observations);
+        self.update_hang_starts(clocks, facts, links);
         self.hang_since = (!self.hang.pairs.is_empty()).then_some(self.hang_since.unwrap_or(now));
         // A member that is lost or of an older version may be cut off from further nodes.
         let is_complete = table.holders().all(|(node, _)| observations.contains_key(&node));
@@ -167,16 +178,55 @@ impl LinkOutage {
         }
     }
 
-    /// Decides whether this node may ask to join `lockspace`.
+    fn update_unheard(&mut self, now: Monotonic, facts: &Facts<'_>) {
+        let me = (facts.settings.me, facts.settings.boot);
+        let before = std::mem::take(&mut self.unheard);
+        for node in facts.view.members.keys() {
+            let Some(report) = LinkReport::of(facts, *node) else { continue };
+            for address in report.down_addresses(me).into_iter().flatten() {
+                let key = (*node, *address);
+                self.unheard.insert(key, before.get(&key).copied().unwrap_or(now));
+            }
+        }
+    }
+
+    fn update_hang_starts(&mut self, now: Now, facts: &Facts<'_>, links: &Links) {
+        let is_silent = |node: &NodeId| *node != facts.settings.me && !links.hears(*node);
+        let (all, hanging) = (facts.store.lockspaces().lockspaces(), &self.hang.lockspaces);
+        self.hang_starts.retain(|name, _| {
+            hanging.contains(name)
+                || all.get(name).is_some_and(|one| one.members.keys().any(is_silent))
+        });
+        for name in hanging {
+            self.hang_starts.entry(name.clone()).or_insert(now);
+        }
+    }
+
+    /// Returns the time at which `lockspace` began to hang, unless it has recovered.
+    pub(super) fn hang_start(&self, lockspace: &str) -> Option<Now> {
+        self.hang_starts.get(lockspace).copied()
+    }
+
+    /// Decides whether this node may ask to join `lockspace` with `address`. The link to each member
+    /// must work in both directions.
     pub(super) fn join_verdict(
         &self,
         now: Monotonic,
-        table: &Table,
+        facts: &Facts<'_>,
         lockspace: &str,
+        address: IpAddr,
     ) -> JoinVerdict {
+        let (me, table) = ((facts.settings.me, facts.settings.boot), facts.store.lockspaces());
         let members = table.lockspaces().get(lockspace).into_iter().flat_map(|one| &one.members);
-        match members.filter_map(|(node, _)| self.unreachable.get(node)).min() {
-            None => JoinVerdict::Submit,
+        let is_confirmed = facts.is_link_confirmed(table, lockspace, me, address);
+        let failures = members.flat_map(|(node, _)| {
+            // The reports may be newer than the last update.
+            let unheard = self.unheard.get(&(*node, address)).filter(|_| !is_confirmed);
+            self.unreachable.get(node).into_iter().chain(unheard)
+        });
+        match failures.min() {
+            None if is_confirmed => JoinVerdict::Submit,
+            None => JoinVerdict::Wait,
             Some(since) if now.since(*since) < REFUSAL_DELAY_MS => JoinVerdict::Wait,
             Some(_) => JoinVerdict::Refuse,
         }

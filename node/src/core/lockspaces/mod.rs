@@ -3,13 +3,15 @@
 //! This module tells that daemon about the view and the members of all lockspaces, and passes on its
 //! requests and its messages for other nodes. [`dc`] decides what is written to the log. [`overview`],
 //! [`events`], [`volumes`] and [`withdrawals`] report to the status and the journal.
-//! [`link_outage`] acts on a failure of the kernels' link.
+//! [`link_outage`] acts on a failure of the kernels' link, and [`link_reports`] confirms that it
+//! works before a join.
 
 mod dc;
 mod dlm_client;
 mod events;
 mod interface;
 mod link_outage;
+mod link_reports;
 mod overview;
 mod pauses;
 mod refused_joins;
@@ -68,6 +70,8 @@ impl Lockspaces {
             Event::PeerUp(node) => self.tell_dlm(FromNode::Interrupted(node), out),
             Event::Links { links, spare_nodes, lacks_device_vote } => {
                 self.link_outage.update(now, facts, &links, &spare_nodes, lacks_device_vote, out);
+            }
+            Event::DoubtsChecked { from, request, .. } if facts.must_defer_join(from, &request) => {
             }
             Event::DoubtsChecked { from: (node, boot), request, has_doubt } => {
                 match facts.decide_request((node, boot), &request, has_doubt, out) {
@@ -147,10 +151,9 @@ impl Lockspaces {
         out: &mut Vec<Effect>,
     ) {
         let (me, boot) = (facts.settings.me, facts.settings.boot);
-        if matches!(request.action, Action::Join { .. }) {
-            let table = facts.store.lockspaces();
+        if let Action::Join { address } = request.action {
             let can_refuse = self.dlm.report().is_some_and(|report| report.knows_link_down);
-            match self.link_outage.join_verdict(now.monotonic, table, &request.lockspace) {
+            match self.link_outage.join_verdict(now.monotonic, facts, &request.lockspace, address) {
                 JoinVerdict::Submit => {}
                 JoinVerdict::Refuse if can_refuse => {
                     return self.refuse(now, facts, request, Refusal::LinkDown, out);

@@ -85,12 +85,14 @@ impl LockspacePauses {
     }
 
     /// Takes in the current lockspaces, each with its last change. Returns the new events, each
-    /// with the node that should record it. `recorder` is the node that records new pauses.
+    /// with the node that should record it. `recorder` is the node that records new pauses. A pause
+    /// that follows a hang counts from the time that `hang_start` returns for the lockspace.
     pub(super) fn update(
         &mut self,
         now: Now,
         lockspaces: &[(Lockspace, u64)],
         recorder: NodeId,
+        hang_start: impl Fn(&str) -> Option<Now>,
     ) -> Vec<(NodeId, LockspaceEvent)> {
         let mut before = std::mem::take(&mut self.pauses);
         let mut events: Vec<(NodeId, LockspaceEvent)> = Vec::new();
@@ -109,7 +111,7 @@ impl LockspacePauses {
                     (lockspace.state, *change)
                 }
             };
-            let mut pause = known.unwrap_or_else(|| Pause::new(now, phase));
+            let mut pause = known.unwrap_or_else(|| Pause::new(now, hang_start(name), phase));
             if std::mem::replace(&mut pause.phase, phase) != phase {
                 pause.phase_since = now.monotonic;
             }
@@ -150,8 +152,9 @@ impl LockspacePauses {
 }
 
 impl Pause {
-    fn new(since: Now, phase: (LockspaceState, u64)) -> Self {
-        Self { since, phase, phase_since: since.monotonic, causes: Vec::new(), recorder: None }
+    fn new(now: Now, hang_start: Option<Now>, phase: (LockspaceState, u64)) -> Self {
+        let since = hang_start.unwrap_or(now);
+        Self { since, phase, phase_since: now.monotonic, causes: Vec::new(), recorder: None }
     }
 
     /// Returns `None` if the pause was never recorded.

@@ -11,6 +11,7 @@ use model::quorum_device::{DeviceStatus, DeviceVote};
 use model::{ExitCode, NodeId};
 use status::lockspaces::LockspaceState;
 use status::problem::ProblemKind;
+use status::time::Time;
 
 use crate::core::host_facts::{HostFacts, Links};
 use crate::core::testing::{Cluster, FENCED};
@@ -22,9 +23,18 @@ fn address(node: u32) -> IpAddr {
 
 /// Asks to join as a `dlm_controld` of this or an older version, and returns the refusal.
 fn join(cluster: &mut Cluster, node: u32, knows_link_down: bool) -> Option<Refusal> {
+    join_named(cluster, node, "data", knows_link_down)
+}
+
+fn join_named(
+    cluster: &mut Cluster,
+    node: u32,
+    name: &str,
+    knows_link_down: bool,
+) -> Option<Refusal> {
     let (id, address) = (NodeId(node), address(node));
     let (instance, action) = (Instance(1), Action::Join { address });
-    let request = Request { lockspace: "data".to_owned(), instance, action, is_orderly: false };
+    let request = Request { lockspace: name.to_owned(), instance, action, is_orderly: false };
     let report = Report { knows_link_down, ..Report::default() };
     cluster.input(id, Input::Dlm(DlmInput::Up { address }));
     cluster.input(id, Input::Dlm(DlmInput::Message(ToNode::Report(report))));
@@ -54,6 +64,23 @@ fn observe(cluster: &mut Cluster, reporters: &[u32], pairs: &[[u32; 2]], seconds
             };
             let facts = HostFacts { links: Links::pair((1..=3).map(peer)), ..HostFacts::default() };
             cluster.input(NodeId(*node), Input::HostFacts(Box::new(facts)));
+        }
+        cluster.run(1_000);
+    }
+}
+
+/// Lets `node` observe `peers`, each with `true` if it is not heard on the first link.
+fn report_links(cluster: &mut Cluster, node: u32, peers: &[(u32, bool)]) {
+    let peers = peers.iter().map(|(other, is_down)| (NodeId(*other), address(*other), *is_down));
+    let facts = HostFacts { links: Links::pair(peers), ..HostFacts::default() };
+    cluster.input(NodeId(node), Input::HostFacts(Box::new(facts)));
+}
+
+/// Lets node 2 hear all nodes for some time, while they do not hear it on the first link.
+fn mute_second(cluster: &mut Cluster, seconds: u32) {
+    for _ in 0..seconds {
+        for node in ALL {
+            report_links(cluster, *node, &[(1, false), (2, *node != 2), (3, false)]);
         }
         cluster.run(1_000);
     }
@@ -144,6 +171,73 @@ fn a_node_does_not_join_while_it_cannot_reach_a_member() {
     observe(&mut cluster, ALL, &[], 1);
     assert_eq!(join(&mut cluster, 2, true), None);
     assert_eq!(members(&cluster, 1), ALL);
+}
+
+#[test]
+fn a_node_does_not_join_while_a_member_does_not_hear_it() {
+    let mut cluster = joined(3, &[1, 3], FENCED);
+    mute_second(&mut cluster, 5);
+    assert_eq!(join(&mut cluster, 2, true), None);
+    assert_eq!(members(&cluster, 1), [1, 3]);
+    mute_second(&mut cluster, 15);
+    assert_eq!(join(&mut cluster, 2, true), Some(Refusal::LinkDown));
+    assert_eq!((members(&cluster, 1), hang(&cluster, 1)), (vec![1, 3], None));
+    observe(&mut cluster, ALL, &[], 2);
+    assert_eq!(join(&mut cluster, 2, true), None);
+    assert_eq!(members(&cluster, 1), ALL);
+}
+
+#[test]
+fn a_break_in_one_direction_keeps_both_ends_out_of_a_second_lockspace() {
+    let mut cluster = joined(3, &[1, 3], FENCED);
+    assert_eq!(join_named(&mut cluster, 2, "own", true), None);
+    mute_second(&mut cluster, 20);
+    assert_eq!(join(&mut cluster, 2, true), Some(Refusal::LinkDown));
+    assert_eq!(join_named(&mut cluster, 1, "own", true), Some(Refusal::LinkDown));
+}
+
+#[test]
+fn a_join_waits_for_the_report_of_a_member_and_is_not_refused() {
+    let mut cluster = joined(3, &[1, 3], FENCED);
+    report_links(&mut cluster, 1, &[(3, false)]);
+    observe(&mut cluster, &[2, 3], &[], 20);
+    assert_eq!(join(&mut cluster, 2, true), None);
+    assert_eq!(members(&cluster, 1), [1, 3]);
+    observe(&mut cluster, ALL, &[], 1);
+    assert_eq!(join(&mut cluster, 2, true), None);
+    assert_eq!(members(&cluster, 1), ALL);
+}
+
+#[test]
+fn a_join_does_not_wait_for_a_member_of_an_older_version() {
+    let mut cluster = joined(3, &[1, 3], FENCED);
+    observe(&mut cluster, &[1, 2], &[], 1);
+    assert_eq!(join(&mut cluster, 2, true), None);
+    assert_eq!(members(&cluster, 1), ALL);
+}
+
+#[test]
+fn a_pause_counts_from_the_start_of_the_hang_before_it() {
+    let mut cluster = joined(3, ALL, FENCED);
+    let change = cluster.core(NodeId(1)).store().lockspaces().lockspaces()["data"].change;
+    for node in ALL {
+        let local = LocalLockspace { phase: Phase::Joined, change, members: vec![], pause: None };
+        let lockspaces = [("data".to_owned(), local)].into();
+        let report = ToNode::Report(Report { lockspaces, ..Report::default() });
+        cluster.input(NodeId(*node), Input::Dlm(DlmInput::Message(report)));
+    }
+    cluster.run(2_000);
+    let start = Time::from_unix_ms(cluster.clocks().wall.0);
+    mute_second(&mut cluster, 20);
+    // Node 2 is silent for a while before it is lost.
+    for _ in 0..5 {
+        report_links(&mut cluster, 1, &[(3, false)]);
+        report_links(&mut cluster, 3, &[(1, false)]);
+        cluster.run(1_000);
+    }
+    cluster.view(&[1, 3].map(NodeId), true);
+    cluster.run(1_000);
+    assert_eq!(cluster.core(NodeId(1)).lockspaces(cluster.clocks())[0].pause_time, Some(start));
 }
 
 #[test]
