@@ -2,7 +2,6 @@
 //! problem reports from them.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::IpAddr;
 
 use corosync_conf::Conf;
 use membership::core::Warning;
@@ -127,15 +126,10 @@ impl Links {
         self.addresses.keys().map(|(_, link)| link).collect::<BTreeSet<_>>().len() > 1
     }
 
-    /// Returns `true` if the heartbeats of `node` arrive, but not on the link where it has `address`.
-    pub(super) fn is_down_at(&self, node: NodeId, address: IpAddr) -> bool {
-        self.down_addresses(node).any(|down| down == address)
-    }
-
-    /// Returns the addresses of `node` on the links that are down while another one works.
-    pub(super) fn down_addresses(&self, node: NodeId) -> impl Iterator<Item = IpAddr> {
-        let down = self.down.iter().filter(move |(_, nodes)| nodes.contains(&node));
-        down.filter_map(move |(link, _)| self.address(node, *link)?.parse::<IpAddr>().ok())
+    /// Returns `true` if the heartbeats of `node` arrive, but not on its first link.
+    pub(super) fn is_first_link_down(&self, node: NodeId) -> bool {
+        let first = self.addresses.keys().find(|(owner, _)| *owner == node);
+        first.and_then(|(_, link)| self.down.get(link)).is_some_and(|nodes| nodes.contains(&node))
     }
 
     /// Returns `true` if the heartbeats of `node` arrive on any link.
@@ -143,13 +137,13 @@ impl Links {
         self.up.values().any(|nodes| nodes.contains(&node))
     }
 
-    /// Creates two links. Each node comes with its address on the first link, and with `true` if that
-    /// link is down.
+    /// Creates two links. Each node comes with `true` if its first link, which has a host name, is
+    /// down.
     #[cfg(test)]
-    pub(super) fn pair(nodes: impl Iterator<Item = (NodeId, IpAddr, bool)>) -> Self {
+    pub(super) fn pair(nodes: impl Iterator<Item = (NodeId, bool)>) -> Self {
         let mut links = Self::default();
-        for (node, address, is_down) in nodes {
-            links.addresses.insert((node, LinkId(0)), address.to_string());
+        for (node, is_down) in nodes {
+            links.addresses.insert((node, LinkId(0)), format!("node{node}.example"));
             links.addresses.insert((node, LinkId(1)), format!("10.0.1.{node}"));
             let state = if is_down { &mut links.down } else { &mut links.up };
             state.entry(LinkId(0)).or_default().insert(node);

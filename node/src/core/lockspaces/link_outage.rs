@@ -8,7 +8,6 @@
 mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::IpAddr;
 
 use crmd::core::{Now, TERMINATE};
 use dlm::core::table::Table;
@@ -94,8 +93,8 @@ pub(super) enum JoinVerdict {
 pub(super) struct LinkOutage {
     /// The members of lockspaces that this node does not hear on that link, and since when.
     unreachable: BTreeMap<NodeId, Monotonic>,
-    /// The nodes that do not hear this node at one of its addresses, and since when.
-    unheard: BTreeMap<(NodeId, IpAddr), Monotonic>,
+    /// The nodes that do not hear this node on that link, and since when.
+    unheard: BTreeMap<NodeId, Monotonic>,
     hang: Hang,
     /// The time at which each lockspace began to hang. It is kept while a member is silent, as
     /// during its fencing, because locking does not resume then.
@@ -124,8 +123,8 @@ impl LinkOutage {
         let present = table.holders().filter(|(node, boot)| facts.view.has_boot(*node, *boot));
         let present: BTreeSet<NodeId> = present.map(|(node, _)| node).collect();
         let before = std::mem::take(&mut self.unreachable);
-        for (node, host) in table.hosts() {
-            if present.contains(node) && links.is_down_at(*node, host.address) {
+        for node in &present {
+            if links.is_first_link_down(*node) {
                 self.unreachable.insert(*node, before.get(node).copied().unwrap_or(now));
             }
         }
@@ -182,10 +181,8 @@ impl LinkOutage {
         let me = (facts.settings.me, facts.settings.boot);
         let before = std::mem::take(&mut self.unheard);
         for node in facts.view.members.keys() {
-            let Some(report) = LinkReport::of(facts, *node) else { continue };
-            for address in report.down_addresses(me).into_iter().flatten() {
-                let key = (*node, *address);
-                self.unheard.insert(key, before.get(&key).copied().unwrap_or(now));
+            if LinkReport::of(facts, *node).is_some_and(|report| report.misses(me)) {
+                self.unheard.insert(*node, before.get(node).copied().unwrap_or(now));
             }
         }
     }
@@ -207,21 +204,20 @@ impl LinkOutage {
         self.hang_starts.get(lockspace).copied()
     }
 
-    /// Decides whether this node may ask to join `lockspace` with `address`. The link to each member
-    /// must work in both directions.
+    /// Decides whether this node may ask to join `lockspace`. The link to each member must work
+    /// in both directions.
     pub(super) fn join_verdict(
         &self,
         now: Monotonic,
         facts: &Facts<'_>,
         lockspace: &str,
-        address: IpAddr,
     ) -> JoinVerdict {
         let (me, table) = ((facts.settings.me, facts.settings.boot), facts.store.lockspaces());
         let members = table.lockspaces().get(lockspace).into_iter().flat_map(|one| &one.members);
-        let is_confirmed = facts.is_link_confirmed(table, lockspace, me, address);
+        let is_confirmed = facts.is_link_confirmed(table, lockspace, me);
         let failures = members.flat_map(|(node, _)| {
             // The reports may be newer than the last update.
-            let unheard = self.unheard.get(&(*node, address)).filter(|_| !is_confirmed);
+            let unheard = self.unheard.get(node).filter(|_| !is_confirmed);
             self.unreachable.get(node).into_iter().chain(unheard)
         });
         match failures.min() {

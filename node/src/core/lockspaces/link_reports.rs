@@ -1,11 +1,9 @@
 //! The reports from which a node learns that its heartbeats arrive on the kernels' link.
 //!
 //! A node observes only the direction towards itself. So each node with several links shares which
-//! boots it hears, and at which of their addresses it does not. A report covers all members of the
+//! boots it hears, and whether it does so on the first link. A report covers all members of the
 //! cluster, because any of them may ask to join a lockspace.
 
-use std::collections::BTreeSet;
-use std::net::IpAddr;
 use std::sync::Arc;
 
 use dlm::core::table::{Action, Request, Table};
@@ -27,8 +25,8 @@ pub(super) struct LinkReport(Vec<HeardNode>);
 struct HeardNode {
     node: NodeId,
     boot: BootId,
-    /// The node's addresses on the links where its heartbeats do not arrive.
-    down: BTreeSet<IpAddr>,
+    /// `true` if its heartbeats arrive on the first link, which the kernels use.
+    on_first_link: bool,
 }
 
 impl LinkReport {
@@ -38,7 +36,7 @@ impl LinkReport {
         let heard = others.filter(|one| links.hears(one.id)).map(|one| HeardNode {
             node: one.id,
             boot: one.boot,
-            down: links.down_addresses(one.id).collect(),
+            on_first_link: !links.is_first_link_down(one.id),
         });
         let report = links.is_redundant().then(|| Self(heard.collect()));
         let value = report.and_then(|report| serde_json::to_string(&report).ok());
@@ -50,13 +48,18 @@ impl LinkReport {
         serde_json::from_str(facts.attributes.get(node, ATTRIBUTE)?).ok()
     }
 
-    /// Returns the addresses at which a boot is not heard, or `None` if it is not heard at all.
-    pub(super) fn down_addresses(&self, sender: (NodeId, BootId)) -> Option<&BTreeSet<IpAddr>> {
-        self.0.iter().find(|one| (one.node, one.boot) == sender).map(|one| &one.down)
+    /// Returns `true` if a boot is heard, but not on the first link.
+    pub(super) fn misses(&self, sender: (NodeId, BootId)) -> bool {
+        self.entry(sender).is_some_and(|one| !one.on_first_link)
     }
 
-    fn hears(&self, sender: (NodeId, BootId), address: IpAddr) -> bool {
-        self.down_addresses(sender).is_some_and(|down| !down.contains(&address))
+    /// Returns `true` if a boot is heard on the first link.
+    fn hears(&self, sender: (NodeId, BootId)) -> bool {
+        self.entry(sender).is_some_and(|one| one.on_first_link)
+    }
+
+    fn entry(&self, sender: (NodeId, BootId)) -> Option<&HeardNode> {
+        self.0.iter().find(|one| (one.node, one.boot) == sender)
     }
 }
 
@@ -68,7 +71,6 @@ impl Facts<'_> {
         table: &Table,
         lockspace: &str,
         joiner: (NodeId, BootId),
-        address: IpAddr,
     ) -> bool {
         let Some(lockspace) = table.lockspaces().get(lockspace) else { return true };
         let of_joiner = LinkReport::of(self, joiner.0);
@@ -79,8 +81,8 @@ impl Facts<'_> {
             let Some(of_member) = LinkReport::of(self, *node).filter(|_| is_peer) else {
                 return true;
             };
-            of_member.hears(joiner, address)
-                && of_joiner.as_ref().is_none_or(|one| one.hears((*node, host.boot), host.address))
+            of_member.hears(joiner)
+                && of_joiner.as_ref().is_none_or(|one| one.hears((*node, host.boot)))
         })
     }
 
@@ -89,14 +91,14 @@ impl Facts<'_> {
     /// The sender may not have had all members or their reports yet. It refuses the join itself once
     /// it has them. A sender without a report would never do so, and is not held back.
     pub(super) fn must_defer_join(&self, from: (NodeId, BootId), request: &Request) -> bool {
-        let Action::Join { address } = request.action else { return false };
-        if LinkReport::of(self, from.0).is_none() {
+        if !matches!(request.action, Action::Join { .. }) || LinkReport::of(self, from.0).is_none()
+        {
             return false;
         }
         let mut table = Arc::clone(self.store.lockspaces());
         for entry in self.requests.lockspace_entries() {
             Arc::make_mut(&mut table).apply(entry);
         }
-        !self.is_link_confirmed(&table, &request.lockspace, from, address)
+        !self.is_link_confirmed(&table, &request.lockspace, from)
     }
 }

@@ -151,9 +151,9 @@ impl Lockspaces {
         out: &mut Vec<Effect>,
     ) {
         let (me, boot) = (facts.settings.me, facts.settings.boot);
-        if let Action::Join { address } = request.action {
+        if matches!(request.action, Action::Join { .. }) {
             let can_refuse = self.dlm.report().is_some_and(|report| report.knows_link_down);
-            match self.link_outage.join_verdict(now.monotonic, facts, &request.lockspace, address) {
+            match self.link_outage.join_verdict(now.monotonic, facts, &request.lockspace) {
                 JoinVerdict::Submit => {}
                 JoinVerdict::Refuse if can_refuse => {
                     return self.refuse(now, facts, request, Refusal::LinkDown, out);

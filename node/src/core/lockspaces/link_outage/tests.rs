@@ -60,7 +60,7 @@ fn observe(cluster: &mut Cluster, reporters: &[u32], pairs: &[[u32; 2]], seconds
         for node in reporters {
             let peer = |other: u32| {
                 let is_down = pairs.contains(&[*node, other]) || pairs.contains(&[other, *node]);
-                (NodeId(other), address(other), is_down)
+                (NodeId(other), is_down)
             };
             let facts = HostFacts { links: Links::pair((1..=3).map(peer)), ..HostFacts::default() };
             cluster.input(NodeId(*node), Input::HostFacts(Box::new(facts)));
@@ -71,7 +71,7 @@ fn observe(cluster: &mut Cluster, reporters: &[u32], pairs: &[[u32; 2]], seconds
 
 /// Lets `node` observe `peers`, each with `true` if it is not heard on the first link.
 fn report_links(cluster: &mut Cluster, node: u32, peers: &[(u32, bool)]) {
-    let peers = peers.iter().map(|(other, is_down)| (NodeId(*other), address(*other), *is_down));
+    let peers = peers.iter().map(|(other, is_down)| (NodeId(*other), *is_down));
     let facts = HostFacts { links: Links::pair(peers), ..HostFacts::default() };
     cluster.input(NodeId(node), Input::HostFacts(Box::new(facts)));
 }
@@ -301,7 +301,7 @@ fn a_node_of_a_pair_is_fenced_only_if_the_quorum_device_votes_for_the_other() {
         }
         for _ in 0..5 {
             for (node, vote) in [1, 2].into_iter().zip(votes) {
-                let peer = |other: u32| (NodeId(other), address(other), other != node);
+                let peer = |other: u32| (NodeId(other), other != node);
                 let links = Links::pair((1..=2).map(peer));
                 let device = Some(DeviceStatus { vote: Some(vote), ..DeviceStatus::default() });
                 let facts = HostFacts { links, device, ..HostFacts::default() };
