@@ -150,8 +150,8 @@ mod tests {
     fn history(id: &str, agent: &str, operation: &str) -> String {
         format!(
             "<lrm_resource id='{id}' class='ocf' {agent}><lrm_rsc_op id='{id}_last_0' \
-             operation='{operation}' call-id='1' rc-code='0' op-status='0' interval='0'/>\
-             </lrm_resource>"
+             operation='{operation}' call-id='1' rc-code='0' op-status='0' interval='0' \
+             transition-key='1:1:0:00000000-0000-0000-0000-000000000000'/></lrm_resource>"
         )
     }
 
