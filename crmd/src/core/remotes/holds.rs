@@ -8,7 +8,7 @@
 //! the same way.
 
 use std::cell::LazyCell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::{AgentAction, NodeId, NodeName, ResourceId, Safeguard};
 
@@ -174,8 +174,16 @@ impl Controller {
     /// Lets the resources that cannot be active on a remote node or guest start before its end.
     pub(in crate::core) fn free_from_fencings(&self, graph: &mut TransitionGraph) {
         let all = graph.actions.values().take_while(|_| !self.remotes.is_empty());
-        let ends: Vec<(ActionId, NodeId)> =
+        let mut ends: Vec<(ActionId, NodeId)> =
             all.filter_map(|one| Some((one.id, self.ended_node(one)?))).collect();
+        // The probes of a guest's resource may follow its stop, so they count as part of its end.
+        let guests: BTreeMap<&str, NodeId> = ends
+            .iter()
+            .filter_map(|(_, node)| Some((self.remotes.get(*node)?.container()?.as_str(), *node)))
+            .collect();
+        let probes = graph.actions.values().take_while(|_| !guests.is_empty());
+        let probes = probes.filter(|one| one.is_probe());
+        ends.extend(probes.filter_map(|one| Some((one.id, *guests.get(one.base_id()?)?))));
         for (end, node) in ends {
             let Some(concerned) = self.resources_behind_end(node) else { continue };
             let name = self.name(node);

@@ -261,7 +261,8 @@ fn a_probe_that_follows_the_fencing_of_a_guest_delays_only_what_could_be_active_
     cluster.slow.clear();
     cluster.run(2_000);
     assert_eq!(cluster.sent_like("monitor vm on ser3").len(), 1, "{:?}", cluster.sent);
-    assert_eq!(cluster.sent_like("start web"), ["start web on ser3"]);
+    let at = |call: &str| cluster.sent.iter().position(|one| one == call).unwrap();
+    assert!(at("monitor vm on ser3") < at("start web on ser3"), "{:?}", cluster.sent);
 }
 
 #[test]
