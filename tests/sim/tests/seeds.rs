@@ -48,6 +48,7 @@ fn random_clusters_stay_safe_under_faults_and_recover() {
         seed_with_count("bundle", 400, |counts| counts.replica_losses),
         seed_with_count("cluster-restart", 400, |counts| counts.cluster_restarts),
         seed_with_count("guest,storage", 400, |counts| counts.guest_losses),
+        seed_with_count("arbitrator", 400, |counts| counts.arbitrator_losses),
     ];
     for seed in (1..=30).chain(chosen).chain(rare) {
         let report = run(order(seed, 400));
