@@ -95,6 +95,11 @@ impl Protection {
     }
 }
 
+/// Returns the token that the result of [`Protection::times_ms`] allows for.
+pub fn allowed_token_ms(watchdog_ms: u64, ends_after_ms: u64) -> u64 {
+    ends_after_ms.saturating_sub(watchdog_ms + ALLOWANCE_MS) / 2
+}
+
 /// Returns how this host fences itself, or `None` if sbd does not protect it.
 pub fn guard(paths: &Paths) -> Option<Protection> {
     let text = fs::read_to_string(guard_file(paths)).ok()?;

@@ -14,6 +14,8 @@ pub struct Silence {
     pub view: u64,
     /// The current token timeout.
     pub token_ms: u64,
+    /// The longest token timeout of any member. This node keeps that member for so long.
+    pub longest_token_ms: u64,
     /// The longest silence of any member, less the time by which that member's token is longer.
     pub all_ms: u64,
     /// The time since this node last heard from members that, together with itself, hold a majority
@@ -52,11 +54,14 @@ impl Silence {
             votes > half
         });
         let majority_ms = majority.or(heard.last()).map_or(0, |(silent_ms, ..)| *silent_ms);
-        let each = heard.iter().map(|(silent_ms, _, node)| {
-            silent_ms.saturating_sub(longer_tokens.get(node).copied().unwrap_or(0))
-        });
+        let excess_ms = |node: &NodeId| longer_tokens.get(node).copied().unwrap_or(0);
+        let each =
+            heard.iter().map(|(silent_ms, _, node)| silent_ms.saturating_sub(excess_ms(node)));
         let all_ms = each.max().unwrap_or(0);
-        Some(Self { view: status.view?, token_ms: status.token_ms, all_ms, majority_ms })
+        let token_ms = status.token_ms;
+        let longest_token_ms =
+            token_ms + heard.iter().map(|(.., node)| excess_ms(node)).max().unwrap_or(0);
+        Some(Self { view: status.view?, token_ms, longest_token_ms, all_ms, majority_ms })
     }
 }
 
@@ -106,6 +111,7 @@ mod tests {
         let silence = Silence::of(&status, &BTreeMap::from([(NodeId(6), 4_000)]), 5)
             .expect("there is a view");
         assert_eq!((silence.view, silence.token_ms), (7, 10_000));
+        assert_eq!(silence.longest_token_ms, if others.len() >= 5 { 14_000 } else { 10_000 });
         (silence.all_ms, silence.majority_ms)
     }
 

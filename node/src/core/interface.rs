@@ -152,8 +152,6 @@ pub enum Input {
     PeerLeft(NodeId),
     /// The token timeout has changed to this many milliseconds.
     Token(u64),
-    /// The tokens that the previous run of this daemon has saved in this boot.
-    EarlierTokens(stonithd::core::RecentTokens),
     /// The node list in corosync.conf has changed.
     Nodelist(Nodelist),
     /// This node has reloaded corosync.conf, and all other members must reload it too.

@@ -215,9 +215,6 @@ impl NodeCore {
                 self.notify_fencer(now, stonithd::core::Event::Token(token_ms));
                 out.push(Output::Executor(self.executor_policy()));
             }
-            Input::EarlierTokens(earlier) => {
-                self.notify_fencer(now, stonithd::core::Event::EarlierTokens(earlier));
-            }
             Input::Nodelist(nodelist) => {
                 self.notify_consensus(
                     now,

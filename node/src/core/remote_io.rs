@@ -19,7 +19,8 @@ pub enum RemoteInput {
     Link { name: NodeName, attempt: u64, event: LinkEvent },
     /// This node has just been found healthy enough to feed a watchdog, so it may grant leases.
     Healthy,
-    /// Like `Healthy`, except that the other node of a pair may have quorum, too.
+    /// Like `Healthy`, except that the other node of a pair may have quorum, too, and that a majority
+    /// was heard within the last second.
     Sound,
     /// The result of a [`RemoteOutput::Visit`]. The stamp is `None` if the visit has failed.
     Visited { errand: Errand, stamp: Option<Stamp> },

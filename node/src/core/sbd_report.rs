@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use crmd::core::entry::Watchdog;
 use membership::heartbeat::Silence;
 use model::{NodeId, View};
 use sbd::core::ClusterState;
@@ -38,18 +39,17 @@ pub struct SbdReporter {
     is_withheld: bool,
     /// See [`Self::is_sound`].
     is_sound: bool,
-    token: KnownToken,
+    /// `None` until this daemon has had a view.
+    token: Option<KnownToken>,
 }
 
 /// The token for which the other nodes certainly wait before they count this node as off.
 ///
-/// A token that is raised while this node is cut off would otherwise keep its watchdog, and those of
-/// remote nodes, fed after that wait.
-#[derive(Clone, Copy, Debug, Default)]
+/// A node that is cut off feeds its watchdog for the longest token of any member, so its guarantee
+/// contains that token. The others then need not remember any token that they have lowered. A token
+/// that is raised counts only when the log has the longer guarantee.
+#[derive(Clone, Copy, Debug)]
 enum KnownToken {
-    /// This daemon has had no view. Its first heartbeats carry its token.
-    #[default]
-    Unset,
     /// The other nodes allow for the current token.
     Current { token_ms: u64 },
     /// The token was raised to `token_ms` at `at`. The other nodes may only know `known_ms`.
@@ -57,12 +57,18 @@ enum KnownToken {
 }
 
 impl KnownToken {
-    /// Follows the current token. `is_recorded` is `false` while the log has a shorter guarantee than
+    /// Returns the state at this daemon's first view. Its first heartbeats have carried its own token,
+    /// but a node that restarts knows only the guarantee that the log has from an earlier run.
+    fn at_start(token_ms: u64, recorded: Option<Watchdog>) -> Self {
+        let allowed = |one: Watchdog| report::allowed_token_ms(one.watchdog_ms, one.ends_after_ms);
+        Self::Current { token_ms: recorded.map_or(token_ms, allowed).min(token_ms) }
+    }
+
+    /// Follows the longest token. `is_recorded` is `false` while the log has a shorter guarantee than
     /// this node has announced.
     fn update(&mut self, now: Duration, silence: Silence, is_recorded: impl FnOnce() -> bool) {
-        let token_ms = silence.token_ms;
+        let token_ms = silence.longest_token_ms;
         let (known_ms, at) = match *self {
-            Self::Unset => (token_ms, now),
             Self::Current { token_ms: known_ms } => (known_ms, now),
             Self::Raised { known_ms, token_ms: last_ms, at } => {
                 (known_ms, if last_ms == token_ms { at } else { now })
@@ -81,7 +87,7 @@ impl KnownToken {
     /// Returns `false` if a majority has been silent for longer than the other nodes may allow for.
     fn covers(self, silence: Silence) -> bool {
         match self {
-            Self::Unset | Self::Current { .. } => true,
+            Self::Current { .. } => true,
             Self::Raised { known_ms, .. } => {
                 Duration::from_millis(silence.majority_ms)
                     <= Duration::from_millis(known_ms) + STANDSTILL
@@ -115,45 +121,59 @@ impl SbdReporter {
         let (view, me) = (core.view(), core.settings().me);
         let may_be_split = two_node && !core.is_safe_sole_voter();
         let awake = now.saturating_sub(self.stall_ended);
-        if let Some(silence) = silence {
-            self.token.update(now, silence, || is_guarantee_recorded(core));
-        }
-        let is_valid = |silence: Silence| {
-            is_current(view.number, silence, awake) && self.token.covers(silence)
-        };
-        self.is_withheld = !silence.is_some_and(is_valid);
+        self.is_withheld = !silence.is_some_and(|silence| {
+            let at_start = || KnownToken::at_start(silence.token_ms, recorded_guarantee(core));
+            let token = self.token.get_or_insert_with(at_start);
+            token.update(now, silence, || is_guarantee_recorded(core));
+            is_current(view.number, silence, awake) && token.covers(silence)
+        });
         let fencings = core.fencer().records();
-        self.is_sound =
-            !self.is_withheld && state(view, me, false, &fencings) == ClusterState::Healthy;
+        self.is_sound = !self.is_withheld
+            && silence.is_some_and(hears_majority)
+            && state(view, me, false, &fencings) == ClusterState::Healthy;
         (!self.is_withheld).then(|| state(view, me, may_be_split, &fencings))
     }
 
-    /// Returns `true` if the last report was healthy, or would have been but for the loss of the
-    /// other node of a pair.
+    /// Returns `true` if this node may extend the lease of a remote node by a visit. It must hear a
+    /// majority, and its last report must have been healthy but for the loss of the other node of a
+    /// pair.
     pub fn is_sound(&self) -> bool {
         self.is_sound
     }
 }
 
 /// Builds the input that reports this host's watchdog guarantee. The guarantee is the maximum time
-/// from losing contact with the cluster until the watchdog resets the host.
+/// from losing contact with the cluster until the watchdog resets the host. `token_ms` is the longest
+/// token of any member.
 pub fn watchdog_guarantee(guard: report::Protection, token_ms: u64) -> Input {
     let times = guard.times_ms(token_ms);
     let (watchdog_ms, ends_after_ms) = times.unwrap_or((0, WatchdogGuarantee::NEVER));
     Input::Guarded { watchdog_ms, ends_after_ms }
 }
 
+/// Returns the guarantee that the log has for this boot.
+fn recorded_guarantee(core: &NodeCore) -> Option<Watchdog> {
+    let (me, boot) = (core.settings().me, core.settings().boot);
+    core.store.records().get(&me).filter(|record| record.boot == boot)?.watchdog
+}
+
 /// Returns `false` if the log has a shorter guarantee for this boot than this node has announced.
 fn is_guarantee_recorded(core: &NodeCore) -> bool {
     let (me, boot) = (core.settings().me, core.settings().boot);
-    let record = core.store.records().get(&me).filter(|record| record.boot == boot);
-    let Some(recorded) = record.and_then(|record| record.watchdog) else { return true };
+    let Some(recorded) = recorded_guarantee(core) else { return true };
     let is_longer = |guard: &WatchdogGuarantee| {
         (guard.node, guard.boot) == (me, boot)
             && guard.ends_after_ms != WatchdogGuarantee::NEVER
             && guard.ends_after_ms > recorded.ends_after_ms
     };
     !core.fencer().guards().iter().any(is_longer)
+}
+
+/// Returns `true` if a majority was heard within a time that does not depend on any token. The
+/// guarantee of a remote node allows only for the token of its router, which may be shorter than that
+/// of a visitor.
+fn hears_majority(silence: Silence) -> bool {
+    Duration::from_millis(silence.majority_ms) <= STANDSTILL
 }
 
 /// Returns `true` if the membership view with the number `view` is still valid. All members must
@@ -194,7 +214,12 @@ mod tests {
     use crate::core::testing::{Cluster, FENCED};
 
     fn silence(majority_ms: u64, all_ms: u64) -> Silence {
-        Silence { view: 7, token_ms: 1_000, majority_ms, all_ms }
+        Silence { view: 7, token_ms: 1_000, longest_token_ms: 1_000, majority_ms, all_ms }
+    }
+
+    /// Returns the silence of all members in a cluster whose token is 10 s.
+    fn raised(silent_ms: u64) -> Silence {
+        Silence { token_ms: 10_000, longest_token_ms: 10_000, ..silence(silent_ms, silent_ms) }
     }
 
     #[test]
@@ -224,8 +249,7 @@ mod tests {
 
     #[test]
     fn a_raised_token_counts_only_when_the_members_and_the_log_have_it() {
-        let raised = |silent_ms| Silence { token_ms: 10_000, ..silence(silent_ms, silent_ms) };
-        let mut token = KnownToken::default();
+        let mut token = KnownToken::at_start(1_000, None);
         token.update(Duration::from_secs(10), silence(100, 100), || true);
         for (second, silent_ms, is_recorded, counts) in [
             (11, 500, true, false),
@@ -243,13 +267,47 @@ mod tests {
     }
 
     #[test]
+    fn the_longer_token_of_another_member_counts_only_when_the_log_has_it() {
+        let mixed = |majority_ms| Silence { longest_token_ms: 30_000, ..silence(majority_ms, 0) };
+        let mut token = KnownToken::at_start(1_000, None);
+        for (second, is_recorded, counts) in [(1, true, false), (5, false, false), (6, true, true)]
+        {
+            token.update(Duration::from_secs(second), mixed(100), || is_recorded);
+            assert_eq!(token.covers(mixed(20_000)), counts, "at {second} s");
+        }
+    }
+
+    #[test]
+    fn a_daemon_that_restarts_with_a_raised_token_keeps_to_the_recorded_guarantee() {
+        let life = model::Incarnation(1);
+        let recorded = Watchdog { life, watchdog_ms: 5_000, ends_after_ms: 9_500 };
+        let mut token = KnownToken::at_start(10_000, Some(recorded));
+        token.update(Duration::ZERO, raised(100), || true);
+        assert!(token.covers(raised(2_000)) && !token.covers(raised(2_001)));
+        assert!(KnownToken::at_start(10_000, None).covers(raised(9_000)));
+    }
+
+    #[test]
+    fn a_node_that_misses_the_majority_makes_no_visits_however_long_its_token_is() {
+        let cluster = Cluster::with(3, FENCED, &[]);
+        let (core, mut reporter) = (cluster.core(cluster.follower()), SbdReporter::default());
+        for (silent_ms, visits) in [(100, true), (1_000, true), (1_001, false), (9_000, false)] {
+            let silence = Silence { view: core.view().number, ..raised(silent_ms) };
+            let state = reporter.report(Duration::from_secs(60), core, false, Some(silence));
+            assert_eq!(state, Some(ClusterState::Healthy));
+            assert_eq!(reporter.is_sound(), visits, "after {silent_ms} ms");
+        }
+    }
+
+    #[test]
     fn a_token_that_is_raised_on_an_isolated_node_does_not_feed_its_watchdog() {
         let cluster = Cluster::with(3, FENCED, &[]);
         let (core, mut reporter) = (cluster.core(cluster.follower()), SbdReporter::default());
         let mut is_fed = |ms: u64, token_ms: u64| {
             let silent_ms = ms.saturating_sub(10_000);
             let view = core.view().number;
-            let silence = Silence { view, token_ms, ..silence(silent_ms, silent_ms) };
+            let silence =
+                Silence { view, token_ms, longest_token_ms: token_ms, ..raised(silent_ms) };
             reporter.report(Duration::from_millis(ms), core, false, Some(silence)).is_some()
         };
         assert!(is_fed(10_000, 1_000));

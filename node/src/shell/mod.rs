@@ -46,7 +46,6 @@ mod state_changes;
 mod storage;
 mod ticket_files;
 mod ticks;
-mod token_file;
 mod tools;
 mod trust;
 

@@ -36,7 +36,6 @@ use super::remote_links::RemoteLinks;
 use super::sbd_report::SbdClient;
 use super::storage::Storage;
 use super::ticks::Ticks;
-use super::token_file::TokenFile;
 use super::tools::ToolInput;
 
 /// The number of inputs taken from one source before the other sources are polled.
@@ -67,7 +66,6 @@ pub(super) struct Components {
     pub(super) checks: LivenessChecks,
     pub(super) alerts: Alerts,
     pub(super) sbd: SbdClient,
-    pub(super) token_file: TokenFile,
     pub(super) tool_inputs: mpsc::Receiver<ToolInput>,
     pub(super) publisher: Publisher,
     pub(super) rereads: Rereads,
@@ -114,7 +112,6 @@ impl Daemon {
                     self.ticks.ticked(self.clock.elapsed());
                     self.step(Input::Tick);
                     self.follow_token();
-                    self.io.token_file.save(&self.core);
                     self.io.planner.log_remarks();
                     self.check_host();
                     let now = self.clock.elapsed();
@@ -206,9 +203,10 @@ impl Daemon {
     /// Announces how soon this host's watchdog resets it after it loses the cluster, if that time
     /// is new or has changed.
     fn announce_watchdog(&mut self) {
-        if let Some(guard) =
-            self.io.sbd.new_guarantee(&self.core, self.io.network.heartbeats().token_ms())
-        {
+        let heartbeats = self.io.network.heartbeats();
+        let longest_ms = heartbeats.silence().map(|silence| silence.longest_token_ms);
+        let token_ms = longest_ms.unwrap_or_else(|| heartbeats.token_ms());
+        if let Some(guard) = self.io.sbd.new_guarantee(&self.core, token_ms) {
             self.step(guard);
         }
     }

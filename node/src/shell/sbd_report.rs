@@ -78,7 +78,7 @@ impl SbdClient {
     /// is nothing new to announce.
     ///
     /// An announcement from an earlier run of the daemon expires when this run becomes a member.
-    /// `token_ms` is the current token timeout.
+    /// `token_ms` is the longest token of any member.
     pub(super) fn new_guarantee(&mut self, core: &NodeCore, token_ms: u64) -> Option<Input> {
         if !core.view().members.contains_key(&core.settings().me) {
             return None;

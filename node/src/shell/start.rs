@@ -59,7 +59,6 @@ use super::restart::{FileQueue, RestartFiles};
 use super::run::{Components, Daemon, End};
 use super::sbd_report::SbdClient;
 use super::scheduler::Scheduler;
-use super::token_file::TokenFile;
 use super::tools;
 use super::trust::Trust;
 
@@ -382,10 +381,6 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
     for input in restored {
         core.handle(clock.now(), Input::Remote(input), &mut first);
     }
-    let token_file = TokenFile::new(paths);
-    if let Some(input) = token_file.read() {
-        core.handle(clock.now(), input, &mut first);
-    }
     let components = Components {
         network: Network::new(me.id, &conf, paths, heartbeats, (peers, peer_inputs)),
         storage: Storage::new(
@@ -405,7 +400,6 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
         checks: LivenessChecks::new(paths.lrmd_socket()),
         alerts: Alerts::new(),
         sbd: SbdClient::new(paths, &conf),
-        token_file,
         tool_inputs,
         publisher,
         rereads: Rereads::new(paths.corosync_conf()),

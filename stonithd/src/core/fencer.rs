@@ -12,7 +12,6 @@ use super::clients::Clients;
 use super::context::Context;
 use super::discovery::Discovery;
 use super::fencing::{Cancellation, Fencing, distrust_reason};
-use super::former_tokens::RecentTokens;
 use super::handover::Handovers;
 use super::history::{Record, State};
 use super::interface::{Effect, Event, Message, Now};
@@ -131,17 +130,7 @@ impl Fencer {
             Event::GuardedRemotes(nodes) => {
                 self.context.self_fencing.set_remotes(now.monotonic, nodes)
             }
-            Event::Token(token_ms) => {
-                let former_ms = self.context.cluster.token_ms();
-                if token_ms < former_ms {
-                    self.context.self_fencing.former_tokens.add(now.monotonic, former_ms);
-                }
-                self.context.cluster.set_token(token_ms);
-            }
-            Event::EarlierTokens(earlier) => {
-                let own_ms = self.context.cluster.token_ms();
-                self.context.self_fencing.former_tokens.restore(now.monotonic, earlier, own_ms);
-            }
+            Event::Token(token_ms) => self.context.cluster.set_token(token_ms),
             Event::Tick => {}
         }
         self.judge_recent_returns(out);
@@ -252,12 +241,6 @@ impl Fencer {
     /// Returns `true` if this node has announced that its watchdog resets it when it loses the cluster.
     pub fn is_guarded(&self) -> bool {
         self.context.self_fencing.is_guarded(self.me())
-    }
-
-    /// Returns the value for [`Event::EarlierTokens`] in the next run of the node daemon.
-    pub fn recent_tokens(&self) -> RecentTokens {
-        let (now, own_ms) = (self.context.now.monotonic, self.context.cluster.token_ms());
-        self.context.self_fencing.former_tokens.recent(now, own_ms)
     }
 
     /// Returns the watchdogs that members have announced since their node daemons last started.
@@ -457,7 +440,6 @@ impl Fencer {
                 let me = self.me();
                 for guard in guards.into_iter().filter(|guard| guard.node != me) {
                     if guard.node == from {
-                        self.context.self_fencing.note_token_of(self.context.now.monotonic, guard);
                         self.context.self_fencing.record_announcement(guard);
                     } else {
                         self.context.self_fencing.record_relayed(guard);

@@ -9,7 +9,6 @@ use serde::{Deserialize, Serialize};
 
 use super::archive::Archive;
 use super::device::AgentTraits;
-use super::former_tokens::RecentTokens;
 use super::history::{Readmissions, Record};
 use super::offers::Offers;
 use super::request::{Action, ClientId, FencingId, Request, Target};
@@ -83,8 +82,6 @@ pub enum Event {
     ConfirmStopped { target: Target, client: String, user: Option<String> },
     /// The token timeout has changed. Contains the new value in milliseconds.
     Token(u64),
-    /// The tokens that the previous run of the node daemon has saved in this boot.
-    EarlierTokens(RecentTokens),
     /// Time passed.
     Tick,
 }

@@ -10,7 +10,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::{BootId, Incarnation, Interval, Member, Monotonic, NodeId, NodeName, View};
 use serde::{Deserialize, Serialize};
 
-use super::former_tokens::FormerTokens;
 use super::request::Target;
 
 /// The cluster property that sets the time after which a lost node is considered off.
@@ -42,13 +41,6 @@ impl WatchdogGuarantee {
     /// The value of `ends_after_ms` for a host that fences itself only when it reads a fencing
     /// message from an sbd disk.
     pub const NEVER: u64 = u64::MAX;
-
-    /// Returns an upper bound of the host's token, which `ends_after_ms` contains twice. Returns
-    /// `None` if the host may keep running.
-    fn token_bound_ms(self) -> Option<u64> {
-        (self.ends_after_ms != Self::NEVER)
-            .then(|| self.ends_after_ms.saturating_sub(self.watchdog_ms) / 2)
-    }
 }
 
 /// A remote node whose watchdog is recorded in the replicated log.
@@ -107,7 +99,6 @@ pub(super) struct SelfFencing {
     /// remote node a lease that it could no longer report.
     last_loss: Monotonic,
     remotes: BTreeMap<NodeId, GuardedRemote>,
-    pub(super) former_tokens: FormerTokens,
 }
 
 impl SelfFencing {
@@ -115,18 +106,6 @@ impl SelfFencing {
     pub(super) fn configure(&mut self, value: Option<&str>) {
         let value = value.filter(|value| !value.is_empty() && !value.starts_with('-'));
         self.timeout_ms = value.and_then(|text| text.parse().ok()).map(|Interval(ms)| ms);
-    }
-
-    /// Records a lowered token of another node if `guard` shows one. Call this before `guard` is
-    /// stored. That node may declare a loss for which this node waits.
-    pub(super) fn note_token_of(&mut self, now: Monotonic, guard: WatchdogGuarantee) {
-        let known = self.guards.get(&guard.node).filter(|known| known.boot == guard.boot);
-        let former_ms = known.and_then(|known| known.token_bound_ms());
-        if let Some((former_ms, token_ms)) = former_ms.zip(guard.token_bound_ms())
-            && token_ms < former_ms
-        {
-            self.former_tokens.add(now, former_ms);
-        }
     }
 
     /// Stores a watchdog guarantee that a host has announced. Returns `false` if it is a duplicate,
@@ -299,7 +278,7 @@ impl SelfFencing {
         };
         let wanted_ms = self.timeout_ms.unwrap_or(2 * guard.watchdog_ms);
         let passed_ms = until.since(since);
-        if until.since(self.former_tokens.postpone(since)) < wanted_ms.max(guard.ends_after_ms) {
+        if passed_ms < wanted_ms.max(guard.ends_after_ms) {
             return Verdict::Wait;
         }
         if logged.is_none() {

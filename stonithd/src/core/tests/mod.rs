@@ -4,7 +4,6 @@ mod devices;
 mod fencing;
 mod late;
 mod limit;
-mod lowered_token;
 mod order;
 mod properties;
 mod rivals;
