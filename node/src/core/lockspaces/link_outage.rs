@@ -138,6 +138,8 @@ impl LinkOutage {
         let observation = |node: &NodeId| {
             let mut unreachable: BTreeSet<NodeId> = match *node == me {
                 true => own.clone()?,
+                // The attribute is left over from an earlier daemon.
+                false if LinkReport::of(facts, *node).is_none() => return None,
                 false => serde_json::from_str(facts.attributes.get(*node, ATTRIBUTE)?).ok()?,
             };
             unreachable.retain(|other| present.contains(other));

@@ -7,7 +7,7 @@
 use std::sync::Arc;
 
 use dlm::core::table::{Action, Request, Table};
-use model::{BootId, NodeId};
+use model::{BootId, Incarnation, NodeId};
 use serde::{Deserialize, Serialize};
 
 use super::interface::{Effect, Facts};
@@ -19,7 +19,12 @@ const ATTRIBUTE: &str = "#dlm-heard";
 
 /// The other members whose heartbeats arrive at one node.
 #[derive(Debug, Serialize, Deserialize)]
-pub(super) struct LinkReport(Vec<HeardNode>);
+pub(super) struct LinkReport {
+    /// The run of the daemon that wrote the report. Attributes outlive it, and an older version that
+    /// replaces it would never update them.
+    author: Incarnation,
+    heard: Vec<HeardNode>,
+}
 
 #[derive(Debug, Serialize, Deserialize)]
 struct HeardNode {
@@ -38,14 +43,16 @@ impl LinkReport {
             boot: one.boot,
             on_first_link: !links.is_first_link_down(one.id),
         });
-        let report = links.is_redundant().then(|| Self(heard.collect()));
+        let author = facts.settings.incarnation;
+        let report = links.is_redundant().then(|| Self { author, heard: heard.collect() });
         let value = report.and_then(|report| serde_json::to_string(&report).ok());
         out.push(Effect::Share { name: ATTRIBUTE, value });
     }
 
-    /// Returns the report that `node` has shared.
+    /// Returns the report that the running daemon of the member `node` has shared.
     pub(super) fn of(facts: &Facts<'_>, node: NodeId) -> Option<Self> {
-        serde_json::from_str(facts.attributes.get(node, ATTRIBUTE)?).ok()
+        let report: Self = serde_json::from_str(facts.attributes.get(node, ATTRIBUTE)?).ok()?;
+        (facts.view.members.get(&node)?.incarnation == report.author).then_some(report)
     }
 
     /// Returns `true` if a boot is heard, but not on the first link.
@@ -59,7 +66,7 @@ impl LinkReport {
     }
 
     fn entry(&self, sender: (NodeId, BootId)) -> Option<&HeardNode> {
-        self.0.iter().find(|one| (one.node, one.boot) == sender)
+        self.heard.iter().find(|one| (one.node, one.boot) == sender)
     }
 }
 

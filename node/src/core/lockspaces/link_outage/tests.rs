@@ -315,3 +315,41 @@ fn a_node_of_a_pair_is_fenced_only_if_the_quorum_device_votes_for_the_other() {
         }
     }
 }
+
+/// Restarts the daemon of node 3. If it gets no facts afterwards, it acts as an older version.
+fn restart_third(cluster: &mut Cluster) {
+    cluster.start(NodeId(3), false);
+    cluster.view(&[1, 2, 3].map(NodeId), true);
+    cluster.run(5_000);
+}
+
+#[test]
+fn no_node_is_fenced_for_an_outage_that_a_member_reported_before_its_downgrade() {
+    let mut cluster = joined(3, &[1, 3, 2], FENCED);
+    observe(&mut cluster, ALL, SECOND_ALONE, 5);
+    restart_third(&mut cluster);
+    observe(&mut cluster, &[1, 2], &[], 70);
+    assert_eq!(cluster.fenced, [""; 0]);
+    assert_eq!(hang(&cluster, 1), None);
+}
+
+#[test]
+fn a_join_does_not_wait_for_a_member_that_reported_before_its_downgrade() {
+    let mut cluster = joined(3, &[1, 3], FENCED);
+    report_links(&mut cluster, 3, &[(1, false)]);
+    cluster.run(1_000);
+    restart_third(&mut cluster);
+    observe(&mut cluster, &[1, 2], &[], 2);
+    assert_eq!(join(&mut cluster, 2, true), None);
+    assert_eq!(members(&cluster, 1), ALL);
+}
+
+#[test]
+fn the_reports_of_a_restarted_daemon_count() {
+    let mut cluster = joined(3, ALL, FENCED);
+    observe(&mut cluster, ALL, SECOND_ALONE, 5);
+    restart_third(&mut cluster);
+    observe(&mut cluster, ALL, SECOND_ALONE, 5);
+    let text = hang(&cluster, 1).unwrap();
+    assert!(text.contains("n2 is fenced after 60 s"), "{text}");
+}
