@@ -4,16 +4,16 @@
 //! nodes derive the same [`Hang`], and the same node whose fencing ends it. That node asks to be
 //! fenced if the result stays the same for [`FENCING_DELAY_MS`].
 
+mod outlook;
 #[cfg(test)]
 mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crmd::core::{Now, TERMINATE};
+use crmd::core::Now;
 use dlm::core::table::Table;
-use model::{Monotonic, NodeId, WallTime};
+use model::{Monotonic, NodeId};
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
-use status::tickets::dependents::DependencyGraph;
 
 use super::has_lockspace;
 use super::interface::{Effect, Facts};
@@ -22,6 +22,7 @@ use crate::core::host_facts::Links;
 use crate::core::problems::wording::list;
 use crate::core::roster::Roster;
 use crate::core::state::Condition;
+use outlook::{FENCING_DELAY_MS, Outlook};
 
 /// The private node attribute that lists the members of lockspaces that a node does not hear on the
 /// kernels' link, as JSON. It is absent with one link, without a lockspace, and in older versions.
@@ -35,10 +36,6 @@ const PROBLEM_DELAY_MS: u64 = 2_000;
 
 /// The time for which a join waits for the link before it is refused.
 const REFUSAL_DELAY_MS: u64 = 15_000;
-
-/// The time after which a node is fenced. The fencing should end before the monitors of file
-/// systems time out, which has healthy nodes fenced. The manual gives them 120 s.
-const FENCING_DELAY_MS: u64 = 60_000;
 
 /// The members that each node does not hear on the kernels' link.
 type Observations = BTreeMap<NodeId, BTreeSet<NodeId>>;
@@ -66,14 +63,10 @@ impl Hang {
         hang
     }
 
-    /// Returns the node in `spare_nodes` without which all others reach each other. Of two such
-    /// nodes, it is the one that has joined last.
-    fn isolated_node(&self, table: &Table, spare_nodes: &BTreeSet<NodeId>) -> Option<NodeId> {
-        let candidates = self.pairs.first()?.iter().copied();
-        candidates
-            .filter(|node| spare_nodes.contains(node))
-            .filter(|node| self.pairs.iter().all(|pair| pair.contains(node)))
-            .max_by_key(|node| table.hosts().get(node).map(|host| host.since))
+    /// Returns the nodes without any one of which all others reach each other. There are at most two.
+    fn isolated_nodes(&self) -> Vec<NodeId> {
+        let ends = self.pairs.first().into_iter().flatten().copied();
+        ends.filter(|node| self.pairs.iter().all(|pair| pair.contains(node))).collect()
     }
 }
 
@@ -101,8 +94,7 @@ pub(super) struct LinkOutage {
     hang_starts: BTreeMap<String, Now>,
     /// The beginning of the hang, if there is one.
     hang_since: Option<Monotonic>,
-    /// The node whose fencing would end the hang, and since when.
-    target: Option<(NodeId, Monotonic)>,
+    outlook: Outlook,
 }
 
 impl LinkOutage {
@@ -149,8 +141,6 @@ impl LinkOutage {
         self.hang = Hang::of(table, &observations);
         self.update_hang_starts(clocks, facts, links);
         self.hang_since = (!self.hang.pairs.is_empty()).then_some(self.hang_since.unwrap_or(now));
-        // A member that is lost or of an older version may be cut off from further nodes.
-        let is_complete = table.holders().all(|(node, _)| observations.contains_key(&node));
         let lacks_vote = |node: &NodeId| match *node == me {
             true => lacks_device_vote,
             false => facts.attributes.get(*node, NO_VOTE_ATTRIBUTE).is_some(),
@@ -162,14 +152,10 @@ impl LinkOutage {
         };
         let spare_nodes: BTreeSet<NodeId> =
             spare_nodes.iter().copied().filter(leaves_quorum).collect();
-        let target = self.hang.isolated_node(table, &spare_nodes);
-        let target = target.filter(|node| is_complete && facts.may_fence_for_link(*node, wall));
-        let known = self.target.filter(|(node, _)| Some(*node) == target);
-        self.target = known.or(target.map(|node| (node, now)));
-
-        let is_due =
-            |(node, since): (NodeId, Monotonic)| node == me && now.since(since) >= FENCING_DELAY_MS;
-        if self.target.is_some_and(is_due) && !facts.has_asked_for_fencing(me) {
+        let isolated = self.hang.isolated_nodes();
+        let choice = facts.choose_target(&isolated, &observations, &spare_nodes, wall);
+        self.outlook = self.outlook.next(now, facts, choice);
+        if self.outlook.is_due(now, me) {
             let warning = format!(
                 "this node is fenced, because for {} s {}",
                 FENCING_DELAY_MS / 1_000,
@@ -243,18 +229,7 @@ impl LinkOutage {
         let plural = if names.len() == 1 { "" } else { "s" };
         let message =
             format!("locking in lockspace{plural} {} hangs: {}", list(names), self.cause(roster));
-        let advice = match self.target {
-            Some((node, _)) => format!(
-                "Repair that link. Otherwise {} is fenced after {} s, and the other nodes continue",
-                roster.name_of(node),
-                FENCING_DELAY_MS / 1_000
-            ),
-            None => {
-                "Repair that link, or run 'pcs stonith fence NODE' until the remaining members \
-                     reach each other on it. No node is fenced for this by itself"
-                    .to_owned()
-            }
-        };
+        let advice = self.outlook.advice(roster);
         let problem =
             Problem::new(ProblemKind::LockspaceStalled, Severity::Critical, subject, message);
         let problem = problem.with_remedy(Remedy::manual(advice));
@@ -267,36 +242,5 @@ impl LinkOutage {
         };
         let pairs = list(self.hang.pairs.iter().map(pair));
         format!("the first link, which the lock manager needs, has been down {pairs}")
-    }
-}
-
-impl Facts<'_> {
-    fn has_asked_for_fencing(&self, node: NodeId) -> bool {
-        self.attributes.get(node, TERMINATE).is_some_and(model::is_true)
-    }
-
-    fn is_in_maintenance(&self, node: NodeId, now: WallTime) -> bool {
-        let configured = DependencyGraph::of(self.store.committed()).nodes_in_maintenance(now);
-        self.policy.is_in_maintenance
-            || self.attributes.get(node, "maintenance").is_some_and(model::is_true)
-            || configured.contains(&self.name_of(node))
-    }
-
-    fn has_majority_without_one(&self) -> bool {
-        2 * self.view.members.len().saturating_sub(1) > self.settings.nodelist.len()
-    }
-
-    /// Returns `true` if `node` can be fenced now, and the cluster can do without it.
-    fn may_fence_for_link(&self, node: NodeId, now: WallTime) -> bool {
-        let (members, listed) = (&self.view.members, self.settings.nodelist.len());
-        let is_spare = members.len() >= listed || self.has_majority_without_one();
-        let awaits_other =
-            members.keys().any(|other| *other != node && self.has_asked_for_fencing(*other));
-        self.policy.fencing
-            && self.policy.can_fence
-            && self.view.quorate
-            && is_spare
-            && !self.is_in_maintenance(node, now)
-            && !awaits_other
     }
 }

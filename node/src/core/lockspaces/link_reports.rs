@@ -71,6 +71,19 @@ impl LinkReport {
 }
 
 impl Facts<'_> {
+    /// Returns the number of members, with or without a lockspace, whose first link to `node` is
+    /// down in either direction.
+    pub(super) fn count_failed_links(&self, node: NodeId) -> usize {
+        let members = &self.view.members;
+        let Some(boot) = members.get(&node).map(|one| one.boot) else { return 0 };
+        let own = LinkReport::of(self, node);
+        let failed = members.values().filter(|other| {
+            own.as_ref().is_some_and(|report| report.misses((other.id, other.boot)))
+                || LinkReport::of(self, other.id).is_some_and(|report| report.misses((node, boot)))
+        });
+        failed.count()
+    }
+
     /// Returns `true` if `joiner` and each present member of `lockspace` report that they hear each
     /// other on the kernels' link. A node that shares no report is not waited for.
     pub(super) fn is_link_confirmed(

@@ -147,16 +147,18 @@ fn of_two_members_only_the_later_one_is_fenced() {
 #[test]
 fn a_hang_is_only_shown_if_one_fencing_may_not_end_it_or_in_maintenance_mode() {
     let maintenance: &[(&str, &str)] = &[("stonith-enabled", "true"), ("maintenance-mode", "true")];
-    let check = |properties: &[(&str, &str)], reporters: &[u32], pairs: &[[u32; 2]]| {
-        let mut cluster = joined(3, ALL, properties);
-        observe(&mut cluster, reporters, pairs, 70);
-        assert_eq!(cluster.fenced, [""; 0]);
-        assert!(hang(&cluster, 1).unwrap().contains("pcs stonith fence"));
-    };
-    check(FENCED, ALL, &[[1, 2], [1, 3], [2, 3]]);
+    let check =
+        |properties: &[(&str, &str)], reporters: &[u32], pairs: &[[u32; 2]], reason: &str| {
+            let mut cluster = joined(3, ALL, properties);
+            observe(&mut cluster, reporters, pairs, 70);
+            assert_eq!(cluster.fenced, [""; 0]);
+            let text = hang(&cluster, 1).unwrap();
+            assert!(text.contains("pcs stonith fence") && text.contains(reason), "{text}");
+        };
+    check(FENCED, ALL, &[[1, 2], [1, 3], [2, 3]], "one fencing would not be enough");
     // Node 3 runs an older version.
-    check(FENCED, &[1, 2], SECOND_ALONE);
-    check(maintenance, ALL, SECOND_ALONE);
+    check(FENCED, &[1, 2], SECOND_ALONE, "n3 is lost or runs an earlier version");
+    check(maintenance, ALL, SECOND_ALONE, "n2 is in maintenance");
 }
 
 #[test]
@@ -352,4 +354,20 @@ fn the_reports_of_a_restarted_daemon_count() {
     observe(&mut cluster, ALL, SECOND_ALONE, 5);
     let text = hang(&cluster, 1).unwrap();
     assert!(text.contains("n2 is fenced after 60 s"), "{text}");
+}
+
+#[test]
+fn of_two_members_the_one_that_a_third_node_does_not_reach_is_fenced() {
+    let mut cluster = joined(3, &[2, 3], FENCED);
+    await_fencing_of_second(&mut cluster, SECOND_ALONE, 75);
+    assert_eq!(members(&cluster, 3), [3]);
+}
+
+#[test]
+fn a_fencing_that_fails_is_not_announced_for_later() {
+    let mut cluster = joined(3, ALL, FENCED);
+    cluster.devices_work = false;
+    observe(&mut cluster, ALL, SECOND_ALONE, 66);
+    let text = hang(&cluster, 1).unwrap();
+    assert!(text.contains("n2 is being fenced"), "{text}");
 }
