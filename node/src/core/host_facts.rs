@@ -19,6 +19,7 @@ pub struct HostFacts {
     /// The current warnings of the membership layer.
     pub membership_warnings: Vec<Warning>,
     pub links: Links,
+    pub needed_voters: NeededVoters,
     /// The connection to the quorum device, if there is one.
     pub device: Option<DeviceStatus>,
     pub write_failures: Vec<WriteFailure>,
@@ -34,6 +35,26 @@ impl HostFacts {
             Some(*node)
         };
         self.membership_warnings.iter().filter_map(sender).collect()
+    }
+}
+
+/// The members whose loss would end quorum because of unequal `quorum_votes`. With equal votes it is
+/// empty, and the number of nodes decides.
+#[derive(Clone, Debug, Default)]
+pub struct NeededVoters(BTreeSet<NodeId>);
+
+impl NeededVoters {
+    pub fn of(status: &GroupStatus) -> Self {
+        let (nodes, quorum) = (&status.nodes, &status.quorum);
+        let are_unequal = nodes.iter().any(|node| node.votes != nodes[0].votes);
+        let needed = status
+            .members()
+            .filter(|node| are_unequal && quorum.total.saturating_sub(node.votes) < quorum.needed);
+        Self(needed.map(|node| node.id).collect())
+    }
+
+    pub(super) fn contains(&self, node: NodeId) -> bool {
+        self.0.contains(&node)
     }
 }
 

@@ -60,6 +60,7 @@ impl NodeCore {
         out: &mut Vec<Output>,
     ) {
         let holders = self.store.lockspaces().holders().map(|(node, _)| node);
+        let holders = holders.filter(|node| !host.needed_voters.contains(*node));
         let spare_nodes: BTreeSet<NodeId> =
             holders.filter(|node| self.has_quorum_without(&BTreeSet::from([*node]))).collect();
         let vote = host.device.as_ref().and_then(|device| device.vote);

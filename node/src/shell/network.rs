@@ -9,7 +9,7 @@ use model::quorum_device::DeviceQuestion;
 use model::{NodeId, Paths, View};
 use tokio::sync::mpsc;
 
-use crate::core::host_facts::{ConfSummary, HostFacts, Links};
+use crate::core::host_facts::{ConfSummary, HostFacts, Links, NeededVoters};
 use crate::core::{Input, NodeCore};
 
 use super::absent::{AbsentNode, PcsdProbes, PcsdReport};
@@ -161,9 +161,11 @@ impl Network {
     /// Returns the network-related `HostFacts`: membership warnings, link states and corosync.conf
     /// settings.
     pub(super) fn facts(&self) -> HostFacts {
+        let group = self.heartbeats.snapshot();
         HostFacts {
             membership_warnings: self.heartbeats.warnings(),
-            links: Links::of(&self.heartbeats.snapshot()),
+            links: Links::of(&group),
+            needed_voters: NeededVoters::of(&group),
             device: self.device.status(),
             conf: self.conf.clone(),
             write_failures: Vec::new(),

@@ -7,7 +7,7 @@ use membership::core::log_claim::Share;
 use membership::core::{Event, Group, Identity};
 use model::remote::ToRemote;
 use model::{ExecutorCommand, Incarnation, Monotonic, NodeId};
-use node::core::host_facts::{FACTS_INTERVAL_MS, HostFacts, Links};
+use node::core::host_facts::{FACTS_INTERVAL_MS, HostFacts, Links, NeededVoters};
 use node::core::message::{PeerMessage, RemoteMessage};
 use node::core::sbd_report::SbdReporter;
 use node::core::store::FEATURE_LEVEL;
@@ -215,9 +215,11 @@ impl World {
         daemon.facts_due = now + FACTS_INTERVAL_MS;
         let at = Monotonic(now - daemon.began);
         let has_feature_level = daemon.core.store().feature_level() >= FEATURE_LEVEL;
+        let group = daemon.group.status(at);
         let facts = HostFacts {
             membership_warnings: daemon.group.warnings(at),
-            links: Links::of(&daemon.group.status(at)),
+            links: Links::of(&group),
+            needed_voters: NeededVoters::of(&group),
             ..HostFacts::default()
         };
         if daemon.executor_link.is_none() && daemon.core.is_executor_connected() {

@@ -7,13 +7,14 @@ use dlm::core::link::{FromNode, Refusal, ToNode};
 use dlm::core::report::{LocalLockspace, Phase, Report};
 use dlm::core::table::{Action, Instance, Request};
 use membership::core::quorum::EvenSplit;
+use model::group::{ContactState, GroupStatus, NodeStatus, Quorum};
 use model::quorum_device::{DeviceStatus, DeviceVote};
 use model::{ExitCode, NodeId};
 use status::lockspaces::LockspaceState;
 use status::problem::ProblemKind;
 use status::time::Time;
 
-use crate::core::host_facts::{HostFacts, Links};
+use crate::core::host_facts::{HostFacts, Links, NeededVoters};
 use crate::core::testing::{Cluster, FENCED};
 use crate::core::{DlmInput, Input};
 
@@ -370,4 +371,40 @@ fn a_fencing_that_fails_is_not_announced_for_later() {
     observe(&mut cluster, ALL, SECOND_ALONE, 66);
     let text = hang(&cluster, 1).unwrap();
     assert!(text.contains("n2 is being fenced"), "{text}");
+}
+
+#[test]
+fn a_node_is_not_fenced_if_the_others_need_its_votes() {
+    let status = |(id, votes): (u32, u32)| NodeStatus {
+        id: NodeId(id),
+        name: format!("n{id}"),
+        votes,
+        member: true,
+        contact: ContactState::Mutual,
+        unreadable: false,
+        silent_ms: None,
+        boot: None,
+        incarnation: None,
+        conf_version: None,
+        joins: 1,
+        links: Vec::new(),
+    };
+    for (votes, expected) in [([1, 3, 1], "without quorum"), ([3, 1, 1], "n2 is fenced after")] {
+        let nodes = (1..=3).zip(votes).map(status).collect();
+        let quorum = Quorum { total: 5, needed: 3, ..Quorum::default() };
+        let group = GroupStatus { nodes, quorum, ..GroupStatus::default() };
+        let mut cluster = joined(3, ALL, FENCED);
+        for _ in 0..5 {
+            for node in 1..=3 {
+                let peer = |other: u32| (NodeId(other), (node == 2) != (other == 2));
+                let links = Links::pair((1..=3).map(peer));
+                let needed_voters = NeededVoters::of(&group);
+                let facts = HostFacts { links, needed_voters, ..HostFacts::default() };
+                cluster.input(NodeId(node), Input::HostFacts(Box::new(facts)));
+            }
+            cluster.run(1_000);
+        }
+        let text = hang(&cluster, 1).unwrap();
+        assert!(text.contains(expected), "{votes:?}: {text}");
+    }
 }
