@@ -38,8 +38,8 @@ impl HostFacts {
     }
 }
 
-/// The members whose loss would end quorum because of unequal `quorum_votes`. With equal votes it is
-/// empty, and the number of nodes decides.
+/// The members whose loss would end quorum because of unequal `quorum_votes`. With equal votes it
+/// is empty, and the number of nodes decides.
 #[derive(Clone, Debug, Default)]
 pub struct NeededVoters(BTreeSet<NodeId>);
 

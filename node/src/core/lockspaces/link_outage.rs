@@ -63,7 +63,8 @@ impl Hang {
         hang
     }
 
-    /// Returns the nodes without any one of which all others reach each other. There are at most two.
+    /// Returns the nodes without any one of which all others reach each other. There are at most
+    /// two.
     fn isolated_nodes(&self) -> Vec<NodeId> {
         let ends = self.pairs.first().into_iter().flatten().copied();
         ends.filter(|node| self.pairs.iter().all(|pair| pair.contains(node))).collect()

@@ -20,8 +20,8 @@ const ATTRIBUTE: &str = "#dlm-heard";
 /// The other members whose heartbeats arrive at one node.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct LinkReport {
-    /// The run of the daemon that wrote the report. Attributes outlive it, and an older version that
-    /// replaces it would never update them.
+    /// The run of the daemon that wrote the report. Attributes outlive it, and an older version
+    /// that replaces it would never update them.
     author: Incarnation,
     heard: Vec<HeardNode>,
 }

@@ -112,11 +112,11 @@ impl Outlook {
 }
 
 impl Facts<'_> {
-    /// Returns the node in `isolated` that is to be fenced. `spare_nodes` are those whose loss leaves
-    /// quorum.
+    /// Returns the node in `isolated` that is to be fenced. `spare_nodes` are those whose loss
+    /// leaves quorum.
     ///
-    /// Of two such nodes, it is the one that is cut off from more members of the cluster, because no
-    /// node could join the lockspace beside it. In a tie it is the one that has joined last.
+    /// Of two such nodes, it is the one that is cut off from more members of the cluster, because
+    /// no node could join the lockspace beside it. In a tie it is the one that has joined last.
     pub(super) fn choose_target(
         &self,
         isolated: &[NodeId],
