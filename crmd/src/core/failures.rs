@@ -12,6 +12,7 @@ use super::history;
 use super::in_flight::executing_node;
 use super::interface::{Effect, Now};
 use super::journal::JournalEvent;
+use super::remotes::FailureWeight;
 use super::runner::StartOutcome;
 use super::scheduler_input::is_active;
 use super::shutdown_locks::is_locked;
@@ -109,15 +110,18 @@ impl Controller {
         record: &OpRecord,
         out: &mut Vec<Effect>,
     ) {
-        if !history::counts_as_failure(record) || self.forget_given_up_start(now, node, record, out)
-        {
+        if !history::counts_as_failure(record) {
             return;
         }
+        let fatal = match self.classify_connection_failure(now, node, record, out) {
+            FailureWeight::Forgotten => return,
+            FailureWeight::Ordinary => self.is_fatal(record),
+            FailureWeight::Fatal => true,
+        };
         // An earlier cleanup must not erase this failure.
         self.postponed_cleanups.cancel(node, &record.resource);
         let operation = record.recorded_name().to_string();
-        let has_given_up = self.classify_connection_failure(now, node, record, out);
-        let (resource, fatal) = (&record.resource, has_given_up || self.is_fatal(record));
+        let resource = &record.resource;
         let name = format!("fail-count-{resource}#{operation}");
         let request = if fatal { "INFINITY" } else { "value++" };
         let count = super::attributes::evaluate(request, self.attributes.get(node, &name));

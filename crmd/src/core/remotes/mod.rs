@@ -35,3 +35,4 @@ mod unreached;
 mod watchdogs;
 
 pub(super) use premature_stops::premature_stops;
+pub(super) use unreached::FailureWeight;

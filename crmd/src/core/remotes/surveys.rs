@@ -7,8 +7,8 @@
 //!
 //! - The DC stops a connection whose link has failed, and records no failure. The remote node is
 //!   then in the same state as after the loss of its router.
-//! - A listed member gives up a start at its first failed attempt, and the DC forgets that failure.
-//!   [`super::unreached`] ends the failures that are recorded.
+//! - A listed member gives up a start at its first failed attempt. [`super::unreached`] forgets that
+//!   failure, and ends the failures that are recorded.
 //! - `dc-deadtime` does not run while another member waits for its attempt.
 //!
 //! The search ends. Each member has one attempt until the remote node responds to the DC again, and
@@ -25,7 +25,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use cib::Element;
-use model::{AgentAction, NodeId, NodeName, OpRecord, ResourceId, Safeguard};
+use model::{AgentAction, NodeId, NodeName, ResourceId, Safeguard};
 use pengine::UNREACHABLE_FROM_ATTRIBUTE;
 
 use crate::core::controller::Controller;
@@ -198,26 +198,6 @@ impl Controller {
             let reason = format!("{} may connect to {} again", self.name(*member), self.name(node));
             self.want_plan(now, Urgency::Soon, reason);
         }
-    }
-
-    /// Forgets the start of a connection that a listed member has given up, and returns `true` if it
-    /// was one. A fail count would keep the connection from that member after the network is repaired.
-    pub(in crate::core) fn forget_given_up_start(
-        &mut self,
-        now: Now,
-        member: NodeId,
-        record: &OpRecord,
-        out: &mut Vec<Effect>,
-    ) -> bool {
-        let Some(node) = self.remotes.id(record.resource.as_str()) else { return false };
-        let is_given_up = record.action == AgentAction::Start
-            && self.sought(node).is_some_and(|remote| remote.container().is_none())
-            && self.cut_off_members(node).contains(&member)
-            && self.remotes.note_attempt(node, member);
-        if is_given_up {
-            self.forget_history(now, member, &record.resource, "plan", out);
-        }
-        is_given_up
     }
 
     /// Shows a connection as stopped where its start has failed, while other members get their attempt

@@ -26,27 +26,50 @@ fn mark_name(connection: &str) -> String {
     format!("#unreached-{connection}")
 }
 
+/// The effect of a failure on the fail count.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::core) enum FailureWeight {
+    /// The failure is forgotten, and not counted.
+    Forgotten,
+    /// The failure counts like that of any other resource.
+    Ordinary,
+    /// The member must not try again before it reaches the remote node.
+    Fatal,
+}
+
 impl Controller {
-    /// Marks or unmarks a member whose failure is being counted. Returns `true` if the member has
-    /// given up at its first attempt, which it must not repeat before it reaches the node.
+    /// Handles a member's failure to connect to a remote node. Any other failure is ordinary.
+    ///
+    /// A member that is listed as cut off gives up at once. Its first start in a search is forgotten,
+    /// because a fail count would keep the connection from it after the network is repaired. Each
+    /// failure that counts marks or unmarks the member.
     pub(in crate::core) fn classify_connection_failure(
         &mut self,
         now: Now,
         member: NodeId,
         record: &OpRecord,
         out: &mut Vec<Effect>,
-    ) -> bool {
+    ) -> FailureWeight {
         let name = record.resource.as_str();
-        let Some(node) = self.remotes.id(name) else { return false };
+        let Some(node) = self.remotes.id(name) else { return FailureWeight::Ordinary };
         if !matches!(record.action, AgentAction::Start | AgentAction::MigrateFrom)
             || self.remotes.get(node).is_none_or(|one| one.container().is_some())
         {
-            return false;
+            return FailureWeight::Ordinary;
+        }
+        let has_given_up = self.cut_off_members(node).contains(&member);
+        if has_given_up
+            && record.action == AgentAction::Start
+            && self.sought(node).is_some()
+            && self.remotes.note_attempt(node, member)
+        {
+            self.forget_history(now, member, &record.resource, "plan", out);
+            return FailureWeight::Forgotten;
         }
         self.remotes.note_failure(node, member, now.monotonic);
         let is_unreached = record.rc == OcfCode::UnknownError.code();
         self.set_unreached(member, name, is_unreached, out);
-        self.is_unreachable_from(name, member)
+        if has_given_up { FailureWeight::Fatal } else { FailureWeight::Ordinary }
     }
 
     /// Removes the mark of a member whose fail counts for `resource` are cleared.
