@@ -102,6 +102,9 @@ impl Controller {
             Event::TakeOver { duty, generation, term } => {
                 self.take_over(now, duty, generation, term, out);
             }
+            Event::VacantTerms { generation, previous, term } => {
+                return self.mandate.note_vacancy(generation, previous, term);
+            }
             Event::StepDown => self.step_down(),
             Event::ShutdownLocks { node, update } => self.inherit_locks(now, node, &update, out),
             Event::Status(update) => self.apply_status_update(now, &update, out),

@@ -116,6 +116,11 @@ impl Inventory {
         matches!(steps, (Some(0), Some(0 | 1)) | (Some(1), Some(2)))
     }
 
+    /// Returns the generation and the term of the DC that wrote the list.
+    pub(super) fn mandate(&self) -> (Generation, Term) {
+        self.mandate
+    }
+
     pub(super) fn contains(&self, resource: &str) -> bool {
         self.resources.contains(resource)
     }

@@ -130,6 +130,9 @@ pub enum Event {
         /// The last known term of the replicated log.
         term: Term,
     },
+    /// The log shows that no term between `previous` and `term` has had a DC. This event precedes
+    /// the `TakeOver` of a DC whose election took several rounds.
+    VacantTerms { generation: Generation, previous: Term, term: Term },
     /// This node is no longer the DC, or the DC's stand-in in a partition without quorum.
     StepDown,
     /// The DC sent an update of the status section.

@@ -33,8 +33,11 @@ impl NodeCore {
         }
         let missed = self.postponed.take_events();
         let mut effects = Vec::new();
-        let is_deposed =
-            !self.leads_as_before() || matches!(event, Event::StepDown | Event::TakeOver { .. });
+        let is_deposed = !self.leads_as_before()
+            || matches!(
+                event,
+                Event::StepDown | Event::VacantTerms { .. } | Event::TakeOver { .. }
+            );
         if !missed.is_empty() && is_deposed {
             self.controller.handle(now, Event::StepDown, &mut effects);
         }

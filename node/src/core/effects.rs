@@ -37,6 +37,7 @@ impl NodeCore {
                 self.with_store(now, StoreOperation::Effect(effect), out);
             }
             raft::Effect::Persist { seq, records, sync } => {
+                self.log.terms.note(&records);
                 out.push(Output::Persist { seq, records, sync });
             }
             raft::Effect::Send { to, bytes, snapshot } => {
@@ -134,6 +135,7 @@ impl NodeCore {
                 self.reset(now, winner, reason, out);
             }
             raft::Effect::Persist { seq, records, sync } => {
+                self.log.terms.note(&records);
                 out.push(Output::Persist { seq, records, sync });
             }
             raft::Effect::Send { .. }
@@ -565,6 +567,10 @@ impl NodeCore {
         // and its executor would then refuse a DC that is elected in an earlier one.
         let (generation, term) =
             mandate.unwrap_or_else(|| (log.0, Term(0)).max(self.executor.highest_term()));
+        if let Some(previous) = mandate.and_then(|_| self.log.terms.before_vacancy(term)) {
+            let event = controller::Event::VacantTerms { generation, previous, term };
+            self.notify_controller(now, event);
+        }
         let event = match duty {
             Duty::Member => controller::Event::StepDown,
             Duty::Coordinator | Duty::Dc => controller::Event::TakeOver { duty, generation, term },

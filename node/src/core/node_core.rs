@@ -106,6 +106,7 @@ impl NodeCore {
             marked: settings.has_setup_marker,
             offer: settings.existing_cib_version.map(super::take_over::offer),
         };
+        let log = LogState::new(durable.as_ref());
         let consensus = Consensus::open(config, durable, now.monotonic, &mut effects);
         let identity = Identity {
             me: settings.me,
@@ -123,7 +124,7 @@ impl NodeCore {
         let mut core = Self {
             nodelist,
             consensus,
-            log: LogState::default(),
+            log,
             store,
             jobs: Jobs::default(),
             controller: Controller::new(identity),

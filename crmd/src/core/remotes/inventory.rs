@@ -87,7 +87,11 @@ impl Controller {
 
     fn inventory<'a>(&self, record: &'a NodeRecord) -> Option<&'a Inventory> {
         let is_plain = record.state == RecordState::Active && record.proof.is_empty();
-        record.inventory.as_ref().filter(|one| is_plain && one.is_complete_in(self.mandate.term()))
+        let is_complete = |one: &Inventory| {
+            one.is_complete_in(self.mandate.term())
+                || self.mandate.before_vacancy() == Some(one.mandate())
+        };
+        record.inventory.as_ref().filter(|one| is_plain && is_complete(one))
     }
 
     /// Lists the resources that a transition activates on remote nodes. Returns the actions that must

@@ -14,6 +14,15 @@ pub(in crate::core) struct Mandate {
     began_quorate: bool,
     since: Monotonic,
     next: Authority,
+    vacancy: Option<Vacancy>,
+}
+
+/// Two terms of one generation, between which there was no DC.
+#[derive(Clone, Copy, Debug)]
+struct Vacancy {
+    generation: Generation,
+    previous: Term,
+    term: Term,
 }
 
 impl Mandate {
@@ -32,6 +41,25 @@ impl Mandate {
         self.next = Authority { generation, term, sequence };
         (self.duty, self.began_quorate, self.since) = (duty, quorate, now);
         same_term
+    }
+
+    /// Records that no term between `previous` and `term` has had a DC. This has no effect once
+    /// `term` has begun, because the DC may have started resources without listing them.
+    pub(in crate::core) fn note_vacancy(
+        &mut self,
+        generation: Generation,
+        previous: Term,
+        term: Term,
+    ) {
+        if self.term() != (generation, term) {
+            self.vacancy = Some(Vacancy { generation, previous, term });
+        }
+    }
+
+    /// Returns the term of the previous DC, if terms without a DC lie between it and this one.
+    pub(in crate::core) fn before_vacancy(&self) -> Option<(Generation, Term)> {
+        let vacancy = self.vacancy.filter(|one| (one.generation, one.term) == self.term())?;
+        Some((vacancy.generation, vacancy.previous))
     }
 
     /// Steps down to an ordinary member.

@@ -98,7 +98,10 @@ fn with_remote_node() -> Cluster {
 
 /// Returns that cluster after the loss of ser2, with a DC in `term` that is connecting to `far`.
 fn with_missing_node(term: u64, forgets_status: bool) -> Cluster {
-    let mut cluster = with_remote_node();
+    lose_router(with_remote_node(), term, forgets_status)
+}
+
+fn lose_router(mut cluster: Cluster, term: u64, forgets_status: bool) -> Cluster {
     (cluster.slow, cluster.schedules) = (vec!["start far"], false);
     cluster.lose("ser2");
     cluster.confirm_off("ser2");
@@ -121,6 +124,17 @@ fn a_missing_node_delays_no_resource_that_was_never_started_there() {
     for forgets_status in [false, true] {
         let mut cluster = with_missing_node(2, forgets_status);
         assert_eq!(move_app(&mut cluster), APP_MOVES, "{forgets_status}");
+    }
+}
+
+#[test]
+fn a_list_outlasts_an_election_of_several_rounds_unless_another_dc_may_have_acted() {
+    for (previous, term, calls) in [(1, 4, APP_MOVES), (2, 4, ""), (1, 3, "")] {
+        let mut cluster = with_remote_node();
+        let (generation, previous, term) = (Generation(1), Term(previous), Term(term));
+        cluster.world.handle(Event::VacantTerms { generation, previous, term });
+        let mut cluster = lose_router(cluster, 4, false);
+        assert_eq!(move_app(&mut cluster), calls, "{previous:?} to {term:?}");
     }
 }
 

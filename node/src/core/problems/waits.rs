@@ -281,7 +281,7 @@ fn all_starts_wait(node: &str, cause: UnknownContents) -> String {
     let cause = match cause {
         UnknownContents::NoList => format!(
             "the cluster has no valid list of what was started on {node}, as after maintenance, a \
-             recovery command, or an election of the DC that took several rounds"
+             recovery command, or two changes of the DC in quick succession"
         ),
         UnknownContents::DeletedResource => {
             format!("a resource that may run on {node} was deleted, and another may replace it")

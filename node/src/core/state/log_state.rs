@@ -1,7 +1,9 @@
 //! This node's part in the replicated log, as far as consensus does not keep it.
 
 use membership::raft::Leadership;
+use membership::raft::record::Base;
 
+use super::log_terms::LogTerms;
 use super::requests::LogRequests;
 use super::stopped_log::StoppedLog;
 use super::succession::Succession;
@@ -18,9 +20,15 @@ pub(in crate::core) struct LogState {
     pub(in crate::core) requests: LogRequests,
     pub(in crate::core) stopped: StoppedLog,
     pub(in crate::core) succession: Succession,
+    pub(in crate::core) terms: LogTerms,
 }
 
 impl LogState {
+    /// Returns the state of a daemon that has read `durable` from disk.
+    pub(in crate::core) fn new(durable: Option<&Base>) -> Self {
+        Self { terms: durable.map(LogTerms::of).unwrap_or_default(), ..Self::default() }
+    }
+
     pub(in crate::core) fn leadership(&self) -> Leadership {
         self.leadership
     }

@@ -8,6 +8,7 @@ mod kept_attributes;
 mod leaving;
 mod listening;
 mod log_state;
+mod log_terms;
 mod mandate;
 mod offers;
 mod own_executor;
