@@ -23,6 +23,7 @@
 //! - The other half may have continued without this node long ago. See [`super::lease_bridge`].
 //! - Half of the voters are lost, and a device cuts nodes off from their storage. This node would keep
 //!   running after its fencing, and would not know of it.
+//! - It is the only member, and an absent node may have continued with another copy of the log.
 
 use std::collections::BTreeMap;
 
@@ -73,10 +74,9 @@ impl Remotes {
                 && facts.awaits_lost_voter
                 && !facts.policy.unfencing
         } else {
-            // A single member may belong to a split pair.
             self.bridge.is_ready()
                 && facts.view.quorate
-                && members.len() > 1
+                && (members.len() > 1 || facts.is_undisputed_sole_voter())
                 && facts.consensus.has_voter_majority()
                 && facts.policy.fencing
                 && !facts.controller.is_arbitrator(me)
@@ -210,6 +210,22 @@ impl Facts<'_> {
     fn allows_for_visits(&self, node: NodeId) -> bool {
         self.knows_visits(node)
             || (self.peer_reports.get(node).is_none() && self.store.feature_level() >= VISITS_LEVEL)
+    }
+
+    /// Returns `true` if this node is the DC and the only voter, and no absent node can continue
+    /// before this one has ended. An absent node of a pair can have quorum, so its version counts.
+    fn is_undisputed_sole_voter(&self) -> bool {
+        let records = self.store.records();
+        let is_settled = |node: &NodeId| {
+            self.allows_for_visits(*node) && !records.get(node).is_some_and(|one| one.doubted)
+        };
+        self.duty == Duty::Dc
+            && self.consensus.is_sole_voter()
+            && !self.consensus.is_unlicensed()
+            && !self.policy.unfencing
+            // The DC records its doubts before it records itself as active.
+            && records.get(&self.settings.me).is_some_and(NodeRecord::may_run)
+            && self.settings.nodelist.keys().all(is_settled)
     }
 
     /// Returns `true` if this node is one of two voters, and no entry ends the record of its boot.

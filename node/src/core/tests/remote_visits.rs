@@ -118,7 +118,7 @@ fn a_member_that_is_listed_as_cut_off_gives_up_at_its_first_failed_attempt() {
 }
 
 #[test]
-fn the_survivor_of_a_pair_extends_leases_until_it_has_fenced_its_peer() {
+fn the_survivor_of_a_pair_extends_leases_before_and_after_it_has_fenced_its_peer() {
     let (mut cluster, survivor) = surviving(|_, _, _| {});
     let (sound, errand) = (|| Input::Remote(RemoteInput::Sound), Errand::Lease("far".into()));
     let is_fed = |cluster: &Cluster| {
@@ -133,6 +133,17 @@ fn the_survivor_of_a_pair_extends_leases_until_it_has_fenced_its_peer() {
     }
     assert!(is_fed(&cluster), "the peer may extend leases, too");
 
+    continue_alone(&mut cluster, survivor);
+    assert!(!is_fed(&cluster), "the peer is off");
+    assert!(cluster.core(survivor).bridges_leases(), "it has not connected yet");
+    cluster.slow_agents = Some(Vec::new());
+    fence(&mut cluster, survivor, "far");
+    cluster.run(100);
+    assert!(!cluster.core(survivor).bridges_leases(), "the remote node is being fenced");
+}
+
+/// Lets the survivor of a pair fence its peer and become the only voter.
+fn continue_alone(cluster: &mut Cluster, survivor: NodeId) {
     cluster.devices_work = true;
     for _ in 0..600 {
         if !cluster.core(survivor).is_safe_sole_voter() {
@@ -140,7 +151,27 @@ fn the_survivor_of_a_pair_extends_leases_until_it_has_fenced_its_peer() {
         }
     }
     cluster.run(1_000);
-    assert!(!cluster.core(survivor).bridges_leases() && !is_fed(&cluster));
+    assert!(cluster.core(survivor).is_safe_sole_voter());
+}
+
+#[test]
+fn a_sole_voter_extends_leases_after_a_restart_of_its_daemon() {
+    let (mut cluster, survivor) = surviving(|_, _, _| {});
+    continue_alone(&mut cluster, survivor);
+    cluster.start(survivor, false);
+    cluster.view(&[survivor], true);
+    cluster.run(2_000);
+    assert!(cluster.core(survivor).bridges_leases());
+}
+
+#[test]
+fn a_sole_voter_extends_no_lease_if_its_peer_runs_an_earlier_version() {
+    let (mut cluster, survivor) = surviving(|cluster, survivor, router| {
+        let core = cluster.host(survivor).core.as_mut().unwrap();
+        core.peers.reports.note(router, &Outcome::done());
+    });
+    continue_alone(&mut cluster, survivor);
+    assert!(!cluster.core(survivor).bridges_leases());
 }
 
 #[test]
