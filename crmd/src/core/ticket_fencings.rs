@@ -4,12 +4,16 @@
 //! a coordinator would therefore cancel a slow or failing fencing. So a DC marks the resource in a
 //! transient attribute of the node, and no DC shows the scheduler the stop of a marked resource. A
 //! stop that precedes the first plan with the fencing causes none.
+//!
+//! A DC of an older version does not remove a mark when the ticket is granted again. A mark therefore
+//! names the grants whose loss has caused it, and has no effect on the loss of a later grant.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cib::Element;
 use model::{AgentAction, NodeId};
+use serde::{Deserialize, Serialize};
 
 use super::controller::Controller;
 use super::graph::{ActionKind, GraphAction, TransitionGraph};
@@ -18,10 +22,28 @@ use super::interface::{Duty, Effect};
 use super::journal::base_id;
 use super::scheduler_input::{has_history, history, newest, show_success, shows_activity};
 use super::status::state_of;
+use super::tickets::LostGrant;
 
-/// The beginning of the name of a mark. The ID of the resource follows. The value is the action that
-/// has given the resource its role.
+/// The beginning of the name of a mark. The ID of the resource follows. The value is a
+/// [`TicketMark`] as JSON.
 const MARK_PREFIX: &str = "#ticket-fencing-";
+
+/// The reason why a node is to be fenced for one resource.
+#[derive(Debug, Serialize, Deserialize)]
+struct TicketMark {
+    /// The action that has given the resource its role.
+    action: String,
+    /// The grants that the resource had lost when the fencing was planned.
+    grants: BTreeSet<LostGrant>,
+}
+
+impl TicketMark {
+    /// Parses a mark, unless it names none of the grants that its resource has `lost` now.
+    fn if_current(value: &str, lost: Option<&BTreeSet<LostGrant>>) -> Option<Self> {
+        let mark: Self = serde_json::from_str(value).ok()?;
+        (!mark.grants.is_disjoint(lost?)).then_some(mark)
+    }
+}
 
 /// Returns the histories of the resources on a node.
 fn histories(section: &Element, node: NodeId) -> impl Iterator<Item = &Element> {
@@ -68,19 +90,24 @@ impl Controller {
         let resources = self.fenced_for_tickets();
         let is_member = |node: NodeId| self.nodes.view().members.contains_key(&node);
         let mut changes: BTreeMap<(NodeId, String), Option<String>> = BTreeMap::new();
-        for (node, id, _) in self.ticket_marks() {
+        for (node, id, value) in self.ticket_marks() {
             // A plan decides nothing about a node whose executor has not reported to this DC.
             let is_silent = self.members.all().any(|(one, state)| one == node && state.is_silent());
             let is_known = is_member(node) && !is_silent && has_history(section, node, id);
             let is_spared = is_known && !fenced.contains(&node);
-            if is_spared || self.is_empty(node) || !resources.contains(base_id(id)) {
+            let is_outdated = TicketMark::if_current(value, resources.get(base_id(id))).is_none();
+            if is_spared || self.is_empty(node) || is_outdated {
                 changes.insert((node, id.to_owned()), None);
             }
         }
         for &node in fenced.iter().filter(|node| is_member(**node) && !self.is_empty(**node)) {
             for one in histories(section, node).filter(|one| shows_activity(one)) {
-                if let Some(id) = one.id().filter(|id| resources.contains(base_id(id))) {
-                    changes.insert((node, id.to_owned()), Some(activation(one).to_string()));
+                if let Some(id) = one.id()
+                    && let Some(grants) = resources.get(base_id(id))
+                {
+                    let mark =
+                        TicketMark { action: activation(one).to_string(), grants: grants.clone() };
+                    changes.insert((node, id.to_owned()), serde_json::to_string(&mark).ok());
                 }
             }
         }
@@ -96,14 +123,17 @@ impl Controller {
             return;
         }
         let resources = self.fenced_for_tickets();
-        for (node, id, action) in self.ticket_marks() {
+        for (node, id, value) in self.ticket_marks() {
+            let Some(mark) = TicketMark::if_current(value, resources.get(base_id(id))) else {
+                continue;
+            };
             let last = history(section, node, id).and_then(|all| newest(all, |_| true));
             let is_released =
                 last.is_some_and(|one| matches!(one.get("operation"), Some("stop" | "demote")));
             // An active resource on a node that has been fenced would cause a second fencing.
             let is_unfenced = self.nodes.view().members.contains_key(&node) && !self.is_empty(node);
-            if is_released && is_unfenced && resources.contains(base_id(id)) {
-                show_success(Arc::make_mut(section), node, id, action, &self.identity.uuid);
+            if is_released && is_unfenced {
+                show_success(Arc::make_mut(section), node, id, &mark.action, &self.identity.uuid);
             }
         }
     }
@@ -201,6 +231,27 @@ mod tests {
         let stopped = world.record_of(&stop, 0);
         world.histories.insert(NodeId(2), vec![stopped]);
         assert!(fences_as_dc(&mut world));
+    }
+
+    fn revoked(last_granted: u32) -> Event {
+        let state = format!("<ticket_state id='T' granted='false' last-granted='{last_granted}'/>");
+        Event::Tickets(Some(Arc::new(cib::parse(&format!("<tickets>{state}</tickets>")).unwrap())))
+    }
+
+    #[test]
+    fn a_mark_that_an_older_dc_has_left_does_not_apply_to_the_loss_of_a_later_grant() {
+        for (last_granted, is_same_loss) in [(7, true), (9, false)] {
+            let (mut former, stop) = without_ticket();
+            former.handle(revoked(7));
+            replan(&mut former, &cluster_event(1, "stonith", 2));
+            let mut world = successor(&former);
+            assert_eq!(world.controller.ticket_marks().count(), 1);
+            world.handle(revoked(last_granted));
+            let stopped = world.record_of(&stop, 0);
+            world.histories.insert(NodeId(2), vec![stopped]);
+            assert_eq!(fences_as_dc(&mut world), is_same_loss, "{last_granted}");
+            assert_eq!(world.controller.ticket_marks().count(), usize::from(is_same_loss));
+        }
     }
 
     #[test]

@@ -3,13 +3,14 @@
 //! Tickets are not in the status section that the DC replicates. Each node daemon derives them from
 //! the replicated log and its own clock.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cib::Element;
-use model::ticket::TicketAttributes;
+use model::ticket::{LAST_GRANTED, TicketAttributes};
 use model::{Monotonic, NodeId};
 use pengine::relations::constrained_by;
+use serde::{Deserialize, Serialize};
 
 use super::controller::Controller;
 use super::interface::{Duty, Now};
@@ -28,6 +29,14 @@ fn state_of(tickets: Option<&Element>, ticket: &str) -> TicketAttributes {
 pub(super) struct TicketLosses {
     pub(super) stopped: BTreeSet<String>,
     pub(super) demoted: BTreeSet<String>,
+}
+
+/// Identifies one loss of a ticket by the grant that has ended.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(super) struct LostGrant {
+    ticket: String,
+    /// The value of [`LAST_GRANTED`], which a ticket without a state lacks.
+    last_granted: Option<String>,
 }
 
 fn has_policy(constraint: &Element, policy: &str) -> bool {
@@ -141,11 +150,25 @@ impl Controller {
         }
     }
 
-    /// Returns the resources that need a ticket which is not granted, with `loss-policy=fence`.
-    pub(super) fn fenced_for_tickets(&self) -> BTreeSet<String> {
-        let Some(cib) = self.config.document() else { return BTreeSet::new() };
+    /// Returns the resources that need a ticket which is not granted, with `loss-policy=fence`, and
+    /// the grants that each has lost.
+    pub(super) fn fenced_for_tickets(&self) -> BTreeMap<String, BTreeSet<LostGrant>> {
+        let Some(cib) = self.config.document() else { return BTreeMap::new() };
         let lost = lost_constraints(cib, self.tickets.states());
-        constrained_by(cib, &Vec::from_iter(lost.filter(|one| has_policy(one, "fence"))))
+        let mut by_ticket: BTreeMap<&str, Vec<&Element>> = BTreeMap::new();
+        for one in lost.filter(|one| has_policy(one, "fence")) {
+            by_ticket.entry(one.get("ticket").unwrap_or_default()).or_default().push(one);
+        }
+        let mut resources: BTreeMap<String, BTreeSet<LostGrant>> = BTreeMap::new();
+        for (ticket, constraints) in by_ticket {
+            let state = state_of(self.tickets.states(), ticket);
+            let last_granted = state.get(LAST_GRANTED).map(str::to_owned);
+            let grant = LostGrant { ticket: ticket.to_owned(), last_granted };
+            for id in constrained_by(cib, &constraints) {
+                resources.entry(id).or_default().insert(grant.clone());
+            }
+        }
+        resources
     }
 
     /// Adds the tickets to the scheduler's input.
