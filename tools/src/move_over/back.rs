@@ -29,6 +29,9 @@ pub(super) fn prepare(force: bool) -> Result<(), MoveError> {
     findings.extend(lockspaces::before_move_back(&document));
     super::output::accept(&Report { findings }, force)?;
     cluster::save(Phase::Leaving)?;
+    for warning in super::remote_nodes::busy_warnings(&cluster::query()?) {
+        progress(&warning);
+    }
     print_line(&device::with_client_service(NEXT_STEPS, &cluster::read_conf()?));
     Ok(())
 }

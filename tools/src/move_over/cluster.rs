@@ -16,6 +16,9 @@ use super::output::progress;
 /// The timeout for each wait on the cluster.
 const STEP_TIMEOUT: Duration = Duration::from_secs(120);
 
+/// The saved resource of a remote node whose resources are unknown. No resource can have this ID.
+const UNKNOWN_RESOURCES: &str = "#unknown";
+
 /// Returns `true` if Systole's node daemon runs on this host.
 pub(super) fn is_systole() -> bool {
     Live::connect("systole").is_ok()
@@ -164,7 +167,8 @@ pub(super) fn nodes(document: &Element) -> Vec<SavedNode> {
 /// Returns the state of the nodes to save for `phase`.
 ///
 /// A move back can begin before the move to Systole has ended. A remote node that has not connected
-/// meanwhile may still run the resources that were saved then.
+/// meanwhile may still run the resources that were saved then, or any resource if that move was not
+/// prepared. An unclean remote node may run any resource, too.
 fn nodes_to_save(document: &Element, phase: Phase) -> Vec<SavedNode> {
     let mut all = nodes(document);
     // Pacemaker keeps the saved state of a move that was given up, so it can be outdated there.
@@ -180,6 +184,19 @@ fn nodes_to_save(document: &Element, phase: Phase) -> Vec<SavedNode> {
         if !earlier.running.is_empty() && is_offline_remote(&earlier.name) {
             all.retain(|node| node.name != earlier.name);
             all.push(earlier);
+        }
+    }
+    for remote in state.nodes.iter().filter(|node| !node.kind.is_cluster_node()) {
+        let is_in_doubt = remote.unclean || client::move_over::is_absent(document, remote);
+        let is_listed = all.iter().any(|node| node.name == remote.name && !node.running.is_empty());
+        if is_in_doubt && !is_listed {
+            all.retain(|node| node.name != remote.name);
+            all.push(SavedNode {
+                id: remote.name.clone(),
+                name: remote.name.clone(),
+                attributes: Vec::new(),
+                running: vec![UNKNOWN_RESOURCES.to_owned()],
+            });
         }
     }
     all
@@ -246,5 +263,30 @@ mod tests {
         };
         assert_eq!(on_remote(Phase::Leaving), ["only"]);
         assert!(on_remote(Phase::Prepared).is_empty());
+    }
+
+    #[test]
+    fn a_move_back_does_not_record_a_remote_node_with_unknown_resources_as_stopped() {
+        use super::super::remote_nodes::{busy_warnings, stopped_states};
+        const RECORDED: &str = include_str!("recorded/remote_moved_back.xml");
+        let offline = "<node_state id='ser3' uname='ser3' remote_node='true' in_ccm='false'/>";
+        // The time 0 marks an unprepared move, and a node without a state is unclean.
+        for (mark, state, may_run) in
+            [("arrived 0", offline, true), ("arrived 7", "", true), ("arrived 7", offline, false)]
+        {
+            let before = RECORDED
+                .replace("leaving 1798879510", mark)
+                .replace("</status>", &format!("{state}</status>"));
+            let nodes = nodes_to_save(&cib::parse(&before).unwrap(), Phase::Leaving);
+            let mut after = cib::parse(RECORDED).unwrap();
+            let set = after.at_mut(&["configuration", "crm_config", "cluster_property_set"]);
+            let mut pairs = set.unwrap().children_mut();
+            let saved = pairs.find(|pair| pair.get("name") == Some(move_over::SAVED)).unwrap();
+            saved.set("value", move_over::encode(&nodes, &[]));
+            drop(pairs);
+            assert_eq!(stopped_states(&after).is_empty(), may_run, "{mark} {state}");
+            let is_named = busy_warnings(&after).iter().any(|line| line.contains("ser3"));
+            assert_eq!(is_named, may_run, "{mark} {state}");
+        }
     }
 }

@@ -107,6 +107,23 @@ pub(super) fn stopped_states(document: &Element) -> Vec<Element> {
         .collect()
 }
 
+/// Returns a warning for each remote node that is handed to Pacemaker although it may run resources.
+pub(super) fn busy_warnings(document: &Element) -> Vec<String> {
+    pengine::remote_nodes(document)
+        .into_iter()
+        .filter(|(_, container)| container.is_none())
+        .map(|(name, _)| name.to_string())
+        .filter(|name| cib::move_over::may_run_on(document, name))
+        .map(|name| {
+            format!(
+                "Warning: the remote node {name} may still run resources. If Pacemaker does not \
+                 connect to it, Pacemaker fences it, or without fencing starts them a second time. \
+                 Stop them on {name} before 'move-back finish --force'"
+            )
+        })
+        .collect()
+}
+
 /// Returns a warning if Pacemaker will need the key, which Systole writes for root alone.
 pub(super) fn key_owner(document: &Element) -> Option<Finding> {
     (!pengine::remote_nodes(document).is_empty()).then(|| {
