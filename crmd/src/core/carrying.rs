@@ -263,7 +263,8 @@ impl Controller {
             monitor.action = Some(terms.refer_to(action));
             return StartOutcome::InFlight;
         }
-        if starts && resource.class != "stonith" && self.unknown_members().next().is_some() {
+        let is_endangered = |node: NodeId| self.could_be_active_on(node, base_id(&resource.id));
+        if starts && resource.class != "stonith" && self.unknown_members().any(is_endangered) {
             return StartOutcome::NotYet;
         }
         // A new connection displaces that of the other partition, which would then fence the remote node.

@@ -29,7 +29,7 @@ use crate::core::task::Task;
 /// before it stops their resources.
 const TAKEOVER_MS: u64 = 3_000;
 
-/// A remote node that may run resources, and has neither a connection nor a planned fencing.
+/// A remote node that may run resources, and has not reported them to this DC.
 #[derive(Debug)]
 struct UnknownRemote<'a> {
     node: NodeId,
@@ -98,7 +98,13 @@ impl Controller {
                 && !remote.absence().is_overdue()
                 && !remote.contents().has_joined()
         });
-        let all = awaited.chain(self.unaccounted_remotes());
+        let is_awaited = |node: &NodeId| {
+            self.config.options().fencing
+                && self.members.get(*node).is_some_and(|one| one.fault().is_none())
+        };
+        let unreported = self.unknown_members().filter(is_awaited);
+        let unreported = unreported.filter_map(|node| Some((node, self.remotes.get(node)?)));
+        let all = awaited.chain(self.unaccounted_remotes()).chain(unreported);
         all.filter(|_| Safeguard::AwaitRemoteNodes.is_enabled())
             .map(|(node, remote)| UnknownRemote {
                 node,
@@ -252,6 +258,14 @@ impl Controller {
         }
         resources.insert(remote.name().as_str());
         Some(resources)
+    }
+
+    /// Returns `true` if a resource or one of its relatives could be active on a member that has not
+    /// reported its resources. A remote node never holds the connection to another one.
+    pub(in crate::core) fn could_be_active_on(&self, node: NodeId, resource: &str) -> bool {
+        let is_other_connection = self.remotes.id(resource).is_some_and(|other| other != node);
+        !(self.remotes.contains(node) && is_other_connection)
+            && self.resources_behind_end(node).is_none_or(|all| all.contains(resource))
     }
 
     /// Keeps healthy resources running until the remote nodes for which their starts wait have

@@ -14,7 +14,7 @@ use model::{AgentAction, BootId, ExecStatus, Monotonic, NodeId, OcfCode, OpRecor
 use super::returns::lost_link_prefix;
 use crate::core::controller::Controller;
 use crate::core::entry::{NodeRecord, RecordState};
-use crate::core::graph::{ActionId, TransitionGraph};
+use crate::core::graph::{ActionId, GraphAction, TransitionGraph};
 use crate::core::in_flight::{OperationKey, executing_node};
 use crate::core::interface::{Duty, Effect, Now};
 use crate::core::link::LinkState;
@@ -243,12 +243,12 @@ impl Controller {
         }
         self.transitions.deferred().any(connects)
             || self.transitions.runners().any(|runner| {
-                // The start may wait for an action that has failed.
-                let (.., failed) = runner.counts();
-                let waiting = runner.actions_in(ActionState::Waiting);
-                failed == 0
-                    && runner.aborted().is_none()
-                    && waiting.filter_map(OperationKey::of_action).any(|key| connects(&key))
+                let has_failed = |id: &ActionId| runner.state(*id) == Some(ActionState::Failed);
+                let can_start = |start: &GraphAction| {
+                    OperationKey::of_action(start).is_some_and(|key| connects(&key))
+                        && !runner.graph().with_inputs(vec![start.id]).iter().any(has_failed)
+                };
+                runner.aborted().is_none() && runner.actions_in(ActionState::Waiting).any(can_start)
             })
     }
 

@@ -351,6 +351,7 @@ impl Cluster {
             self.active.insert(key);
         } else if ends {
             self.active.remove(&key);
+            self.empty_guest_of(&operation.resource);
         }
         if is_connection(&operation.agent) && (begins || ends) {
             self.set_link(node, operation.resource.as_str(), begins);
@@ -378,6 +379,20 @@ impl Cluster {
         history.push(record.clone());
         self.world.report(node.0, record);
         true
+    }
+
+    /// Ends the resources in the guest of a container that no longer runs on any node.
+    fn empty_guest_of(&mut self, container: &model::ResourceId) {
+        let mut remotes = self.world.controller.remotes.all();
+        let guest = remotes.find(|(_, one)| one.container() == Some(container));
+        let guest = guest.map(|(node, one)| (node, one.name().to_string()));
+        drop(remotes);
+        if let Some((node, name)) = guest
+            && self.active.iter().all(|(_, id)| id != container.as_str())
+        {
+            self.active.retain(|(host, _)| *host != name);
+            self.world.histories.entry(node).or_default().clear();
+        }
     }
 
     fn set_link(&mut self, router: NodeId, name: &str, is_up: bool) {

@@ -128,6 +128,22 @@ fn a_missing_node_delays_no_resource_that_was_never_started_there() {
 }
 
 #[test]
+fn a_connected_node_that_has_not_reported_to_a_new_dc_delays_only_what_could_be_active_there() {
+    for (term, moves) in [(2, APP_MOVES), (5, "")] {
+        let mut cluster = with_remote_node();
+        let far = cluster.id("far");
+        cluster.world.histories.remove(&far);
+        cluster.forget_status();
+        cluster.world.lead(term);
+        cluster.run(2_000);
+        assert_eq!(cluster.world.controller.unknown_members().collect::<Vec<_>>(), [far]);
+        cluster.configure(&[FAR, WEB, APP], &[("web", "ser1"), ("app", "ser1"), ("far", "ser2")]);
+        let calls = cluster.next_calls();
+        assert_eq!(calls, moves, "term {term}");
+    }
+}
+
+#[test]
 fn a_list_outlasts_an_election_of_several_rounds_unless_another_dc_may_have_acted() {
     for (previous, term, calls) in [(1, 4, APP_MOVES), (2, 4, ""), (1, 3, "")] {
         let mut cluster = with_remote_node();
@@ -275,6 +291,7 @@ fn a_probe_that_follows_the_fencing_of_a_guest_delays_only_what_could_be_active_
     cluster.slow.clear();
     cluster.run(2_000);
     assert_eq!(cluster.sent_like("monitor vm on ser3").len(), 1, "{:?}", cluster.sent);
+    assert_eq!(cluster.sent_like("start web"), ["start web on ser3"], "{:?}", cluster.sent);
     let at = |call: &str| cluster.sent.iter().position(|one| one == call).unwrap();
     assert!(at("monitor vm on ser3") < at("start web on ser3"), "{:?}", cluster.sent);
 }
