@@ -17,7 +17,8 @@ pub enum RemoteInput {
     Request { id: u64, request: Request },
     /// An event on the connection that [`RemoteOutput::Dial`] asked for with this `attempt`.
     Link { name: NodeName, attempt: u64, event: LinkEvent },
-    /// This node has just been found healthy enough to feed a watchdog, so it may grant leases.
+    /// This node has just been found healthy enough to feed a watchdog, and has heard a majority
+    /// within its own token, so it may grant leases.
     Healthy,
     /// Like `Healthy`, except that the other node of a pair may have quorum, too, and that a majority
     /// was heard within the last second.

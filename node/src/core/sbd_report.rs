@@ -39,6 +39,8 @@ pub struct SbdReporter {
     is_withheld: bool,
     /// See [`Self::is_sound`].
     is_sound: bool,
+    /// See [`Self::may_grant`].
+    may_grant: bool,
     /// `None` until this daemon has had a view.
     token: Option<KnownToken>,
 }
@@ -131,7 +133,16 @@ impl SbdReporter {
         self.is_sound = !self.is_withheld
             && silence.is_some_and(hears_majority)
             && state(view, me, false, &fencings) == ClusterState::Healthy;
-        (!self.is_withheld).then(|| state(view, me, may_be_split, &fencings))
+        let reported = (!self.is_withheld).then(|| state(view, me, may_be_split, &fencings));
+        self.may_grant =
+            reported == Some(ClusterState::Healthy) && silence.is_some_and(is_within_own_token);
+        reported
+    }
+
+    /// Returns `true` if this node may grant leases on its own connections. Its last report must have
+    /// been healthy, and it must have heard a majority within its own token.
+    pub fn may_grant(&self) -> bool {
+        self.may_grant
     }
 
     /// Returns `true` if this node may extend the lease of a remote node by a visit. It must hear a
@@ -174,6 +185,13 @@ fn is_guarantee_recorded(core: &NodeCore) -> bool {
 /// of a visitor.
 fn hears_majority(silence: Silence) -> bool {
     Duration::from_millis(silence.majority_ms) <= STANDSTILL
+}
+
+/// Returns `true` if a majority was heard within this node's own token. The guarantee of a remote node
+/// does not allow for the longer tokens of other members, which they may have lowered meanwhile.
+fn is_within_own_token(silence: Silence) -> bool {
+    Duration::from_millis(silence.majority_ms)
+        <= Duration::from_millis(silence.token_ms) + STANDSTILL
 }
 
 /// Returns `true` if the membership view with the number `view` is still valid. All members must
@@ -296,6 +314,21 @@ mod tests {
             let state = reporter.report(Duration::from_secs(60), core, false, Some(silence));
             assert_eq!(state, Some(ClusterState::Healthy));
             assert_eq!(reporter.is_sound(), visits, "after {silent_ms} ms");
+        }
+    }
+
+    #[test]
+    fn a_router_that_misses_the_majority_grants_leases_only_for_its_own_token() {
+        let cluster = Cluster::with(3, FENCED, &[]);
+        let core = cluster.core(cluster.follower());
+        let token = Some(KnownToken::Current { token_ms: 30_000 });
+        let mut reporter = SbdReporter { token, ..SbdReporter::default() };
+        for (silent_ms, grants) in [(100, true), (2_000, true), (2_001, false), (29_000, false)] {
+            let view = core.view().number;
+            let mixed = Silence { view, longest_token_ms: 30_000, ..silence(silent_ms, 0) };
+            let state = reporter.report(Duration::from_secs(60), core, false, Some(mixed));
+            assert_eq!(state, Some(ClusterState::Healthy));
+            assert_eq!(reporter.may_grant(), grants, "after {silent_ms} ms");
         }
     }
 

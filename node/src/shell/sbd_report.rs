@@ -57,7 +57,7 @@ impl SbdClient {
     }
 
     /// Reports this node's cluster state to sbd. `silence` is the time since the members' last
-    /// heartbeats. Returns `true` if this node is healthy.
+    /// heartbeats. Returns [`SbdReporter::may_grant`].
     pub(super) fn report(
         &mut self,
         now: Duration,
@@ -65,8 +65,10 @@ impl SbdClient {
         silence: Option<Silence>,
     ) -> bool {
         self.note_unguarded(core.nodes_without_sbd());
-        let state = self.reporter.report(now, core, self.two_node, silence);
-        state.inspect(|state| self.send_state(state)) == Some(ClusterState::Healthy)
+        if let Some(state) = self.reporter.report(now, core, self.two_node, silence) {
+            self.send_state(&state);
+        }
+        self.reporter.may_grant()
     }
 
     /// See [`SbdReporter::is_sound`].

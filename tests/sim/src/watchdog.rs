@@ -95,7 +95,7 @@ impl World {
         let state = daemon.voucher.report(uptime, &daemon.core, two_node, heard);
         let must_promise =
             daemon.core.view().members.contains_key(&node) && !daemon.core.fencer().is_guarded();
-        let grants_leases = state == Some(ClusterState::Healthy) && daemon.core.owes_leases();
+        let grants_leases = daemon.voucher.may_grant() && daemon.core.owes_leases();
         let bridges_leases = daemon.voucher.is_sound() && daemon.core.bridges_leases();
         if let Some(state) = state {
             self.report_to_sbd(node, state);
