@@ -117,8 +117,9 @@ pub(super) fn busy_warnings(document: &Element) -> Vec<String> {
         .map(|name| {
             format!(
                 "Warning: the remote node {name} may still run resources. If Pacemaker does not \
-                 connect to it, Pacemaker fences it, or without fencing starts them a second time. \
-                 Stop them on {name} before 'move-back finish --force'"
+                 connect to it, Pacemaker fences it, or, if stonith-enabled or startup-fencing is \
+                 off, starts them a second time. Stop them on {name} before \
+                 'move-back finish --force'"
             )
         })
         .collect()
@@ -221,6 +222,9 @@ mod tests {
             "uname=&quot;ser3&quot;/&gt;",
             "uname=&quot;ser3&quot;&gt;&lt;running id=&quot;only&quot;/&gt;&lt;/node&gt;",
         );
-        assert!(stopped_states(&cib::parse(&busy).unwrap()).is_empty());
+        let document = cib::parse(&busy).unwrap();
+        assert!(stopped_states(&document).is_empty());
+        let warnings = busy_warnings(&document).concat();
+        assert!(warnings.contains("stonith-enabled or startup-fencing is off"), "{warnings}");
     }
 }
