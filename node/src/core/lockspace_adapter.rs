@@ -1,6 +1,7 @@
 //! Gives [`lockspaces`] its facts, and carries out its effects.
 
 use std::collections::BTreeSet;
+use std::net::IpAddr;
 
 use crmd::core::entry::Entry;
 use crmd::core::interface::Duty;
@@ -127,6 +128,13 @@ impl NodeCore {
     /// Returns the last report of the local `dlm_controld`, or `None` if it is not connected.
     pub fn dlm_report(&self) -> Option<&Report> {
         self.lockspaces.dlm_report()
+    }
+
+    /// Returns the address with which this node is a member of lockspaces in this boot. They keep
+    /// running with it if the name of the first link does not resolve after a restart of the daemon.
+    pub fn dlm_address(&self) -> Option<IpAddr> {
+        let host = self.store.lockspaces().hosts().get(&self.settings.me)?;
+        self.has_lockspace().then_some(host.address)
     }
 
     /// Returns `true` if this node is a member of a lockspace in this boot.

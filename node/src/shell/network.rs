@@ -1,10 +1,11 @@
 //! The daemon's communication with the other nodes: heartbeats, connections and probes of pcsd.
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use corosync_conf::Conf;
 use membership::heartbeat::{Addresses, LinkError};
+use model::group::LinkStatus;
 use model::quorum_device::DeviceQuestion;
 use model::{NodeId, Paths, View};
 use tokio::sync::mpsc;
@@ -75,6 +76,11 @@ impl Network {
 
     pub(super) fn own_addresses(&self) -> Vec<SocketAddr> {
         self.heartbeats.addresses(self.me)
+    }
+
+    /// Returns this node's address on its first link, unless the name there is unresolved.
+    pub(super) fn first_link_address(&self) -> Option<IpAddr> {
+        first_address(&self.heartbeats.snapshot().node(self.me.0)?.links)
     }
 
     pub(super) fn device(&self) -> &QuorumDevice {
@@ -177,5 +183,30 @@ impl Network {
     pub(super) async fn leave(&mut self) {
         self.peers.finish().await;
         tokio::join!(self.heartbeats.leave(), self.device.close());
+    }
+}
+
+/// Returns the address on the link with the lowest number. No other link takes its place, because
+/// only that one is watched for the lock manager.
+fn first_address(links: &[LinkStatus]) -> Option<IpAddr> {
+    links.iter().min_by_key(|one| one.link)?.address.parse().ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use model::group::LinkId;
+
+    use super::*;
+
+    #[test]
+    fn the_second_link_does_not_replace_a_first_link_whose_name_is_unresolved() {
+        let link = |number: u8, address: &str| LinkStatus {
+            link: LinkId(number),
+            address: address.to_owned(),
+            up: true,
+        };
+        let with_first = |address: &str| first_address(&[link(0, address), link(1, "10.0.1.1")]);
+        assert_eq!(with_first("node1.example"), None);
+        assert_eq!(with_first("10.0.0.1"), Some(IpAddr::from([10, 0, 0, 1])));
     }
 }

@@ -241,8 +241,9 @@ impl Daemon {
         }
         // The kernel keeps its address while it has a lockspace.
         if self.core.dlm_report().is_none_or(|report| report.lockspaces.is_empty())
-            && let Some(first) = self.io.network.own_addresses().first()
-            && let Some(input) = self.io.dlm.set_address(first.ip())
+            && let Some(address) =
+                self.io.network.first_link_address().or_else(|| self.core.dlm_address())
+            && let Some(input) = self.io.dlm.set_address(address)
         {
             self.step(Input::Dlm(input));
         }

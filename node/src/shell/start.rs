@@ -22,6 +22,7 @@ use exec::log::Setup;
 use exec::pacemaker::{Settings as HostSettings, StartState};
 use membership::heartbeat::{self, LinkError};
 use membership::seal::AuthKey;
+use model::group::LinkId;
 use model::{NodeName, Paths};
 
 use crate::core::{Input, NodeCore, Settings};
@@ -229,6 +230,8 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
     let (addresses, unresolved) = heartbeat::resolve(&conf);
     let own_addresses: Vec<SocketAddr> =
         addresses.get(&me.id).into_iter().flat_map(|links| links.values().copied()).collect();
+    let first_link = me.addresses.keys().next().copied().map(LinkId);
+    let first_address = first_link.and_then(|link| Some(addresses.get(&me.id)?.get(&link)?.ip()));
     let quorum_memory = QuorumMemory::new(paths);
     let is_restarting = quorum_memory.is_recent();
     let listeners = listen(&own_addresses, &unresolved, is_restarting)?;
@@ -373,7 +376,13 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
         )?;
     core.note_conf_warnings(now, conf.warnings.iter().map(|warning| warning.in_file(&conf.file)));
     let files = (FileQueue::new(file_writer.sender, attributes_file), file_writer.write_error);
-    let dlm = DlmLink::bind(&paths.dlm_socket(), own_addresses.first().map(SocketAddr::ip))
+    if first_address.is_none() {
+        tracing::warn!(
+            "the name of this node on its first link does not resolve; until it does, the first \
+             mount of a shared file system waits"
+        );
+    }
+    let dlm = DlmLink::bind(&paths.dlm_socket(), first_address.or_else(|| core.dlm_address()))
         .map_err(|e| fatal(format!("cannot listen on {}: {e}", paths.dlm_socket().display())))?;
     let (remotes, restored) = RemoteLinks::bind(paths, remote_tools).map_err(|e| {
         fatal(format!("cannot listen on {}: {e}", paths.remotes_socket().display()))

@@ -348,6 +348,15 @@ fn a_join_does_not_wait_for_a_member_that_reported_before_its_downgrade() {
 }
 
 #[test]
+fn a_restarted_daemon_knows_its_address_only_if_it_is_a_member() {
+    for (members, expected) in [(ALL, Some(address(3))), (&ALL[..2], None)] {
+        let mut cluster = joined(3, members, FENCED);
+        restart_third(&mut cluster);
+        assert_eq!(cluster.core(NodeId(3)).dlm_address(), expected);
+    }
+}
+
+#[test]
 fn the_reports_of_a_restarted_daemon_count() {
     let mut cluster = joined(3, ALL, FENCED);
     observe(&mut cluster, ALL, SECOND_ALONE, 5);
