@@ -42,14 +42,23 @@ pub struct SbdReporter {
     /// See [`Self::may_grant`].
     may_grant: bool,
     /// `None` until this daemon has had a view.
-    token: Option<KnownToken>,
+    tokens: Option<KnownTokens>,
 }
 
-/// The token for which the other nodes certainly wait before they count this node as off.
+/// The tokens for which this node may continue without hearing a majority.
+#[derive(Clone, Copy, Debug)]
+struct KnownTokens {
+    /// The longest token of any member, which this node's guarantee contains. It limits how long this
+    /// node feeds its own watchdog, so the others need not remember a token that they have lowered.
+    longest: KnownToken,
+    /// This node's own token, which the guarantees of its remote nodes contain. It limits how long
+    /// this node grants them leases.
+    own: KnownToken,
+}
+
+/// A token for which the other nodes certainly wait before they count a host as off.
 ///
-/// A node that is cut off feeds its watchdog for the longest token of any member, so its guarantee
-/// contains that token. The others then need not remember any token that they have lowered. A token
-/// that is raised counts only when the log has the longer guarantee.
+/// A token that is raised while this node is cut off would otherwise keep watchdogs fed after that wait.
 #[derive(Clone, Copy, Debug)]
 enum KnownToken {
     /// The other nodes allow for the current token.
@@ -66,10 +75,15 @@ impl KnownToken {
         Self::Current { token_ms: recorded.map_or(token_ms, allowed).min(token_ms) }
     }
 
-    /// Follows the longest token. `is_recorded` is `false` while the log has a shorter guarantee than
+    /// Follows `token_ms`. `is_recorded` is `false` while the log has a shorter guarantee than
     /// this node has announced.
-    fn update(&mut self, now: Duration, silence: Silence, is_recorded: impl FnOnce() -> bool) {
-        let token_ms = silence.longest_token_ms;
+    fn update(
+        &mut self,
+        now: Duration,
+        token_ms: u64,
+        silence: Silence,
+        is_recorded: impl FnOnce() -> bool,
+    ) {
         let (known_ms, at) = match *self {
             Self::Current { token_ms: known_ms } => (known_ms, now),
             Self::Raised { known_ms, token_ms: last_ms, at } => {
@@ -88,13 +102,8 @@ impl KnownToken {
 
     /// Returns `false` if a majority has been silent for longer than the other nodes may allow for.
     fn covers(self, silence: Silence) -> bool {
-        match self {
-            Self::Current { .. } => true,
-            Self::Raised { known_ms, .. } => {
-                Duration::from_millis(silence.majority_ms)
-                    <= Duration::from_millis(known_ms) + STANDSTILL
-            }
-        }
+        let (Self::Current { token_ms: known_ms } | Self::Raised { known_ms, .. }) = self;
+        Duration::from_millis(silence.majority_ms) <= Duration::from_millis(known_ms) + STANDSTILL
     }
 }
 
@@ -123,20 +132,29 @@ impl SbdReporter {
         let (view, me) = (core.view(), core.settings().me);
         let may_be_split = two_node && !core.is_safe_sole_voter();
         let awake = now.saturating_sub(self.stall_ended);
-        self.is_withheld = !silence.is_some_and(|silence| {
-            let at_start = || KnownToken::at_start(silence.token_ms, recorded_guarantee(core));
-            let token = self.token.get_or_insert_with(at_start);
-            token.update(now, silence, || is_guarantee_recorded(core));
-            is_current(view.number, silence, awake) && token.covers(silence)
+        let heard = silence.map(|silence| (silence, self.follow_tokens(now, core, silence)));
+        self.is_withheld = !heard.is_some_and(|(silence, tokens)| {
+            is_current(view.number, silence, awake) && tokens.longest.covers(silence)
         });
         let fencings = core.fencer().records();
         self.is_sound = !self.is_withheld
             && silence.is_some_and(hears_majority)
             && state(view, me, false, &fencings) == ClusterState::Healthy;
         let reported = (!self.is_withheld).then(|| state(view, me, may_be_split, &fencings));
-        self.may_grant =
-            reported == Some(ClusterState::Healthy) && silence.is_some_and(is_within_own_token);
+        self.may_grant = reported == Some(ClusterState::Healthy)
+            && heard.is_some_and(|(silence, tokens)| tokens.own.covers(silence));
         reported
+    }
+
+    fn follow_tokens(&mut self, now: Duration, core: &NodeCore, silence: Silence) -> KnownTokens {
+        let tokens = self.tokens.get_or_insert_with(|| {
+            let known = KnownToken::at_start(silence.token_ms, recorded_guarantee(core));
+            KnownTokens { longest: known, own: known }
+        });
+        let is_recorded = || is_guarantee_recorded(core);
+        tokens.longest.update(now, silence.longest_token_ms, silence, is_recorded);
+        tokens.own.update(now, silence.token_ms, silence, is_recorded);
+        *tokens
     }
 
     /// Returns `true` if this node may grant leases on its own connections. Its last report must have
@@ -185,13 +203,6 @@ fn is_guarantee_recorded(core: &NodeCore) -> bool {
 /// of a visitor.
 fn hears_majority(silence: Silence) -> bool {
     Duration::from_millis(silence.majority_ms) <= STANDSTILL
-}
-
-/// Returns `true` if a majority was heard within this node's own token. The guarantee of a remote node
-/// does not allow for the longer tokens of other members, which they may have lowered meanwhile.
-fn is_within_own_token(silence: Silence) -> bool {
-    Duration::from_millis(silence.majority_ms)
-        <= Duration::from_millis(silence.token_ms) + STANDSTILL
 }
 
 /// Returns `true` if the membership view with the number `view` is still valid. All members must
@@ -268,19 +279,19 @@ mod tests {
     #[test]
     fn a_raised_token_counts_only_when_the_members_and_the_log_have_it() {
         let mut token = KnownToken::at_start(1_000, None);
-        token.update(Duration::from_secs(10), silence(100, 100), || true);
+        token.update(Duration::from_secs(10), 1_000, silence(100, 100), || true);
         for (second, silent_ms, is_recorded, counts) in [
             (11, 500, true, false),
             (15, 4_500, true, false),
             (16, 100, false, false),
             (17, 100, true, true),
         ] {
-            token.update(Duration::from_secs(second), raised(silent_ms), || is_recorded);
+            token.update(Duration::from_secs(second), 10_000, raised(silent_ms), || is_recorded);
             assert_eq!(token.covers(raised(2_001)), counts, "at {second} s");
             assert!(token.covers(Silence { majority_ms: 100, ..raised(9_000) }), "one has died");
         }
-        token.update(Duration::from_secs(18), silence(100, 100), || true);
-        token.update(Duration::from_secs(19), raised(100), || true);
+        token.update(Duration::from_secs(18), 1_000, silence(100, 100), || true);
+        token.update(Duration::from_secs(19), 10_000, raised(100), || true);
         assert!(!token.covers(raised(2_001)), "the others may have the lower token");
     }
 
@@ -290,7 +301,7 @@ mod tests {
         let mut token = KnownToken::at_start(1_000, None);
         for (second, is_recorded, counts) in [(1, true, false), (5, false, false), (6, true, true)]
         {
-            token.update(Duration::from_secs(second), mixed(100), || is_recorded);
+            token.update(Duration::from_secs(second), 30_000, mixed(100), || is_recorded);
             assert_eq!(token.covers(mixed(20_000)), counts, "at {second} s");
         }
     }
@@ -300,7 +311,7 @@ mod tests {
         let life = model::Incarnation(1);
         let recorded = Watchdog { life, watchdog_ms: 5_000, ends_after_ms: 9_500 };
         let mut token = KnownToken::at_start(10_000, Some(recorded));
-        token.update(Duration::ZERO, raised(100), || true);
+        token.update(Duration::ZERO, 10_000, raised(100), || true);
         assert!(token.covers(raised(2_000)) && !token.covers(raised(2_001)));
         assert!(KnownToken::at_start(10_000, None).covers(raised(9_000)));
     }
@@ -321,11 +332,19 @@ mod tests {
     fn a_router_that_misses_the_majority_grants_leases_only_for_its_own_token() {
         let cluster = Cluster::with(3, FENCED, &[]);
         let core = cluster.core(cluster.follower());
-        let token = Some(KnownToken::Current { token_ms: 30_000 });
-        let mut reporter = SbdReporter { token, ..SbdReporter::default() };
-        for (silent_ms, grants) in [(100, true), (2_000, true), (2_001, false), (29_000, false)] {
+        let [longest, own] = [30_000, 1_000].map(|token_ms| KnownToken::Current { token_ms });
+        let tokens = Some(KnownTokens { longest, own });
+        let mut reporter = SbdReporter { tokens, ..SbdReporter::default() };
+        // The last row raises the router's own token while it is cut off.
+        for (token_ms, silent_ms, grants) in [
+            (1_000, 100, true),
+            (1_000, 2_000, true),
+            (1_000, 2_001, false),
+            (30_000, 29_000, false),
+        ] {
             let view = core.view().number;
-            let mixed = Silence { view, longest_token_ms: 30_000, ..silence(silent_ms, 0) };
+            let mixed =
+                Silence { view, token_ms, longest_token_ms: 30_000, ..silence(silent_ms, 0) };
             let state = reporter.report(Duration::from_secs(60), core, false, Some(mixed));
             assert_eq!(state, Some(ClusterState::Healthy));
             assert_eq!(reporter.may_grant(), grants, "after {silent_ms} ms");
