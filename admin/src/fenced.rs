@@ -26,11 +26,12 @@ pub(crate) fn mark_down(document: &mut Element, info: &LiveInfo) -> Result<bool>
     Ok(!names.is_empty())
 }
 
-/// Marks the remote nodes without a connection that the cluster is fencing, so that the scheduler
-/// plans as it does on the DC. Returns `true` if the document has changed.
+/// Marks the remote nodes without a connection that the cluster is fencing, and undoes interrupted
+/// moves of connections, so that the scheduler plans as it does on the DC. Returns `true` if the
+/// document has changed.
 pub(crate) fn mark_unreachable(document: &mut Element, info: &LiveInfo) -> bool {
     let lost = info.remote_nodes.iter().filter(|one| !one.is_connected);
-    let mut is_changed = false;
+    let mut is_changed = crate::moves::undo_broken(document, info);
     for name in lost.map(|one| one.name.as_str()).filter(|name| info.awaits_fencing(name)) {
         let mut states = document.child_mut("status").into_iter().flat_map(Element::children_mut);
         let Some(state) = states.find(|state| state.get("uname") == Some(name)) else { continue };
@@ -47,14 +48,14 @@ pub(crate) fn mark_unreachable(document: &mut Element, info: &LiveInfo) -> bool 
 
 impl Session {
     /// Applies [`mark_unreachable`] and [`mark_reconnecting`] to a copy of the running cluster's CIB.
-    /// Asks the daemon only if a remote node has no connection.
+    /// Asks the daemon only if a remote node has no connection, or a move is incomplete.
     pub(crate) fn mark_unreachable(&mut self, document: &mut Element) -> bool {
         let has_kept = self.is_live() && mark_reconnecting(document, &[]);
         let is_absent = |state: &Element| {
             state.get("remote_node") == Some("true") && state.get("in_ccm") != Some("true")
         };
         let has_absent = document.child("status").is_some_and(|all| all.children().any(is_absent));
-        if !has_absent || !self.is_live() {
+        if !self.is_live() || !(has_absent || crate::moves::has_half_move(document)) {
             return has_kept;
         }
         // Access lists may hide the state from a user who can read the configuration.

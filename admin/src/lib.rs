@@ -67,6 +67,7 @@ pub mod hosts;
 pub mod import;
 mod left_running;
 pub mod masked_export;
+mod moves;
 mod node_address;
 pub mod plan;
 pub mod progress;
