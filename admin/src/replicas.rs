@@ -99,7 +99,8 @@ fn is_mark(pair: &Element) -> bool {
     pair.get("name") == Some(pengine::RECONNECTING_ATTRIBUTE)
 }
 
-fn add_mark(state: &mut Element, replica: &str) {
+/// Marks the guest of a `node_state`, so that its resources count as healthy without a connection.
+pub(crate) fn add_mark(state: &mut Element, replica: &str) {
     let pair = Element::new("nvpair").with("id", format!("status-{replica}-.reconnecting"));
     let pair = pair.with("name", pengine::RECONNECTING_ATTRIBUTE).with("value", "true");
     let set = state.child_or_insert("transient_attributes").child_or_insert("instance_attributes");

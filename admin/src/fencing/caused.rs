@@ -3,9 +3,10 @@
 use cib::Element;
 use client::cib_source::Cluster;
 use pengine::PlannedAction;
-use pengine::status::NodeStatus;
+use pengine::status::{NodeStatus, Status};
 
 use crate::progress::ConfigWarning;
+use crate::replicas::{add_mark, mark_reconnecting};
 use crate::{Progress, Session};
 
 /// The options that decide whether the present state of the cluster leads to a fencing.
@@ -66,50 +67,80 @@ fn caused_fencings(current: &Element, after: &Element) -> Vec<PlannedAction> {
     {
         old.clone_from(new);
     }
-    let mut caused = fencings(&changed);
+    let mut caused = expected_fencings(changed);
     if !caused.is_empty() {
-        let anyway = fencings(current);
+        let anyway = expected_fencings(current.clone());
         caused.retain(|action| anyway.iter().all(|other| other.subject != action.subject));
-        let unprobed = unprobed_guests(current);
-        // The subject of a guest's fencing is its name, followed by its resource.
-        caused.retain(|action| {
-            unprobed.iter().all(|guest| action.subject.split(' ').next() != Some(guest.as_str()))
-        });
     }
     caused
 }
 
-/// Returns the guests whose resource is healthy, and whose connection has yet to be probed.
+/// Returns the fencings that the DC carries out, if its probes find the guests running.
 ///
-/// The scheduler takes such a connection for stopped, and plans to fence the guest. The DC runs the
-/// probe first, and plans again if it finds the connection.
-fn unprobed_guests(cib: &Element) -> Vec<String> {
-    let status = status::facts::seen(cib).status;
-    let is_unprobed = |guest: &&NodeStatus| {
-        let (Some(container), Some(host)) = (&guest.container, &guest.host) else { return false };
-        // Any cluster node can hold the connection to a guest on a remote node.
-        let is_router =
-            status.nodes.iter().any(|one| one.name == *host && one.kind.is_cluster_node());
-        let states = cib.child("status").into_iter().flat_map(Element::children);
-        let mut histories = states
-            .filter(|state| !is_router || state.get("uname") == Some(host.as_str()))
-            .filter_map(|state| state.at(&["lrm", "lrm_resources"]))
-            .flat_map(Element::children);
-        let has_result = |history: &Element| {
-            history.id() == Some(guest.name.as_str())
-                && history.children().any(|entry| entry.get("op-status") != Some("-1"))
-        };
-        !histories.any(has_result)
-            && status.failed_operations.iter().all(|one| one.resource != *container)
-    };
-    status.nodes.iter().filter(is_unprobed).map(|guest| guest.name.clone()).collect()
+/// The scheduler fences each guest that has active resources and no known connection. The DC first
+/// runs the probes, and connects again to a replica. Such guests are therefore marked as healthy, and
+/// the scheduler still fences them for any other cause.
+fn expected_fencings(mut cib: Element) -> Vec<PlannedAction> {
+    mark_reconnecting(&mut cib, &[]);
+    let (planned, graph) = plan(&cib);
+    if planned.is_empty() {
+        return planned;
+    }
+    let status = status::facts::seen(&cib).status;
+    let guests = status.nodes.iter().filter(|node| !node.online && !node.running.is_empty());
+    let spared: Vec<&str> = guests
+        .filter(|guest| may_be_connected(&cib, &status, &graph, guest))
+        .map(|guest| guest.name.as_str())
+        .collect();
+    if spared.is_empty() {
+        return planned;
+    }
+    for state in cib.child_mut("status").into_iter().flat_map(Element::children_mut) {
+        if let Some(name) = spared.iter().find(|name| state.get("uname") == Some(**name)) {
+            add_mark(state, name);
+        }
+    }
+    plan(&cib).0
 }
 
-fn fencings(cib: &Element) -> Vec<PlannedAction> {
+/// Returns `true` for a guest of which no result shows that it is down or has lost its connection.
+fn may_be_connected(cib: &Element, status: &Status, graph: &Element, guest: &NodeStatus) -> bool {
+    let Some(container) = &guest.container else { return false };
+    if status.failed_operations.iter().any(|one| one.resource == *container) {
+        return false;
+    }
+    let Some(host) = &guest.host else {
+        let probe = format!("{container}_monitor_0");
+        return graph.descendants().any(|one| one.get("operation_key") == Some(probe.as_str()));
+    };
+    let states = || cib.child("status").into_iter().flat_map(Element::children);
+    // The container of a replica is not configured. The DC gives up a replica that it has closed.
+    let reconnects = cib::resources::primitives(cib)
+        .all(|one| one.id() != Some(container.as_str()))
+        && !states().any(|state| {
+            state.get("uname") == Some(guest.name.as_str()) && state.get("closed") == Some("true")
+        });
+    let decides = |entry: &Element| {
+        let result = ["operation", "interval", "rc-code"].map(|name| entry.get(name));
+        let is_not_found = result == [Some("monitor"), Some("0"), Some("7")];
+        entry.get("op-status") != Some("-1") && !(reconnects && is_not_found)
+    };
+    // Any cluster node can hold the connection to a guest on a remote node.
+    let is_router = status.nodes.iter().any(|one| one.name == *host && one.kind.is_cluster_node());
+    !states()
+        .filter(|state| !is_router || state.get("uname") == Some(host.as_str()))
+        .filter_map(|state| state.at(&["lrm", "lrm_resources"]))
+        .flat_map(Element::children)
+        .any(|history| history.id() == Some(guest.name.as_str()) && history.children().any(decides))
+}
+
+/// Returns the fencings in the scheduler's plan, and its transition graph.
+fn plan(cib: &Element) -> (Vec<PlannedAction>, Element) {
     let (now, options) = status::clock::scheduler();
-    let mut actions = pengine::schedule(cib, now, &options).report.actions;
+    let plan = pengine::schedule(cib, now, &options);
+    let mut actions = plan.report.actions;
     actions.retain(|action| action.verb.starts_with("Fence (") && action.verb != "Fence (on)");
-    actions
+    (actions, plan.graph)
 }
 
 #[cfg(test)]
@@ -179,11 +210,45 @@ mod tests {
 
     #[test]
     fn a_guest_counts_as_fenced_only_after_the_probe_of_its_connection() {
-        assert!(!fencings(&bundle(false, "")).is_empty());
+        assert!(!plan(&bundle(false, "")).0.is_empty());
         assert!(fenced(&bundle(true, ""), &bundle(false, "")).is_empty());
         let stopped = history("db-0", "provider='pacemaker' type='remote'", "stop");
         let found = fenced(&bundle(true, &stopped), &bundle(false, &stopped));
         assert_eq!(found, ["db-0 (resource: db-podman-0)"]);
+    }
+
+    /// Returns the fencings at the end of maintenance, after `edit` has changed the status section.
+    fn fenced_after(connection: &str, edit: impl Fn(&mut Element)) -> Vec<String> {
+        let mut before = bundle(true, connection);
+        edit(before.child_mut("status").unwrap());
+        fenced(&before, &bundle(false, connection))
+    }
+
+    fn show_not_found(status: &mut Element, resource: &str) {
+        let entry = status.find_id_mut(&format!("{resource}_last_0")).unwrap();
+        entry.set("operation", "monitor");
+        entry.set("rc-code", "7");
+        entry.set("transition-key", "1:1:7:00000000-0000-0000-0000-000000000000");
+    }
+
+    #[test]
+    fn a_guest_counts_as_fenced_only_after_the_probe_of_its_container() {
+        let forget = |status: &mut Element| {
+            status.find_id_mut("db-podman-0").unwrap().retain_children(|_| false);
+        };
+        assert!(fenced_after("", forget).is_empty());
+        assert_eq!(fenced_after("", |status| show_not_found(status, "db-podman-0")).len(), 1);
+    }
+
+    #[test]
+    fn a_replica_without_a_connection_is_fenced_only_if_it_was_closed() {
+        let connection = history("db-0", "provider='pacemaker' type='remote'", "monitor");
+        assert!(fenced_after(&connection, |status| show_not_found(status, "db-0")).is_empty());
+        let close = |status: &mut Element| {
+            show_not_found(status, "db-0");
+            status.children_mut().last().unwrap().set("closed", "true");
+        };
+        assert_eq!(fenced_after(&connection, close).len(), 1);
     }
 
     #[test]
