@@ -69,6 +69,10 @@ pub struct Ticket {
     /// The part of `stops` that is active on this site, also on a node that is not fenced yet.
     #[serde(skip)]
     pub(crate) active: Vec<String>,
+    /// `true` in booth's manual mode, in which booth does not tell a cluster that another site holds
+    /// the ticket.
+    #[serde(skip)]
+    is_manual: bool,
 }
 
 /// Returns the number that booth writes as a ticket's `owner` for the site with this address.
@@ -149,6 +153,7 @@ pub(crate) fn read(cib: &Element, status: &Status, now: Time) -> Vec<Ticket> {
             resources: found.stopped.union(&found.demoted).map(|id| (*id).to_owned()).collect(),
             stops: found.stopped.iter().map(|id| (*id).to_owned()).collect(),
             active: found.stopped.intersection(&active).map(|id| (*id).to_owned()).collect(),
+            is_manual: false,
         }
     };
     status.tickets.iter().map(ticket).collect()
@@ -188,6 +193,7 @@ impl Ticket {
 
     /// Records that booth manages this ticket in manual mode, in which it never expires.
     pub fn set_manual(&mut self) {
+        self.is_manual = true;
         (self.expiry_time, self.remaining_seconds) = (None, None);
         if self.state == TicketState::Expired {
             self.state = TicketState::Elsewhere;

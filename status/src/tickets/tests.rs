@@ -87,6 +87,15 @@ fn a_manual_ticket_does_not_expire() {
 }
 
 #[test]
+fn a_manual_ticket_without_an_owner_may_be_held_elsewhere() {
+    let mut ticket = ticket(r#"granted="false" booth-cfg-name="booth""#);
+    ticket.set_manual();
+    let expected = "a manual ticket; 'pcs booth status' shows whether another site holds it";
+    assert_eq!(ticket.summary(), expected);
+    assert!(ticket.remedies()[0].to_string().contains("shows that no site holds the ticket"));
+}
+
+#[test]
 fn resources_that_wait_for_a_ticket_are_marked() {
     let marks = |attributes| -> Vec<bool> {
         let resources = snapshot(attributes).status.resources;

@@ -31,6 +31,10 @@ impl Ticket {
             }
             (_, Some(holder), Some(time)) => format!("held by {holder}, {time}"),
             (_, Some(holder), None) => format!("held by {holder}, does not expire"),
+            (_, None, _) if self.is_manual => {
+                let status = self.booth_command(&["status"]).join(" ");
+                format!("a manual ticket; '{status}' shows whether another site holds it")
+            }
             (_, None, _) => "no site is known to hold it".to_owned(),
         }
     }
@@ -79,6 +83,12 @@ impl Ticket {
                 "This is normal on a passive site. To move the service here, stop it on the other \
                  site with 'pcs booth ticket standby {id}', then run '{}' and '{}'",
                 self.booth_command(&["ticket", "revoke", id]).join(" "),
+                grant.join(" ")
+            ))),
+            (TicketState::Revoked, Some(_)) if self.is_manual => Some(Remedy::manual(format!(
+                "This is normal on a passive site. If '{}' shows that no site holds the ticket, \
+                 grant it with '{}'",
+                self.booth_command(&["status"]).join(" "),
                 grant.join(" ")
             ))),
             (TicketState::Revoked, Some(_)) => {
