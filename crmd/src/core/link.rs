@@ -7,6 +7,10 @@ use serde::{Deserialize, Serialize};
 use model::remote::{Armed, Greeting, Session};
 use model::{Incarnation, NodeId, NodeName, ResourceId};
 
+/// The end of the exit reason with which a member without quorum refuses to connect. The exit code
+/// is the same as for a wrong key, also in earlier versions.
+pub const NO_QUORUM_REASON: &str = " has lost the quorum";
+
 /// All connections of one router.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Links {

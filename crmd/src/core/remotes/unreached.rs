@@ -16,6 +16,7 @@ use model::{AgentAction, NodeId, OcfCode, OpRecord, OperationName, ResourceId};
 
 use crate::core::controller::Controller;
 use crate::core::interface::{Effect, Now};
+use crate::core::link::NO_QUORUM_REASON;
 use crate::core::state::Urgency;
 
 /// The operations that connect to a remote node.
@@ -41,8 +42,9 @@ impl Controller {
     /// Handles a member's failure to connect to a remote node. Any other failure is ordinary.
     ///
     /// A member that is listed as cut off gives up at once. Its first start in a search is forgotten,
-    /// because a fail count would keep the connection from it after the network is repaired. Each
-    /// failure that counts marks or unmarks the member.
+    /// because a fail count would keep the connection from it after the network is repaired. So is an
+    /// attempt that it has ended for lack of quorum. Each failure that counts marks or unmarks the
+    /// member.
     pub(in crate::core) fn classify_connection_failure(
         &mut self,
         now: Now,
@@ -52,16 +54,19 @@ impl Controller {
     ) -> FailureWeight {
         let name = record.resource.as_str();
         let Some(node) = self.remotes.id(name) else { return FailureWeight::Ordinary };
-        if !matches!(record.action, AgentAction::Start | AgentAction::MigrateFrom)
-            || self.remotes.get(node).is_none_or(|one| one.container().is_some())
-        {
+        if !matches!(record.action, AgentAction::Start | AgentAction::MigrateFrom) {
+            return FailureWeight::Ordinary;
+        }
+        let lacked_quorum = record.exit_reason.ends_with(NO_QUORUM_REASON);
+        if !lacked_quorum && self.remotes.get(node).is_none_or(|one| one.container().is_some()) {
             return FailureWeight::Ordinary;
         }
         let has_given_up = self.cut_off_members(node).contains(&member);
-        if has_given_up
-            && record.action == AgentAction::Start
-            && self.sought(node).is_some()
-            && self.remotes.note_attempt(node, member)
+        if lacked_quorum
+            || (has_given_up
+                && record.action == AgentAction::Start
+                && self.sought(node).is_some()
+                && self.remotes.note_attempt(node, member))
         {
             self.forget_history(now, member, &record.resource, "plan", out);
             return FailureWeight::Forgotten;

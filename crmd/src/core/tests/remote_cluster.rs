@@ -214,12 +214,18 @@ impl Cluster {
     }
 
     pub(super) fn fail_with(&mut self, name: &str, rc: i32) {
+        let (node, record) = self.take_failure(name, rc);
+        self.world.report(node.0, record);
+    }
+
+    /// Ends a slow operation with `rc`. Returns its node and its result, which is not reported yet.
+    pub(super) fn take_failure(&mut self, name: &str, rc: i32) -> (NodeId, OpRecord) {
         let is_meant = |one: &Operation| format!("{} {}", one.action, one.resource) == name;
         let operation = self.running.remove(self.running.iter().position(is_meant).unwrap());
         let node = self.id(&operation.node);
         let call_id = *self.calls.entry(node).and_modify(|id| *id += 1).or_insert(1);
         let record = pending_record(self.world.clock(), &operation);
-        self.world.report(node.0, OpRecord { call_id, rc, status: ExecStatus::Done, ..record });
+        (node, OpRecord { call_id, rc, status: ExecStatus::Done, ..record })
     }
 
     /// Ends a resource on a node, and lets its monitor notice that.

@@ -4,6 +4,7 @@ use model::NodeId;
 
 use super::remote_cluster::{Cluster, FAR, WEB};
 use crate::core::interface::Event;
+use crate::core::link::NO_QUORUM_REASON;
 
 /// Returns a cluster whose connection is moving from ser2 to ser3. ser1 may not hold the connection.
 fn moving(reaching: &[u32]) -> Cluster {
@@ -44,6 +45,46 @@ fn fail_starts(cluster: &mut Cluster) {
     }
     assert!(failed > 0, "{:?}", cluster.sent);
     cluster.slow.clear();
+}
+
+/// Ends a slow operation as a member without quorum does. A new DC learns of it from the history.
+fn refuse(cluster: &mut Cluster, operation: &str, has_new_dc: bool) {
+    let (node, mut record) = cluster.take_failure(operation, 2);
+    record.exit_reason = format!("ser{node}{NO_QUORUM_REASON}");
+    cluster.slow.clear();
+    if has_new_dc {
+        cluster.world.histories.entry(node).or_default().push(record);
+        cluster.forget_status();
+        cluster.replace_dc();
+    } else {
+        cluster.world.report(node.0, record);
+    }
+    cluster.run(30_000);
+}
+
+#[test]
+fn a_member_that_has_lacked_quorum_connects_again() {
+    for has_new_dc in [false, true] {
+        let mut cluster = Cluster::new(&[FAR, WEB], &[("far", "ser2"), ("web", "far")]);
+        cluster.constraints =
+            "<rsc_location id='no' rsc='far' node='ser3' score='-INFINITY'/>".into();
+        cluster.configure(&[FAR, WEB], &[("far", "ser2"), ("web", "far")]);
+        cluster.slow = vec!["start far"];
+        cluster.lose("ser2");
+        cluster.confirm_off("ser2");
+        cluster.run(300);
+        refuse(&mut cluster, "start far", has_new_dc);
+        assert_undisturbed(&cluster, "ser1");
+    }
+}
+
+#[test]
+fn a_move_to_a_member_that_has_lacked_quorum_is_repeated() {
+    for has_new_dc in [false, true] {
+        let mut cluster = moving(&[2, 3]);
+        refuse(&mut cluster, "migrate_from far", has_new_dc);
+        assert_undisturbed(&cluster, "ser3");
+    }
 }
 
 #[test]

@@ -16,7 +16,7 @@ mod visits;
 use std::collections::{BTreeMap, BTreeSet};
 
 use crmd::core::entry::Entry;
-use crmd::core::link::{Links, RemoteNode};
+use crmd::core::link::{Links, NO_QUORUM_REASON, RemoteNode};
 use crmd::core::{self as controller, Now};
 use model::feature::Feature;
 use model::remote::{
@@ -478,7 +478,7 @@ impl Facts<'_> {
     /// Returns the error that ends an agent's attempts. A later one could succeed after the majority
     /// has placed the connection elsewhere, and would displace it.
     fn quorum_error(&self) -> LinkError {
-        LinkError::Rejected(format!("{} has lost the quorum", self.name_of(self.settings.me)))
+        LinkError::Rejected(format!("{}{NO_QUORUM_REASON}", self.name_of(self.settings.me)))
     }
 
     fn send_remote_message(&self, to: NodeId, message: RemoteMessage, out: &mut Vec<Effect>) {
