@@ -239,7 +239,7 @@ impl LinkOutage {
 
     fn cause(&self, roster: &Roster<'_>) -> String {
         let pair = |[one, other]: &[NodeId; 2]| {
-            format!("from {} to {}", roster.name_of(*one), roster.name_of(*other))
+            format!("between {} and {}", roster.name_of(*one), roster.name_of(*other))
         };
         let pairs = list(self.hang.pairs.iter().map(pair));
         format!("the first link, which the lock manager needs, has been down {pairs}")
