@@ -298,6 +298,11 @@ impl Controller {
         if !self.has_mark(node, RemoteMark::Slow) {
             self.emit(StatusChange::Remote { node, mark: RemoteMark::Slow }, out);
         }
+        // The plan that stopped the guest may have ended before it erased the history. The scheduler
+        // would take those resources for active once the guest runs again.
+        if self.resources_seen_on(node).next().is_some() {
+            self.emit(StatusChange::ForgetHistory { node }, out);
+        }
         let record = self.records.proposed(node).or_else(|| self.records.get(node));
         if record.is_some_and(NodeRecord::may_run) {
             let clean = NodeRecord::new(node, self.boot_to_fence(node), RecordState::Clean);

@@ -297,6 +297,18 @@ fn a_probe_that_follows_the_fencing_of_a_guest_delays_only_what_could_be_active_
 }
 
 #[test]
+fn a_booting_guest_keeps_no_history_from_its_previous_boot() {
+    let mut cluster = Cluster::new(&[GUEST, WEB], &[("vm", "ser2"), ("web", "inner")]);
+    cluster.schedules = false;
+    cluster.fail_link("inner");
+    let (guest, now) = (cluster.id("inner"), cluster.world.clock());
+    let controller = &mut cluster.world.controller;
+    assert_eq!(controller.histories_on(guest).count(), 1);
+    controller.container_starts(now, &"vm".into(), &mut Vec::new());
+    assert_eq!(controller.histories_on(guest).count(), 0);
+}
+
+#[test]
 fn the_stop_of_an_unprobed_guest_delays_only_what_could_be_active_there() {
     let off = "<nvpair id='off' name='target-role' value='Stopped'/></meta_attributes>";
     let disabled = GUEST.replace("</meta_attributes>", off);
