@@ -22,7 +22,9 @@ impl World {
             let wall = self.wall(node).0;
             let expires = wall / 1_000 + self.random.between(1, 6).cast_signed();
             let at = self.record_fault_duration((expires * 1_000).abs_diff(wall));
-            self.ticket.expires = expires;
+            // A repeated `expires` keeps the end that the clock of the first request has given it.
+            let at = if expires == self.ticket.expires { at.max(self.ticket.ends_at) } else { at };
+            (self.ticket.expires, self.ticket.ends_at) = (expires, at);
             TicketChange::GrantUntil { at, expires }
         };
         self.change_ticket(node, change);

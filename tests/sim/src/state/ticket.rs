@@ -52,6 +52,8 @@ pub(crate) struct TicketManager {
     pub(crate) idle_since: Option<u64>,
     /// The `expires` of the last limited grant.
     pub(crate) expires: i64,
+    /// The simulated time at which that grant ends at the latest.
+    pub(crate) ends_at: u64,
     /// The hosts whose executor has had a node daemon that knows of that grant.
     pub(crate) contacts: BTreeMap<NodeId, Contact>,
 }
