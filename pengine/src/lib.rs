@@ -44,7 +44,10 @@ pub use read::node_status::{
     UNREACHABLE_ATTRIBUTE, lists_left_running,
 };
 pub use read::remote_names::{all_history_ids, history_ids, remote_nodes, replica_endpoint};
-pub use read::remote_reach::{UNREACHABLE_FROM_ATTRIBUTE, remote_endpoint, unreachable_from};
+pub use read::remote_reach::{
+    RESERVED_FOR_ATTRIBUTE, UNREACHABLE_FROM_ATTRIBUTE, remote_endpoint, reserved_for,
+    unreachable_from,
+};
 pub use read::remote_tokens::remote_tokens;
 pub use report::attribute_names::AttributeNames;
 pub use report::fence_devices::{FenceDevice, read as fence_devices, unfencing_digests};

@@ -58,4 +58,5 @@ built_in! {
     InsideBundle "inside the bundle's containers" "a bundled resource runs only in the bundle's containers";
     FullMembersOnly "can't run on remote nodes" "only full members of the cluster can run it";
     CannotReach "cannot reach the remote node" "this node cannot reach the remote node";
+    NoConnection "remote node has no connection" "this remote node has no connection, and the resource is not active there";
 }

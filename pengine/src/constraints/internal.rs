@@ -74,6 +74,21 @@ fn primitive(all: &mut Constrained, rsc: ResourceIx) {
     }
     if all.cluster[rsc].is_remote || all.cluster[rsc].fence_device {
         avoid_remote_nodes(all, rsc);
+    } else if !all.cluster.reserved_nodes.is_empty() {
+        avoid_reserved_nodes(all, rsc);
+    }
+}
+
+/// Bans a resource from the remote nodes that are reserved for other resources.
+fn avoid_reserved_nodes(all: &mut Constrained, rsc: ResourceIx) {
+    for node in all.scores.candidates(rsc) {
+        let one = &all.cluster[rsc];
+        let reserved_for = all.cluster.reserved_nodes.get(&node);
+        if reserved_for.is_some_and(|ids| !ids.contains(crate::basics::entry::base_name(&one.id)))
+            && !one.running_on.contains(&node)
+        {
+            forbid(all, rsc, node, BuiltIn::NoConnection);
+        }
     }
 }
 

@@ -51,6 +51,7 @@ pub(crate) fn unpack(document: &Element, now: WallTime, options: &Options) -> Un
             node_order: Vec::new(),
             node_by_id: BTreeMap::new(),
             node_by_name: BTreeMap::new(),
+            reserved_nodes: BTreeMap::new(),
             resources: Vec::new(),
             top: Vec::new(),
             resource_by_id: BTreeMap::new(),

@@ -1,4 +1,6 @@
-//! Reads where a cluster node finds a remote node, and which cluster nodes cannot reach it.
+//! Reads where a cluster node finds a remote node, and what follows while it is not reached.
+
+use std::collections::BTreeSet;
 
 use cib::Element;
 use model::WallTime;
@@ -12,13 +14,25 @@ use crate::read::remote::primitives;
 /// cannot reach it, separated by spaces. They get its connection only if no other node may hold it.
 pub const UNREACHABLE_FROM_ATTRIBUTE: &str = "#unreachable-from";
 
-/// Returns the names in the [`UNREACHABLE_FROM_ATTRIBUTE`] of a `node_state`.
-pub fn unreachable_from(state: &Element) -> Vec<String> {
+/// The transient attribute of a remote node without a connection in which the controller lists the
+/// resources that could be active there, separated by spaces. No other resource is placed there.
+pub const RESERVED_FOR_ATTRIBUTE: &str = "#reserved-for";
+
+fn attribute<'a>(state: &'a Element, name: &str) -> Option<&'a str> {
     let sets = state.children_named("transient_attributes").flat_map(Element::children);
     let mut pairs = sets.flat_map(Element::children);
-    let pair = pairs.find(|pair| pair.get("name") == Some(UNREACHABLE_FROM_ATTRIBUTE));
-    let names = pair.and_then(|pair| pair.get("value")).unwrap_or_default();
+    pairs.find(|pair| pair.get("name") == Some(name))?.get("value")
+}
+
+/// Returns the names in the [`UNREACHABLE_FROM_ATTRIBUTE`] of a `node_state`.
+pub fn unreachable_from(state: &Element) -> Vec<String> {
+    let names = attribute(state, UNREACHABLE_FROM_ATTRIBUTE).unwrap_or_default();
     names.split_whitespace().map(str::to_owned).collect()
+}
+
+/// Returns the IDs in the [`RESERVED_FOR_ATTRIBUTE`] of a `node_state`, if it has that attribute.
+pub fn reserved_for(state: &Element) -> Option<BTreeSet<&str>> {
+    Some(attribute(state, RESERVED_FOR_ATTRIBUTE)?.split_whitespace().collect())
 }
 
 /// Returns the address at which the cluster node `router` connects to the remote node `name`.

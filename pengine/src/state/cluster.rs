@@ -1,6 +1,6 @@
 //! The scheduler's model of nodes, resources and cluster properties, including their current state.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cib::Element;
@@ -361,6 +361,8 @@ pub(crate) struct Cluster {
     pub(crate) node_order: Vec<NodeIx>,
     pub(crate) node_by_id: BTreeMap<String, NodeIx>,
     pub(crate) node_by_name: BTreeMap<String, NodeIx>,
+    /// The remote nodes without a connection that may get only the resources with these IDs.
+    pub(crate) reserved_nodes: BTreeMap<NodeIx, BTreeSet<String>>,
     pub(crate) resources: Vec<Resource>,
     /// The top-level resources, in assignment order.
     pub(crate) top: Vec<ResourceIx>,

@@ -116,7 +116,7 @@ impl Controller {
 
     /// Returns the resources that could be active on a remote node, and their relatives, or `None`
     /// for all. The constraints prove nothing, because they may be newer than a start.
-    fn possible_resources<'a>(
+    pub(super) fn possible_resources<'a>(
         &'a self,
         node: NodeId,
         remote: &'a Remote,

@@ -429,7 +429,7 @@ impl Controller {
 
     /// Returns `true` if an absent remote node runs nothing and is not expected back at once,
     /// because it was confirmed off, has left, or does not respond.
-    fn is_set_aside(&self, node: NodeId) -> bool {
+    pub(super) fn is_set_aside(&self, node: NodeId) -> bool {
         let has_mark = [RemoteMark::Closed, RemoteMark::Slow].map(|mark| self.has_mark(node, mark));
         self.is_shown_fenced(node) || (has_mark.contains(&true) && self.is_empty(node))
     }
@@ -452,23 +452,5 @@ impl Controller {
             && !self.has_mark(node, RemoteMark::Closed);
         let record = self.records.proposed(node).or_else(|| self.records.get(node));
         !is_doubted && !record.is_some_and(NodeRecord::may_run)
-    }
-
-    /// Plans without an empty remote node once its connection has been starting for too long.
-    fn time_connecting(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
-        let is_awaited = self.remotes.get(node).is_some_and(|remote| {
-            remote.container().is_none()
-                && !self.nodes.view().members.contains_key(&node)
-                && self.is_empty(node)
-                && !self.is_set_aside(node)
-                && self.is_moving(remote)
-        });
-        if self.remotes.time_connecting(node, now.monotonic, is_awaited)
-            && let Some(name) = self.remote_name(node)
-        {
-            let reason = format!("{name} does not connect");
-            self.emit(StatusChange::Remote { node, mark: RemoteMark::Slow }, out);
-            self.want_plan(now, Urgency::Now, reason);
-        }
     }
 }

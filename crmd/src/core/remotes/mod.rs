@@ -29,6 +29,7 @@ mod removed;
 mod replicas;
 mod returns;
 mod routes;
+mod slow_connections;
 mod superseded;
 mod surveys;
 mod unreached;

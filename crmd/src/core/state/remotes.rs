@@ -279,7 +279,7 @@ impl Remotes {
             .is_some_and(|remote| remote.watch.absence.check_router(now, router))
     }
 
-    /// Returns `true` if resources must stop waiting for the connection to an empty node.
+    /// Returns `true` if resources must stop waiting for the connection to a node.
     pub(in crate::core) fn time_connecting(
         &mut self,
         node: NodeId,

@@ -120,6 +120,19 @@ fn move_app(cluster: &mut Cluster) -> String {
 }
 
 #[test]
+fn a_resource_that_prefers_a_missing_node_starts_elsewhere_after_a_few_seconds() {
+    let mut cluster = with_missing_node(2, false);
+    let new = primitive("new", &[]);
+    let homes = [("web", "far"), ("app", "ser3"), ("new", "far")];
+    cluster.configure(&[FAR, WEB, APP, &new], &homes);
+    cluster.run(3_000);
+    assert!(cluster.sent_like("start new").is_empty());
+    cluster.run(3_000);
+    assert_eq!(cluster.sent_like("start new"), ["start new on ser1"]);
+    assert_eq!(cluster.release(), "start new on ser1, stop new on ser1, start new on far");
+}
+
+#[test]
 fn a_missing_node_delays_no_resource_that_was_never_started_there() {
     for forgets_status in [false, true] {
         let mut cluster = with_missing_node(2, forgets_status);

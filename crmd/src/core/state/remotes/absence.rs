@@ -135,7 +135,7 @@ impl Absence {
         is_new
     }
 
-    /// Times the connection to an empty node while it `is_awaited`. Returns `true` if resources
+    /// Times the connection to the node while it `is_awaited`. Returns `true` if resources
     /// must stop waiting for it.
     pub(super) fn time_connecting(&mut self, now: Monotonic, is_awaited: bool) -> bool {
         self.slow_at = is_awaited.then_some(self.slow_at.unwrap_or(now + SLOW_MS));
