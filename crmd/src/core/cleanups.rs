@@ -22,6 +22,10 @@ impl Controller {
     /// Clears failures and history at a user's request. The affected resources are probed again.
     pub(super) fn cleanup(&mut self, now: Now, cleanup: &Cleanup, out: &mut Vec<Effect>) {
         if !self.decides() {
+            let unconfirmed = vec![self.name(self.identity.me)];
+            out.extend(
+                cleanup.request.map(|request| Effect::CleanupEnded { request, unconfirmed }),
+            );
             return;
         }
         let by = if cleanup.only_failed { "cleanup" } else { "refresh" };
@@ -39,7 +43,11 @@ impl Controller {
                     self.forget_last_failure(node, &resource, out);
                 }
                 self.journal_cleared(now, node, resource.clone(), by, out);
-            } else if self.would_hide(&busy, node, &resource) {
+            } else if self.would_hide(&busy, node, &resource)
+                || (self.members.is_responsive(node)
+                    && self.has_running_migration(now, &resource)
+                    && !self.is_migrating(node, &resource))
+            {
                 if failed {
                     self.forget_last_failure(node, &resource, out);
                 }
@@ -50,12 +58,16 @@ impl Controller {
             } else if !self.hides_resources(node) {
                 self.forget_history(now, node, &resource, by, out);
             }
-            cleared.insert(resource);
+            cleared.insert((node, resource));
         }
         if !cleared.is_empty() {
             self.planning.discard_pending_plan();
-            let names: Vec<&str> = cleared.iter().map(ResourceId::as_str).take(5).collect();
+            let names: BTreeSet<&str> = cleared.iter().map(|(_, id)| id.as_str()).collect();
+            let names: Vec<&str> = names.into_iter().take(5).collect();
             self.want_plan(now, Urgency::Soon, format!("{by} of {}", names.join(", ")));
+        }
+        if let Some(request) = cleanup.request {
+            self.confirm_cleanup(now, request, cleared, out);
         }
     }
 

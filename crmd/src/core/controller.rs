@@ -16,9 +16,9 @@ use super::in_flight::Operations;
 use super::interface::{Duty, Effect, Event, Identity, Now, RequiredEntry};
 use super::journal::{CONFIGURATION_CHANGED, JournalEntry, JournalEvent};
 use super::state::{
-    Configuration, Doubts, Fencings, LockHolders, Mandate, Members, Migrations, NodeAttributes,
-    Nodes, Planning, PostponedCleanups, Quarantines, Records, Remotes, Reunion, SHUTDOWN,
-    StatusSection, Tickets, Urgency, Watchdogs,
+    CleanupRequests, Configuration, Doubts, Fencings, LockHolders, Mandate, Members, Migrations,
+    NodeAttributes, Nodes, Planning, PostponedCleanups, Quarantines, Records, Remotes, Reunion,
+    SHUTDOWN, StatusSection, Tickets, Urgency, Watchdogs,
 };
 use super::status::{StatusChange, StatusUpdate};
 use super::transitions::Transitions;
@@ -46,6 +46,7 @@ pub struct Controller {
     pub(super) transitions: Transitions,
     pub(super) migrations: Migrations,
     pub(super) postponed_cleanups: PostponedCleanups,
+    pub(super) cleanup_requests: CleanupRequests,
     pub(super) in_flight: Operations,
     pub(super) fencings: Fencings,
     pub(super) quarantines: Quarantines,
@@ -73,6 +74,7 @@ impl Controller {
             transitions: Transitions::default(),
             migrations: Migrations::in_doubt(),
             postponed_cleanups: PostponedCleanups::default(),
+            cleanup_requests: CleanupRequests::default(),
             in_flight: Operations::default(),
             fencings: Fencings::default(),
             quarantines: Quarantines::default(),
@@ -161,6 +163,7 @@ impl Controller {
             self.watch_remotes(now, out);
         }
         self.proceed(now, out);
+        self.advance_cleanup_requests(now, out);
     }
 
     /// Runs the follow-up work after an event: checks timers, updates the configuration, requests
@@ -201,6 +204,7 @@ impl Controller {
             .chain(self.config.deadline())
             .chain(self.watchdogs.deadline())
             .chain(self.fencings.deadline())
+            .chain(self.cleanup_requests.deadline())
             .chain(self.members_deadline())
             .chain(self.remotes.deadline())
             .chain(self.planning_deadline())

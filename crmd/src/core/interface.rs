@@ -248,6 +248,8 @@ pub struct Cleanup {
     pub operation: Option<OperationName>,
     /// `true` to clear only failed resources (`cleanup`), `false` to clear all (`refresh`).
     pub only_failed: bool,
+    /// The ID for [`Effect::CleanupEnded`], if the caller waits for the result.
+    pub request: Option<u64>,
 }
 
 /// The severity of the problems in a scheduler input. It determines the name of the saved file.
@@ -306,6 +308,8 @@ pub enum Effect {
     /// Warn that `node` has returned without having been fenced, and runs resources that also run
     /// on the members in `duplicates`.
     RanTwice { node: NodeId, duplicates: BTreeMap<NodeId, Vec<ResourceId>> },
+    /// Respond to the requester of a cleanup. It has succeeded if no node is `unconfirmed`.
+    CleanupEnded { request: u64, unconfirmed: Vec<NodeName> },
     /// Allow a leaving node to shut down. Its resources have been stopped.
     MayLeave { node: NodeId },
     /// Send a message about its watchdog to a remote node.

@@ -17,7 +17,8 @@
 mod arbitrators;
 pub mod attributes;
 mod carrying;
-pub mod cleanups;
+mod cleanup_confirmations;
+mod cleanups;
 mod controller;
 pub mod entry;
 mod failures;

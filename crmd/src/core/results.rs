@@ -53,7 +53,9 @@ impl Controller {
                 let Some(member) = self.members.get_mut(node).filter(|m| m.has_joined()) else {
                     return; // it will be told again after the join
                 };
-                if member.record_report(report) {
+                if member.record_report(report)
+                    && !self.cleanup_requests.confirm(&record.transition_key)
+                {
                     if record.status == ExecStatus::Cancelled && record.request.timeout_ms.is_none()
                     {
                         self.cancel_ended_monitors(now, node, &record, out);

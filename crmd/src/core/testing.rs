@@ -195,6 +195,7 @@ impl World {
                     | Effect::Configure(_)
                     | Effect::Announce(_)
                     | Effect::RanTwice { .. }
+                    | Effect::CleanupEnded { .. }
                     | Effect::MayLeave { .. }
                     | Effect::RemoteWatchdog { .. }
                     | Effect::Fence { .. }

@@ -310,6 +310,7 @@ impl World {
             Effect::SaveInput { .. }
             | Effect::Announce(_)
             | Effect::RanTwice { .. }
+            | Effect::CleanupEnded { .. }
             | Effect::RemoteWatchdog { .. }
             | Effect::Survey { .. }
             | Effect::Configure(_)

@@ -442,6 +442,9 @@ impl NodeCore {
                 }
                 out.push(Output::Announce(addresses));
             }
+            controller::Effect::CleanupEnded { request, unconfirmed } => {
+                self.cleanup_ended(request, &unconfirmed, out);
+            }
             controller::Effect::RanTwice { node, duplicates } => {
                 self.record_split(now, node, &duplicates, out)
             }

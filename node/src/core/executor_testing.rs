@@ -18,6 +18,8 @@ pub(super) struct Executor {
     pub(super) quorate: bool,
     pub(super) reports: u64,
     pub(super) calls: i64,
+    /// The transition keys of the operations that have run.
+    transition_keys: BTreeSet<String>,
     /// `true` if the executor ignores all commands.
     pub(super) unresponsive: bool,
     /// The resources whose stop fails.
@@ -38,6 +40,7 @@ impl Executor {
             quorate: false,
             reports: 0,
             calls: 0,
+            transition_keys: BTreeSet::new(),
             unresponsive: false,
             unstoppable: BTreeSet::new(),
             done: Vec::new(),
@@ -77,7 +80,7 @@ impl Executor {
             ExecutorCommand::Cancel { authority, resource, operation, transition_key } => {
                 self.highest = self.highest.max(authority);
                 if operation.interval_ms == 0 {
-                    return Vec::new(); // it has begun, as all do here at once
+                    return Vec::from_iter(self.withdraw(now, resource, operation, transition_key));
                 }
                 let Some(mut record) = self.records.remove(&(resource, operation)) else {
                     return Vec::new();
@@ -138,6 +141,7 @@ impl Executor {
             rc = 7;
         }
         self.done.push(format!("{} {resource}", operation.action));
+        self.transition_keys.insert(operation.transition_key.clone());
         self.calls += 1;
         let parameters = operation.parameters.iter().map(|(k, v)| (k.as_str(), v.as_str()));
         let record = OpRecord {
@@ -165,6 +169,38 @@ impl Executor {
         };
         self.records.insert((resource, operation.name()), record.clone());
         self.report(record)
+    }
+
+    /// Responds to the withdrawal of an operation that has never arrived. All others have begun.
+    fn withdraw(
+        &mut self,
+        now: WallTime,
+        resource: ResourceId,
+        operation: OperationName,
+        transition_key: String,
+    ) -> Option<ExecutorReport> {
+        if self.transition_keys.contains(&transition_key) {
+            return None;
+        }
+        Some(self.report(OpRecord {
+            resource,
+            agent: model::AgentSpec { class: String::new(), provider: None, kind: String::new() },
+            action: operation.action,
+            interval_ms: 0,
+            call_id: -1,
+            rc: 0,
+            status: ExecStatus::Cancelled,
+            exit_reason: String::new(),
+            transition_key,
+            last_rc_change: now,
+            exec_time_ms: 0,
+            queue_time_ms: 0,
+            op_digest: String::new(),
+            restart: None,
+            secure: None,
+            origin: String::new(),
+            request: Default::default(),
+        }))
     }
 
     pub(super) fn report(&mut self, record: OpRecord) -> ExecutorReport {

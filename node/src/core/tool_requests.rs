@@ -9,7 +9,7 @@ use crmd::core::attributes;
 use crmd::core::interface::{Cleanup, Duty};
 use crmd::core::{self as controller, Now};
 use membership::raft::Offer;
-use model::{ExitCode, NodeId, OperationName, ResourceId};
+use model::{ExitCode, NodeId, NodeName, OperationName, ResourceId};
 use status::live::Wait;
 
 use super::interface::{LogProgress, Output};
@@ -310,9 +310,32 @@ impl NodeCore {
         let operation = target.operation.clone();
         let operation =
             operation.map(|(action, ms)| OperationName::new(action, ms.unwrap_or_default()));
-        let cleanup = Cleanup { resource: target.resource.clone(), node, operation, only_failed };
+        let (resource, request) =
+            (target.resource.clone(), Some(self.pending_requests.begin_cleanup(requester)));
+        let cleanup = Cleanup { resource, node, operation, only_failed, request };
         self.notify_controller(now, controller::Event::Cleanup(cleanup));
-        self.respond(requester, Outcome::done(), out);
+    }
+
+    /// Responds to the requester of a cleanup that has ended.
+    pub(super) fn cleanup_ended(
+        &mut self,
+        request: u64,
+        unconfirmed: &[NodeName],
+        out: &mut Vec<Output>,
+    ) {
+        let Some(requester) = self.pending_requests.end_cleanup(request) else { return };
+        let outcome = if unconfirmed.is_empty() {
+            Outcome::done()
+        } else {
+            let names: Vec<&str> = unconfirmed.iter().map(NodeName::as_str).collect();
+            let text = format!(
+                "the cleanup is not confirmed on {}; 'pcs status' shows what the cluster waits \
+                 for, repeat the command when that has ended",
+                names.join(", ")
+            );
+            Outcome::refused(ExitCode::Indeterminate, text)
+        };
+        self.respond(requester, outcome, out);
     }
 
     /// Returns `true` if any node has an operation history for `resource`. The history is the only
@@ -451,7 +474,7 @@ impl NodeCore {
             return self.send_response(from, id, outcome.clone(), out);
         }
         let is_under_way = self.postponed.is_awaited_by(&requester)
-            || self.pending_requests.is_idle_waiter(&requester)
+            || self.pending_requests.is_awaited_by(&requester)
             || self.jobs.is_awaited_by(&requester)
             || self.log.requests.is_awaited_by(&requester);
         if !is_under_way {

@@ -1,6 +1,7 @@
 //! The parts of the controller's state. Each type owns its fields, and none depends on the
 //! controller.
 
+mod cleanup_requests;
 mod configuration;
 mod doubts;
 mod fencings;
@@ -21,6 +22,7 @@ mod status_section;
 mod tickets;
 mod watchdogs;
 
+pub(super) use cleanup_requests::CleanupRequests;
 pub(super) use configuration::Configuration;
 pub(super) use doubts::Doubts;
 pub(super) use fencings::{Fencings, PendingFencing};

@@ -15,6 +15,10 @@ impl PostponedCleanups {
         self.requests.is_empty()
     }
 
+    pub(in crate::core) fn contains(&self, node: NodeId, resource: &ResourceId) -> bool {
+        self.requests.contains_key(&(node, resource.clone()))
+    }
+
     /// Returns the node of each cleanup.
     pub(in crate::core) fn nodes(&self) -> impl Iterator<Item = NodeId> {
         self.requests.keys().map(|(node, _)| *node)

@@ -1,5 +1,6 @@
 //! Tests of the controller's response to sequences of events.
 
+mod cleanup_confirmations;
 mod fencing;
 mod leave_requests;
 mod left_running;

@@ -23,6 +23,8 @@ pub(in crate::core) struct PendingRequests {
     last: u64,
     /// The `WaitIdle` requests handled on this node, with their deadlines.
     idle_waiters: Vec<(Requester, Monotonic)>,
+    /// The requesters of the cleanups that this node's controller carries out, by request ID.
+    cleanups: BTreeMap<u64, Requester>,
     /// On the DC: the most recent responses to other nodes.
     recent_responses: VecDeque<(NodeId, u64, Outcome)>,
     /// The highest log index that the current DC has applied, according to its responses.
@@ -45,6 +47,7 @@ impl PendingRequests {
             forwarded: BTreeMap::new(),
             last: salt,
             idle_waiters: Vec::new(),
+            cleanups: BTreeMap::new(),
             recent_responses: VecDeque::new(),
             dc_applied: 0,
         }
@@ -158,23 +161,39 @@ impl PendingRequests {
         ended.map(|(requester, _)| requester).collect()
     }
 
-    /// Returns `true` if `requester` has a `WaitIdle` request waiting on this node.
-    pub(in crate::core) fn is_idle_waiter(&self, requester: &Requester) -> bool {
+    /// Records the requester of a cleanup, and returns the ID of the request.
+    pub(in crate::core) fn begin_cleanup(&mut self, requester: Requester) -> u64 {
+        let id = self.number();
+        self.cleanups.insert(id, requester);
+        id
+    }
+
+    /// Removes a cleanup and returns its requester, unless that is gone.
+    pub(in crate::core) fn end_cleanup(&mut self, id: u64) -> Option<Requester> {
+        self.cleanups.remove(&id)
+    }
+
+    /// Returns `true` if `requester` has a cleanup or a `WaitIdle` request waiting on this node.
+    pub(in crate::core) fn is_awaited_by(&self, requester: &Requester) -> bool {
         self.idle_waiters.iter().any(|(waiter, _)| waiter == requester)
+            || self.cleanups.values().any(|waiter| waiter == requester)
     }
 
     /// Discards the requests of a tool that has disconnected.
     pub(in crate::core) fn forget_tool(&mut self, tool: ToolId) {
         self.forwarded.retain(|_, asked| asked.tool != tool);
         self.idle_waiters.retain(|(requester, _)| *requester != Requester::Tool(tool));
+        self.cleanups.retain(|_, requester| *requester != Requester::Tool(tool));
     }
 
     /// Discards the waiting requests and cached responses of lost nodes.
     pub(in crate::core) fn forget_nodes(&mut self, lost: &[NodeId]) {
-        self.idle_waiters.retain(|(requester, _)| match requester {
+        let remains = |requester: &Requester| match requester {
             Requester::Peer { node, .. } => !lost.contains(node),
             Requester::Tool(_) | Requester::Controller => true,
-        });
+        };
+        self.idle_waiters.retain(|(requester, _)| remains(requester));
+        self.cleanups.retain(|_, requester| remains(requester));
         self.recent_responses.retain(|(node, ..)| !lost.contains(node));
     }
 

@@ -679,3 +679,16 @@ fn a_node_with_a_failed_log_stops_its_resources_when_it_is_cut_off() {
     cluster.run(5_000);
     assert_eq!(holds(&cluster), 0, "it goes on serving while the others recover what it has");
 }
+
+#[test]
+fn a_refresh_that_does_not_reach_a_node_is_not_reported_as_done() {
+    let mut cluster = Cluster::with(3, UNFENCED, &["a"]);
+    let dc = cluster.dc();
+    let other = cluster.hosts.keys().copied().find(|id| *id != dc).unwrap();
+    cluster.held.insert((dc, other));
+    let refresh = cluster.act(dc, Action::Refresh(Target::default()));
+    cluster.run(9_000);
+    assert_eq!(cluster.code(refresh), None);
+    cluster.run(1_500);
+    assert_eq!(cluster.code(refresh), Some(ExitCode::Indeterminate));
+}
