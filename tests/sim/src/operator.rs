@@ -258,11 +258,15 @@ impl World {
         let daemon = self.hosts.get(&node).and_then(|host| host.core.as_ref());
         let is_unknown =
             daemon.is_some_and(|one| one.core.store().committed().find_id(connection).is_none());
-        if is_unknown && self.host(remote).powered {
+        if !is_unknown {
+            return;
+        }
+        if self.host(remote).powered {
             self.causes.note(self.now, remote, Harm::Serious);
             self.reset(remote, "the operator reboots it");
-            self.host(remote).lost_with.clear();
         }
+        // The operator has seen the host without power, also if it was off already.
+        self.host(remote).lost_with.clear();
     }
 
     /// Handles the response to a request of the running command.
