@@ -5,13 +5,14 @@ use std::ffi::{OsStr, OsString};
 use std::process::ExitCode;
 
 /// The name and a short description of each tool that is installed as a link to this program.
-pub(crate) const LINKS: [(&str, &str); 37] = [
+pub(crate) const LINKS: [(&str, &str); 38] = [
     ("attrd_updater", "set and query transient node attributes"),
     ("cibadmin", "query and edit the cluster's configuration as XML"),
     ("cibsecret", "keep resource parameters out of the cluster's configuration"),
     ("corosync-cfgtool", "show the links of a node, and reload corosync.conf"),
     ("corosync-cmapctl", "query the membership's settings and state"),
     ("corosync-keygen", "create the key of a cluster"),
+    ("corosync-qdevice-net-certutil", "make a node's certificates for a quorum device"),
     ("corosync-qdevice-tool", "show the connection to the quorum device"),
     ("corosync-quorumtool", "show the quorum, and set the expected votes"),
     ("crm_attribute", "set and query node attributes and cluster properties"),

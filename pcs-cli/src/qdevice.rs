@@ -1,8 +1,13 @@
 //! `pcs qdevice`: manages the quorum device server on this host, the external program
-//! `corosync-qnetd`.
+//! `corosync-qnetd`, and this node's certificates for a quorum device.
+
+use std::io::Read as _;
 
 use admin::qnetd::{OutdatedServer, Qnetd, QnetdError};
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use pcs::cluster::service::{Service, ServiceAction};
+use qdevice::certificates::{self, CertificateError};
 
 use crate::context::{Cli, Context, Failure, fail, print_error};
 use crate::hosts::progress;
@@ -26,6 +31,9 @@ pub(crate) fn run(context: &mut Context, all: &[String]) -> Cli {
         ["setup", ..] => usage("setup"),
         ["destroy", model] => destroy(context, model),
         ["destroy", ..] => usage("destroy"),
+        ["net-client", ..] => net_client(context, &words[1..]),
+        ["sign-net-cert-request"] => sign(context),
+        ["sign-net-cert-request", ..] => usage("sign-net-cert-request"),
         [verb, model] => match ServiceAction::named(verb) {
             Some(action) => control(context, model, action),
             None => usage(""),
@@ -113,4 +121,52 @@ fn destroy(context: &mut Context, model: &str) -> Cli {
     server.remove_certificates()?;
     progress("Quorum device 'net' configuration files removed");
     Ok(())
+}
+
+/// Reads base64 from stdin and decodes it. The text may have several lines.
+fn read_base64(what: &str) -> Cli<Vec<u8>> {
+    let mut text = Vec::new();
+    if let Err(error) = std::io::stdin().read_to_end(&mut text) {
+        return fail(format!("Unable to read {what} from standard input: {error}"));
+    }
+    text.retain(|byte| !byte.is_ascii_whitespace());
+    match STANDARD.decode(text) {
+        Ok(bytes) if !bytes.is_empty() => Ok(bytes),
+        Ok(_) | Err(_) => fail(format!("Standard input must contain {what} in base64")),
+    }
+}
+
+/// Runs `pcs qdevice sign-net-cert-request --name=CLUSTER`.
+fn sign(context: &mut Context) -> Cli {
+    context.supports(&["--name"])?;
+    let Some(cluster) = context.arguments.value("--name") else {
+        return usage("sign-net-cert-request");
+    };
+    let request = read_base64("the certificate request")?;
+    let certificate = Qnetd::new(&context.session.host().paths).sign(cluster, &request)?;
+    context.print(&STANDARD.encode(certificate));
+    Ok(())
+}
+
+/// Runs `pcs qdevice net-client …`.
+fn net_client(context: &Context, words: &[&str]) -> Cli {
+    context.supports(&[])?;
+    let database = context.session.host().paths.qdevice_nssdb();
+    let result = match words {
+        ["setup"] => certificates::initialize(&database, &read_base64("the CA certificate")?),
+        ["import-certificate"] => {
+            certificates::import(&database, &read_base64("the certificate and its key")?)
+        }
+        ["destroy"] => certificates::destroy(&database),
+        _ => return usage("net-client"),
+    };
+    match result {
+        Ok(()) => Ok(()),
+        Err(CertificateError::NotInitialized { .. }) => fail(
+            "Quorum device 'net' has not been initialized yet, run 'pcs qdevice net-client setup'",
+        ),
+        Err(error) => {
+            fail(format!("Unable to change the certificates for the quorum device: {error}"))
+        }
+    }
 }

@@ -286,6 +286,14 @@ const DAEMONS: &[Step] = &[
     succeeds(0, "PATH=/run/bin:$PATH pcs qdevice destroy net", &["files removed"])
         .then(0, "cat /run/asked", &["disable corosync-qnetd"]),
     succeeds(0, "rm -r /run/systemd", &[]),
+    // `quorum_device` runs these commands with real certificates.
+    fails(0, "echo AAAA | pcs qdevice sign-net-cert-request --name c", &["not been initialized"]),
+    fails(0, "echo AAAA | pcs qdevice net-client setup", &["the CA certificate is not valid"]),
+    fails(0, "echo '?' | pcs qdevice net-client setup", &["the CA certificate in base64"]),
+    fails(0, "echo AAAA | pcs qdevice net-client import-certificate", &["net-client setup"]),
+    succeeds(0, "mkdir -p /etc/corosync/qdevice/net/nssdb; pcs qdevice net-client destroy", &[])
+        .then(0, "ls /etc/corosync/qdevice/net/nssdb", &["No such file"]),
+    succeeds(0, "pcs -- qdevice net-client destroy", &[]),
 ];
 
 const SECRETS: &[Step] = &[

@@ -1,6 +1,8 @@
 //! Tests the commands that set up, show, change and remove a quorum device, against the installed
 //! corosync-qnetd. `splits` tests the failures of nodes, networks and the device.
 
+use lab::qnetd::Qnetd;
+
 use crate::needs::{Need, QNETD};
 use crate::scenario::{Scenario, scenario};
 use crate::steps::{Step, execute, exits_with, fails, succeeds};
@@ -13,6 +15,10 @@ pub(crate) const TESTS: &[Scenario] = &[
     .needs(&[QNETD]),
     scenario("a_quorum_device_replaces_the_tie_breaker_of_a_running_pair_with_watchdogs", || {
         World::with_hosts(3, 1, watchdogs)
+    })
+    .needs(&[QNETD]),
+    scenario("a_quorum_device_accepts_certificates_that_were_made_step_by_step", || {
+        World::with_hosts(2, 1, step_by_step)
     })
     .needs(&[QNETD]),
     scenario("the_original_pcsd_issues_the_certificate_of_a_quorum_device", || {
@@ -33,6 +39,42 @@ fn commands(world: &mut World) -> TestResult {
     let history = world.expect_output(0, "pcs status history web", &["start"])?.combined();
     ensure(!history.contains("stop"), || format!("a change has stopped the resource:\n{history}"))?;
     execute(world, STOPPED)
+}
+
+/// Makes the certificates with the commands that deployment tools run on each host.
+fn step_by_step(world: &mut World) -> TestResult {
+    let device = Qnetd::boot(&mut world.cluster)?;
+    world.cluster.set_up_with("shop", 2, "")?;
+    let tool = "corosync-qdevice-net-certutil";
+    let stored_file = |line: &str| {
+        let line = format!("base64 -w0 $({line} | sed -n 's/^Certificate.* stored in //p')");
+        world.run_ok(0, &line).map(|output| output.stdout)
+    };
+    let receive = |text: &str| format!("echo {} | base64 -d > /run/file &&", text.trim());
+
+    let ca = "base64 -w0 /etc/corosync/qnetd/nssdb/qnetd-cacert.crt";
+    let ca = device.must(&world.cluster, ca)?.stdout;
+    world.run_ok(0, &format!("echo {ca} | fold | pcs -- qdevice net-client setup"))?;
+    world.run_ok(1, &format!("{} {tool} -i -c /run/file", receive(&ca)))?;
+    let request = stored_file(&format!("{tool} -r -n shop"))?;
+    let sign = format!("echo {request} | pcs -- qdevice sign-net-cert-request --name shop");
+    let signed = device.must(&world.cluster, &sign)?.stdout;
+    let pkcs12 = stored_file(&format!("{} {tool} -M -c /run/file", receive(&signed)))?;
+    world.run_ok(0, &format!("echo {pkcs12} | pcs -- qdevice net-client import-certificate"))?;
+    world.run_ok(1, &format!("{} {tool} -m -c /run/file", receive(&pkcs12)))?;
+
+    for node in 0..2 {
+        world.run_ok(
+            node,
+            "pcs quorum device add model net host=qnetd algorithm=ffsplit tls=required \
+             --corosync_conf=/etc/corosync/corosync.conf",
+        )?;
+    }
+    world.cluster.start_all()?;
+    device.wait_for_votes(&world.cluster, 2)?;
+    (0..2).try_for_each(|node| {
+        world.until_output(node, "corosync-qdevice-tool -sv", &["Yes (client certificate sent)"])
+    })
 }
 
 const CONF: &str = "cat /etc/corosync/corosync.conf";

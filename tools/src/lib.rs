@@ -12,6 +12,7 @@ mod cibsecret;
 mod corosync_cfgtool;
 mod corosync_cmapctl;
 mod corosync_keygen;
+mod corosync_qdevice_certutil;
 mod corosync_qdevice_tool;
 mod corosync_quorumtool;
 mod crm_attribute;
@@ -71,6 +72,7 @@ const TOOLS: &[(&str, Tool)] = &[
     ("corosync-cfgtool", corosync_cfgtool::run),
     ("corosync-cmapctl", corosync_cmapctl::run),
     ("corosync-keygen", corosync_keygen::run),
+    ("corosync-qdevice-net-certutil", corosync_qdevice_certutil::run),
     ("corosync-qdevice-tool", corosync_qdevice_tool::run),
     ("corosync-quorumtool", corosync_quorumtool::run),
     ("crm_attribute", crm_attribute::run),

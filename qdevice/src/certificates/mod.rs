@@ -29,7 +29,7 @@ const CA_NICKNAME: &str = "QNet CA";
 const NODE_NICKNAME: &str = "Cluster Cert";
 
 /// The file in which corosync-qdevice-net-certutil keeps the certificate with its key.
-const PKCS12_FILE: &str = "qdevice-net-node.p12";
+pub const PKCS12_FILE: &str = "qdevice-net-node.p12";
 
 /// The files that hold the certificates and the keys, in the current and the old format.
 const CERTIFICATE_FILES: [&str; 2] = ["cert9.db", "cert8.db"];
