@@ -172,6 +172,30 @@ const ON_A_DOCUMENT: &[(&str, &str)] = &[
     ("tag config --output-format=json", "pcmk.tag.output-formats"),
     ("resource disable T", "pcmk.resource.enable-disable.tag"),
     ("resource manage T", "pcmk.resource.manage-unmanage.tag"),
+    ("node attribute --output-format=json", "node.attributes.output-formats"),
+    (
+        "resource op defaults set create id=by-number meta timeout=5s rule a~lt~number~5",
+        "pcmk.properties.operation-defaults.rule.node-attr-type-number",
+    ),
+    (
+        "resource bundle create BD container docker image=i promoted-max=1",
+        "pcmk.resource.bundle pcmk.resource.bundle.container-docker pcmk.resource.bundle.container-docker.promoted-max",
+    ),
+    (
+        "resource bundle create BP container podman image=i promoted-max=1 network control-port=3121",
+        "pcmk.resource.bundle.container-podman pcmk.resource.bundle.container-podman.promoted-max",
+    ),
+    ("resource bundle reset BD container image=j", "pcmk.resource.bundle.reset"),
+    (
+        "resource create I ocf:test:Address ip=10.0.0.8 bundle BP",
+        "pcmk.resource.create.in-existing-bundle",
+    ),
+    (
+        "cluster node add-remote far 192.0.2.9 op monitor interval=30 on-fail=demote --force",
+        "node.remote node.remote.onfail-demote",
+    ),
+    ("cluster node add-guest guest A --force", "node.guest"),
+    ("resource debug-monitor A", "pcmk.resource.debug"),
 ];
 
 /// Commands that need no CIB file or that involve unknown hosts, with the capabilities that they
@@ -255,6 +279,49 @@ const ABOUT_HOSTS: &[(&str, &str)] = &[
     ),
     ("dr config", "pcs.disaster-recovery.essentials"),
     ("cluster config update totem token=6000 --request-timeout=5", "pcs.request-timeout"),
+    ("resource bundle update BD --wait=5", "pcmk.resource.bundle.wait"),
+    ("resource meta A a=b --wait=5", "pcmk.resource.update-meta.wait"),
+    ("resource disable T --safe", "pcmk.resource.disable.safe.tag"),
+    ("resource disable T --simulate", "pcmk.resource.disable.simulate.tag"),
+    ("resource relocate dry-run", "pcmk.resource.relocate"),
+    (
+        "stonith cleanup S --strict",
+        "pcmk.stonith.cleanup pcmk.stonith.cleanup.one-resource pcmk.stonith.cleanup.strict",
+    ),
+    (
+        "stonith refresh S --strict",
+        "pcmk.stonith.refresh pcmk.stonith.refresh.one-resource pcmk.stonith.refresh.strict",
+    ),
+    ("stonith create S fence_none --wait=5", "pcmk.stonith.create.wait"),
+    ("stonith enable S --wait=5", "pcmk.stonith.enable-disable.wait"),
+    ("stonith create S fence_none --agent-validation", "stonith-agents.self-validation"),
+    ("stonith history show", "pcmk.stonith.history.show"),
+    ("stonith history cleanup", "pcmk.stonith.history.cleanup"),
+    ("stonith history update", "pcmk.stonith.history.update"),
+    (
+        "stonith update-scsi-devices S add /dev/a remove /dev/b",
+        "pcmk.stonith.update.scsi-devices pcmk.stonith.update.scsi-devices.add-remove pcmk.stonith.update.scsi-devices.mpath",
+    ),
+    ("stonith fence n9", "node.fence"),
+    ("stonith confirm n9 --force", "node.confirm-off"),
+    (
+        "stonith sbd enable device=/dev/a SBD_TIMEOUT_ACTION=flush,reboot",
+        "sbd sbd.option-timeout-action sbd.shared-block-device",
+    ),
+    ("cluster node clear n9", "node.remove-from-caches"),
+    ("cluster sync", "corosync.config.sync-to-local-cluster"),
+    ("cluster reload corosync", "corosync.config.reload"),
+    ("cluster start --all", "node.start-stop-enable-disable.all"),
+    ("cluster kill", "node.kill"),
+    ("cluster destroy --all", "cluster.destroy cluster.destroy.all"),
+    ("cluster auth -u hacluster -p x", "pcs.auth.client.cluster"),
+    ("cluster edit", "pcmk.cib.edit"),
+    ("pcsd accept_token missing", "pcs.auth.server.token"),
+    ("booth config", "booth"),
+    (
+        "cluster setup c n1 addr=10.0.0.1 transport udpu --corosync_conf=new.conf",
+        "cluster.create.local cluster.create.transport.udp-udpu cluster.create.transport.udp-udpu.no-rrp",
+    ),
 ];
 
 /// Output fragments that indicate a missing or unimplemented command.
