@@ -5,10 +5,11 @@ use std::ffi::{OsStr, OsString};
 use std::process::ExitCode;
 
 /// The name and a short description of each tool that is installed as a link to this program.
-pub(crate) const LINKS: [(&str, &str); 38] = [
+pub(crate) const LINKS: [(&str, &str); 39] = [
     ("attrd_updater", "set and query transient node attributes"),
     ("cibadmin", "query and edit the cluster's configuration as XML"),
     ("cibsecret", "keep resource parameters out of the cluster's configuration"),
+    ("corosync", "print the version, or check corosync.conf"),
     ("corosync-cfgtool", "show the links of a node, and reload corosync.conf"),
     ("corosync-cmapctl", "query the membership's settings and state"),
     ("corosync-keygen", "create the key of a cluster"),
@@ -61,6 +62,7 @@ pub(crate) fn run(words: &[OsString]) -> Option<ExitCode> {
     let code = match name.to_str()? {
         "pcs" => pcs_cli::run(&arguments),
         "pcsd" if has("--version") => print(&pcs_cli::version(has("--full"))),
+        "corosync" => tools::corosync::run(&arguments),
         "dlm_controld" => dlm::run(&arguments),
         model::remote::PROGRAM => lrmd::remote::program::run(&arguments),
         "sbd" => sbd::command::run(&arguments),

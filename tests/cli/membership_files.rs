@@ -208,3 +208,24 @@ fn exported_setup_commands_omit_the_quorum_device_with_a_warning() {
     assert!(shown.contains("  knet \\\n      link_mode=passive \\\n    crypto"), "{shown}");
     assert!(shown.contains("Warning: Quorum device configuration detected"), "{shown}");
 }
+
+#[test]
+fn corosync_prints_its_version_and_checks_a_file_but_starts_nothing() {
+    let home = TestDir::new();
+    let corosync = |options: &str| home.tool(&format!("corosync {options}"), &[]);
+    assert!(corosync("-v").starts_with("Corosync Cluster Engine, version '3.1.9'\n"));
+    let refused = corosync("-f");
+    assert!(refused.contains("pcs cluster start") && refused.ends_with("exit 1\n"), "{refused}");
+
+    let missing = corosync("-t");
+    assert!(missing.contains("cannot read") && missing.ends_with("exit 8\n"), "{missing}");
+    let nodes = "nodelist {\nnode {\nnodeid: 1\nring0_addr: a\n}\n}\n";
+    let quorum = "quorum {\nprovider: corosync_votequorum\n}\n";
+    home.write("etc/corosync/corosync.conf", &format!("totem {{\nversion: 2\n}}\n{nodes}{quorum}"));
+    assert_eq!(corosync("-t"), "");
+    home.write("wrong.conf", &format!("totem {{\n}}\n{nodes}{quorum}"));
+    assert_eq!(corosync("-t -c wrong.conf"), "wrong.conf:1: totem lacks 'version: 2'\nexit 8\n");
+    home.write("odd.conf", &format!("totem {{\nversion: 2\n}}\n{nodes}"));
+    let warned = corosync("-t -c odd.conf");
+    assert!(warned.starts_with("warning: odd.conf: ") && !warned.contains("exit"), "{warned}");
+}

@@ -9,6 +9,7 @@ mod booth_handler;
 mod booth_mode;
 mod cibadmin;
 mod cibsecret;
+pub mod corosync;
 mod corosync_cfgtool;
 mod corosync_cmapctl;
 mod corosync_keygen;
