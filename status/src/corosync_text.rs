@@ -225,9 +225,33 @@ impl std::fmt::Display for CmapEntry {
     }
 }
 
+/// The timers that watch each link.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct LinkTimers {
+    /// The time between two heartbeats.
+    pub interval_ms: u64,
+    /// The silence after which a link counts as down.
+    pub timeout_ms: u64,
+}
+
+/// Returns the sorted entries of `corosync-cmapctl -m stats`: the state of each link to each node.
+pub fn cmap_stats(status: &GroupStatus) -> Vec<CmapEntry> {
+    let mut all = Vec::new();
+    for (link, _) in own_links(status) {
+        for node in nodes_on(status, link) {
+            let key = |name: &str| format!("stats.knet.node{}.link{link}.{name}", node.id);
+            put(&mut all, key("connected"), "u8", u8::from(is_up(node, link)));
+            // A configured link cannot be disabled.
+            put(&mut all, key("enabled"), "u8", 1);
+        }
+    }
+    all.sort();
+    all
+}
+
 /// Returns the sorted entries that `corosync-cmapctl` lists: the settings from `corosync.conf`, the
 /// members, and runtime values.
-pub fn cmap(conf: &Conf, status: &GroupStatus) -> Vec<CmapEntry> {
+pub fn cmap(conf: &Conf, status: &GroupStatus, timers: LinkTimers) -> Vec<CmapEntry> {
     let mut all = Vec::new();
     let root = &conf.document.root;
     for name in ["totem", "quorum", "logging", "system"] {
@@ -250,6 +274,11 @@ pub fn cmap(conf: &Conf, status: &GroupStatus) -> Vec<CmapEntry> {
         }
     }
     put(&mut all, "runtime.config.totem.token", "u32", status.token_ms);
+    for (link, _) in own_links(status) {
+        let key = |name: &str| format!("runtime.config.totem.interface.{link}.{name}");
+        put(&mut all, key("knet_ping_interval"), "u32", timers.interval_ms);
+        put(&mut all, key("knet_ping_timeout"), "u32", timers.timeout_ms);
+    }
     let flags = &status.quorum;
     put(&mut all, "runtime.votequorum.this_node_id", "u32", status.local);
     put(&mut all, "runtime.votequorum.two_node", "u8", u8::from(flags.two_node));
@@ -498,13 +527,33 @@ mod tests {
     }
 
     #[test]
+    fn the_stats_map_has_the_state_of_each_link() {
+        let lines: Vec<String> = cmap_stats(&pair()).iter().map(ToString::to_string).collect();
+        assert_eq!(
+            lines,
+            [
+                "stats.knet.node1.link0.connected (u8) = 1",
+                "stats.knet.node1.link0.enabled (u8) = 1",
+                "stats.knet.node1.link1.connected (u8) = 1",
+                "stats.knet.node1.link1.enabled (u8) = 1",
+                "stats.knet.node2.link0.connected (u8) = 1",
+                "stats.knet.node2.link0.enabled (u8) = 1",
+                "stats.knet.node2.link1.connected (u8) = 0",
+                "stats.knet.node2.link1.enabled (u8) = 1",
+            ]
+        );
+    }
+
+    #[test]
     fn cmapctl_lists_file_and_members_in_order() {
         let text = "totem {\nversion: 2\ncluster_name: mycluster\ntoken: 1000\ntransport: knet\n\
                     interface {\nlinknumber: 1\nmcastport: 6000\n}\n}\nnodelist {\nnode {\n\
                     ring0_addr: 10.9.0.1\nname: node1\nnodeid: 1\n}\n}\nquorum {\nprovider: \
                     corosync_votequorum\ntwo_node: 1\n}\n";
         let conf = corosync_conf::load(text, "corosync.conf").unwrap();
-        let lines: Vec<String> = cmap(&conf, &pair()).iter().map(ToString::to_string).collect();
+        let timers = LinkTimers { interval_ms: 100, timeout_ms: 350 };
+        let lines: Vec<String> =
+            cmap(&conf, &pair(), timers).iter().map(ToString::to_string).collect();
         assert_eq!(
             lines,
             [
@@ -514,6 +563,10 @@ mod tests {
                 "nodelist.node.0.ring0_addr (str) = 10.9.0.1",
                 "quorum.provider (str) = corosync_votequorum",
                 "quorum.two_node (u8) = 1",
+                "runtime.config.totem.interface.0.knet_ping_interval (u32) = 100",
+                "runtime.config.totem.interface.0.knet_ping_timeout (u32) = 350",
+                "runtime.config.totem.interface.1.knet_ping_interval (u32) = 100",
+                "runtime.config.totem.interface.1.knet_ping_timeout (u32) = 350",
                 "runtime.config.totem.token (u32) = 1000",
                 "runtime.members.1.config_version (u64) = 4",
                 "runtime.members.1.ip (str) = r(0) ip(10.9.0.1) r(1) ip(10.8.0.1) ",

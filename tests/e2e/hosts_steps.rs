@@ -169,6 +169,8 @@ const LINKS: &[Step] =
 
 const QUORUM: &[Step] = &[
     succeeds(0, "pcs quorum config", &[]),
+    succeeds(0, "corosync -t && corosync-cmapctl runtime.config.", &["knet_ping_timeout (u32)"])
+        .then(0, "corosync-cmapctl -m stats", &["stats.knet.node2.link0.connected (u8) = 1"]),
     succeeds(0, "pcs quorum status", &["Quorate:          Yes"]),
     succeeds(0, "pcs quorum update wait_for_all=1", &["ser3: Succeeded"]).then(
         2,

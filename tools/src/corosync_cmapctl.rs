@@ -3,8 +3,11 @@
 use std::fmt::Write as _;
 
 use corosync_conf as conf;
+use membership::core::beat::heartbeat_interval_ms;
+use membership::core::overdue_ms;
+use model::group::GroupStatus;
 use model::{ExitCode, Paths};
-use status::corosync_text::{self, CmapEntry};
+use status::corosync_text::{self, CmapEntry, LinkTimers};
 
 use client::live::Live;
 
@@ -52,31 +55,42 @@ fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
             format!("{TOOL}: changes are followed with `systole events`"),
         ));
     }
-    if let Some(map) = options.value("map").filter(|map| *map != "icmap") {
-        return Err(ToolOutput::fail(
-            ExitCode::Error,
-            format!("{TOOL}: there is no map `{map}`; the one there is has the name icmap"),
-        ));
-    }
-    let entries = entries()?;
+    let entries = match options.value("map") {
+        None | Some("icmap") => settings(&group()?)?,
+        Some("stats") => corosync_text::cmap_stats(&group()?),
+        Some(map) => {
+            return Err(ToolOutput::fail(
+                ExitCode::Error,
+                format!("{TOOL}: there is no map `{map}`; the maps are icmap and stats"),
+            ));
+        }
+    };
     if options.has("get") { get(&options, &entries) } else { Ok(list(&options.words, &entries)) }
 }
 
-fn entries() -> Result<Vec<CmapEntry>, ToolOutput> {
-    let fail = |why: String| {
-        ToolOutput::fail(
-            ExitCode::Error,
-            format!("Failed to initialize the cmap API. Error CS_ERR_LIBRARY ({why})"),
-        )
-    };
-    let info =
-        Live::connect(TOOL).and_then(|mut live| live.info()).map_err(|e| fail(e.to_string()))?;
+fn unavailable(cause: impl std::fmt::Display) -> ToolOutput {
+    ToolOutput::fail(
+        ExitCode::Error,
+        format!("Failed to initialize the cmap API. Error CS_ERR_LIBRARY ({cause})"),
+    )
+}
+
+/// Asks the node daemon for the membership.
+fn group() -> Result<GroupStatus, ToolOutput> {
+    let info = Live::connect(TOOL).and_then(|mut live| live.info()).map_err(unavailable)?;
+    Ok(info.membership)
+}
+
+/// Returns the entries of the map `icmap`.
+fn settings(group: &GroupStatus) -> Result<Vec<CmapEntry>, ToolOutput> {
     let file = Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE)).corosync_conf();
     let name = file.display().to_string();
-    let bytes =
-        std::fs::read(&file).map_err(|error| fail(format!("`{name}` can't be read: {error}")))?;
-    let conf = conf::load(&bytes, &name).map_err(|error| fail(error.to_string()))?;
-    Ok(corosync_text::cmap(&conf, &info.membership))
+    let bytes = std::fs::read(&file)
+        .map_err(|error| unavailable(format!("`{name}` can't be read: {error}")))?;
+    let conf = conf::load(&bytes, &name).map_err(unavailable)?;
+    let interval_ms = heartbeat_interval_ms(group.token_ms);
+    let timers = LinkTimers { interval_ms, timeout_ms: overdue_ms(interval_ms) };
+    Ok(corosync_text::cmap(&conf, group, timers))
 }
 
 fn list(prefixes: &[String], entries: &[CmapEntry]) -> ToolOutput {
@@ -109,12 +123,13 @@ fn get(options: &Options, entries: &[CmapEntry]) -> Result<ToolOutput, ToolOutpu
 }
 
 const USAGE: &str = "\
-usage:  corosync-cmapctl [-q] [-g key...] | [prefix...]
+usage:  corosync-cmapctl [-m icmap|stats] [-q] [-g key...] | [prefix...]
 
 Display all keys:                  corosync-cmapctl
 Display keys with a prefix:        corosync-cmapctl nodelist.
 Display some keys:                 corosync-cmapctl -g totem.cluster_name
 Display their values only:         corosync-cmapctl -q -g totem.cluster_name
+Display the state of the links:    corosync-cmapctl -m stats
 
 Keys are not changed here: -s, -d, -D, -p and -C are refused.
 ";

@@ -53,3 +53,4 @@ pub use event::{
     Effect, Event, FaultySide, GroupConf, Identity, NodeConf, PeerChange, Unreadable, Warning,
 };
 pub use group::Group;
+pub use peer::overdue_ms;

@@ -11,7 +11,7 @@ use super::event::Identity;
 
 /// Returns how long a peer may be silent before it is overdue: three and a half heartbeat
 /// intervals.
-const fn overdue_ms(interval_ms: u64) -> u64 {
+pub const fn overdue_ms(interval_ms: u64) -> u64 {
     3 * interval_ms + interval_ms / 2
 }
 
