@@ -65,6 +65,7 @@ pub(crate) fn run(words: &[OsString]) -> Option<ExitCode> {
         "corosync" => tools::corosync::run(&arguments),
         "dlm_controld" => dlm::run(&arguments),
         model::remote::PROGRAM => lrmd::remote::program::run(&arguments),
+        node::marker::PROGRAM if has(node::marker::ARGUMENT) => node::marker::main(),
         "sbd" => sbd::command::run(&arguments),
         "crm_report" => tools::crm_report::run(&arguments, pcs_cli::run).code(),
         other => tools::find(other)?(&arguments).code(),

@@ -5,5 +5,5 @@ pub mod core;
 mod shell;
 pub mod wire;
 
-pub use shell::{main, scheduler};
+pub use shell::{main, marker, scheduler};
 pub use stonithd::runner as fence_runner;

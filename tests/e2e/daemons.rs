@@ -62,6 +62,11 @@ fn killed_daemon(world: &mut World) -> TestResult {
         })?;
         world.wait_online(number, world.count())?;
         world.until_idle(number)?;
+        // The marker of the old daemon ends with it, and the new daemon has its own.
+        world.wait("one process named pacemaker-controld", || {
+            Ok(world.host(number).processes_like("pacemaker-controld --marker")?.len() == 1)
+        })?;
+        world.until_output(number, "cat /proc/*/comm", &["pacemaker-contr\n"])?;
     }
     for number in 0..world.count() {
         let log = world.log(number);

@@ -55,7 +55,8 @@ fn memory_summaries(host: &Host) -> Result<Vec<String>, LabError> {
         let words = std::fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default();
         let line = String::from_utf8_lossy(&words).replace('\0', " ");
         let program = line.split(' ').next().unwrap_or_default();
-        if ["systole", "pcsd", "pacemaker-remoted"].iter().any(|name| program.ends_with(name)) {
+        let names = ["systole", "pcsd", "pacemaker-controld", "pacemaker-remoted"];
+        if names.iter().any(|name| program.ends_with(name)) {
             summaries.extend(std::fs::read_to_string(format!("/proc/{pid}/smaps_rollup")));
         }
     }

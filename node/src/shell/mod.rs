@@ -23,6 +23,7 @@ mod info;
 mod input_backlog;
 mod liveness_checks;
 mod log_lines;
+pub mod marker;
 mod move_over;
 mod network;
 mod peers;

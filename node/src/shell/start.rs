@@ -50,6 +50,7 @@ use super::fence_agents::FenceAgents;
 use super::fencing_file::FencingFile;
 use super::heartbeats::Heartbeats;
 use super::liveness_checks::LivenessChecks;
+use super::marker;
 use super::move_over;
 use super::peers::Peers;
 use super::publisher::Publisher;
@@ -118,6 +119,10 @@ pub fn main() -> ExitCode {
         let Started { daemon, first, file_writer, lock } = started;
         exec::notify::ready("running");
         tracing::info!("the node daemon has started (version {})", model::version::get());
+        let _marker = marker::spawn().inspect_err(|error| {
+            let name = marker::PROGRAM;
+            tracing::warn!("cannot start {name}, which monitoring tools look for: {error}");
+        });
         let ended = daemon.run(first).await.map_err(|e| fatal(format!("failed to run: {e}")));
         // Wait for the file writer thread to finish. Before a restart, the thread is already idle.
         if !matches!(ended, Ok(End::StartAgain)) && file_writer.join().is_err() {
