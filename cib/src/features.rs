@@ -97,6 +97,7 @@ fn agent_feature(primitive: &Element, template: Option<&Element>) -> Option<Feat
         ("pacemaker", "controld") => Some(Feature::Lockspaces),
         ("systole", "vrrp" | "route" | "script") => Some(Feature::ImportAgents),
         ("systole", "check") if has(is_newer_in_check) => Some(Feature::CheckOptions),
+        ("systole", "director") if has(has_all_ports) => Some(Feature::DirectorAllPorts),
         ("systole", "director") if has(is_newer_in_director) => Some(Feature::DirectorOptions),
         _ => None,
     }
@@ -105,6 +106,10 @@ fn agent_feature(primitive: &Element, template: Option<&Element>) -> Option<Feat
 fn is_newer_in_check(name: &str, value: &str) -> bool {
     let has_group = name == "user" && value.contains(char::is_whitespace);
     matches!(name, "interface" | "process") || has_group || value.starts_with('@')
+}
+
+fn has_all_ports(name: &str, value: &str) -> bool {
+    name == "virtual" && value.split_whitespace().any(|address| address.ends_with(":0"))
 }
 
 fn is_newer_in_director(name: &str, value: &str) -> bool {
@@ -158,6 +163,8 @@ mod tests {
             ("systole:check", "command", "test -e /a", None),
             ("systole:check", "command", "@n1=true", check),
             ("systole:check", "interface", "eth0", check),
+            ("systole:director", "virtual", "10.0.0.9:80", None),
+            ("systole:director", "virtual", "10.0.0.9:0", Some(Feature::DirectorAllPorts)),
             ("systole:director", "status", "200", None),
             ("systole:director", "status", "200-299", director),
             ("systole:director", "check", "command:test -e /a", None),

@@ -31,6 +31,8 @@ pub enum Feature {
     /// Ranges of HTTP codes, `exec:`, and checks with options in `ocf:systole:director`.
     DirectorOptions,
     ShutdownLocks,
+    /// A virtual address with port 0 in `ocf:systole:director`.
+    DirectorAllPorts,
 }
 
 /// The treatment of a node whose level is not known.
@@ -53,7 +55,7 @@ struct Row {
 }
 
 impl Feature {
-    pub const ALL: [Self; 11] = [
+    pub const ALL: [Self; 12] = [
         Self::Arbitrators,
         Self::QuorumDevices,
         Self::Tickets,
@@ -65,6 +67,7 @@ impl Feature {
         Self::CheckOptions,
         Self::DirectorOptions,
         Self::ShutdownLocks,
+        Self::DirectorAllPorts,
     ];
 
     fn row(self) -> Row {
@@ -81,6 +84,7 @@ impl Feature {
             Self::CheckOptions => (3, Passes, "check-options", "newer options of the agent check"),
             Self::DirectorOptions => (3, Passes, "director-options", "newer checks of directors"),
             Self::ShutdownLocks => (4, Passes, "shutdown-locks", "shutdown locks"),
+            Self::DirectorAllPorts => (4, Passes, "director-all-ports", "directors for all ports"),
         };
         Row { level, unknown, key, noun }
     }

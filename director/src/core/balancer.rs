@@ -59,6 +59,9 @@ impl Settings {
                 | Scheduler::SourceHash
         );
         let mark = self.virtuals.iter().find(|a| matches!(a, VirtualAddress::Mark(_)));
+        if let Some(address) = self.virtuals.iter().find(|address| address.has_all_ports()) {
+            return Some(format!("the address {address} for all ports"));
+        }
         match mark {
             _ if self.forward == Forward::Tunnel => Some("forward=tun".to_owned()),
             _ if !is_known => Some(format!("scheduler={}", self.scheduler)),
@@ -90,7 +93,7 @@ impl Settings {
     /// Returns an error if a server is reached without NAT but its port differs from the port of
     /// the virtual address.
     fn check_ports(&self, is_unchanged: impl Fn(IpAddr) -> bool) -> Result<(), SettingsError> {
-        for address in &self.virtuals {
+        for address in self.virtuals.iter().filter(|address| !address.has_all_ports()) {
             let VirtualAddress::Socket(address) = address else { continue };
             let servers = self.servers.iter().map(|server| (server.ip, server.port));
             let sorry = self.sorry.map(|sorry| (sorry.ip(), Some(sorry.port())));
@@ -128,6 +131,18 @@ mod tests {
         Settings::parse(&pairs)
             .and_then(|settings| settings.balancer(has_ipvs))
             .map_err(|error| error.to_string())
+    }
+
+    #[test]
+    fn an_address_for_all_ports_needs_ipvs() {
+        let options = [
+            ("virtual", "10.0.0.100:0"),
+            ("server", "10.0.0.1,port=80"),
+            ("persistence", "60"),
+            ("forward", "dr"),
+        ];
+        assert_eq!(choice(&options, true), Ok(Balancer::Ipvs));
+        assert!(choice(&options, false).unwrap_err().contains("10.0.0.100:0 for all ports"));
     }
 
     #[test]

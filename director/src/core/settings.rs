@@ -6,7 +6,7 @@ use std::net::{IpAddr, SocketAddr};
 
 use super::error::SettingsError;
 use super::health::Timing;
-use super::words::{host, milliseconds, socket, split};
+use super::words::{host, milliseconds, socket_or_all_ports, split};
 use super::{Check, Probe, Program, Status, page};
 
 /// The parameter names of a director. They are also the options of `pcs director create`.
@@ -129,10 +129,25 @@ words! {
 /// The address of a virtual server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum VirtualAddress {
-    /// An address with a port.
+    /// An address with a port. Port 0 stands for all ports.
     Socket(SocketAddr),
     /// A firewall mark that selects the packets.
     Mark(u32),
+}
+
+impl VirtualAddress {
+    /// Returns the port, or `None` if connections to any port are balanced.
+    pub fn port(&self) -> Option<u16> {
+        match self {
+            Self::Socket(address) => Some(address.port()).filter(|port| *port > 0),
+            Self::Mark(_) => None,
+        }
+    }
+
+    /// Returns `true` for an IP address with port 0.
+    pub(super) fn has_all_ports(&self) -> bool {
+        matches!(self, Self::Socket(address) if address.port() == 0)
+    }
 }
 
 impl fmt::Display for VirtualAddress {
@@ -280,7 +295,7 @@ impl Settings {
                 text.parse().map_err(|_| format!("`{text}` is no netmask like 255.255.255.0"))
             })?,
             one_packet: from.is_true("ops")?,
-            sorry: from.with("sorry", socket)?,
+            sorry: from.with("sorry", socket_or_all_ports)?,
             quorum: from.with("quorum", number)?.unwrap_or(1),
             quorum_up: from.with("quorum_up", Program::parse)?,
             quorum_down: from.with("quorum_down", Program::parse)?,
@@ -357,6 +372,7 @@ impl Settings {
                 ));
             }
         }
+        self.check_all_ports()?;
         if self.one_packet && self.protocol != Protocol::Udp {
             return Err(SettingsError::invalid(
                 "ops",
@@ -379,6 +395,27 @@ impl Settings {
         }
         if self.is_dynamic && !checks.iter().any(|c| matches!(c, Check::Command(_))) {
             return Err(SettingsError::invalid("dynamic", "it needs check=command:LINE"));
+        }
+        Ok(())
+    }
+
+    /// Validates the uses of port 0.
+    fn check_all_ports(&self) -> Result<(), SettingsError> {
+        if self.persistence_s.is_none()
+            && let Some(address) = self.virtuals.iter().find(|address| address.has_all_ports())
+        {
+            return Err(SettingsError::invalid(
+                "virtual",
+                format!("{address} stands for all ports, which needs persistence=SECONDS"),
+            ));
+        }
+        if self.sorry.is_some_and(|sorry| sorry.port() == 0)
+            && !self.virtuals.iter().all(VirtualAddress::has_all_ports)
+        {
+            return Err(SettingsError::invalid(
+                "sorry",
+                "port 0 is only for virtual addresses with port 0",
+            ));
         }
         Ok(())
     }
@@ -412,10 +449,7 @@ impl Settings {
 
     /// Returns the health check of `server` when it serves the virtual address `address`.
     pub fn probe(&self, address: &VirtualAddress, server: &Server) -> Probe {
-        let port = server.port.or(match address {
-            VirtualAddress::Socket(address) => Some(address.port()),
-            VirtualAddress::Mark(_) => None,
-        });
+        let port = server.port.or(address.port());
         let check = server.check.clone().or_else(|| self.check.clone());
         let check = check.unwrap_or_else(|| Check::default_for(self.protocol, port));
         let is_http = matches!(check, Check::Http(_));
@@ -448,7 +482,7 @@ fn virtual_address(word: &str) -> Result<VirtualAddress, String> {
             Ok(mark) if mark > 0 => Ok(VirtualAddress::Mark(mark)),
             _ => Err(format!("`{word}`: a mark is a number above 0")),
         },
-        None => Ok(VirtualAddress::Socket(socket(word)?)),
+        None => Ok(VirtualAddress::Socket(socket_or_all_ports(word)?)),
     }
 }
 

@@ -54,10 +54,7 @@ impl Settings {
             has_confirmed |= health == Health::Up && weight > 0;
             has_unknown |= health == Health::Unknown;
             if is_up || self.inhibit {
-                let port = match address {
-                    VirtualAddress::Socket(address) => server.port.or(Some(address.port())),
-                    VirtualAddress::Mark(_) => None,
-                };
+                let port = address.port().map(|port| server.port.unwrap_or(port));
                 let place = ServerAddress { ip: server.ip, port };
                 servers.insert(place, weight);
                 presumed.extend((health == Health::Presumed).then_some(place));
@@ -91,7 +88,7 @@ impl Settings {
 }
 
 fn place(address: SocketAddr) -> ServerAddress {
-    ServerAddress { ip: address.ip(), port: Some(address.port()) }
+    ServerAddress { ip: address.ip(), port: Some(address.port()).filter(|port| *port > 0) }
 }
 
 #[cfg(test)]

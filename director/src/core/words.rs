@@ -83,6 +83,11 @@ pub(super) fn socket(text: &str) -> Result<SocketAddr, String> {
     })
 }
 
+/// Parses an address with a port that may be 0.
+pub(super) fn socket_or_all_ports(text: &str) -> Result<SocketAddr, String> {
+    text.parse().or_else(|_| socket(text))
+}
+
 /// Parses an address with an optional port.
 pub(super) fn host(text: &str) -> Result<(IpAddr, Option<u16>), String> {
     let plain = text.strip_prefix('[').and_then(|text| text.strip_suffix(']')).unwrap_or(text);

@@ -41,7 +41,7 @@ pub(crate) async fn blocking_chain(settings: &Settings) -> Option<String> {
         });
         Packet {
             server: server.ip,
-            port: server.port.or(address.map(|address| address.port())),
+            port: server.port.or(address.map(|address| address.port()).filter(|port| *port > 0)),
             protocol: &protocol,
             output_interface: networks.interface_to(server.ip),
             input_interface: address.and_then(|address| networks.interface_to(address.ip())),
