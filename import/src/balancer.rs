@@ -315,7 +315,8 @@ impl VirtualServer {
             plan.remark(RemarkKind::NotUnderstood, &self.place, text);
             self.set("scheduler", "wlc");
         }
-        if matches!(self.get("forward"), Some("dr" | "tun")) && self.ip().is_some() {
+        let has_one_port = self.ip().is_some() && !self.address.ends_with(":0");
+        if matches!(self.get("forward"), Some("dr" | "tun")) && has_one_port {
             self.use_virtual_port(plan);
         }
         self.remove_repeated_servers(plan);

@@ -134,6 +134,16 @@ impl Format {
     }
 }
 
+/// Returns `true` for the content of corosync.conf or of a CIB.
+pub(crate) fn is_of_pacemaker(lines: &[Line]) -> bool {
+    let mut texts = lines.iter().map(|line| line.text.trim());
+    let is_totem = |text: &str| {
+        text.strip_prefix("totem").is_some_and(|rest| rest.trim_start().starts_with('{'))
+    };
+    let first = texts.clone().find(|text| !text.is_empty() && !text.starts_with("<?xml"));
+    first.is_some_and(|text| text.starts_with("<cib ")) || texts.any(is_totem)
+}
+
 /// Splits a file that concatenates ha.cf, haresources and authkeys, as published examples often do.
 pub(crate) fn split_combined(
     name: &str,

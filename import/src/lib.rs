@@ -58,7 +58,7 @@ pub fn is_script(source: &Source) -> bool {
 }
 
 /// Returns the paths of the scripts that a keepalived file refers to. The import needs their text
-/// to classify them.
+/// to find out whether they depend on keepalived.
 pub fn scripts_of(source: &Source) -> Vec<String> {
     let lines = lines_within_limits(source).unwrap_or_default();
     match Format::of(&source.name, &lines) {
@@ -120,6 +120,11 @@ fn read_files(sources: &[Source], plan: &mut Plan) -> Result<Vec<File>, (SourceL
         let place = SourceLocation { file: source.name.clone(), line: 0 };
         if lines.iter().all(|line| line.text.trim().is_empty()) {
             plan.remark(RemarkKind::NotUnderstood, &place, "is empty");
+            continue;
+        }
+        if format != Some(Format::Script) && format::is_of_pacemaker(&lines) {
+            let text = "is a file of corosync or Pacemaker, which needs no import: the cluster continues with it, see 'systole move-over check'";
+            plan.remark(RemarkKind::NotUnderstood, &place, text);
             continue;
         }
         let is_included = format != Some(Format::Script)

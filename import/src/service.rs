@@ -27,16 +27,13 @@ pub(crate) struct Address {
 impl Address {
     /// Adds the address resource to a group and returns its id.
     pub(crate) fn create(&self, group: &str, plan: &mut Plan) -> String {
-        self.create_with(group, None, plan)
+        let (id, resource) = self.resource(plan);
+        plan.push(resource.monitored().in_group(group));
+        id
     }
 
-    /// Like [`Self::create`], with an additional agent parameter.
-    pub(crate) fn create_with(
-        &self,
-        group: &str,
-        parameter: Option<(&str, &str)>,
-        plan: &mut Plan,
-    ) -> String {
+    /// Returns a new id, and the address resource with its parameters.
+    pub(crate) fn resource(&self, plan: &mut Plan) -> (String, NewResource) {
         let id = plan.id(&format!("ip-{}", self.ip));
         let mut prefix = self.prefix.clone();
         if prefix.take_if(|prefix| prefix.parse() == Ok(0_u8)).is_some() {
@@ -63,15 +60,8 @@ impl Address {
             ("iflabel", &label),
         ];
         let given = options.iter().filter_map(|(name, value)| Some((*name, (*value).clone()?)));
-        plan.push(
-            NewResource::new(&id, "ocf:heartbeat:IPaddr2")
-                .parameter("ip", &self.ip)
-                .parameters(given)
-                .parameters(parameter)
-                .monitored()
-                .in_group(group),
-        );
-        id
+        let resource = NewResource::new(&id, "ocf:heartbeat:IPaddr2").parameter("ip", &self.ip);
+        (id, resource.parameters(given))
     }
 }
 

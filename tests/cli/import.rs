@@ -420,3 +420,36 @@ fn json_has_the_refused_and_the_skipped_steps_without_secrets() {
     assert_eq!(json["skipped"][0]["kind"], "own-settings", "{output}");
     assert_eq!(json["skipped"][1]["kind"], "unknown-node", "{output}");
 }
+
+#[test]
+fn fencing_is_turned_on_only_with_a_device() {
+    let home = TestDir::new();
+    let property = "property stonith-enabled=true\n";
+    home.write("crm.txt", property);
+    let printed = home.pcs("import crm.txt");
+    assert!(printed.contains("crm.txt:1: fencing is on, but there is no fence"), "{printed}");
+    assert!(printed.ends_with("exit 1\n"), "{printed}");
+
+    home.write("crm.txt", &format!("{property}primitive f stonith:external/gone params tag=a\n"));
+    let printed = home.pcs("import crm.txt");
+    assert!(printed.contains("\npcs stonith create f external/gone tag=a "), "{printed}");
+    assert!(home.pcs("import crm.txt --apply").ends_with("exit 1\n"));
+
+    let device = "primitive f stonith:external/sbd params sbd_device=/dev/disk/by-id/a\n";
+    home.write("crm.txt", &format!("{property}{device}"));
+    let output = home.pcs("import crm.txt --apply");
+    assert!(!output.ends_with("exit 1\n"), "{output}");
+    assert!(home.document().contains(r#"type="external/sbd""#), "{}", home.document());
+}
+
+#[test]
+fn the_files_of_corosync_and_pacemaker_point_to_the_move() {
+    let home = TestDir::new();
+    home.write("corosync.conf", "totem {\n version: 2\n}\n");
+    home.write("old.xml", "<cib epoch=\"1\">\n</cib>\n");
+    for name in ["corosync.conf", "old.xml"] {
+        let printed = home.pcs(&format!("import {name}"));
+        assert!(printed.contains("see 'systole move-over check'"), "{printed}");
+        assert!(printed.ends_with("exit 1\n"), "{printed}");
+    }
+}

@@ -86,7 +86,11 @@ pub(super) fn validate(agents: &Agents, before: &Element, after: &Element) -> Fi
     let floating: BTreeSet<_> = floating.collect();
     let is_floating = |ip: IpAddr| (1..=128).any(|length| floating.contains(&network(ip, length)));
     let mut findings = Findings::default();
-    for resource in new() {
+    // Skip resources whose parameters depend on rules, because this host may have other values.
+    let has_rule = |resource: &Element| {
+        resource.children_named("instance_attributes").any(|set| set.child("rule").is_some())
+    };
+    for resource in new().filter(|resource| !has_rule(resource)) {
         let (agent, pairs) = (AgentName::of(resource), parameters(resource));
         // Skip resources that refer to a floating address. A route agent, for example, rejects a
         // source or gateway that is not up yet.

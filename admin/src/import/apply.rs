@@ -4,8 +4,10 @@ use cib::Element;
 use client::agents::Agents;
 use import::{Constraint, NodeSetting, OptionSection, SetKind, Step};
 use pcs::acl::{self, SubjectKind};
+use pcs::agent::AgentName;
 use pcs::constraint::{self, colocation, location, order, ticket};
 use pcs::defaults::{self, Kind};
+use pcs::metadata::AgentSource as _;
 use pcs::resource::group::{self, InsertPosition};
 use pcs::resource::{self, bundle, clone, create, update};
 use pcs::stonith::level;
@@ -51,7 +53,7 @@ impl Applier<'_> {
         if env.cib != *before {
             // Adjust the CIB's schema version to the change, except for raw XML, which `cibadmin`
             // would also add unchanged.
-            if !matches!(step, Step::AddXml { .. }) {
+            if !matches!(step, Step::AddXml { .. } | Step::AddParameterSet { .. }) {
                 env.fit_schema();
             }
             let violations = new_violations(before, &env.cib, true);
@@ -73,7 +75,10 @@ impl Applier<'_> {
         warnings: &mut Vec<ConfigWarning>,
     ) -> Result<Outcome, StepError> {
         let force = self.force;
-        let forced = |request: &create::Request| create::Request { force, ..request.clone() };
+        let forced = |request: &create::Request, is_needed: bool| create::Request {
+            force: force || is_needed,
+            ..request.clone()
+        };
         Ok(match step {
             // These steps change hosts and leave the CIB as it is.
             Step::Hosts(_) => Ok(()),
@@ -86,8 +91,14 @@ impl Applier<'_> {
                     defaults::update(env, Kind::Operations, options)
                 }
             },
-            Step::CreateResource(request) => create::create(env, &forced(request)),
-            Step::CreateFenceDevice(request) => create::create_stonith(env, &forced(request)),
+            Step::CreateResource(request) => create::create(env, &forced(request, request.force)),
+            Step::CreateFenceDevice(request) => {
+                // The step's own `force` only admits undeclared parameters. It must not admit a
+                // missing agent, which would leave the cluster without fencing.
+                let is_needed = request.force
+                    && self.agents.metadata(&AgentName::stonith(&request.agent)).is_ok();
+                create::create_stonith(env, &forced(request, is_needed))
+            }
             Step::CreateBundle { id, request } => bundle::create(env, id, request, force),
             Step::CreateDirector { id, address, servers, options } => {
                 let request = DirectorRequest {
@@ -109,6 +120,7 @@ impl Applier<'_> {
                 clone::clone(env, resource, Some(id), meta, *is_promotable, force).map(drop)
             }
             Step::SetMeta { resource, meta } => update::meta(env, resource, meta, force),
+            Step::AddParameterSet { resource, set } => add_parameter_set(env, resource, set)?,
             Step::SetUtilization { resource, values } => {
                 property::warn_of_utilization(env);
                 update::utilization(env, resource, &format!("{resource}-utilization"), values)
@@ -217,10 +229,29 @@ fn add_constraint(env: &mut Environment<'_>, request: &Constraint, force: bool) 
 
 /// Adds an element as `cibadmin --create` does.
 fn add_xml(env: &mut Environment<'_>, section: &str, element: &Element) -> Outcome {
-    let taken = pcs::ids::all(&env.cib);
-    if let Some(id) = pcs::ids::all(element).into_iter().find(|id| taken.contains(id)) {
-        return Err(Failed::because(Message::IdAlreadyExists { id: id.to_owned() }));
-    }
+    check_ids(&env.cib, element)?;
     env.section(section).push(element.clone());
     Ok(())
+}
+
+/// Appends a set of parameters to a primitive, as `cibadmin --modify` does.
+fn add_parameter_set(
+    env: &mut Environment<'_>,
+    id: &str,
+    set: &Element,
+) -> Result<Outcome, StepError> {
+    let outcome = check_ids(&env.cib, set);
+    let Some(primitive) = resource::find_mut(&mut env.cib, id) else {
+        return Err(StepError::NoPrimitive { id: id.to_owned() });
+    };
+    Ok(outcome.map(|()| primitive.push(set.clone())))
+}
+
+/// Fails if the CIB already has an id of `element`.
+fn check_ids(cib: &Element, element: &Element) -> Outcome {
+    let taken = pcs::ids::all(cib);
+    match pcs::ids::all(element).into_iter().find(|id| taken.contains(id)) {
+        Some(id) => Err(Failed::because(Message::IdAlreadyExists { id: id.to_owned() })),
+        None => Ok(()),
+    }
 }

@@ -117,7 +117,7 @@ impl ImportInput {
     }
 
     /// Reads the scripts that the files refer to, if they exist on this host, so that the importer
-    /// can analyse them.
+    /// can report those that depend on keepalived.
     fn add_scripts(&mut self) -> Result<(), ImportError> {
         let base_name = |path: &str| Path::new(path).file_name().map(ToOwned::to_owned);
         let mut names: BTreeSet<_> =

@@ -1,6 +1,6 @@
 //! Imports crmsh fence devices and fencing levels.
 
-use pcs::nvset::Pairs;
+use pcs::nvset::{self, Pairs};
 use pcs::stonith::level::Target;
 
 use super::objects::Object;
@@ -8,47 +8,31 @@ use super::resources::Primitive;
 use super::words::pair;
 use crate::plan::Plan;
 use crate::remark::RemarkKind;
-use crate::step::{NewResource, Step};
+use crate::service::milliseconds;
+use crate::step::{NewResource, OptionSection, Step};
 
 /// Pairs of old and new parameter names. An empty new name means that there is no equivalent.
 type Renamed = &'static [(&'static str, &'static str)];
 
 /// The cluster-glue plugins that have an equivalent fence agent, with that agent and the renamed
 /// parameters.
-const PLUGINS: &[(&str, &str, Renamed)] = &[
-    (
-        "external/ipmi",
-        "fence_ipmilan",
-        &[
-            ("hostname", "pcmk_host_list"),
-            ("ipaddr", "ip"),
-            ("userid", "username"),
-            ("passwd", "password"),
-            ("passwd_method", ""),
-            ("interface", ""),
-        ],
-    ),
-    ("external/sbd", "fence_sbd", &[("sbd_device", "devices")]),
-];
+const PLUGINS: &[(&str, &str, Renamed)] = &[(
+    "external/ipmi",
+    "fence_ipmilan",
+    &[
+        ("hostname", "pcmk_host_list"),
+        ("ipaddr", "ip"),
+        ("userid", "username"),
+        ("passwd", "password"),
+        ("passwd_method", ""),
+        ("interface", ""),
+    ],
+)];
 
-/// Returns the fence agent and parameters for a device. Returns `None` and adds a remark if the
-/// device cannot be converted.
-pub(super) fn device(
-    agent: &str,
-    primitive: &Primitive,
-    plan: &mut Plan,
-) -> Option<(String, Pairs)> {
+/// Returns the resource for a fence device, with its agent and parameters.
+pub(super) fn device(agent: &str, primitive: &Primitive, plan: &mut Plan) -> NewResource {
     let Some((_, fence_agent, names)) = PLUGINS.iter().find(|(plugin, ..)| *plugin == agent) else {
-        if agent.starts_with("fence_") {
-            return Some((agent.to_owned(), primitive.params.clone()));
-        }
-        let text = format!(
-            "'{}' uses the plugin {agent} of cluster-glue: create the device with a fence agent, see 'pcs stonith list'",
-            primitive.id
-        );
-        plan.remark(RemarkKind::NotUnderstood, &primitive.place, text);
-        plan.note_missing(&primitive.id, &primitive.place);
-        return None;
+        return unchanged_device(agent, primitive, plan);
     };
     let mut params = Pairs::new();
     for (name, value) in &primitive.params {
@@ -67,21 +51,60 @@ pub(super) fn device(
             params.push(("lanplus".to_owned(), "1".to_owned()));
         }
     }
-    if *fence_agent == "fence_sbd" && !params.iter().any(|(name, _)| name == "devices") {
-        let device = NewResource::new(&primitive.id, "fence_sbd").parameter("devices", "DISK");
-        let text = format!(
-            "'{}' had its disks from SBD_DEVICE in /etc/sysconfig/sbd: {}",
-            primitive.id,
-            Step::CreateFenceDevice(device.parameters(params).into_request()).command_line()
-        );
-        plan.remark(RemarkKind::Todo, &primitive.place, text);
-        plan.note_missing(&primitive.id, &primitive.place);
-        return None;
-    }
     let text =
         format!("'{}' uses {fence_agent} instead of the plugin {agent}: test it", primitive.id);
     plan.remark(RemarkKind::Differs, &primitive.place, text);
-    Some(((*fence_agent).to_owned(), params))
+    NewResource::new(&primitive.id, *fence_agent).parameters(params)
+}
+
+/// Returns a device that keeps its fence agent or its plugin of cluster-glue.
+fn unchanged_device(agent: &str, primitive: &Primitive, plan: &mut Plan) -> NewResource {
+    let id = &primitive.id;
+    let device = NewResource::new(id, agent).parameters(primitive.params.clone());
+    if agent.starts_with("fence_") {
+        return device;
+    }
+    let text = if agent == model::fence_agent::SBD_PLUGIN {
+        format!(
+            "'{id}' works only while sbd watches its disks on all nodes: keep sbd's settings, or see 'pcs stonith sbd enable'"
+        )
+    } else {
+        format!(
+            "'{id}' needs the plugin {agent} of cluster-glue on all nodes: install it, and test the device"
+        )
+    };
+    plan.remark(RemarkKind::Todo, &primitive.place, text);
+    // The metadata of a plugin does not declare the plugin's own parameters.
+    device.forced_if(primitive.params.iter().any(|(name, _)| !name.starts_with("pcmk_")))
+}
+
+/// Reports a step that turns fencing on if no step provides a fence device or a watchdog.
+pub(super) fn report_missing_device(plan: &mut Plan) {
+    let mut enabled_at = None;
+    for planned in &plan.steps {
+        match &planned.step {
+            Step::CreateFenceDevice(_) => return,
+            Step::AddXml { element, .. }
+                if element.descendants().any(|inner| inner.get("class") == Some("stonith")) =>
+            {
+                return;
+            }
+            Step::SetOptions { section: OptionSection::Properties, options } => {
+                let timeout = nvset::get(options, "stonith-watchdog-timeout");
+                if timeout.is_some_and(|timeout| milliseconds(timeout, 1_000.0) != Some(0)) {
+                    return;
+                }
+                if let Some(value) = nvset::get(options, "stonith-enabled") {
+                    enabled_at = model::is_true(value).then(|| planned.place.clone());
+                }
+            }
+            _ => {}
+        }
+    }
+    if let Some(place) = enabled_at {
+        let text = "fencing is on, but there is no fence device, so no resource would start: add the device to the file, or set stonith-enabled=false there";
+        plan.remark(RemarkKind::NotUnderstood, &place, text);
+    }
 }
 
 /// Imports `fencing_topology [NODE:] f1,f2 f3 …`. In this example, level 1 is `f1` and `f2`, and

@@ -74,6 +74,7 @@ pub(crate) fn import(files: &[File], plan: &mut Plan) {
             plan.remark(RemarkKind::NotUnderstood, &file.place(0), "has no object of crm");
         }
     }
+    fencing::report_missing_device(plan);
 }
 
 /// Imports the attributes from `node [ID:] NAME[:KIND] [attributes a=b…] [utilization a=b…]`. The

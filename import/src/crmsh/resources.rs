@@ -299,14 +299,10 @@ impl Primitive {
             return;
         }
         let fence_agent = self.agent.strip_prefix("stonith:");
-        let (agent, parameters) = match fence_agent {
-            Some(agent) => {
-                let Some(device) = fencing::device(agent, self, plan) else { return };
-                device
-            }
-            None => (self.agent.clone(), self.params.clone()),
+        let mut resource = match fence_agent {
+            Some(agent) => fencing::device(agent, self, plan),
+            None => NewResource::new(&self.id, &self.agent).parameters(self.params.clone()),
         };
-        let mut resource = NewResource::new(&self.id, agent).parameters(parameters);
         for (name, options) in &self.operations {
             let options =
                 if options.is_empty() { pairs([("interval", "0")]) } else { options.clone() };

@@ -293,9 +293,9 @@ impl HaCf {
                     ),
                 };
                 let text = format!(
-                    "fence device of type {kind}: create it with 'pcs stonith create', see 'pcs stonith list'{run}. Nothing is recovered before"
+                    "fence device of type {kind}: create it with 'pcs stonith create', see 'pcs stonith list'{run}. Fencing stays on, so no resource starts before"
                 );
-                plan.remark(RemarkKind::Todo, place, text);
+                plan.remark(RemarkKind::NotUnderstood, place, text);
             }
             "watchdog" => {
                 let text = format!(

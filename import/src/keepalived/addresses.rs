@@ -3,11 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
-use super::blocks::Entry;
+use super::blocks::{Entry, Origin};
 use super::instances::Instance;
 use crate::plan::Plan;
 use crate::remark::{RemarkKind, SourceLocation};
 use crate::service::{Address, prefix};
+use crate::step::Step;
 
 const KEYS: [&str; 5] = ["brd", "broadcast", "dev", "label", "scope"];
 
@@ -89,6 +90,11 @@ pub(super) fn read(line: &Entry, interface: &str, plan: &mut Plan) -> Vec<Virtua
 }
 
 impl VirtualAddress {
+    /// Returns `true` for an address such as `fe80::1`, which every link can have.
+    pub(super) fn is_link_local(&self) -> bool {
+        matches!(self.ip, IpAddr::V6(ip) if ip.is_unicast_link_local())
+    }
+
     fn take(&mut self, key: &str, value: &str, plan: &mut Plan) {
         let mut left = |why: &str| {
             plan.remark(RemarkKind::Skipped, &self.place, format!("{key} {value}: {why}"))
@@ -106,61 +112,95 @@ impl VirtualAddress {
     }
 }
 
+/// The addresses that have a resource. Each has the file index and the interface of its definitions.
+pub(super) type Taken = BTreeMap<IpAddr, BTreeSet<(usize, Option<String>)>>;
+
+/// One node's definition of an address.
+#[derive(Clone, Copy)]
+struct Version<'a> {
+    origin: &'a Origin,
+    line: &'a VirtualAddress,
+}
+
 /// Adds the addresses of a VRRP instance to a group, and returns them. `sides` holds the instance's
 /// definition on each node. Addresses that are already in `taken` are skipped.
 pub(super) fn create(
     group: &str,
     sides: &[Instance],
-    taken: &mut BTreeSet<IpAddr>,
+    taken: &mut Taken,
     plan: &mut Plan,
 ) -> Vec<IpAddr> {
-    let mut order = Vec::new();
-    let mut versions = BTreeMap::<IpAddr, Vec<&VirtualAddress>>::new();
-    for address in sides.iter().flat_map(|side| &side.addresses) {
-        let known = versions.entry(address.ip).or_default();
-        if known.is_empty() {
-            order.push(address.ip);
+    let mut created = Vec::new();
+    for versions in match_versions(sides) {
+        let first = versions[0].line;
+        let links: BTreeSet<(usize, Option<String>)> = versions
+            .iter()
+            .map(|version| (version.origin.file, version.line.address.interface.clone()))
+            .collect();
+        let known = taken.entry(first.ip).or_default();
+        let is_repeated = !known.is_empty();
+        if is_repeated && !(first.is_link_local() && known.is_disjoint(&links)) {
+            let text = format!("another instance has {} already: it is left out here", first.ip);
+            plan.remark(RemarkKind::NotUnderstood, &first.place, text);
+            continue;
         }
-        known.push(address);
+        known.extend(links);
+        plan.at(&first.place);
+        report_differences(&versions, sides.len(), plan);
+        // Turn off the address agent's own link check, because location rules already move the
+        // group off a node that has lost its link. If the address resource failed too, the group
+        // could not move back later.
+        let ignore_link = plan.facts.address_checks_link.then_some(("check_link_status", "false"));
+        let (id, resource) = first.address.resource(plan);
+        // The agent declares `ip` unique, which is wrong for a link-local address.
+        let resource = resource.parameters(ignore_link).forced_if(is_repeated);
+        plan.push(resource.monitored().in_group(group));
+        keep_interfaces(&id, &versions, plan);
+        created.push(first.ip);
     }
-    order.retain(|ip| {
-        let all = &versions[ip];
-        let is_new = taken.insert(*ip);
-        if is_new {
-            // Turn off the address agent's own link check, because location rules already move the
-            // group off a node that has lost its link. If the address resource failed too, the
-            // group could not move back later.
-            let ignore_link =
-                plan.facts.address_checks_link.then_some(("check_link_status", "false"));
-            plan.at(&all[0].place);
-            merge(all, sides.len(), plan).create_with(group, ignore_link, plan);
-        } else {
-            let text = format!("another instance has {ip} already: it is left out here");
-            plan.remark(RemarkKind::NotUnderstood, &all[0].place, text);
-        }
-        is_new
-    });
-    order
+    created
 }
 
-/// Merges the definitions of one address from all nodes, and reports their differences.
-fn merge(versions: &[&VirtualAddress], nodes: usize, plan: &mut Plan) -> Address {
-    let first = versions[0];
-    let mut address = first.address.clone();
+/// Returns the definitions of each address on all nodes, in order of appearance. A link-local
+/// address counts once for each of its interfaces.
+fn match_versions(sides: &[Instance]) -> Vec<Vec<Version<'_>>> {
+    let mut all: Vec<Vec<Version<'_>>> = Vec::new();
+    let mut positions = BTreeMap::new();
+    for side in sides {
+        // Number the interfaces of each link-local address in the order of their names, because the
+        // files may list them in any order.
+        let local = side.addresses.iter().filter(|line| line.is_link_local());
+        let local: BTreeSet<(IpAddr, Option<&str>)> =
+            local.map(|line| (line.ip, line.address.interface.as_deref())).collect();
+        let mut counts = BTreeMap::<IpAddr, usize>::new();
+        let mut numbers = BTreeMap::new();
+        for link in local {
+            let count = counts.entry(link.0).or_default();
+            *count += 1;
+            numbers.insert(link, *count);
+        }
+        for line in &side.addresses {
+            let number = numbers.get(&(line.ip, line.address.interface.as_deref())).copied();
+            let at = *positions.entry((line.ip, number)).or_insert(all.len());
+            let version = Version { origin: &side.origin, line };
+            match all.get_mut(at) {
+                Some(versions) => versions.push(version),
+                None => all.push(vec![version]),
+            }
+        }
+    }
+    all
+}
+
+/// Reports the differences between the definitions of one address, except for its interface.
+fn report_differences(versions: &[Version<'_>], nodes: usize, plan: &mut Plan) {
+    let first = versions[0].line;
     if versions.len() < nodes {
         let text =
             format!("only this node has {} in the instance: now each node sets it", first.ip);
         plan.remark(RemarkKind::NotUnderstood, &first.place, text);
     }
-    for other in &versions[1..] {
-        if other.address.interface != first.address.interface {
-            address.interface = None;
-            let text = format!(
-                "{} has another interface at {}: each node takes the one in the network of the address",
-                first.ip, first.place
-            );
-            plan.remark(RemarkKind::Differs, &other.place, text);
-        }
+    for other in versions[1..].iter().map(|version| version.line) {
         let interface = first.address.interface.clone();
         if (Address { interface, ..other.address.clone() }) != first.address {
             let text = format!(
@@ -170,5 +210,28 @@ fn merge(versions: &[&VirtualAddress], nodes: usize, plan: &mut Plan) -> Address
             plan.remark(RemarkKind::NotUnderstood, &other.place, text);
         }
     }
-    address
+}
+
+/// Overrides `nic` of the resource `id` on each node whose interface differs from that of the first
+/// definition.
+fn keep_interfaces(id: &str, versions: &[Version<'_>], plan: &mut Plan) {
+    let first = versions[0].line;
+    let mut nodes = BTreeSet::new();
+    for &Version { origin, line } in versions {
+        let node = origin.node.as_deref().filter(|node| nodes.insert(*node));
+        if line.address.interface == first.address.interface {
+            continue;
+        }
+        if let Some((node, interface)) = node.zip(line.address.interface.as_deref()) {
+            let set = plan.id(&format!("{id}-{node}"));
+            plan.at(&line.place);
+            plan.push(Step::node_parameter(id, &set, node, ("nic", interface)));
+        } else {
+            let text = format!(
+                "{} has another interface at {}, and that one is used. Each node can have one interface of its own: 'pcs import NODE=FILE NODE=FILE'",
+                first.ip, first.place
+            );
+            plan.remark(RemarkKind::NotUnderstood, &line.place, text);
+        }
+    }
 }

@@ -4,14 +4,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::definitions::{Definition, INTERVAL_MS};
-use super::scripts::{Purpose, purpose};
+use super::scripts::Scripts;
 use super::tracking::{Subject, Tracked};
 use super::values::{NodeValue, for_all_nodes};
 use crate::file::File;
 use crate::plan::Plan;
 use crate::remark::RemarkKind;
 use crate::service::duration;
-use crate::step::{NewResource, has_secret};
+use crate::step::NewResource;
 
 /// The parameters of `ocf:systole:check`, in the order in which they appear in the command.
 const PARAMETERS: [&str; 9] = [
@@ -61,19 +61,19 @@ pub(super) struct Resolved {
 #[derive(Debug)]
 pub(super) struct Checks<'a> {
     definitions: &'a BTreeMap<Key, Vec<Definition>>,
-    files: &'a [File],
+    scripts: Scripts<'a>,
     ids: BTreeMap<Key, String>,
-    purposes: BTreeMap<Key, Purpose>,
-    /// Each group and tracking script for which the service that the script kept running has
-    /// already been added as a resource.
-    services: BTreeSet<(String, Key)>,
     used: BTreeSet<Key>,
 }
 
 impl<'a> Checks<'a> {
     pub(super) fn new(definitions: &'a BTreeMap<Key, Vec<Definition>>, files: &'a [File]) -> Self {
-        let (ids, purposes, services, used) = Default::default();
-        Self { definitions, files, ids, purposes, services, used }
+        Self {
+            definitions,
+            scripts: Scripts::new(files),
+            ids: BTreeMap::new(),
+            used: BTreeSet::new(),
+        }
     }
 
     /// Resolves a `track_…` entry against the definitions in the file with index `file`.
@@ -130,79 +130,24 @@ impl<'a> Checks<'a> {
     }
 
     /// Returns the check resource or file that replaces a `track_…` entry, creating the check
-    /// resource if necessary. Returns `None` if the entry is a script that does more than check.
-    pub(super) fn source(
-        &mut self,
-        resolved: &Resolved,
-        group: &str,
-        plan: &mut Plan,
-    ) -> Option<Source> {
+    /// resource if necessary.
+    pub(super) fn source(&mut self, resolved: &Resolved, plan: &mut Plan) -> Source {
         let key = &resolved.key;
-        match key.0 {
-            Subject::File => return Some(Source::File(resolved.text.clone())),
-            Subject::Script if !self.classify_script(key, group, plan) => return None,
-            _ => {}
+        if key.0 == Subject::File {
+            return Source::File(resolved.text.clone());
         }
-        if !self.ids.contains_key(key) {
-            let id = self.create(key, plan);
-            self.ids.insert(key.clone(), id);
+        if let Some(id) = self.ids.get(key) {
+            return Source::Check(id.clone());
         }
-        self.ids.get(key).cloned().map(Source::Check)
+        let id = self.create(key, plan);
+        self.ids.insert(key.clone(), id.clone());
+        Source::Check(id)
     }
 
-    /// Returns `true` if a script is a pure health check. If it keeps a service running, adds that
-    /// service to the group instead.
-    fn classify_script(&mut self, key: &Key, group: &str, plan: &mut Plan) -> bool {
-        let script = &self.definitions[key][0];
-        let (name, place) = (&script.name, &script.place);
-        let classify = || {
-            let first = purpose(&script.text, self.files);
-            let checks = |purpose: &Purpose| matches!(purpose, Purpose::Checks | Purpose::Unknown);
-            for other in &self.definitions[key][1..] {
-                let own = purpose(&other.text, self.files);
-                if own != first && !(checks(&own) && checks(&first)) {
-                    let text = format!(
-                        "'{name}' does not start or stop the same as at {place}: make both scripts only check, and repeat the import"
-                    );
-                    plan.remark(RemarkKind::NotUnderstood, &other.place, text);
-                }
-            }
-            first
-        };
-        match self.purposes.entry(key.clone()).or_insert_with(classify) {
-            Purpose::Checks => true,
-            Purpose::Unknown => {
-                // Only the program is shown, because the command may contain a password.
-                let program = script.text.split_whitespace().next().unwrap_or_default();
-                let program = if has_secret(program) { "the script" } else { program };
-                let text = format!(
-                    "{program} is taken for a script that only checks (exit 0 = good), and fails where it is missing. If it starts a service, or ends keepalived, import the script as well"
-                );
-                plan.remark(RemarkKind::Todo, place, text);
-                true
-            }
-            Purpose::StopsKeepalived => {
-                let text = format!(
-                    "'{name}' ends keepalived, and names no service: write a script that only checks (exit 0 = good), and import that"
-                );
-                plan.remark(RemarkKind::NotUnderstood, place, text);
-                false
-            }
-            Purpose::RestartsService(service) => {
-                if self.services.insert((group.to_owned(), key.clone())) {
-                    plan.at(place);
-                    let agent = crate::service::agent(service, place, plan);
-                    let resource = NewResource::new(plan.id(service), agent);
-                    let interval = [("interval", duration(script.interval_ms))];
-                    plan.push(resource.operation("monitor", interval).in_group(group));
-                    let text = format!(
-                        "'{name}' kept {service} running: the cluster does that now, and moves the address when it cannot: systemctl disable --now {service}"
-                    );
-                    plan.remark(RemarkKind::Differs, place, text);
-                }
-                false
-            }
-        }
+    /// Records a `track_…` entry of an instance that is left out, so that its definition is not
+    /// reported as untracked.
+    pub(super) fn skip(&mut self, tracked: &Tracked) {
+        self.used.insert((tracked.subject, tracked.name.clone()));
     }
 
     fn create(&self, key: &Key, plan: &mut Plan) -> String {
@@ -215,6 +160,11 @@ impl<'a> Checks<'a> {
         let sides = self.definitions.get(key).map_or(&[][..], Vec::as_slice);
         if let Some(first) = sides.first() {
             plan.at(&first.place);
+        }
+        if key.0 == Subject::Script {
+            for side in sides {
+                self.scripts.report(side, plan);
+            }
         }
         for name in PARAMETERS {
             let values = sides.iter().map(|side| NodeValue {

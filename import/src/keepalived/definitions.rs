@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use super::blocks::{Entry, Origin};
 use super::commands::{command_line, user};
 use super::keys::valid_entries;
-use super::scripts::{Purpose, purpose};
 use super::tracking::Subject;
 use super::values::{join, number, report_surplus};
 use crate::plan::Plan;
@@ -172,12 +171,6 @@ impl Definition {
 }
 
 fn script_line(entry: &Entry, plan: &mut Plan) -> String {
-    // Do not report syntax problems in a script that restarts a service or stops keepalived,
-    // because such a script is replaced by a service resource or dropped.
-    if matches!(purpose(&entry.text(), &[]), Purpose::RestartsService(_) | Purpose::StopsKeepalived)
-    {
-        return join(crate::text::shell_words(&entry.text()));
-    }
     if entry.values.len() < 2 {
         return command_line(entry.value(), &entry.place, plan);
     }

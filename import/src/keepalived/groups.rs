@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
+use super::addresses::VirtualAddress;
 use super::instances::{Instance, SyncGroup};
 use crate::plan::Plan;
 use crate::remark::RemarkKind;
@@ -20,6 +21,14 @@ pub(super) struct Group {
     /// For each VRRP instance, its definition on each node. Neither the outer nor any inner list is
     /// empty.
     pub(super) members: Vec<Vec<Instance>>,
+}
+
+impl Group {
+    /// Returns `true` if the sync group or an instance has a notify script on any node.
+    pub(super) fn has_notify_scripts(&self) -> bool {
+        self.sync.iter().any(|sync| !sync.notifications.is_empty())
+            || self.members.iter().flatten().any(|instance| !instance.notifications.is_empty())
+    }
 }
 
 pub(super) fn build(instances: Vec<Instance>, sync: &[SyncGroup], plan: &mut Plan) -> Vec<Group> {
@@ -72,15 +81,70 @@ pub(super) fn build(instances: Vec<Instance>, sync: &[SyncGroup], plan: &mut Pla
     groups
 }
 
-/// Collects the per-node definitions of each VRRP instance. They are matched by a common address
-/// or, failing that, by router id and interface.
+/// A property by which the definitions of one VRRP instance are found in the files of all nodes.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Identity {
+    /// An address that is not link-local.
+    Address(IpAddr),
+    /// A link-local address. Other links can have the same one.
+    LinkLocal {
+        ip: IpAddr,
+        interface: Option<String>,
+        router_id: String,
+    },
+    Router {
+        router_id: String,
+        interface: String,
+        is_ipv6: bool,
+    },
+    Name {
+        router_id: String,
+        name: String,
+    },
+    /// A link-local address on interfaces that the nodes name differently.
+    AnyLink {
+        ip: IpAddr,
+        router_id: String,
+    },
+}
+
+impl Identity {
+    /// Returns the identities of an instance, the most reliable first.
+    fn all(instance: &Instance) -> Vec<Self> {
+        let router_id = || instance.router_id.clone();
+        let (local, global): (Vec<&VirtualAddress>, Vec<&VirtualAddress>) =
+            instance.addresses.iter().partition(|line| line.is_link_local());
+        let mut all: Vec<Self> = global.iter().map(|line| Self::Address(line.ip)).collect();
+        all.extend(local.iter().map(|line| Self::LinkLocal {
+            ip: line.ip,
+            interface: line.address.interface.clone(),
+            router_id: router_id(),
+        }));
+        all.push(Self::Router {
+            router_id: router_id(),
+            interface: instance.interface.clone(),
+            is_ipv6: instance.addresses.first().is_some_and(|line| line.ip.is_ipv6()),
+        });
+        if global.is_empty() {
+            all.push(Self::Name { router_id: router_id(), name: instance.name.clone() });
+            all.extend(
+                local.iter().map(|line| Self::AnyLink { ip: line.ip, router_id: router_id() }),
+            );
+        }
+        all
+    }
+
+    fn is_address(&self) -> bool {
+        matches!(self, Self::Address(_) | Self::LinkLocal { .. })
+    }
+}
+
+/// Collects the per-node definitions of each VRRP instance. They are matched by an [`Identity`].
 fn match_instances(instances: Vec<Instance>, plan: &mut Plan) -> Vec<Vec<Instance>> {
     let mut pairs: Vec<Vec<Instance>> = Vec::new();
-    let mut by_address = BTreeMap::<IpAddr, usize>::new();
-    let mut by_router = BTreeMap::<(String, String, bool), usize>::new();
+    let mut positions = BTreeMap::<Identity, usize>::new();
     for instance in instances {
-        let is_ipv6 = instance.addresses.first().is_some_and(|address| address.ip.is_ipv6());
-        let router = (instance.router_id.clone(), instance.interface.clone(), is_ipv6);
+        let identities = Identity::all(&instance);
         let lacks_file =
             |at: &usize| pairs[*at].iter().all(|side| side.origin.file != instance.origin.file);
         // Also match two definitions from the same file, because users sometimes paste the
@@ -90,15 +154,14 @@ fn match_instances(instances: Vec<Instance>, plan: &mut Plan) -> Vec<Vec<Instanc
                 && pairs[*at].len() < NODES_MAX
                 && pairs[*at][0].router_id == instance.router_id
         };
-        let mut sharing =
-            instance.addresses.iter().filter_map(|line| by_address.get(&line.ip).copied());
-        let found = sharing.find(|at| lacks_file(at) || is_pasted(at));
-        let at =
-            found.or(by_router.get(&router).copied().filter(lacks_file)).unwrap_or(pairs.len());
-        for line in &instance.addresses {
-            by_address.entry(line.ip).or_insert(at);
+        let found = identities.iter().find_map(|identity| {
+            let known = positions.get(identity).copied();
+            known.filter(|at| lacks_file(at) || (identity.is_address() && is_pasted(at)))
+        });
+        let at = found.unwrap_or(pairs.len());
+        for identity in identities {
+            positions.entry(identity).or_insert(at);
         }
-        by_router.entry(router).or_insert(at);
         let Some(sides) = pairs.get_mut(at) else {
             pairs.push(vec![instance]);
             continue;

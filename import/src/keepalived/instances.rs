@@ -77,13 +77,6 @@ impl Instance {
         instance.drop_ineffective_preemption(plan);
         let needs_interface = !entries.iter().any(|entry| entry.key == "dont_track_primary");
         instance.track_needed_interfaces(needs_interface, plan);
-        if instance.addresses.is_empty() {
-            plan.remark(
-                RemarkKind::NotUnderstood,
-                &block.place,
-                format!("'{}' has no address", instance.name),
-            );
-        }
         instance
     }
 

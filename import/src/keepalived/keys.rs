@@ -302,6 +302,29 @@ const ONE_VALUE: [&str; 17] = [
     "notification_email_from",
 ];
 
+/// Returns the remark for a valid top-level key that the import does not convert.
+pub(super) fn unsupported_at_top(key: &str) -> Option<(RemarkKind, &'static str)> {
+    Some(match key {
+        "net_namespace" => (
+            RemarkKind::NotUnderstood,
+            "the commands set addresses and routes, and run checks and scripts, in the host's own network namespace. Give each address network_namespace=NAME, and run each script with 'ip netns exec NAME'",
+        ),
+        "net_namespace_ipvs" => {
+            (RemarkKind::NotUnderstood, "a director runs in the host's own network namespace")
+        }
+        "namespace_with_ipsets" | "instance" | "use_pid_dir" | "child_wait_time" => {
+            (RemarkKind::Skipped, "only concerns the processes of keepalived")
+        }
+        "linkbeat_use_polling" | "interface_up_down_delays" => {
+            (RemarkKind::Skipped, "a check reads the state of each link once a second")
+        }
+        "track_group" => {
+            (RemarkKind::Skipped, "belongs to the settings of the network, and never moved")
+        }
+        _ => return None,
+    })
+}
+
 /// Returns the valid keys of a block.
 pub(super) fn of(block: &str) -> &'static [&'static str] {
     BLOCKS.iter().find(|(name, _)| *name == block).map_or(&[], |(_, keys)| keys)

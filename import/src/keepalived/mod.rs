@@ -12,6 +12,8 @@ mod placement;
 mod routes;
 mod scripts;
 mod servers;
+#[cfg(test)]
+mod tests;
 mod tracking;
 mod values;
 
@@ -23,6 +25,7 @@ use crate::file::{File, Format, Names};
 use crate::plan::Plan;
 use crate::remark::{RemarkKind, SourceLocation};
 use crate::service::{self, Mail};
+use crate::step::NewResource;
 pub(crate) use blocks::includes;
 use blocks::{Entry, Origin};
 use definitions::Definition;
@@ -81,7 +84,7 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) {
         }
     }
     let mut checks = checks::Checks::new(&config.definitions, files);
-    let mut taken = BTreeSet::new();
+    let mut taken = addresses::Taken::new();
     for group in &groups {
         if plan.is_full() {
             return;
@@ -100,8 +103,13 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) {
                 server.create(Some(&id), plan);
             }
         }
+        if !plan.has_members(&id) && group.has_notify_scripts() {
+            create_marker(&id, group, plan);
+        }
         if plan.has_members(&id) {
             placement::create(&id, group, &nodes, &mut checks, plan);
+        } else {
+            report_empty(group, &mut checks, plan);
         }
     }
     for server in servers.into_values().flatten().chain(strays) {
@@ -118,11 +126,35 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) {
     config.mail.create(plan);
 }
 
+/// Adds a resource that only marks the master, for a group whose notify scripts do all the work.
+fn create_marker(id: &str, group: &Group, plan: &mut Plan) {
+    plan.at(&group.members[0][0].place);
+    let marker = plan.id(&format!("{id}-master"));
+    plan.push(NewResource::new(marker, "ocf:pacemaker:Dummy").monitored().in_group(id));
+}
+
+/// Reports the instances of a group that has nothing to run.
+fn report_empty(group: &Group, checks: &mut checks::Checks<'_>, plan: &mut Plan) {
+    let instances = || group.members.iter().flatten();
+    for instance in instances().filter(|instance| instance.addresses.is_empty()) {
+        let text = format!("'{}' has no address", instance.name);
+        plan.remark(RemarkKind::NotUnderstood, &instance.place, text);
+    }
+    let of_sync = group.sync.iter().flat_map(|sync| &sync.tracked);
+    for tracked in instances().flat_map(|instance| &instance.tracked).chain(of_sync) {
+        checks.skip(tracked);
+    }
+}
+
 /// Returns the top-level blocks of a file, with misspelled keys corrected. Unknown blocks are
 /// reported and dropped.
 fn top_blocks(entries: Vec<Entry>, plan: &mut Plan) -> Vec<Entry> {
     let mut blocks = Vec::new();
     for entry in entries {
+        if let Some((kind, reason)) = keys::unsupported_at_top(&entry.key) {
+            plan.remark(kind, &entry.place, format!("{}: {reason}", entry.key));
+            continue;
+        }
         let known = keys::TOP.iter().chain(&["track_file"]).find(|key| **key == entry.key).copied();
         let Some(key) = known.or_else(|| model::nearest(&entry.key, keys::TOP)) else {
             let text = format!("'{}' is no block of keepalived.conf", entry.key);

@@ -42,13 +42,7 @@ struct NodeConfig<'a> {
 impl<'a> NodeConfig<'a> {
     /// Collects the checks and files that the group's VRRP instances track on one node. `column`
     /// selects the node, as an index into `group.members[0]`.
-    fn read(
-        id: &str,
-        group: &'a Group,
-        column: usize,
-        checks: &mut Checks<'_>,
-        plan: &mut Plan,
-    ) -> Self {
+    fn read(group: &'a Group, column: usize, checks: &mut Checks<'_>, plan: &mut Plan) -> Self {
         let instance = &group.members[0][column];
         let file = instance.origin.file;
         let members = || group.members.iter().filter_map(|sides| in_file(sides, column, file));
@@ -74,7 +68,7 @@ impl<'a> NodeConfig<'a> {
                 continue;
             }
             plan.at(&tracked.place);
-            let Some(source) = checks.source(&resolved, id, plan) else { continue };
+            let source = checks.source(&resolved, plan);
             let effect =
                 TrackEffect { source, weight: resolved.weight, is_reversed: resolved.is_reversed };
             let at = *positions.entry(effect.source.clone()).or_insert(effects.len());
@@ -174,19 +168,17 @@ pub(super) fn create(
 ) {
     let columns = 0..group.members[0].len();
     let sides: Vec<NodeConfig<'_>> =
-        columns.map(|column| NodeConfig::read(id, group, column, checks, plan)).collect();
+        columns.map(|column| NodeConfig::read(group, column, checks, plan)).collect();
     let first = &sides[0];
     plan.at(&first.instance.place);
     let sets: Vec<BTreeSet<&TrackEffect>> =
         sides.iter().map(|side| side.effects.iter().collect()).collect();
-    let has_scripts = group.sync.iter().any(|sync| !sync.notifications.is_empty())
-        || group.members.iter().flatten().any(|instance| !instance.notifications.is_empty());
     // A `nopreempt` group with checks needs the `ocf:systole:vrrp` agent to choose its node. With
     // location rules alone, it would start on the node whose checks finish first, and stay there.
     let needs_election = first.nopreempt
         && !check_clones(&sides).is_empty()
         && sides.iter().all(|side| side.instance.origin.node.is_some());
-    let fits_rules = !has_scripts
+    let fits_rules = !group.has_notify_scripts()
         && !needs_election
         && sets.iter().all(|set| *set == sets[0])
         && sides.iter().all(|side| side.fits_rules() && side.nopreempt == first.nopreempt);

@@ -1,101 +1,77 @@
-//! Classifies keepalived's tracking scripts. Some only check a service, while others restart it or
-//! stop keepalived.
+//! Finds the tracking scripts that depend on keepalived itself.
+//!
+//! Every script is kept as a check. A script that stops keepalived to give the addresses away, or
+//! that looks for its process, cannot work without keepalived, so the user must change it.
 
+use std::collections::BTreeMap;
+
+use super::definitions::Definition;
 use crate::file::{File, Format, base_name};
-use crate::text::Line;
+use crate::plan::Plan;
+use crate::remark::{RemarkKind, SourceLocation};
+use crate::step::has_secret;
+use crate::text::{Line, without_comment};
 
-/// The purpose of a tracking script.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Purpose {
-    /// The script only checks health. It becomes a check resource that sets a node attribute.
-    Checks,
-    /// The script keeps this service running. The cluster manages the service instead.
-    RestartsService(String),
-    /// The script stops keepalived and names no service.
-    StopsKeepalived,
-    /// The script's file is not among the imported files.
-    Unknown,
+/// The words that can stand before the program of a shell command.
+const PREFIXES: [&str; 9] = ["if", "then", "else", "do", "{", "sudo", "sh", "bash", "-c"];
+
+/// The programs whose arguments are only a message.
+const PRINTERS: [&str; 3] = ["echo", "printf", "logger"];
+
+/// The scripts among the imported files.
+#[derive(Debug)]
+pub(super) struct Scripts<'a> {
+    /// The first line that names keepalived, if there is one, for the base name of each script.
+    mentions: BTreeMap<&'a str, Option<SourceLocation>>,
 }
 
-/// The command fragments that check whether a service is running. In a script, the service's name
-/// follows the fragment.
-const CHECK_COMMANDS: [&str; 8] = [
-    "killall -0",
-    "pidof",
-    "pgrep",
-    "ps -C",
-    "is-active",
-    "--no-header -C",
-    "pgrep -x",
-    "pkill -0",
-];
-
-/// Services that commonly run behind keepalived. If nothing else shows which service a script
-/// checks, the import assumes the first service in this list that the script mentions.
-const SERVICES: [&str; 18] = [
-    "haproxy",
-    "nginx",
-    "apache2",
-    "httpd",
-    "mysqld",
-    "mariadb",
-    "mysql",
-    "redis-server",
-    "redis",
-    "squid",
-    "varnish",
-    "postgresql",
-    "named",
-    "bind9",
-    "postfix",
-    "kube-apiserver",
-    "rabbitmq-server",
-    "tomcat",
-];
-
-/// Classifies a command. If the script that it runs is in `files`, the script's text is examined.
-pub(super) fn purpose(command: &str, files: &[File]) -> Purpose {
-    let words = command.split_whitespace().filter(|word| !is_shell(word));
-    let program = words.clone().next().unwrap_or_default();
-    let script = files
-        .iter()
-        .filter(|file| file.format == Format::Script)
-        .find(|file| words.clone().any(|word| base_name(word) == file.base_name()));
-    let text = match script {
-        Some(file) => file
-            .lines
-            .iter()
-            .map(|line| line.text.as_str())
-            .filter(|line| !line.trim_start().starts_with('#'))
-            .collect::<Vec<&str>>()
-            .join("\n"),
-        None if is_custom_script(program) => return Purpose::Unknown,
-        None => command.to_owned(),
-    };
-    if !stops_keepalived(&text) && !restarts(&text) {
-        return Purpose::Checks;
+impl<'a> Scripts<'a> {
+    pub(super) fn new(files: &'a [File]) -> Self {
+        let mut mentions = BTreeMap::<&str, Option<SourceLocation>>::new();
+        for file in files.iter().filter(|file| file.format == Format::Script) {
+            let line = file.lines.iter().find(|line| names_keepalived(&line.text));
+            let known = mentions.entry(file.base_name()).or_default();
+            if known.is_none() {
+                *known = line.map(|line| file.place(line.number));
+            }
+        }
+        Self { mentions }
     }
-    match service(&text) {
-        Some(service) => Purpose::RestartsService(service),
-        None => Purpose::StopsKeepalived,
+
+    /// Reports a `vrrp_script` that names keepalived, or whose file was not imported.
+    pub(super) fn report(&self, script: &Definition, plan: &mut Plan) {
+        let files = || words(&script.text).filter_map(|word| self.mentions.get(base_name(word)));
+        let inline = names_keepalived(&script.text).then_some(&script.place);
+        if let Some(place) = files().flatten().next().or(inline) {
+            let text = format!(
+                "'{}' names keepalived, which no longer runs, so stopping it moves no address. Let the script fail with 'exit 1' instead, track it with weight 0, and repeat the import",
+                script.name
+            );
+            return plan.remark(RemarkKind::NotUnderstood, place, text);
+        }
+        // Only the program is shown, because the command may contain a password.
+        let program = program(&script.text);
+        if files().next().is_none() && is_custom_script(program) {
+            let program = if has_secret(program) { "the script" } else { program };
+            let text = format!(
+                "{program} was not read, and its check fails where it is missing. If it stops keepalived, let it fail with 'exit 1' instead, and track it with weight 0"
+            );
+            plan.remark(RemarkKind::Todo, &script.place, text);
+        }
     }
 }
 
-/// Returns the paths of the custom scripts that the `script` lines refer to.
+/// Returns the absolute paths in the `script` lines.
 pub(crate) fn named(lines: &[Line]) -> Vec<String> {
     let mut paths: Vec<String> = lines
         .iter()
         .filter(|line| line.text.trim_start().starts_with("script"))
         .flat_map(|line| line.text.split(|c: char| c.is_whitespace() || matches!(c, '"' | '\'')))
-        .filter(|word| is_custom_script(word))
+        .filter(|word| word.starts_with('/'))
         .map(str::to_owned)
         .collect();
     paths.dedup();
     paths
-}
-
-fn is_shell(word: &str) -> bool {
-    matches!(base_name(word), "sh" | "bash" | "-c" | "sudo")
 }
 
 /// Returns `true` if a program has an absolute path outside the system's binary directories.
@@ -104,92 +80,73 @@ fn is_custom_script(program: &str) -> bool {
     program.starts_with('/') && !system.iter().any(|directory| program.starts_with(directory))
 }
 
-/// Splits a shell script roughly into commands. Quoting is ignored.
-fn commands(text: &str) -> impl Iterator<Item = &str> {
-    text.split(['\n', ';', '|', '&'])
+/// Returns the program of one shell command.
+fn program(command: &str) -> &str {
+    command.split_whitespace().find(|word| !PREFIXES.contains(&base_name(word))).unwrap_or_default()
 }
 
-fn stops_keepalived(text: &str) -> bool {
-    commands(text).filter(|command| command.contains("keepalived")).any(|command| {
-        ["stop", "killall", "pkill", "kill "].iter().any(|word| command.contains(word))
-            && !command.contains("-0 ")
-    })
+/// Splits shell code into names and paths.
+fn words(code: &str) -> impl Iterator<Item = &str> {
+    code.split(|c: char| !c.is_alphanumeric() && !"/._-+@".contains(c))
 }
 
-/// Returns the program or unit that a command starts or restarts.
-fn started_service(command: &str) -> Option<&str> {
-    let is_prefix = |word: &&str| {
-        is_shell(word) || ["then", "else", "do", "if", "!", "{", "(", "nohup"].contains(word)
-    };
-    let words =
-        command.split_whitespace().skip_while(is_prefix).filter(|word| !word.starts_with("--"));
-    let words: Vec<&str> = words.map(|word| word.trim_matches(['"', '\'', '(', ')'])).collect();
-    let is_start = |word: &str| ["start", "restart"].contains(&word);
-    match words.as_slice() {
-        [tool, verb, unit, ..] if base_name(tool) == "systemctl" && is_start(verb) => Some(unit),
-        [tool, name, verb, ..] if base_name(tool) == "service" && is_start(verb) => Some(name),
-        [script, verb, ..] if script.contains("init.d/") && is_start(verb) => Some(script),
-        _ => None,
-    }
+/// Returns `true` if a line of shell code names keepalived outside of comments and messages.
+fn names_keepalived(line: &str) -> bool {
+    let before = without_comment(line, &['#']);
+    // A `#` inside a word, as in `$#`, starts no comment.
+    let is_comment = before.is_empty() || before.ends_with(char::is_whitespace);
+    let code = if is_comment { before } else { line };
+    // Remove brackets, because `grep [k]eepalived` is a common way to find the process.
+    let code = code.replace(['[', ']'], "");
+    code.split([';', '|', '&'])
+        .filter(|command| !PRINTERS.contains(&base_name(program(command))))
+        .flat_map(words)
+        .any(is_keepalived)
 }
 
-fn restarts(text: &str) -> bool {
-    commands(text).filter_map(started_service).any(|name| !name.contains("keepalived"))
-}
-
-/// Returns the name of the service that a shell script starts or checks.
-fn service(text: &str) -> Option<String> {
-    let name_of = |word: &str| {
-        let word = word.trim_matches(|c: char| !c.is_alphanumeric());
-        let name = base_name(word);
-        let name = name.strip_suffix(".service").unwrap_or(name);
-        (!name.is_empty() && name != "keepalived").then(|| name.to_owned())
-    };
-    commands(text)
-        .filter_map(started_service)
-        .find_map(name_of)
-        .or_else(|| {
-            CHECK_COMMANDS.iter().find_map(|look| {
-                let (_, rest) = text.split_once(look)?;
-                name_of(rest.split_whitespace().next()?)
-            })
-        })
-        .or_else(|| {
-            SERVICES.iter().find(|name| text.contains(**name)).map(|name| (*name).to_owned())
-        })
+/// Returns `true` if a word is keepalived's program, unit, init script or PID file. Its directories
+/// and other files do not count.
+fn is_keepalived(word: &str) -> bool {
+    let (directory, name) = word.rsplit_once('/').unwrap_or(("", word));
+    let has_programs =
+        directory.is_empty() || ["bin", "sbin", "init.d", "rc.d"].contains(&base_name(directory));
+    (name == "keepalived" && has_programs)
+        || ["keepalived.service", "keepalived.pid"].contains(&name)
+        || name.starts_with("keepalived@")
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{Purpose, purpose, service};
+    use super::names_keepalived;
 
     #[test]
-    fn a_read_only_command_is_classified_as_a_check() {
-        for command in [
-            "killall -0 haproxy",
-            "/usr/bin/killall -0 nginx",
-            "pidof haproxy",
-            "grep -q start /run/app.state",
-            "curl -f localhost || logger \"backend down, please restart it\"",
-            "/usr/bin/systemctl is-active nginx",
-            "/bin/bash -c \"[[ $(netstat -anp | grep 9443) != '' ]]\"",
+    fn every_way_to_stop_or_find_keepalived_is_found() {
+        for line in [
+            "mysql -e 'select 1' >/dev/null || systemctl stop keepalived",
+            "systemctl restart keepalived.service",
+            "if ! pidof nginx; then /etc/init.d/keepalived stop; fi",
+            "echo down; killall -9 keepalived # give up",
+            "[ $# -eq 0 ] && pkill keepalived",
+            "kill $(cat /var/run/keepalived.pid)",
+            "ps ax | grep [k]eepalived | awk '{print $1}' | xargs kill",
+            "UNIT=\"keepalived\"",
+            "/bin/sh -c 'pidof keepalived'",
         ] {
-            assert_eq!(purpose(command, &[]), Purpose::Checks, "{command}");
+            assert!(names_keepalived(line), "{line}");
         }
-        assert_eq!(purpose("/etc/keepalived/check.sh 80", &[]), Purpose::Unknown);
     }
 
     #[test]
-    fn a_command_that_starts_or_stops_a_service_is_classified_with_its_name() {
-        let keeps = |name: &str| Purpose::RestartsService(name.to_owned());
-        for (command, wanted) in [
-            ("pidof nginx || systemctl restart nginx", keeps("nginx")),
-            ("killall -0 haproxy || systemctl stop keepalived", keeps("haproxy")),
-            ("service haproxy start; killall keepalived", keeps("haproxy")),
-            ("ping -c1 10.0.0.1 || killall keepalived", Purpose::StopsKeepalived),
+    fn comments_messages_and_files_of_keepalived_do_not_count() {
+        for line in [
+            "pidof nginx || systemctl restart nginx",
+            "# systemctl stop keepalived",
+            "exit 1 # tells keepalived",
+            "if true; then /usr/bin/logger -t keepalived down; fi",
+            "echo \"$(date) keepalived gives up\" >> /var/log/keepalived.log",
+            "cd /etc/keepalived && test ! -e /etc/keepalived/down",
         ] {
-            assert_eq!(purpose(command, &[]), wanted, "{command}");
+            assert!(!names_keepalived(line), "{line}");
         }
-        assert_eq!(service("/etc/init.d/nginx start").as_deref(), Some("nginx"));
     }
 }

@@ -164,6 +164,8 @@ fn addresses(
             plan.remark(RemarkKind::Corrected, place, format!("'{both}' is read as '{ip} {port}'"));
             vec![(Some(ip.to_owned()), port.to_owned())]
         }
+        // A missing port means port 0, which stands for all ports.
+        [ip] if is_ip(ip) => vec![(Some((*ip).to_owned()), "0".to_owned())],
         _ => {
             plan.remark(RemarkKind::NotUnderstood, place, "needs an address and a port");
             Vec::new()

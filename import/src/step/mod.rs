@@ -58,6 +58,11 @@ pub enum Step {
         resource: String,
         meta: Pairs,
     },
+    /// Appends an `instance_attributes` element to a primitive.
+    AddParameterSet {
+        resource: String,
+        set: Element,
+    },
     SetUtilization {
         resource: String,
         values: Pairs,
@@ -186,6 +191,30 @@ impl Step {
         Self::SetOptions { section: OptionSection::Properties, options }
     }
 
+    /// Creates a step that overrides a parameter of a primitive on one node. `id` is the id of the
+    /// new set.
+    pub(crate) fn node_parameter(
+        resource: &str,
+        id: &str,
+        node: &str,
+        (name, value): (&str, &str),
+    ) -> Self {
+        let expression = Element::new("expression")
+            .with("id", format!("{id}-rule-expr"))
+            .with("attribute", "#uname")
+            .with("operation", "eq")
+            .with("value", node);
+        let rule = Element::new("rule").with("id", format!("{id}-rule")).with("score", "INFINITY");
+        let pair = Element::new("nvpair")
+            .with("id", format!("{id}-{name}"))
+            .with("name", name)
+            .with("value", value);
+        // The score gives the set precedence over the resource's plain parameters.
+        let set = Element::new("instance_attributes").with("id", id).with("score", "1");
+        let set = set.with_child(rule.with_child(expression)).with_child(pair);
+        Self::AddParameterSet { resource: resource.to_owned(), set }
+    }
+
     pub fn scope(&self) -> Scope {
         match self {
             Self::Hosts(_) => Scope::Hosts,
@@ -235,6 +264,7 @@ impl Step {
             Self::AddToGroup { group, members } => std::iter::once(group).chain(members).collect(),
             Self::CreateClone { resource: id, .. }
             | Self::SetMeta { resource: id, .. }
+            | Self::AddParameterSet { resource: id, .. }
             | Self::SetUtilization { resource: id, .. }
             | Self::SetDescription { id, .. }
             | Self::AddRecipient { alert: id, .. } => vec![id],
@@ -280,6 +310,7 @@ impl Step {
             }
             Self::Hosts(_)
             | Self::AddToGroup { .. }
+            | Self::AddParameterSet { .. }
             | Self::SetDescription { .. }
             | Self::AddFencingLevel { .. }
             | Self::ConfigureNode { .. }

@@ -49,6 +49,11 @@ impl NewResource {
         self.operation("monitor", std::iter::once(("interval", MONITOR_INTERVAL)).chain(options))
     }
 
+    /// Makes the request override the errors that `--force` overrides, if `force` is set.
+    pub(crate) fn forced_if(self, force: bool) -> Self {
+        Self(Request { force, ..self.0 })
+    }
+
     /// Puts the resource at the end of a group.
     pub(crate) fn in_group(self, group: &str) -> Self {
         let target = Target::Group { group: group.to_owned(), place: InsertPosition::End };

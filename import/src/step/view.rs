@@ -1,5 +1,6 @@
 //! The command line that is equivalent to each step.
 
+use cib::Element;
 use pcs::alert::AlertSettings;
 use pcs::cluster::protocol::SUPERUSER;
 use pcs::constraint::location::Subject;
@@ -55,6 +56,11 @@ impl Step {
             }
             Self::SetMeta { resource, meta } => {
                 pcs("resource meta").about(resource).name(resource).options(meta)
+            }
+            Self::AddParameterSet { resource, set } => {
+                let change = Element::new("primitive").with("id", resource).with_child(set.clone());
+                let command = CommandLine::new("cibadmin", "--modify --scope resources");
+                command.about(resource).xml("--xml-text", &change, &change.to_xml_compact())
             }
             Self::SetUtilization { resource, values } => {
                 pcs("resource utilization").about(resource).name(resource).options(values)
@@ -157,7 +163,10 @@ fn resource(subcommand: &str, request: &Request) -> CommandLine {
             if meta.is_empty() { command } else { command.syntax("--future") }
         }
     };
-    if request.no_advised_operations { command.syntax("--no-default-ops") } else { command }
+    if request.no_advised_operations {
+        command = command.syntax("--no-default-ops");
+    }
+    if request.force { command.forced() } else { command }
 }
 
 fn bundle(id: &str, request: &bundle::Request) -> CommandLine {

@@ -24,16 +24,10 @@ struct Service {
 
 const ADDRESS: &str = "pcs resource create address ocf:heartbeat:IPaddr2 ip=172.25.0.100 --group S";
 
-/// A script that writes a typical keepalived setup. Its check restarts haproxy and releases the
-/// address if that fails.
+/// A script that writes the files of a keepalived pair.
 const KEEPALIVED_SETUP: &str = "\
 mkdir -p /root/old && cd /root/old
-echo 'pidof haproxy || { systemctl start haproxy; sleep 3; pidof haproxy || systemctl stop keepalived; }' > check.sh
 for priority in 100 90; do cat > $priority.conf <<END
-vrrp_script check {
-    script \"/root/old/check.sh\"
-    interval 10
-}
 vrrp_instance S {
     interface eth0
     virtual_router_id 60
@@ -41,9 +35,6 @@ vrrp_instance S {
     nopreempt
     virtual_ipaddress {
         172.25.0.100/24
-    }
-    track_script {
-        check
     }
 }
 END
@@ -87,7 +78,8 @@ const SERVICES: [Service; 4] = [
                   > /etc/haproxy/haproxy.cfg",
         create: &[
             KEEPALIVED_SETUP,
-            "cd /root/old && pcs import --apply ser1=100.conf ser2=90.conf check.sh",
+            "cd /root/old && pcs import --apply ser1=100.conf ser2=90.conf",
+            "pcs resource create haproxy systemd:haproxy op monitor interval=10s --group S",
         ],
         client_check: "curl -fso /dev/null --max-time 5 http://172.25.0.100/alive",
         break_command: "systemctl kill --signal=KILL haproxy",
