@@ -11,6 +11,7 @@ pub mod features;
 pub mod ignored;
 pub mod move_over;
 mod name;
+pub mod node_state;
 pub mod patch;
 pub mod patch_words;
 pub mod path;

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use cib::Element;
+use cib::node_state::WordForm;
 use model::ExitCode;
 use tokio::sync::{broadcast, oneshot, watch};
 use tokio::time::Instant;
@@ -29,6 +30,7 @@ const PUBLISH_INTERVAL: Duration = Duration::from_millis(10);
 /// reads them through [`Published`].
 pub(super) struct Publisher {
     published: DocumentParts,
+    words: WordForm,
     document: watch::Sender<Arc<Element>>,
     journal: broadcast::Sender<String>,
     waiting: BTreeMap<ToolId, oneshot::Sender<Outcome>>,
@@ -43,7 +45,7 @@ pub(super) struct Publisher {
 /// The handles through which other tasks read the CIB and the events that the event loop publishes.
 #[derive(Clone, Debug)]
 pub(super) struct Published {
-    /// The complete CIB.
+    /// The complete CIB, with words in each `<node_state>`.
     pub(super) document: watch::Receiver<Arc<Element>>,
     /// The stream of new journal events as JSON lines.
     pub(super) journal: broadcast::Sender<String>,
@@ -54,12 +56,15 @@ pub(super) struct Published {
 impl Publisher {
     /// Creates the publisher and its reading side, and publishes the initial CIB.
     pub(super) fn new(parts: DocumentParts) -> (Self, Published) {
-        let (document, shown_document) = watch::channel(Arc::new(parts.to_document()));
+        let mut words = WordForm::default();
+        let (document, shown_document) =
+            watch::channel(Arc::new(words.convert(parts.to_document())));
         let (journal, _nobody_yet) = broadcast::channel(JOURNAL_MAX);
         let (catch_up, caught_up) = CatchUp::new(Instant::now());
         let published = Published { document: shown_document, journal: journal.clone(), caught_up };
         let publisher = Self {
             published: parts,
+            words,
             document,
             journal,
             waiting: BTreeMap::new(),
@@ -132,7 +137,7 @@ impl Publisher {
     /// Publishes the current CIB, then sends the queued events and responses.
     pub(super) fn publish(&mut self, parts: DocumentParts) {
         if parts != self.published {
-            self.document.send_replace(Arc::new(parts.to_document()));
+            self.document.send_replace(Arc::new(self.words.convert(parts.to_document())));
             self.published = parts;
         }
         self.catch_up.published(Instant::now(), self.progress);

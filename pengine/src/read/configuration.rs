@@ -522,7 +522,8 @@ fn removed_nodes(document: &Element, nodes: &Element) -> Vec<Element> {
     let entry = |state: &Element| {
         let (id, name) = (state.id()?, state.get("uname")?);
         let is_named = |node: &Element| node.id() == Some(id) || node.get("uname") == Some(name);
-        let may_run = state.get("boot-id").is_some() && state.get("in_ccm") == Some("0");
+        let may_run =
+            state.get("boot-id").is_some() && cib::node_state::member_since(state) == Some(0);
         (may_run && !nodes.children().any(is_named))
             .then(|| Element::new("node").with("id", id).with("uname", name))
     };

@@ -14,7 +14,7 @@ use crate::ui::{self, State};
 pub(super) fn since(state: &ClusterState, node: &NodeStatus) -> Option<Time> {
     let seconds = if node.online {
         let mut entries = state.cib.child("status")?.children();
-        entries.find(|one| one.get("uname") == Some(&node.name))?.get("in_ccm")?.parse().ok()?
+        cib::node_state::member_since(entries.find(|one| one.get("uname") == Some(&node.name))?)?
     } else {
         state.live.as_ref()?.nodes.iter().find(|one| one.name == node.name)?.away?.since
     };
