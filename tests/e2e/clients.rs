@@ -12,6 +12,9 @@ pub(crate) const TESTS: &[Scenario] = &[
         World::with_cluster(3, 1, |world| with_tools(world, &[CRM_CONFIGURE, CRM_RUN]))
     })
     .needs(&[Need::File("/usr/sbin/crm", "crmsh")]),
+    scenario("clients_read_node_states_and_change_transient_attributes", || {
+        World::with_cluster(3, 1, |world| execute(world, STATUS_SECTION))
+    }),
     scenario("the_pcs_of_python_works_on_our_tools_and_daemons", || {
         World::with_cluster(3, 1, |world| {
             with_tools(world, &[PCS_RESOURCES, PCS_CONSTRAINTS, PCS_WHOLE, PCS_FENCING, PCS_HOSTS])
@@ -38,6 +41,28 @@ fn with_tools(world: &World, tables: &[&[Step]]) -> TestResult {
     }
     tables.iter().try_for_each(|table| execute(world, table))
 }
+
+const STATUS_SECTION: &[Step] = &[
+    succeeds(0, "attrd_updater -N ser2 -n rack -U 4", &[])
+        .then(0, "cibadmin -Q -o status", &["name=\"rack\" value=\"4\""])
+        .then(
+            0,
+            "cibadmin -Q | grep '<node_state .*ser2'",
+            &["in_ccm=\"true\" crmd=\"online\"", "member-since=\""],
+        ),
+    succeeds(0, "cibadmin -M -X '<nvpair id=\"status-2-rack\" value=\"5\"/>'", &[])
+        .then(1, "attrd_updater -Q -N ser2 -n rack", &["value=\"5\""])
+        .then(0, "cibadmin -Q -o status", &["name=\"rack\" value=\"5\""]),
+    succeeds(0, "crm_attribute -N ser2 -l forever -n rack -v 1", &[]),
+    succeeds(0, "cibadmin --delete-all --force --xpath \"//nvpair[@name='rack']\"", &[])
+        .then_absent(1, "attrd_updater -Q -N ser2 -n rack", "value=\"5\"")
+        .then_absent(1, "cibadmin -Q", "name=\"rack\""),
+    succeeds(0, "pcs cluster stop ser3", &[]).then(
+        0,
+        "cibadmin -Q | grep '<node_state .*ser3'",
+        &["in_ccm=\"false\" crmd=\"offline\"", "join=\"down\" expected=\"down\""],
+    ),
+];
 
 const CRM_CONFIGURE: &[Step] = &[
     succeeds(0, "crm configure property no-quorum-policy=freeze", &[]).then(
@@ -114,6 +139,15 @@ const CRM_RUN: &[Step] =
         succeeds(0, "crm node standby ser3", &["standby node ser3"])
             .then(1, "pcs status nodes", &[" Standby: ser3"])
             .then_absent(1, "crm_resource -W -r b", "running on: ser3"),
+        succeeds(0, "crm node online ser3", &["online node ser3"]).then(
+            1,
+            "pcs status nodes",
+            &["Online: ser1 ser2 ser3"],
+        ),
+        // This patch deletes the permanent attribute and creates a transient one.
+        succeeds(0, "crm node standby ser3 reboot", &["standby node ser3"])
+            .then(1, "attrd_updater -Q -N ser3 -n standby", &["value=\"on\""])
+            .then(1, "pcs status nodes", &[" Standby: ser3"]),
         succeeds(0, "crm node online ser3", &["online node ser3"]).then(
             1,
             "pcs status nodes",

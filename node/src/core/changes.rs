@@ -86,7 +86,8 @@ fn guard_migration(head: &Element, document: &mut Element, change: &Change) -> R
     Err(Outcome::refused(code, text))
 }
 
-fn request(change: &Change) -> Result<Request, Outcome> {
+/// Parses a change.
+pub(super) fn request(change: &Change) -> Result<Request, Outcome> {
     let target = if !change.xpath.is_empty() {
         Target::XPath(change.xpath.clone())
     } else if !change.section.is_empty() {

@@ -28,6 +28,7 @@
 mod absence;
 pub mod alerts;
 mod arbitrator;
+pub(crate) mod attribute_edits;
 mod changes;
 mod controller_updates;
 mod coordinator;

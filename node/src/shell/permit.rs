@@ -1,7 +1,7 @@
 //! Identifies callers on the tools' socket and checks their ACL permissions.
 //!
 //! The caller's identity comes from the kernel. Only root and hacluster may act as another user
-//! (`CIB_user`). The DC checks configuration changes against the CIB they apply to, and this module
+//! (`CIB_user`). Changes of the CIB are checked against the CIB they apply to, and this module
 //! checks all other requests.
 
 use std::ffi::CString;

@@ -4,6 +4,7 @@ use std::path::Path;
 use std::pin::Pin;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::time::Duration;
 
 use tokio::net::{UnixListener, UnixStream};
 use tokio::sync::{mpsc, oneshot};
@@ -14,6 +15,7 @@ use tonic::transport::Server;
 use tonic::{Request, Response, Status};
 
 use cib::{Element, XmlCache};
+use crmd::core::attributes::SetAttribute;
 use pengine::excerpt;
 use wire::client::MESSAGE_MAX;
 use wire::tools::cluster_server::{Cluster, ClusterServer};
@@ -26,11 +28,16 @@ use super::permit::{self, LocalUser, RemoteUser};
 use super::publisher::Published;
 use super::remote_links::RemoteTools;
 use super::restricted::{self, Visibility};
+use crate::core::attribute_edits::{self, AttributeEdit, SplitChange};
 use crate::core::host_facts::Incident;
 use crate::core::message::{self, ToolId, ToolRequest};
 use crate::wire::{action_from_wire, attribute_request, change_from_wire, outcome_to_wire};
 
 use super::{socket_acl, state_changes};
+
+/// The maximum time for which a change of the CIB waits until the status section shows its
+/// attributes. They do not appear while they are dampened, or without a DC.
+const ATTRIBUTES_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The `(node, name, value)` results of an attribute query, or its error.
 pub(crate) type FoundAttributes = Result<Vec<(String, String, String)>, message::Outcome>;
@@ -279,6 +286,71 @@ impl Tools {
         waiting.answered = true;
         Ok(Response::new(outcome_to_wire(outcome)))
     }
+
+    /// Returns the ID of the node with this name or ID, or the refusal for an unknown node.
+    async fn resolve_node(
+        &self,
+        node: &str,
+    ) -> Result<Result<model::NodeId, message::Outcome>, Status> {
+        let (reply, answer) = oneshot::channel();
+        let input = ToolInput::Resolve { node: node.to_owned(), reply };
+        self.inputs.send(input).await.map_err(ending)?;
+        Ok(answer.await.map_err(ending)?.ok_or_else(|| {
+            message::Outcome::refused(model::ExitCode::NoSuch, format!("node '{node}' is unknown"))
+        }))
+    }
+
+    /// Applies a change that may affect transient attributes. If the DC refuses its part of the
+    /// change, no attribute is set.
+    async fn apply_split(&self, change: message::Change) -> Result<Response<Outcome>, Status> {
+        self.published.caught_up.wait().await;
+        let document = Arc::clone(&self.published.document.borrow());
+        let caller = change.caller.clone();
+        let split = tokio::task::spawn_blocking(move || attribute_edits::split(&document, change));
+        let SplitChange { for_dc, attributes } = match split.await.map_err(ending)? {
+            Ok(parts) => parts,
+            Err(refusal) => return Ok(Response::new(outcome_to_wire(refusal))),
+        };
+        let mut changes = Vec::new();
+        for edit in &attributes {
+            let node = match self.resolve_node(&edit.node).await? {
+                Ok(node) => node,
+                Err(refusal) => return Ok(Response::new(outcome_to_wire(refusal))),
+            };
+            let (set, name, value) = (edit.set.clone(), edit.name.clone(), edit.value.clone());
+            changes.push(SetAttribute {
+                node,
+                set,
+                name,
+                value,
+                dampening_ms: None,
+                private: false,
+            });
+        }
+        if let Some(change) = for_dc {
+            let response = self.ask(ToolRequest::Change(change)).await?;
+            if changes.is_empty() || response.get_ref().code != model::ExitCode::Ok.code() {
+                return Ok(response);
+            }
+        }
+        let response = self.ask(ToolRequest::Attributes { caller, changes }).await?;
+        let _is_shown =
+            tokio::time::timeout(ATTRIBUTES_TIMEOUT, self.wait_until_shown(&attributes)).await;
+        Ok(response)
+    }
+
+    /// Waits until the published CIB has the results of `edits`, so that the tool's next query
+    /// finds them.
+    async fn wait_until_shown(&self, edits: &[AttributeEdit]) {
+        let mut documents = self.published.document.clone();
+        loop {
+            let document = Arc::clone(&documents.borrow_and_update());
+            let is_shown = edits.iter().all(|edit| edit.is_shown_in(&document));
+            if is_shown || documents.changed().await.is_err() {
+                return;
+            }
+        }
+    }
 }
 
 #[tonic::async_trait]
@@ -320,10 +392,14 @@ impl Cluster for Tools {
     async fn apply(&self, request: Request<Change>) -> Result<Response<Outcome>, Status> {
         let peer = LocalUser::of(request.extensions())?;
         let mut change = request.into_inner();
-        // Only identify the caller here. The DC checks the permissions, against the CIB that the
+        // Only identify the caller here. The permissions are checked against the CIB that the
         // change is applied to.
         change.caller = Some(self.resolve_caller(peer, change.caller).await?.0);
-        self.ask(ToolRequest::Change(change_from_wire(change))).await
+        let change = change_from_wire(change);
+        if attribute_edits::may_have_attributes(&change) {
+            return self.apply_split(change).await;
+        }
+        self.ask(ToolRequest::Change(change)).await
     }
 
     async fn act(&self, request: Request<Action>) -> Result<Response<Outcome>, Status> {
@@ -419,13 +495,9 @@ impl Cluster for Tools {
             }
             return Ok(Response::new(crate::wire::attribute_reply(found)));
         }
-        let (reply, answer) = oneshot::channel();
-        let input = ToolInput::Resolve { node: request.node.clone(), reply };
-        self.inputs.send(input).await.map_err(ending)?;
-        let Some(node) = answer.await.map_err(ending)? else {
-            let text = format!("node '{}' is unknown", request.node);
-            let outcome = message::Outcome::refused(model::ExitCode::NoSuch, text);
-            return Ok(Response::new(crate::wire::attribute_reply(Err(outcome))));
+        let node = match self.resolve_node(&request.node).await? {
+            Ok(node) => node,
+            Err(refusal) => return Ok(Response::new(crate::wire::attribute_reply(Err(refusal)))),
         };
         let (caller, change) = attribute_request(node, request);
         let request = match keeps_value {
