@@ -17,7 +17,14 @@ set -e
 apt-get install -y lvm2 psmisc
 cat > /etc/drbd.d/global_common.conf <<END
 global { usage-count no; }
-common { net { protocol C; } }
+common {
+    net { protocol C; }
+    disk { fencing resource-and-stonith; }
+    handlers {
+        fence-peer "/usr/lib/drbd/crm-fence-peer.sh";
+        after-resync-target "/usr/lib/drbd/crm-unfence-peer.sh";
+    }
+}
 END
 cat > /etc/drbd.d/data.res <<END
 resource data {
@@ -92,6 +99,9 @@ const ALL_RUN: &str = "[ $(pcs status resources | grep -c Started) = 4 ]";
 
 /// A command that succeeds if the DRBD disks of both hosts are up to date.
 const REPLICATES: &str = "grep -q 'cs:Connected.*ds:UpToDate/UpToDate' /proc/drbd";
+
+/// A command that succeeds if DRBD's fence handler keeps no host from being promoted.
+const MAY_PROMOTE: &str = "! cibadmin --query --scope constraints | grep -q drbd-fence-by-handler";
 
 /// A script that continuously inserts rows and records each acknowledged one.
 const WRITE: &str = r#"
@@ -192,6 +202,7 @@ fn recover_from_failures(hosts: &mut [KernelHost]) -> Result<(), LabError> {
 fn fail_over(hosts: &mut [KernelHost], client: &mut KernelHost) -> Result<Duration, LabError> {
     let home = wait_for_active_host(hosts)?;
     let (next, former) = (1 - home, hosts[home].boot_id());
+    until(&mut hosts[next], MAY_PROMOTE)?;
     let began = Instant::now();
     hosts[home].power_off();
     until(&mut hosts[next], "ip address show eth0 | grep -q 172.25.0.100")?;
