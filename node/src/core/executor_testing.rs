@@ -19,7 +19,7 @@ pub(super) struct Executor {
     pub(super) reports: u64,
     pub(super) calls: i64,
     /// The transition keys of the operations that have run.
-    transition_keys: BTreeSet<String>,
+    pub(super) transition_keys: BTreeSet<String>,
     /// `true` if the executor ignores all commands.
     pub(super) unresponsive: bool,
     /// The resources whose stop fails.
