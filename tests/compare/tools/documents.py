@@ -14,6 +14,7 @@ IGNORED_VALUES = {
     ("*", "crm_feature_set"),
     ("*", "crm-debug-origin"),
     ("*", "feature_set"),
+    ("cib", "num_updates"),
     ("pacemaker-result", "api-version"),
     ("status", "message"),
     ("crm_mon", "version"),
@@ -97,7 +98,9 @@ class Comparison:
 
 
 def children(element: Element) -> list[Element]:
-    return [child for child in element if child.tag != "errors"]
+    found = [child for child in element if child.tag != "errors"]
+    # The original lists tickets in the order of a hash table.
+    return sorted(found, key=label) if element.tag == "tickets" else found
 
 
 def label(element: Element) -> str:
