@@ -11,7 +11,7 @@ use crate::core::{Outcome, timed_out};
 use crate::paths::Paths;
 
 /// The Pacemaker feature set reported to agents, some of which change behavior based on it.
-const FEATURE_SET: &str = "3.20.5";
+const FEATURE_SET: &str = model::FEATURE_SET;
 
 /// The location of a resource agent.
 #[derive(Clone, Debug, PartialEq, Eq)]

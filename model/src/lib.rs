@@ -56,3 +56,7 @@ pub use view::{Member, View};
 pub fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
+
+/// The Pacemaker feature set that Systole supports. It determines the format of the operation
+/// history, and some agents and clients change their behavior based on it.
+pub const FEATURE_SET: &str = "3.20.5";

@@ -86,7 +86,7 @@ impl ClusterSnapshot {
             // Default to Systole's own feature set, because only nodes that run Systole can be
             // members.
             if node.online && node.kind == NodeKind::Member {
-                node.feature_set.get_or_insert_with(|| cib::edit::FEATURE_SET.to_owned());
+                node.feature_set.get_or_insert_with(|| model::FEATURE_SET.to_owned());
             }
         }
         self.summary.dc_version.get_or_insert_with(|| info.version.clone());

@@ -6,7 +6,7 @@ use cib::{Content, Element};
 use model::{AgentAction, ExecStatus, OpRecord, OperationName, ResourceId};
 
 /// The Pacemaker feature set whose history format is used.
-pub const FEATURE_SET: &str = "3.20.5";
+pub const FEATURE_SET: &str = model::FEATURE_SET;
 
 /// Returns `true` for a probe, which is a non-recurring monitor.
 pub fn is_probe(record: &OpRecord) -> bool {
