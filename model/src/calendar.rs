@@ -271,6 +271,11 @@ fn parse_offset(text: &str) -> Option<i64> {
 impl Duration {
     /// Parses a duration such as `P1Y2M3DT4H5M6S` or `P2W`.
     pub fn parse(text: &str) -> Option<Self> {
+        Self::parse_signed(text).filter(|_| !text.contains('-'))
+    }
+
+    /// Like [`Self::parse`], but each number may be negative, as in `P1M-2D`.
+    pub fn parse_signed(text: &str) -> Option<Self> {
         let mut rest = text.trim().strip_prefix('P')?;
         let mut duration = Self::default();
         let mut in_time = false;
@@ -280,9 +285,11 @@ impl Duration {
                 (in_time, rest) = (true, time);
                 continue;
             }
+            let sign = if rest.starts_with('-') { -1 } else { 1 };
+            rest = rest.strip_prefix('-').unwrap_or(rest);
             let digits = rest.find(|c: char| !c.is_ascii_digit())?;
             // Limit the number of digits so that the arithmetic cannot overflow.
-            let count = number(&rest[..digits], 1..=12)?;
+            let count = sign * number(&rest[..digits], 1..=12)?;
             let unit = rest[digits..].chars().next()?;
             match (unit, in_time) {
                 ('Y', false) => duration.years = count,
@@ -297,10 +304,10 @@ impl Duration {
             parts += 1;
             rest = &rest[digits + unit.len_utf8()..];
         }
-        let bounded = duration.years < 10_000
-            && duration.months < 120_000
-            && duration.days < 3_660_000
-            && duration.seconds < 320_000_000_000;
+        let bounded = duration.years.abs() < 10_000
+            && duration.months.abs() < 120_000
+            && duration.days.abs() < 3_660_000
+            && duration.seconds.abs() < 320_000_000_000;
         (parts > 0 && bounded).then_some(duration)
     }
 }
@@ -328,12 +335,10 @@ impl fmt::Display for Duration {
             return Ok(());
         }
         f.write_str(&plural(self.seconds, "second"))?;
-        if self.seconds >= 60 {
-            let split = [
-                (self.seconds / 3600, "hour"),
-                (self.seconds / 60 % 60, "minute"),
-                (self.seconds % 60, "second"),
-            ];
+        let length = self.seconds.abs();
+        if length >= 60 {
+            let split =
+                [(length / 3600, "hour"), (length / 60 % 60, "minute"), (length % 60, "second")];
             let parts: Vec<String> = split
                 .into_iter()
                 .filter(|(count, _)| *count != 0)
@@ -477,7 +482,7 @@ mod tests {
         ] {
             assert_eq!(Duration::parse(text).unwrap().to_string(), expected, "{text}");
         }
-        for text in ["", "P", "-P1D", "PT1.5S", "P1S", "banana", "P99999999999999Y"] {
+        for text in ["", "P", "-P1D", "P-1D", "PT1.5S", "P1S", "banana", "P99999999999999Y"] {
             assert_eq!(Duration::parse(text), None, "{text}");
         }
     }

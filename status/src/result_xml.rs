@@ -14,9 +14,10 @@ pub fn envelope(
     code: ExitCode,
     errors: &str,
 ) -> Element {
+    let words: Vec<String> = arguments.iter().map(String::as_str).map(quoted).collect();
     let mut result = Element::new("pacemaker-result")
         .with("api-version", API_VERSION)
-        .with("request", format!("{tool} {}", arguments.join(" ")).trim_end());
+        .with("request", format!("{tool} {}", words.join(" ")).trim_end());
     for part in parts {
         result.push(part);
     }
@@ -33,6 +34,15 @@ pub fn envelope(
     }
     result.push(status);
     result
+}
+
+/// Quotes an argument that contains a space.
+fn quoted(argument: &str) -> String {
+    if argument.contains(' ') {
+        format!("'{}'", argument.replace('\'', "\\'"))
+    } else {
+        argument.to_owned()
+    }
 }
 
 /// Creates an element that contains only text.

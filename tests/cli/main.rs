@@ -59,5 +59,6 @@ mod shared_parts;
 mod simulate;
 mod single_answers;
 mod skipping;
+mod small_tools;
 mod tickets;
 mod tools;

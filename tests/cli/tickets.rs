@@ -1,5 +1,5 @@
-//! Tests `crm_ticket` on a file. The expected output comes from Pacemaker 2.1.5, except where that
-//! version drops a part of the command.
+//! Tests `crm_ticket` on a file. The expected output comes from Pacemaker 2.1.5 and 3.0.0, except
+//! where they drop a part of the command.
 
 use crate::home::TestDir;
 
@@ -52,8 +52,8 @@ fn all_changes_of_one_call_are_applied_or_none() {
         ("-g -r -f", "--grant cannot be combined with --revoke", 64),
         ("-a -s", "--standby cannot be combined with --activate", 64),
         ("-a -C", "--cleanup cannot be combined", 64),
-        ("-a -S granted -v true", "please specify --force", 4),
-        ("-a -D granted", "please specify --force", 4),
+        ("-a -S granted -v true", "please specify --force", 107),
+        ("-a -D granted", "please specify --force", 107),
     ] {
         let output = ticket(&home, &format!("-t T {arguments}"));
         assert!(output.contains(error) && output.ends_with(&format!("exit {code}\n")), "{output}");
@@ -82,4 +82,21 @@ fn a_grant_or_revocation_of_an_unknown_ticket_suggests_a_known_one() {
         assert!(output.ends_with("affects no resource; did you mean 'shop'?\n"), "{output}");
     }
     assert_eq!(ticket(&home, "-w"), "shop\nshops\nshpo\n");
+}
+
+#[test]
+fn queries_and_errors_have_an_xml_form() {
+    let home = TestDir::new();
+    assert_eq!(ticket(&home, "-t T -s -S owner -v 7"), "");
+    for (arguments, expected) in [
+        ("-l", r#"<ticket id="T" status="revoked" standby="true" owner="7"/>"#),
+        ("-q", r#"<ticket id="T" standby="true" owner="7"/>"#),
+        ("-t T -G owner", r#"<attribute name="owner" value="7"/>"#),
+        ("-t T -g", r#"<status code="107" "#),
+        ("-t U -D owner", r#"<status code="105" "#),
+        ("-t U -C -f", r#"<status code="0" "#),
+    ] {
+        let output = ticket(&home, &format!("{arguments} --output-as=xml"));
+        assert!(output.contains(expected), "{arguments}: {output}");
+    }
 }

@@ -60,6 +60,9 @@ impl ToolOutput {
 /// The Pacemaker version with which these tools are compatible.
 pub(crate) const VERSION_NUMBER: &str = "3.0.1";
 
+/// The name of this build, which the tools report beside the version.
+pub(crate) const BUILD_NAME: &str = concat!("systole-", env!("CARGO_PKG_VERSION"));
+
 /// The output of `--version`.
 pub(crate) const VERSION: &str = concat!(
     "Pacemaker 3.0.1 (Systole ",

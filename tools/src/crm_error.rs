@@ -8,7 +8,7 @@ use nix::errno::Errno;
 use status::exit_codes::{EXITS, exit_status};
 
 use super::answer::ToolOutput;
-use super::frame;
+use super::frame::{self, Reply};
 use super::options::{Spec, Takes};
 
 const SPECS: [Spec; 9] = [
@@ -27,7 +27,13 @@ const SPECS: [Spec; 9] = [
 type Row = (i32, &'static str, &'static str);
 
 /// Pacemaker's standard return codes (`pcmk_rc_*`).
-const RETURN_CODES: [Row; 34] = [
+const RETURN_CODES: [Row; 40] = [
+    (-1039, "pcmk_rc_compression", "Compression/decompression error"),
+    (-1038, "pcmk_rc_ns_resolution", "Nameserver resolution error"),
+    (-1037, "pcmk_rc_no_transaction", "No active transaction found"),
+    (-1036, "pcmk_rc_bad_xml_patch", "Bad XML patch format"),
+    (-1035, "pcmk_rc_bad_input", "Bad input value provided"),
+    (-1034, "pcmk_rc_disabled", "Disabled"),
     (-1033, "pcmk_rc_duplicate_id", "Two or more XML elements have the same ID"),
     (-1032, "pcmk_rc_unpack_error", "Unable to parse CIB XML"),
     (-1031, "pcmk_rc_invalid_transition", "Cluster simulation produced invalid transition"),
@@ -109,34 +115,42 @@ fn answer(arguments: &[String]) -> ToolOutput {
         None => Kind::Legacy,
     };
     let with_name = options.has("name");
-    if options.has("list") || options.words.is_empty() {
-        return ToolOutput::text(list(kind, with_name));
-    }
     let xml = match frame::wants_xml(&options) {
         Ok(xml) => xml,
         Err(answer) => return answer,
     };
+    let reply = if options.has("list") || options.words.is_empty() {
+        list(kind, with_name)
+    } else {
+        describe(kind, with_name, &options.words)
+    };
+    reply.render("crm_error", arguments, xml)
+}
+
+fn describe(kind: Kind, with_name: bool, words: &[String]) -> Reply {
     let mut parts = Vec::new();
     let mut out = String::new();
-    for word in &options.words {
+    for word in words {
         let Ok(number) = word.parse::<i32>() else {
-            return ToolOutput::fail(
-                ExitCode::Usage,
-                format!("crm_error: `{word}` is not a number"),
-            );
+            let text = format!("crm_error: `{word}` is not a number");
+            return ToolOutput::fail(ExitCode::Usage, text).into();
         };
         let (name, text) = look_up(kind, number);
-        let mut element = Element::new("result-code").with("code", number.to_string());
-        if with_name {
-            element.set("name", name.as_str());
-        }
-        parts.push(element.with("description", text.as_str()));
+        parts.push(element(number, with_name.then_some(name.as_str()), &text));
         let _infallible = match with_name {
             true => writeln!(out, "{name} - {text}"),
             false => writeln!(out, "{text}"),
         };
     }
-    if xml { frame::xml("crm_error", arguments, parts) } else { ToolOutput::text(out) }
+    Reply::new(out, parts)
+}
+
+fn element(number: i32, name: Option<&str>, description: &str) -> Element {
+    let mut element = Element::new("result-code").with("code", number.to_string());
+    if let Some(name) = name {
+        element.set("name", name);
+    }
+    element.with("description", description)
 }
 
 /// Returns the operating system's message for an error, without the `(os error N)` suffix.
@@ -152,8 +166,9 @@ fn system(number: i32) -> Option<(String, String)> {
         return None;
     }
     let errno = Errno::from_raw(number);
+    let name = if errno == Errno::EDEADLK { "EDEADLOCK".to_owned() } else { format!("{errno:?}") };
     (errno != Errno::UnknownErrno)
-        .then(|| (format!("{errno:?}"), text_of(&std::io::Error::from_raw_os_error(number))))
+        .then(|| (name, text_of(&std::io::Error::from_raw_os_error(number))))
 }
 
 fn in_table(table: &[Row], number: i32) -> Option<(String, String)> {
@@ -176,7 +191,7 @@ fn look_up(kind: Kind, number: i32) -> (String, String) {
     found.unwrap_or_else(|| ("Unknown".to_owned(), format!("Unknown error {number}")))
 }
 
-fn list(kind: Kind, with_name: bool) -> String {
+fn list(kind: Kind, with_name: bool) -> Reply {
     let (table, system_max): (&[Row], i32) = match kind {
         Kind::Exit => (&EXITS[..EXITS.len() - 1], 0),
         Kind::Return => (&RETURN_CODES, 133),
@@ -188,13 +203,15 @@ fn list(kind: Kind, with_name: bool) -> String {
         .chain((1..=system_max).filter_map(|n| system(n).map(|(name, text)| (n, name, text))))
         .collect();
     rows.sort();
-    rows.iter().fold(String::new(), |mut out, (number, name, text)| {
+    let parts = rows.iter().map(|row| element(row.0, with_name.then_some(row.1.as_str()), &row.2));
+    let out = rows.iter().fold(String::new(), |mut out, (number, name, text)| {
         let _infallible = match with_name {
             true => writeln!(out, "{number:>5}: {name:<26}  {text}"),
             false => writeln!(out, "{number:>5}: {text}"),
         };
         out
-    })
+    });
+    Reply::new(out, parts.collect())
 }
 
 const USAGE: &str = "\
@@ -211,6 +228,7 @@ Application Options:
   -l, --list             Show all known errors (also when no code is given)
   -X, --exit             Interpret as exit code rather than legacy function return value
   -r, --rc               Interpret as return code rather than legacy function return value
+      --output-as=FORMAT text or xml
 ";
 
 #[cfg(test)]
@@ -234,9 +252,6 @@ mod tests {
         assert_eq!(run_with(&["--", "-203"]), "Update does not conform to the configured schema\n");
         assert_eq!(run_with(&["1000"]), "Unknown error 1000\n");
         assert!(run_with(&["-l", "-X"]).starts_with("    0: OK\n    1: Error occurred\n"));
-        assert!(
-            run_with(&["-l", "-r"])
-                .starts_with("-1033: Two or more XML elements have the same ID\n")
-        );
+        assert!(run_with(&["-l", "-r"]).starts_with("-1039: Compression/decompression error\n"));
     }
 }

@@ -42,6 +42,13 @@ fn fail(code: ExitCode, text: impl std::fmt::Display) -> ToolOutput {
 fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
     let options = frame::options(TOOL, arguments, &SPECS, USAGE)?;
     let xml = frame::wants_xml(&options)?;
+    let (output, elements) =
+        check_all(&options).map_err(|error| frame::failed(TOOL, arguments, xml, error))?;
+    Ok(if xml { frame::with_status(TOOL, arguments, elements, output) } else { output })
+}
+
+/// Checks the rules of the command line, and returns the results as text and as XML.
+fn check_all(options: &Options) -> Result<(ToolOutput, Vec<Element>), ToolOutput> {
     if !options.has("check") {
         return Err(fail(ExitCode::Usage, "No mode operation given"));
     }
@@ -56,7 +63,7 @@ fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
         Some(text) => status::typed_time::moment(text, present)
             .ok_or_else(|| fail(ExitCode::DataErr, format!("Invalid date specified: '{text}'")))?,
     };
-    let document = document(&options)?;
+    let document = document(options)?;
     let mut output = ToolOutput::default();
     let mut elements = Vec::new();
     for id in rules {
@@ -82,7 +89,7 @@ fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
         // With several rules, the last one determines the exit status.
         output.code = Some(code);
     }
-    Ok(if xml { frame::with_status(TOOL, arguments, elements, output) } else { output })
+    Ok((output, elements))
 }
 
 fn document(options: &Options) -> Result<Element, ToolOutput> {

@@ -4,17 +4,22 @@ use std::path::Path;
 use std::process::Command;
 
 use cib::edit::{self, Request, Target};
-use cib::patch;
+use cib::{Element, patch};
 use model::ExitCode;
 
 use client::cib_source::{self, CibSource, SourceError};
 
-use super::answer::{ToolOutput, VERSION};
+use super::answer::ToolOutput;
+use super::frame::{self, Reply, with_text};
 use super::options::{Options, Spec, Takes};
 use super::patch_text;
 
-const SPECS: [Spec; 19] = [
-    ('?', "help", Takes::Nothing),
+const TOOL: &str = "crm_shadow";
+
+const SPECS: [Spec; 21] = [
+    ('h', "help", Takes::Nothing),
+    ('?', "help-all", Takes::Nothing),
+    (' ', "output-as", Takes::Value),
     ('$', "version", Takes::Nothing),
     ('V', "verbose", Takes::Nothing),
     ('w', "which", Takes::Nothing),
@@ -51,40 +56,35 @@ const COMMANDS: [&str; 11] = [
 
 /// Runs `crm_shadow`.
 pub(crate) fn run(arguments: &[String]) -> ExitCode {
-    answer(arguments).print()
+    answer(arguments).unwrap_or_else(|answer| answer).print()
 }
 
-fn answer(arguments: &[String]) -> ToolOutput {
-    let options = match Options::parse(arguments, &SPECS) {
-        Ok(options) => options,
-        Err(error) => return usage(&format!("crm_shadow: {error}\n")),
-    };
-    if options.has("help") {
-        return ToolOutput::text(USAGE);
+fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
+    let options = frame::options(TOOL, arguments, &SPECS, USAGE)?;
+    let xml = frame::wants_xml(&options)?;
+    let refuse = |text: &str| frame::failed(TOOL, arguments, xml, usage(text));
+    if let Some(word) = options.words.first() {
+        return Err(refuse(&format!("unexpected argument '{word}'")));
     }
-    if options.has("version") {
-        return ToolOutput::text(VERSION);
-    }
-    let Some(command) = options.last_of(&COMMANDS) else { return usage("") };
-    let done = match command {
-        "create" | "create-empty" | "reset" | "switch" => {
-            prepare_shadow(command, &options).and_then(|text| enter(&options, command, text))
-        }
-        "commit" => commit(&options),
-        "delete" => delete(&options),
-        _ => on_active(command),
+    let command = options.last_of(&COMMANDS).ok_or_else(|| refuse("no query or command given"))?;
+    let (done, is_interactive) = match command {
+        "create" | "create-empty" | "reset" | "switch" => (
+            prepare_shadow(command, &options).and_then(|text| enter(&options, command, text)),
+            !options.has("batch"),
+        ),
+        "commit" => (commit(&options), false),
+        "delete" => (delete(&options), false),
+        _ => (on_active(command), command == "edit"),
     };
-    done.unwrap_or_else(|answer| answer)
+    let reply = done.map_err(|error| frame::failed(TOOL, arguments, xml, error))?;
+    // The output belongs to the shell or the editor, so no XML follows it.
+    Ok(reply.render(TOOL, arguments, xml && !is_interactive))
 }
 
-type Done = Result<ToolOutput, ToolOutput>;
+type Done = Result<Reply, ToolOutput>;
 
-fn usage(first: &str) -> ToolOutput {
-    ToolOutput {
-        err: format!("{first}{USAGE}"),
-        code: Some(ExitCode::Usage),
-        ..ToolOutput::default()
-    }
+fn usage(error: &str) -> ToolOutput {
+    ToolOutput::fail(ExitCode::Usage, format!("{TOOL}: {error}\n{}", USAGE.trim_end()))
 }
 
 fn failed(error: &SourceError) -> ToolOutput {
@@ -127,34 +127,42 @@ fn open_real_cib() -> Result<CibSource, ToolOutput> {
 fn on_active(command: &str) -> Done {
     let name = active()?;
     let path = cib_source::shadow_path(&name);
+    let element = Element::new("shadow").with("instance", &name);
     if command == "which" {
-        return Ok(ToolOutput::text(format!("{name}\n")));
+        return Ok(Reply::new(format!("{name}\n"), vec![element]));
     }
     if command == "file" {
-        return Ok(ToolOutput::text(format!("{}\n", path.display())));
+        let file = path.display().to_string();
+        return Ok(Reply::new(format!("{file}\n"), vec![element.with("file", &file)]));
     }
     let shadow = cib_source::read(&path).map_err(|_| not_there(&name, &path))?;
     match command {
-        "display" => Ok(ToolOutput::text(shadow.to_xml())),
+        "display" => {
+            let text = shadow.to_xml();
+            let element = element.with_child(with_text("content", &text));
+            Ok(Reply::new(text, vec![element]))
+        }
         "diff" => {
             let now = open_real_cib()?.query().map_err(|error| failed(&error))?;
             let patchset = patch::diff(&now, &shadow);
             if patch::is_empty(&patchset) {
-                return Ok(ToolOutput::default());
+                return Ok(Reply::new("", vec![element]));
             }
-            let out = patch_text::render(&patchset);
-            Ok(ToolOutput { out, code: Some(ExitCode::Error), ..ToolOutput::default() })
+            let element = element.with_child(with_text("xml-patchset", &patchset.to_xml()));
+            let mut reply = Reply::new(patch_text::render(&patchset), vec![element]);
+            reply.output.code = Some(ExitCode::Error);
+            Ok(reply)
         }
         _ => edit_in_editor(&path),
     }
 }
 
 fn not_there(name: &str, path: &Path) -> ToolOutput {
-    let why = match std::fs::metadata(path) {
-        Err(error) => super::crm_error::text_of(&error),
-        Ok(_) => "it holds no configuration".to_owned(),
+    let (code, why) = match std::fs::metadata(path) {
+        Err(error) => (ExitCode::NoSuch, super::crm_error::text_of(&error)),
+        Ok(_) => (ExitCode::NoInput, "it holds no configuration".to_owned()),
     };
-    ToolOutput::fail(ExitCode::NoSuch, format!("Could not access shadow instance '{name}': {why}"))
+    ToolOutput::fail(code, format!("Could not access shadow instance '{name}': {why}"))
 }
 
 fn edit_in_editor(path: &Path) -> Done {
@@ -169,10 +177,10 @@ fn edit_in_editor(path: &Path) -> Done {
     let mut words = editor.split_whitespace();
     let program = words.next().unwrap_or_default();
     match Command::new(program).args(words).arg(path).status() {
-        Ok(status) if status.success() => Ok(ToolOutput::default()),
+        Ok(status) if status.success() => Ok(Reply::default()),
         Ok(status) => Err(ToolOutput::fail(ExitCode::OsErr, format!("{editor} failed: {status}"))),
         Err(error) => {
-            Err(ToolOutput::fail(ExitCode::OsErr, format!("could not start {editor}: {error}")))
+            Err(ToolOutput::fail(ExitCode::OsFile, format!("could not start {editor}: {error}")))
         }
     }
 }
@@ -181,7 +189,7 @@ fn edit_in_editor(path: &Path) -> Done {
 fn prepare_shadow(command: &'static str, options: &Options) -> Result<String, ToolOutput> {
     let name = validate_name(options.value(command).unwrap_or_default())?;
     let path = cib_source::shadow_path(name);
-    let store = |document: &cib::Element| {
+    let store = |document: &Element| {
         if let Some(directory) = path.parent() {
             // Ignore a failure to create the directory, because writing the file then reports it.
             let _made_or_there = std::fs::create_dir_all(directory);
@@ -201,7 +209,7 @@ fn prepare_shadow(command: &'static str, options: &Options) -> Result<String, To
     let mut message = String::new();
     match command {
         "create-empty" => {
-            let mut document = edit::empty();
+            let mut document = edit::empty().with("epoch", "0");
             if let Some(schema) = options.value("validate-with") {
                 document.set("validate-with", schema);
             }
@@ -210,8 +218,10 @@ fn prepare_shadow(command: &'static str, options: &Options) -> Result<String, To
             store(&document)?;
         }
         "create" | "reset" => {
+            // crmsh resets an existing copy without `--force`, as Pacemaker 2 allows.
             if command == "reset" && !path.exists() && !options.has("force") {
-                return Err(not_there(name, &path));
+                let code = Some(ExitCode::Usage);
+                return Err(ToolOutput { code, ..not_there(name, &path) });
             }
             store(&open_real_cib()?.query().map_err(|error| failed(&error))?)?;
         }
@@ -224,9 +234,9 @@ fn prepare_shadow(command: &'static str, options: &Options) -> Result<String, To
 /// Starts a shell that uses the shadow copy, or prints instructions with `--batch`.
 fn enter(options: &Options, command: &'static str, message: String) -> Done {
     let name = options.value(command).unwrap_or_default();
-    let mut out = message + "Setting up shadow instance\n";
+    let out = message + "Setting up shadow instance\n";
     if options.has("batch") {
-        out += match command {
+        let advice = match command {
             "switch" => {
                 "To switch to the named shadow instance, paste the following into your shell:\n"
             }
@@ -234,7 +244,8 @@ fn enter(options: &Options, command: &'static str, message: String) -> Done {
                 "A new shadow instance was created.  To begin using it paste the following into your shell:\n"
             }
         };
-        return Ok(ToolOutput::text(format!("{out}  CIB_shadow={name} ; export CIB_shadow\n")));
+        let advice = format!("{advice}  CIB_shadow={name} ; export CIB_shadow");
+        return Ok(Reply::new(format!("{out}{advice}\n"), vec![with_text("instruction", &advice)]));
     }
     let shell = std::env::var("SHELL").ok().filter(|shell| !shell.is_empty());
     let shell = shell.unwrap_or_else(|| "/bin/sh".to_owned());
@@ -244,9 +255,9 @@ fn enter(options: &Options, command: &'static str, message: String) -> Done {
         .env("PS1", format!("shadow[{name}] # "))
         .status();
     match status {
-        Ok(_) => Ok(ToolOutput::default()),
+        Ok(_) => Ok(Reply::default()),
         Err(error) => {
-            Err(ToolOutput::fail(ExitCode::OsErr, format!("could not start {shell}: {error}")))
+            Err(ToolOutput::fail(ExitCode::NoSuch, format!("could not start {shell}: {error}")))
         }
     }
 }
@@ -263,14 +274,13 @@ fn require_force(options: &Options) -> Result<(), ToolOutput> {
 }
 
 /// Returns a reminder to unset `CIB_shadow` if it still names this shadow copy.
-fn unset_reminder(name: &str) -> ToolOutput {
+fn unset_reminder(name: &str) -> Reply {
     if std::env::var("CIB_shadow").is_ok_and(|active| active == name) {
-        ToolOutput::text(
-            "Please remember to unset the CIB_shadow variable by pasting the following into your \
-             shell:\n  unset CIB_shadow\n",
-        )
+        let advice = "Please remember to unset the CIB_shadow variable by pasting the following \
+                      into your shell:\n  unset CIB_shadow";
+        Reply::new(format!("{advice}\n"), vec![with_text("instruction", advice)])
     } else {
-        ToolOutput::default()
+        Reply::default()
     }
 }
 
@@ -296,7 +306,8 @@ fn commit(options: &Options) -> Done {
         let text = format!("Could not commit shadow instance '{name}' to the CIB: {why}");
         ToolOutput::fail(error.code(), text)
     })?;
-    Ok(unset_reminder(name))
+    // The XML output has the reminder only after a deletion.
+    Ok(unset_reminder(name).output.into())
 }
 
 fn delete(options: &Options) -> Done {
@@ -320,7 +331,8 @@ instead of against a live cluster, so that changes can be looked at and tested f
 
 Usage: crm_shadow <query>|<command> [options]
 Options:
- -?, --help                This text
+ -h, --help                This text
+     --output-as=FORMAT    text or xml
  -$, --version             Version information
  -V, --verbose             Accepted
 

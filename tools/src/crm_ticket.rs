@@ -14,12 +14,14 @@ use status::summary_text;
 use client::cib_source::CibSource;
 
 use super::answer::ToolOutput;
+use super::booth_mode;
+use super::frame::{self, Reply};
 use super::options::{Options, Spec, Takes};
-use super::{booth_mode, frame};
 
 const TOOL: &str = "crm_ticket";
 
-const SPECS: [Spec; 26] = [
+const SPECS: [Spec; 27] = [
+    (' ', "output-as", Takes::Value),
     ('x', "xml-file", Takes::Value),
     ('h', "help", Takes::Nothing),
     ('?', "help-all", Takes::Nothing),
@@ -65,6 +67,13 @@ fn fail(code: ExitCode, text: impl std::fmt::Display) -> ToolOutput {
 
 fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
     let options = frame::options(TOOL, arguments, &SPECS, USAGE)?;
+    // Unlike most of Pacemaker's tools, this one has this status for an unknown format.
+    let xml = frame::wants_xml(&options)
+        .map_err(|output| ToolOutput { code: Some(ExitCode::NoSuch), ..output })?;
+    Ok(execute(&options, xml).unwrap_or_else(Reply::from).render(TOOL, arguments, xml))
+}
+
+fn execute(options: &Options, xml: bool) -> Result<Reply, ToolOutput> {
     let changes = options.last_of(&CHANGES).is_some();
     let query = options.last_of(&QUERIES);
     match (query, changes) {
@@ -81,11 +90,11 @@ fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
         CibSource::open_named(options.value("xml-file")).map_err(|error| not_connected(&error))?;
     let document = source.query().map_err(|error| not_connected(&error))?;
     match query {
-        None => change(&options, &mut source, &document),
-        Some("query-xml") => query_xml(&options, &document),
-        Some("constraints") => constraints(&options, &document),
-        Some("get-attr" | "get-attribute") => get(&options, &document),
-        Some(command) => show(&options, &document, command),
+        None => change(options, xml, &mut source, &document).map(Reply::from),
+        Some("query-xml") => query_xml(options, &document),
+        Some("constraints") => constraints(options, &document),
+        Some("get-attr" | "get-attribute") => get(options, &document),
+        Some(command) => show(options, &document, command),
     }
 }
 
@@ -108,11 +117,12 @@ fn ticket_ids(document: &Element) -> BTreeSet<&str> {
     tickets::states(document).filter_map(Element::id).chain(needed).collect()
 }
 
-fn required_ticket(options: &Options) -> Result<&str, ToolOutput> {
+/// Returns the value of `--ticket`, or else an error with the exit status `code`.
+fn required_ticket(options: &Options, code: ExitCode) -> Result<&str, ToolOutput> {
     options
         .value("ticket")
         .filter(|id| !id.is_empty())
-        .ok_or_else(|| fail(ExitCode::Usage, "Must supply ticket ID with -t"))
+        .ok_or_else(|| fail(code, "Must supply ticket ID with -t"))
 }
 
 /// Formats a ticket attribute's value, showing times as dates.
@@ -125,18 +135,44 @@ fn readable(key: &str, value: &str) -> String {
     }
 }
 
-fn show(options: &Options, document: &Element, command: &str) -> Result<ToolOutput, ToolOutput> {
+/// Wraps `ticket` elements in a `tickets` element, unless there are none.
+fn listed(all: impl IntoIterator<Item = Element>) -> Vec<Element> {
+    let list = all.into_iter().fold(Element::new("tickets"), Element::with_child);
+    let is_empty = list.children().next().is_none();
+    if is_empty { Vec::new() } else { vec![list] }
+}
+
+/// Builds the `ticket` element of `--info`, `--details` and `--raw`.
+fn summary(id: &str, state: &TicketAttributes) -> Element {
+    let mut ticket = Element::new("ticket")
+        .with("id", id)
+        .with("status", if state.is_granted() { "granted" } else { "revoked" })
+        .with("standby", state.is_standby().to_string());
+    if let Some(seconds) = state.get(LAST_GRANTED).and_then(|last| last.parse().ok()) {
+        ticket.set(LAST_GRANTED, summary_text::time(seconds));
+    }
+    for (key, value) in state.iter() {
+        if key != EXPIRES && ticket.get(key).is_none() {
+            ticket.set(key, value);
+        }
+    }
+    ticket
+}
+
+fn show(options: &Options, document: &Element, command: &str) -> Result<Reply, ToolOutput> {
     let mut ids = ticket_ids(document);
     if let Some(wanted) = options.value("ticket") {
         ids = BTreeSet::from([ids.take(wanted).ok_or_else(|| no_such_ticket(wanted))?]);
     }
     let mut text = String::new();
+    let mut summaries = Vec::new();
     for id in ids {
+        let state = tickets::find(document, id).unwrap_or_default();
+        summaries.push(summary(id, &state));
         if command == "raw" {
             let _infallible = writeln!(text, "{id}");
             continue;
         }
-        let state = tickets::find(document, id).unwrap_or_default();
         let granted = if state.is_granted() { "granted" } else { "revoked" };
         let standby = if state.is_standby() { "[standby]" } else { "         " };
         let mut line = format!("{id}\t{granted} {standby}");
@@ -153,50 +189,64 @@ fn show(options: &Options, document: &Element, command: &str) -> Result<ToolOutp
         }
         let _infallible = writeln!(text, "{}", line.trim_end());
     }
-    Ok(ToolOutput::text(text))
+    Ok(Reply::new(text, listed(summaries)))
 }
 
-fn query_xml(options: &Options, document: &Element) -> Result<ToolOutput, ToolOutput> {
-    let found = match options.value("ticket") {
-        Some(id) => tickets::states(document).find(|state| state.id() == Some(id)),
+fn query_xml(options: &Options, document: &Element) -> Result<Reply, ToolOutput> {
+    let selected = options.value("ticket");
+    let states: Vec<&Element> = tickets::states(document)
+        .filter(|state| selected.is_none() || state.id() == selected)
+        .collect();
+    let found = match selected {
+        Some(_) => states.first().copied(),
         None => document.at(&["status", "tickets"]),
     };
     let none = || fail(ExitCode::NoSuch, "Could not query ticket XML: No such device or address");
-    Ok(ToolOutput::text(format!("State XML:\n\n{}", found.ok_or_else(none)?.to_xml())))
+    let text = format!("State XML:\n\n{}", found.ok_or_else(none)?.to_xml());
+    let renamed = states.into_iter().map(|state| {
+        let mut ticket = state.clone();
+        ticket.rename("ticket");
+        ticket
+    });
+    Ok(Reply::new(text, listed(renamed)))
 }
 
-fn constraints(options: &Options, document: &Element) -> Result<ToolOutput, ToolOutput> {
+fn constraints(options: &Options, document: &Element) -> Result<Reply, ToolOutput> {
     let selected = options.value("ticket");
-    let found: Vec<&Element> = ticket_constraints(document)
-        .filter(|constraint| selected.is_none_or(|id| constraint.get("ticket") == Some(id)))
-        .collect();
-    let xml = match found.as_slice() {
-        [] => {
-            return Err(fail(
-                ExitCode::NoSuch,
-                "Could not show ticket constraints: No such device or address",
-            ));
+    let mut text = "Constraints XML:\n\n".to_owned();
+    let mut all = Vec::new();
+    let mut resources = Element::new("resources");
+    for constraint in ticket_constraints(document) {
+        let id = constraint.get("ticket").unwrap_or_default();
+        if selected.is_some_and(|selected| selected != id) {
+            continue;
         }
-        [one] => one.to_xml(),
-        several => {
-            let mut all = Element::new("xpath-query");
-            for one in several {
-                all.push((*one).clone());
-            }
-            all.to_xml()
+        text.push_str(&constraint.to_xml());
+        let list = Element::new("constraints").with_child(constraint.clone());
+        all.push(Element::new("ticket").with("id", id).with_child(list));
+        if let Some(resource) = constraint.get("rsc") {
+            resources.push(Element::new("resource").with("id", resource));
         }
-    };
-    Ok(ToolOutput::text(format!("Constraints XML:\n\n{xml}")))
+    }
+    if all.is_empty() {
+        let why = "Could not show ticket constraints: No such device or address";
+        return Err(fail(ExitCode::NoSuch, why));
+    }
+    let mut parts = listed(all);
+    parts.push(resources);
+    Ok(Reply::new(text, parts))
 }
 
-fn get(options: &Options, document: &Element) -> Result<ToolOutput, ToolOutput> {
-    let id = required_ticket(options)?;
+fn get(options: &Options, document: &Element) -> Result<Reply, ToolOutput> {
+    let id = required_ticket(options, ExitCode::NoSuch)?;
     let key = options.value("get-attr").or(options.value("get-attribute")).unwrap_or_default();
     let state = tickets::states(document).find(|state| state.id() == Some(id));
-    match state.and_then(|state| state.get(key)).or(options.value("default")) {
-        Some(value) => Ok(ToolOutput::text(format!("{value}\n"))),
-        None => Err(ToolOutput { code: Some(ExitCode::NoSuch), ..ToolOutput::default() }),
-    }
+    let Some(value) = state.and_then(|state| state.get(key)).or(options.value("default")) else {
+        return Err(ToolOutput { code: Some(ExitCode::NoSuch), ..ToolOutput::default() });
+    };
+    let attribute = Element::new("attribute").with("name", key).with("value", value);
+    let ticket = Element::new("ticket").with("id", id).with_child(attribute);
+    Ok(Reply::new(format!("{value}\n"), listed([ticket])))
 }
 
 /// Returns the warning for a grant without `--force`. Only an operator can know whether another
@@ -221,7 +271,7 @@ fn revoke_warning(id: &str) -> String {
 
 /// Collects all changes of the command line into one edit.
 fn edit_of(options: &Options) -> Result<TicketEdit, ToolOutput> {
-    let mut edit = TicketEdit::setting(required_ticket(options)?, &[]);
+    let mut edit = TicketEdit::setting(required_ticket(options, ExitCode::Usage)?, &[]);
     for (one, other) in [("grant", "revoke"), ("standby", "activate")] {
         if options.has(one) && options.has(other) {
             return Err(fail(
@@ -263,9 +313,10 @@ fn edit_of(options: &Options) -> Result<TicketEdit, ToolOutput> {
     }
 }
 
-/// Refuses a grant or revocation without `--force`. booth 1.0 relies on the exit status.
+/// Refuses a grant or revocation without `--force`.
 fn require_force(
     options: &Options,
+    xml: bool,
     edit: &TicketEdit,
     state: Option<&TicketAttributes>,
 ) -> Result<(), ToolOutput> {
@@ -274,15 +325,21 @@ fn require_force(
         return Ok(());
     }
     let warning = if edit.grants() { grant_warning } else { revoke_warning };
-    let (out, err) = match edit.cleanup {
+    let (out, err) = match edit.cleanup || xml {
         true => (String::new(), warning(&edit.ticket)),
         false => (warning(&edit.ticket), format!("{TOOL}: Ticket modification not allowed\n")),
     };
-    Err(ToolOutput { out, err, code: Some(ExitCode::InsufficientPriv) })
+    // booth 1.0 tries a plain `--grant` at its start, and relies on the status of Pacemaker 2.
+    let code = match edit.cleanup || (options.has("grant") && !xml) {
+        true => ExitCode::InsufficientPriv,
+        false => ExitCode::Unsafe,
+    };
+    Err(ToolOutput { out, err, code: Some(code) })
 }
 
 fn change(
     options: &Options,
+    xml: bool,
     source: &mut CibSource,
     document: &Element,
 ) -> Result<ToolOutput, ToolOutput> {
@@ -290,9 +347,12 @@ fn change(
     let id = edit.ticket.clone();
     let state = tickets::find(document, &id);
     if edit.cleanup && !ticket_ids(document).contains(id.as_str()) {
-        return Err(no_such_ticket(&id));
+        return options.has("force").then(ToolOutput::default).ok_or_else(|| no_such_ticket(&id));
     }
-    require_force(options, &edit, state.as_ref())?;
+    require_force(options, xml, &edit, state.as_ref())?;
+    if state.is_none() && edit.set.is_empty() && !edit.delete.is_empty() {
+        return Err(fail(ExitCode::NoSuch, format!("Ticket '{id}' has no attributes")));
+    }
     let now = WallTime(Timestamp::now().as_millisecond());
     edit.manual = source.is_live() && booth_mode::is_manual(&edit, state.as_ref(), now);
     let warning = source.change_ticket(&edit, now).map_err(|error| {
@@ -374,6 +434,7 @@ Options:
  -d, --default=VALUE     With -G: shown where there is none
  -f, --force             Confirm a grant, a revocation, or the cleanup of a granted ticket
  -x, --xml-file=FILE     Use this CIB instead of the running cluster
+     --output-as=FORMAT  text or xml
  -h, --help              This text
  -$, --version           Version information
 ";
@@ -394,7 +455,8 @@ mod tests {
             let words: Vec<String> = words.iter().map(|w| (*w).to_owned()).collect();
             Options::parse(&words, &SPECS).unwrap()
         };
-        let out = |words: &[&str], command| show(&options(words), &document, command).unwrap().out;
+        let out =
+            |words: &[&str], command| show(&options(words), &document, command).unwrap().output.out;
         assert_eq!(out(&["-l"], "info"), "T1\tgranted\nT2\trevoked [standby]\n");
         assert_eq!(
             out(&["-L"], "details"),
@@ -402,7 +464,10 @@ mod tests {
              T2\trevoked [standby] (granted=false, standby=true)\n"
         );
         assert_eq!(out(&["-w", "-t", "T2"], "raw"), "T2\n");
-        assert_eq!(get(&options(&["-G", "owner", "-t", "T1"]), &document).unwrap().out, "x\n");
+        assert_eq!(
+            get(&options(&["-G", "owner", "-t", "T1"]), &document).unwrap().output.out,
+            "x\n"
+        );
         assert!(get(&options(&["-G", "none", "-t", "T1"]), &document).is_err());
     }
 }

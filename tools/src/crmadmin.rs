@@ -55,11 +55,8 @@ fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
         Some("pacemakerd") => info().map(|info| daemon(&options, &info)),
         Some(_) => status(&options),
         None => {
-            return Err(ToolOutput {
-                err: format!("error: Must specify a command option\n{USAGE}"),
-                code: Some(ExitCode::Usage),
-                ..ToolOutput::default()
-            });
+            let text = format!("error: Must specify a command option\n{}", USAGE.trim_end());
+            Err(ToolOutput::fail(ExitCode::Usage, text))
         }
     };
     let output = outcome.map_err(|answer| frame::failed(TOOL, arguments, xml, answer))?;
@@ -144,17 +141,38 @@ fn status(options: &Options) -> Result<CommandOutput, ToolOutput> {
         }
     }
     let state = state(&mut live, &info, &node)?;
+    Ok(controller(options, &node, state))
+}
+
+fn controller(options: &Options, node: &str, state: &str) -> CommandOutput {
     let text = if options.has("quiet") {
         format!("{state}\n")
     } else {
-        format!("Status of {node}: '{state}' (ok)\n")
+        format!("Controller on {node} in state {state}: ok\n")
     };
-    let xml = Element::new("crmd")
-        .with("sys_from", "crmd")
-        .with("node_name", node)
-        .with("state", state)
-        .with("result", "ok");
-    Ok(CommandOutput { text, xml: vec![xml] })
+    let xml =
+        Element::new("crmd").with("node_name", node).with("state", state).with("result", "ok");
+    CommandOutput { text, xml: vec![xml] }
+}
+
+fn kind_name(kind: NodeKind) -> &'static str {
+    match kind {
+        NodeKind::Member | NodeKind::Arbitrator => "cluster",
+        NodeKind::Remote => "remote",
+        NodeKind::Guest => "guest",
+    }
+}
+
+/// Returns the names of the nodes in the order in which the configuration defines them.
+fn defined_nodes(document: &Element) -> Vec<&str> {
+    let all = document.child("configuration").into_iter().flat_map(Element::descendants);
+    all.filter_map(|element| match element.name() {
+        "node" => element.get("uname"),
+        "primitive" if element.get("type") == Some("remote") => element.id(),
+        "nvpair" if element.get("name") == Some("remote-node") => element.get("value"),
+        _ => None,
+    })
+    .collect()
 }
 
 fn nodes(options: &Options) -> Result<CommandOutput, ToolOutput> {
@@ -164,12 +182,14 @@ fn nodes(options: &Options) -> Result<CommandOutput, ToolOutput> {
     let wanted: Vec<&str> = options.value("nodes").unwrap_or("all").split(',').collect();
     let mut output = CommandOutput { text: String::new(), xml: Vec::new() };
     let mut list = Element::new("nodes");
-    for node in ::status::facts::seen(&document).status.nodes {
-        let kind = match node.kind {
-            NodeKind::Member | NodeKind::Arbitrator => "cluster",
-            NodeKind::Remote => "remote",
-            NodeKind::Guest => "guest",
-        };
+    let defined = defined_nodes(&document);
+    let mut nodes = ::status::facts::seen(&document).status.nodes;
+    nodes.sort_by_cached_key(|node| {
+        let position = defined.iter().position(|name| *name == node.name.as_str());
+        (kind_name(node.kind), position.unwrap_or(usize::MAX))
+    });
+    for node in nodes {
+        let kind = kind_name(node.kind);
         if !wanted.iter().any(|word| matches!(*word, "" | "all") || *word == kind) {
             continue;
         }
@@ -219,7 +239,7 @@ mod tests {
     use status::live::LiveInfo;
 
     use super::super::options::Options;
-    use super::{SPECS, answer, dc};
+    use super::{SPECS, answer, controller, dc};
 
     #[test]
     fn the_dc_is_printed_in_the_format_that_scripts_expect() {
@@ -235,6 +255,12 @@ mod tests {
         info.dc = None;
         let none = dc(&options(&["-D"]), &info).err().and_then(|answer| answer.code);
         assert_eq!(none, Some(ExitCode::NoDc));
+    }
+
+    #[test]
+    fn the_state_of_a_controller_is_the_sixth_word() {
+        let output = controller(&Options::default(), "ser1", "S_IDLE");
+        assert_eq!(output.text, "Controller on ser1 in state S_IDLE: ok\n");
     }
 
     #[test]

@@ -5,8 +5,9 @@ use model::ExitCode;
 use status::result_xml;
 pub(crate) use status::result_xml::with_text;
 
-use super::answer::{ToolOutput, VERSION};
+use super::answer::{BUILD_NAME, ToolOutput, VERSION, VERSION_NUMBER};
 use super::options::{Options, Spec, Takes};
+use super::pacemakerd::FEATURES;
 
 /// Parses a tool's options.
 ///
@@ -28,9 +29,6 @@ pub(crate) fn options(
     if options.has("help") || options.has("help-all") {
         return Err(ToolOutput::text(usage));
     }
-    if options.has("version") {
-        return Err(ToolOutput::text(VERSION));
-    }
     if let Some(file) = options.value("output-to").filter(|file| *file != "-" && !has("output-to"))
     {
         redirect_stdout(file).map_err(|error| {
@@ -40,7 +38,24 @@ pub(crate) fn options(
             )
         })?;
     }
+    if options.has("version") {
+        return Err(version(tool, arguments, &options));
+    }
     Ok(options)
+}
+
+/// Returns the output of `--version` in the format that `--output-as` selects.
+pub(crate) fn version(tool: &str, arguments: &[String], options: &Options) -> ToolOutput {
+    if options.value("output-as") != Some("xml") {
+        return ToolOutput::text(VERSION);
+    }
+    let version = Element::new("version")
+        .with("program", "Pacemaker")
+        .with("version", VERSION_NUMBER)
+        .with("author", "the Systole contributors")
+        .with("build", BUILD_NAME)
+        .with("features", FEATURES);
+    xml(tool, arguments, vec![version])
 }
 
 /// Redirects stdout to `file`.
@@ -74,6 +89,40 @@ pub(crate) fn wants_xml(options: &Options) -> Result<bool, ToolOutput> {
             ExitCode::Error,
             format!("invalid output format `{other}`; formats are text, xml"),
         )),
+    }
+}
+
+/// A command's result in both formats.
+#[derive(Debug, Default)]
+pub(crate) struct Reply {
+    /// The text, the messages and the exit status.
+    pub(crate) output: ToolOutput,
+    /// The elements that replace the text in XML output.
+    pub(crate) parts: Vec<Element>,
+}
+
+impl Reply {
+    /// Creates a successful result.
+    pub(crate) fn new(text: impl Into<String>, parts: Vec<Element>) -> Self {
+        Self { output: ToolOutput::text(text), parts }
+    }
+
+    /// Returns the output as XML if `as_xml` is `true`, and otherwise as text. The warnings of a
+    /// successful command stay on stderr.
+    pub(crate) fn render(self, tool: &str, arguments: &[String], as_xml: bool) -> ToolOutput {
+        if !as_xml {
+            self.output
+        } else if self.output.code.is_none_or(|code| code == ExitCode::Ok) {
+            ToolOutput { err: self.output.err, ..xml(tool, arguments, self.parts) }
+        } else {
+            with_status(tool, arguments, self.parts, self.output)
+        }
+    }
+}
+
+impl From<ToolOutput> for Reply {
+    fn from(output: ToolOutput) -> Self {
+        Self { output, parts: Vec::new() }
     }
 }
 

@@ -2,14 +2,19 @@
 
 use std::fmt::Write as _;
 
+use cib::Element;
 use model::ExitCode;
 use model::calendar::{Duration, Moment, Style, period};
 use status::clock;
 
-use super::answer::{ToolOutput, VERSION};
+use super::answer::ToolOutput;
+use super::frame::{self, Reply, with_text};
 use super::options::{Options, Spec, Takes};
 
-const SPECS: [Spec; 14] = [
+const TOOL: &str = "iso8601";
+
+const SPECS: [Spec; 15] = [
+    (' ', "output-as", Takes::Value),
     ('h', "help", Takes::Nothing),
     ('?', "help-all", Takes::Nothing),
     ('$', "version", Takes::Nothing),
@@ -31,86 +36,83 @@ pub(crate) fn run(arguments: &[String]) -> ExitCode {
     answer(arguments, clock::local_now()).print()
 }
 
+/// The options that select a style. If several are given, the first of this list applies.
+const STYLES: [(&str, Style); 4] = [
+    ("seconds", Style::Seconds),
+    ("epoch", Style::Epoch),
+    ("week", Style::Week),
+    ("ordinal", Style::Ordinal),
+];
+
 fn answer(arguments: &[String], now: Moment) -> ToolOutput {
-    let options = match Options::parse(arguments, &SPECS) {
+    let options = match frame::options(TOOL, arguments, &SPECS, USAGE) {
         Ok(options) => options,
-        Err(error) => return ToolOutput::fail(ExitCode::Usage, format!("iso8601: {error}")),
+        Err(output) => return output,
     };
-    if options.has("help") || options.has("help-all") {
-        return ToolOutput::text(USAGE);
-    }
-    if options.has("version") {
-        return ToolOutput::text(VERSION);
-    }
-    let style = match options.last_of(&["seconds", "epoch", "ordinal", "week"]) {
-        Some("seconds") => Style::Seconds,
-        Some("epoch") => Style::Epoch,
-        Some("ordinal") => Style::Ordinal,
-        Some(_) => Style::Week,
-        None => Style::Calendar,
+    let xml = match frame::wants_xml(&options) {
+        Ok(xml) => xml,
+        // Unlike most of Pacemaker's tools, this one has this status for an unknown format.
+        Err(output) => return ToolOutput { code: Some(ExitCode::NoSuch), ..output },
     };
-    let local = options.has("local");
-    let result =
-        evaluate(&options, now, &|moment: Moment, local| moment.display(style, local), local);
-    match result {
-        Ok((out, last)) => match options.value("expected") {
-            Some(expected) if last.as_deref() != Some(expected) => {
-                ToolOutput { out, code: Some(ExitCode::Error), ..ToolOutput::default() }
+    let mut reply = Reply::default();
+    match evaluate(&options, now, &mut reply) {
+        Ok(result) => {
+            let compared = result.as_deref().zip(options.value("expected"));
+            if compared.is_some_and(|(result, expected)| result != expected) {
+                reply.output.code = Some(ExitCode::Error);
             }
-            _ => ToolOutput::text(out),
-        },
-        Err(error) => ToolOutput::fail(ExitCode::InvalidParam, format!("iso8601: {error}")),
+        }
+        Err(error) => {
+            reply.output.err = format!("{TOOL}: {error}\n");
+            reply.output.code = Some(ExitCode::InvalidParam);
+        }
     }
+    reply.render(TOOL, arguments, xml)
 }
 
-/// Returns the output text and the date to compare with `--expected`.
-fn evaluate(
-    options: &Options,
-    now: Moment,
-    write: &impl Fn(Moment, bool) -> String,
-    local: bool,
-) -> Result<(String, Option<String>), String> {
-    let display = |moment| write(moment, local);
-    let mut out = String::new();
-    let mut say = |label: &str, text: &str| {
-        let _infallible = writeln!(out, "{label}: {text}");
+/// Adds the results to `reply`, and returns the date to compare with `--expected`.
+fn evaluate(options: &Options, now: Moment, reply: &mut Reply) -> Result<Option<String>, String> {
+    let style = STYLES.iter().find(|(name, _)| options.has(name));
+    let style = style.map_or(Style::Calendar, |(_, style)| *style);
+    let display = |moment: Moment| moment.display(style, options.has("local"));
+    let mut say = |label: &str, text: &str, element: Element| {
+        let _infallible = writeln!(reply.output.out, "{label}: {text}");
+        reply.parts.push(element);
     };
     let mut date = None;
-    match options.value("date") {
-        Some("now") => {
-            say("Current date/time", &display(now));
-            date = Some(now);
-        }
-        Some(text) => {
-            let moment = Moment::parse(text, now)
-                .ok_or_else(|| format!("Invalid date/time specified: {text}"))?;
-            say("Date", &display(moment));
-            date = Some(moment);
-        }
-        None if options.has("now") => {
-            say("Current date/time", &display(now));
-            date = Some(now);
-        }
-        None => {}
+    if let Some(text) = options.value("date").or(options.has("now").then_some("now")) {
+        let (label, moment) = match text {
+            "now" => ("Current date/time", Some(now)),
+            _ => ("Date", Moment::parse(text, now)),
+        };
+        let moment = moment.ok_or_else(|| format!("Invalid date/time specified: {text}"))?;
+        let shown = display(moment);
+        say(label, &shown, with_text("date", &shown));
+        date = Some(moment);
     }
-    let mut compared = date.map(display);
+    let mut end = None;
     if let Some(text) = options.value("duration") {
-        let duration =
-            Duration::parse(text).ok_or_else(|| format!("Invalid duration specified: {text}"))?;
-        say("Duration", &duration.to_string());
-        if let Some(date) = date {
-            // The end is always shown with the UTC offset of the start date.
-            let end = write(date.after(duration), true);
-            say("Duration ends at", &end);
-            compared = Some(end);
-        }
+        let duration = Duration::parse_signed(text)
+            .ok_or_else(|| format!("Invalid duration specified: {text}"))?;
+        let shown = duration.to_string();
+        say("Duration", &shown, with_text("duration", &shown));
+        end = date.map(|date| date.after(duration));
     }
     if let Some(text) = options.value("period") {
-        let (start, end) =
+        let (first, last) =
             period(text, now).ok_or_else(|| format!("Invalid interval specified: {text}"))?;
-        say("Period", &format!("{} to {}", display(start), display(end)));
+        let (first, last) = (display(first), display(last));
+        let element = Element::new("period")
+            .with_child(with_text("start", &first))
+            .with_child(with_text("end", &last));
+        say("Period", &format!("{first} to {last}"), element);
     }
-    Ok((out, compared))
+    if let Some(end) = end {
+        // The end is always shown with the UTC offset of the start date.
+        let shown = end.display(style, true);
+        say("Duration ends at", &shown, with_text("duration_ends", &shown));
+    }
+    Ok(end.or(date).map(display))
 }
 
 const USAGE: &str = "\
@@ -125,7 +127,7 @@ Commands:
                               '2019-09-24 00:30:00 +01:00' or '2019-040')
   -p, --period=PERIOD         Parse an ISO 8601 period (interval) with start time (for example,
                               '2005-040/2005-043')
-  -D, --duration=DURATION     Parse an ISO 8601 duration (for example, 'P1M')
+  -D, --duration=DURATION     Parse an ISO 8601 duration (for example, 'P1M' or 'P-2D')
   -E, --expected=TEXT         Exit with error status if result does not match this text
 
 Output modifiers:
@@ -136,6 +138,7 @@ Output modifiers:
   -W, --week                  Show result as a 'calendar week' date/time
 
 Application Options:
+      --output-as=FORMAT      text or xml
   -h, --help                  Show this text
   -$, --version               Display software version and exit
   -V, --verbose               Accepted
@@ -166,6 +169,12 @@ mod tests {
                 &["-d", "2020-01-02 03:04:05 +02:00", "-D", "P1M"],
                 "Date: 2020-01-02 01:04:05Z\nDuration:  1 month \nDuration ends at: 2020-02-02 03:04:05 +02:00\n",
             ),
+            (
+                &["-d", "2024-03-01", "-D", "P-2D"],
+                "Date: 2024-03-01 00:00:00Z\nDuration: -2 days \nDuration ends at: 2024-02-28 00:00:00Z\n",
+            ),
+            (&["-D", "PT-90M"], "Duration: -5400 seconds (1 hour 30 minutes)\n"),
+            (&["-d", "2020-002", "-W", "-O"], "Date: 2020-W01-4 00:00:00Z\n"),
             (&["-p", "P1M/2020-01-01"], "Period: 2019-12-01 00:00:00Z to 2020-01-01 00:00:00Z\n"),
             (
                 &["-d", "2020-01-31", "-D", "P1M"],
@@ -181,6 +190,11 @@ mod tests {
         let date = ["-d", "2020-01-02", "-E"];
         assert_eq!(say(&[&date[..], &["2020-01-02 00:00:00Z"]].concat()).code, None);
         assert_eq!(say(&[&date[..], &["2020-01-03"]].concat()).code, Some(ExitCode::Error));
+        let end = ["-d", "2024-03-01 12:00:00 +02:00", "-D", "PT1H", "-E", "2024-03-01 11:00:00Z"];
+        assert_eq!(say(&end).code, None);
+        let xml = say(&[&end[..], &["--output-as=xml"]].concat()).out;
+        assert!(xml.contains("<duration_ends>2024-03-01 13:00:00 +02:00</duration_ends>"), "{xml}");
+        assert!(xml.contains("iso8601 -d '2024-03-01 12:00:00 +02:00' -D PT1H"), "{xml}");
         let bad = say(&["-d", "banana"]);
         assert_eq!(bad.code, Some(ExitCode::InvalidParam));
         assert_eq!(bad.err, "iso8601: Invalid date/time specified: banana\n");

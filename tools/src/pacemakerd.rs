@@ -1,15 +1,15 @@
 //! `pacemakerd`: reports the version, which resource agents query. The daemon itself is
 //! `systole node`.
 
-use cib::edit;
-use model::ExitCode;
+use cib::Element;
+use model::{ExitCode, FEATURE_SET};
 use wire::tools::action::{Kind, Leave};
 
 use client::live::Live;
 
-use super::answer::ToolOutput;
-use super::frame;
-use super::options::{Spec, Takes};
+use super::answer::{BUILD_NAME, ToolOutput, VERSION_NUMBER};
+use super::frame::{self, Reply};
+use super::options::{Options, Spec, Takes};
 
 const TOOL: &str = "pacemakerd";
 
@@ -40,18 +40,32 @@ pub(crate) fn run(arguments: &[String]) -> ExitCode {
 
 fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
     let options = frame::options(TOOL, arguments, &SPECS, USAGE)?;
+    let xml = frame::wants_xml(&options)?;
+    Ok(execute(&options).unwrap_or_else(Reply::from).render(TOOL, arguments, xml))
+}
+
+fn features() -> Reply {
+    let list = FEATURES.split(' ').fold(Element::new("features"), |list, feature| {
+        list.with_child(frame::with_text("feature", feature))
+    });
+    let element = Element::new("pacemakerd")
+        .with("version", VERSION_NUMBER)
+        .with("build", BUILD_NAME)
+        .with("feature_set", FEATURE_SET)
+        .with_child(list);
+    Reply::new(format!("{BUILD}\n Supporting v{FEATURE_SET}: {FEATURES}\n"), vec![element])
+}
+
+fn execute(options: &Options) -> Result<Reply, ToolOutput> {
     if options.has("features") {
-        return Ok(ToolOutput::text(format!(
-            "{BUILD}\n Supporting v{}: {FEATURES}\n",
-            edit::FEATURE_SET
-        )));
+        return Ok(features());
     }
     if options.has("shutdown") {
         let left = Live::connect(TOOL)
             .and_then(|mut live| live.act(Kind::Leave(Leave { all: false })))
             .map_err(|error| ToolOutput::fail(error.code(), format!("{TOOL}: {error}")))?;
         return match ExitCode::from_code(left.code) {
-            ExitCode::Ok => Ok(ToolOutput::default()),
+            ExitCode::Ok => Ok(Reply::default()),
             code => Err(ToolOutput::fail(code, format!("{TOOL}: {}", left.message))),
         };
     }
@@ -70,6 +84,8 @@ Usage: pacemakerd [options]
  -$, --version      Version information
  -F, --features     Version and feature set
  -S, --shutdown     Stop the cluster on this node in order
+     --output-as=FORMAT
+                    text or xml
  -h, --help         This text
 
 The cluster is started with `pcs cluster start`.
