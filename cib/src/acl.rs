@@ -151,6 +151,15 @@ impl Permissions {
         let new = edit::apply(old, request)
             .map_err(|error| self.hidden_conflict(old, request, &error).unwrap_or(error))?;
         self.check(old, &new)?;
+        if let Self::Listed { user, rules } = self
+            && sets_version(old, request)
+            && grant_at(&[], &marks(old, rules)) != Some(Grant::Write)
+        {
+            return Err(EditError {
+                code: ExitCode::InsufficientPriv,
+                message: format!("the access lists do not let user `{user}` set the CIB's version"),
+            });
+        }
         Ok(new)
     }
 
@@ -272,9 +281,7 @@ fn may_write(text: &str, document: &Element, marks: &Grants) -> bool {
         .ok()
         .and_then(|path| path.place(document))
         .or_else(|| Path::parse(parent).ok().and_then(|path| path.place(document)));
-    place.is_some_and(|place| {
-        grant_at(&place, marks) == Some(Grant::Write) && !denied_below(&place, marks)
-    })
+    place.is_some_and(|place| is_writable(&place, marks))
 }
 
 /// Returns `true` if an ACL rule forbids writing to the element at `place` or to anything below it.
@@ -292,7 +299,41 @@ fn may_create(change: &Element, text: &str, new: &Element, marks: &Grants) -> bo
     };
     let position = change.get("position").and_then(|p| p.parse::<usize>().ok());
     place.extend(position);
-    grant_at(&place, marks) == Some(Grant::Write) && !denied_below(&place, marks)
+    if text.starts_with("/cib/configuration/acls") {
+        return is_writable(&place, marks);
+    }
+    let created = change.children().next();
+    created.map_or_else(|| is_writable(&place, marks), |element| may_add(element, &place, marks))
+}
+
+fn is_writable(place: &[usize], marks: &Grants) -> bool {
+    grant_at(place, marks) == Some(Grant::Write) && !denied_below(place, marks)
+}
+
+/// Returns `true` if the user may add `element` at `place`.
+///
+/// An element that has only an ID needs no permission of its own if the user may add all of its
+/// content. So the right to write an `nvpair` includes the right to create its set.
+fn may_add(element: &Element, place: &[usize], marks: &Grants) -> bool {
+    if is_writable(place, marks) {
+        return true;
+    }
+    let may_add_child = |(at, content): (usize, &Content)| match content {
+        Content::Element(child) => may_add(child, &[place, &[at][..]].concat(), marks),
+        Content::Text(_) | Content::Comment(_) => false,
+    };
+    element.name() != "acls"
+        && grant_at(place, marks) != Some(Grant::Deny)
+        && element.attributes().all(|(name, _)| name == "id")
+        && !element.content().is_empty()
+        && element.content().iter().enumerate().all(may_add_child)
+}
+
+/// Returns `true` if a request sets the version itself, which requires write access to `<cib>`.
+fn sets_version(old: &Element, request: &Request) -> bool {
+    let Request::Modify { xml, .. } = request else { return matches!(request, Request::Bump) };
+    let differs = |name: &str| xml.get(name).is_some_and(|value| old.get(name) != Some(value));
+    xml.name() == "cib" && crate::Version::ATTRIBUTES.into_iter().any(differs)
 }
 
 /// Returns `true` if a change affects only the version attributes, which requires no permission.
@@ -374,6 +415,35 @@ mod tests {
         assert_eq!(try_it("one", "ops", &delete("//primitive[@id='A']")), denied);
         assert_eq!(try_it("one", "ops", &delete("//nvpair[@id='Ain']")), denied);
         assert_eq!(try_it("one", "ops", &delete("//acl_role[@id='w2']")), denied);
+    }
+
+    #[test]
+    fn the_right_to_write_a_pair_includes_its_set_but_not_the_version() {
+        let text = document().to_xml().replace(
+            r#"kind="write" reference="A""#,
+            r#"kind="write" xpath="//nvpair[@name='a']""#,
+        );
+        let document = parse(&text).unwrap();
+        let permissions = Permissions::of(&document, "owner", &[]);
+        let apply = |request: &Request| {
+            permissions.apply(&document, request).map(|_| ()).map_err(|error| error.code)
+        };
+        let modify = |text: &str| {
+            let xml = parse(text).unwrap();
+            apply(&Request::Modify { target: Target::Document, xml, allow_create: false })
+        };
+        let add = |attributes: &str, content: &str| {
+            modify(&format!(
+                "<primitive id='B'><meta_attributes {attributes}>{content}</meta_attributes></primitive>"
+            ))
+        };
+        let denied = Err(ExitCode::InsufficientPriv);
+        assert_eq!(add("id='m'", "<nvpair id='n' name='a'/>"), Ok(()));
+        assert_eq!(add("id='m'", "<nvpair id='n' name='a'/><nvpair id='o' name='b'/>"), denied);
+        assert_eq!(add("id='m' score='1'", "<nvpair id='n' name='a'/>"), denied);
+        assert_eq!(add("id='m'", ""), denied);
+        assert_eq!(modify("<cib admin_epoch='7'/>"), denied);
+        assert_eq!(apply(&Request::Bump), denied);
     }
 
     #[test]

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use model::ExitCode;
+use model::{ExitCode, Score};
 
 use crate::tree::{Content, Element};
 use crate::versions::{self, ChangeScope, Version};
@@ -200,6 +200,7 @@ fn change(old: &Element, request: &Request) -> Result<Element, EditError> {
         Request::Create { target, xml } => create(&mut new, target, part(target, xml)?)?,
         Request::Modify { target, xml, allow_create } => {
             modify(&mut new, target, part(target, xml)?, *allow_create)?;
+            reject_lower_epoch(old, &new)?;
         }
         Request::Replace { target, xml } => replace(&mut new, target, part(target, xml)?)?,
         Request::Delete { target, xml } => {
@@ -222,9 +223,21 @@ fn change(old: &Element, request: &Request) -> Result<Element, EditError> {
                 .map_err(|e| EditError::new(ExitCode::Config, e.to_string()))?;
         }
         Request::Erase => new = erase(old),
-        Request::Bump => Version::of(old).next_epoch().write(&mut new),
+        Request::Bump => {
+            let version = Version::of(old).next_update();
+            Version { epoch: version.epoch.saturating_add(1), ..version }.write(&mut new);
+        }
     }
     Ok(new)
+}
+
+fn reject_lower_epoch(old: &Element, new: &Element) -> Result<(), EditError> {
+    let (old, new) = (Version::of(old), Version::of(new));
+    if (new.admin_epoch, new.epoch) < (old.admin_epoch, old.epoch) {
+        let message = format!("the change would lower the version from {old} to {new}");
+        return Err(EditError::new(ExitCode::Old, message));
+    }
+    Ok(())
 }
 
 /// Returns the XML that a request uses. If `xml` is a whole CIB and the target is a section, this
@@ -298,7 +311,8 @@ fn no_section(name: &str) -> String {
     }
 }
 
-fn is_section(name: &str) -> bool {
+/// Returns `true` if a CIB can have a section with this name.
+pub fn is_section(name: &str) -> bool {
     matches!(name, "cib" | "configuration" | "status") || SECTIONS.contains(&name)
 }
 
@@ -375,6 +389,11 @@ fn modify(
             merge(found, xml);
             Ok(())
         }
+        // An optional section that is missing counts as empty.
+        (None, Target::Section(name)) if xml.name() == name && SECTIONS.contains(&xml.name()) => {
+            merge(document.child_or_insert("configuration").child_or_insert(name), xml);
+            Ok(())
+        }
         (None, Target::Section(name)) if allow_create => {
             if SECTIONS.contains(&name.as_str()) {
                 document.child_or_insert("configuration").child_or_insert(name);
@@ -386,10 +405,13 @@ fn modify(
             document.child_or_insert("configuration").push(xml.clone());
             Ok(())
         }
-        (None, _) if allow_create => Err(EditError::no_such(format!(
-            "nothing says where to create {}; name the section with --scope",
-            describe(xml)
-        ))),
+        (None, _) if allow_create => Err(EditError::new(
+            ExitCode::Config,
+            format!(
+                "nothing says where to create {}; name the section with --scope",
+                describe(xml)
+            ),
+        )),
         (None, _) => Err(EditError::no_such(format!(
             "there is no {} to modify; --allow-create makes one",
             describe(xml)
@@ -428,19 +450,26 @@ fn merge(to: &mut Element, from: &Element) {
 }
 
 /// Returns the new value of an attribute, evaluating increments such as `epoch="epoch++"` and
-/// `epoch="epoch+=3"`.
+/// `score="score+=3"`.
+///
+/// The version attributes are counters without a limit. Any other attribute is added as a score, and
+/// takes the text of the increment if it has no value yet.
 fn evaluate_increment(old: Option<&str>, key: &str, value: &str) -> String {
     let by = match value.strip_prefix(key) {
-        Some("++") => Some(1),
-        Some(rest) => rest.strip_prefix("+=").and_then(|n| n.trim().parse::<i64>().ok()),
+        Some("++") => Some("1"),
+        Some(rest) => rest.strip_prefix("+="),
         None => None,
     };
-    match by {
-        Some(by) => {
-            let old: i64 = old.and_then(|n| n.trim().parse().ok()).unwrap_or(0);
-            old.saturating_add(by).to_string()
+    match (old, by) {
+        (_, Some(by)) if Version::ATTRIBUTES.contains(&key) => {
+            let number = |text: &str| model::leading_number(text).unwrap_or(0);
+            old.map_or(0, number).saturating_add(number(by)).to_string()
         }
-        None => value.to_owned(),
+        (Some(old), Some(by)) => {
+            let score = |text: &str| text.parse::<Score>().unwrap_or_default();
+            (score(old) + score(by)).value().to_string()
+        }
+        (None, Some(_)) | (_, None) => value.to_owned(),
     }
 }
 

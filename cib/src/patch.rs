@@ -68,7 +68,7 @@ impl PatchError {
         match self {
             Self::NotAPatch(_) | Self::TooDeep => ExitCode::DataErr,
             Self::Stale { .. } => ExitCode::Old,
-            Self::Ahead { .. } => ExitCode::Config,
+            Self::Ahead { .. } => ExitCode::Error,
             Self::Missing(_) => ExitCode::NoSuch,
             Self::Digest { .. } => ExitCode::Digest,
         }

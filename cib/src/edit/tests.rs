@@ -1,4 +1,4 @@
-//! Tests that edits behave as in `cibadmin` 2.1.5, except where Systole is deliberately more
+//! Tests that edits behave as in `cibadmin` 3.0, except where Systole is deliberately more
 //! lenient.
 
 use model::ExitCode;
@@ -131,7 +131,28 @@ fn modify_finds_an_element_by_name_and_id_at_any_depth() {
     );
     check(&modify("", "<cib admin_epoch=\"admin_epoch++\"/>"), Ok(("", "1.5.4")));
     check(&modify("", "<cib epoch=\"epoch+=3\"/>"), Ok(("", "0.8.4")));
+    check(&modify("", "<cib epoch=\"4\"/>"), Err(ExitCode::Old));
+    check(
+        &modify("tags", "<tags><tag id=\"t\"/></tags>"),
+        Ok(("create <tags><tag id=\"t\"/></tags>", "0.6.0")),
+    );
+    check(&modify("tags", "<tag id=\"t\"/>"), Err(ExitCode::NoSuch));
     check(&modify("", "<primitive id=\"A\" type=\"D\"/>"), Ok(("", "0.5.3")));
+}
+
+#[test]
+fn an_increment_adds_scores_except_in_the_version() {
+    for (old, key, value, expected) in [
+        (Some("3"), "value", "value++", "4"),
+        (Some("3"), "value", "value+=-5", "-2"),
+        (Some("3"), "value", "value+=INFINITY", "1000000"),
+        (Some("-INFINITY"), "value", "value++", "-1000000"),
+        (Some("3"), "value", "value+=x", "3"),
+        (None, "value", "value++", "value++"),
+        (Some("1000000"), "epoch", "epoch++", "1000001"),
+    ] {
+        assert_eq!(super::evaluate_increment(old, key, value), expected, "{old:?} {value}");
+    }
 }
 
 #[test]
@@ -219,14 +240,14 @@ fn erase_bump_and_patch_raise_the_version() {
     let erased = apply(&base(), &Request::Erase).unwrap();
     assert_eq!(Version::of(&erased).to_string(), "1.6.0");
     assert_eq!(erased.child("configuration"), empty().child("configuration"));
-    check(&Request::Bump, Ok(("", "0.6.0")));
+    check(&Request::Bump, Ok(("", "0.6.4")));
     let mut next = base();
     next.find_id_mut("A").unwrap().set("type", "S");
     Version { epoch: 9, ..Version::of(&base()) }.write(&mut next);
     let patched = "modify /resources/group[@id='g']/primitive[@id='A']";
     check(&Request::Patch(diff(&base(), &next)), Ok((patched, "0.9.3")));
     check(&Request::Patch(crate::patch::diff_unversioned(&base(), &base())), Ok(("", "0.5.3")));
-    check(&Request::Patch(diff(&next, &base())), Err(ExitCode::Config));
+    check(&Request::Patch(diff(&next, &base())), Err(ExitCode::Error));
 }
 
 #[test]
