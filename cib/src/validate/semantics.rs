@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::{Interval, nearest, read_boolean, remote_token};
+use model::{Interval, Score, nearest, read_boolean, remote_token};
 
 use crate::tree::Element;
 
@@ -15,6 +15,7 @@ pub fn sense(document: &Element) -> Vec<Finding> {
     sense.fencing();
     sense.options();
     sense.resources();
+    sense.clones();
     sense.remote_tokens();
     sense.constraints();
     sense.findings.sort_by_key(|finding| finding.line);
@@ -22,10 +23,12 @@ pub fn sense(document: &Element) -> Vec<Finding> {
 }
 
 /// The cluster options with boolean values.
-const BOOLEAN_OPTIONS: [&str; 13] = [
+const BOOLEAN_OPTIONS: [&str; 15] = [
     "concurrent-fencing",
     "enable-acl",
+    "enable-startup-probes",
     "fencing-enabled",
+    "have-watchdog",
     "maintenance-mode",
     "node-pending-timeout-fencing",
     "shutdown-lock",
@@ -37,6 +40,43 @@ const BOOLEAN_OPTIONS: [&str; 13] = [
     "stop-orphan-resources",
     "symmetric-cluster",
 ];
+
+/// The cluster options whose values are durations.
+const DURATION_OPTIONS: [&str; 7] = [
+    "cluster-delay",
+    "cluster-recheck-interval",
+    "dc-deadtime",
+    "node-pending-timeout",
+    "priority-fencing-delay",
+    "shutdown-lock-limit",
+    "stonith-timeout",
+];
+
+/// The cluster options whose values are integers, scores or percentages.
+const NUMBER_OPTIONS: [&str; 10] = [
+    "batch-limit",
+    "load-threshold",
+    "migration-limit",
+    "node-health-base",
+    "node-health-green",
+    "node-health-red",
+    "node-health-yellow",
+    "pe-error-series-max",
+    "pe-input-series-max",
+    "pe-warn-series-max",
+];
+
+/// The cluster options that take one of a few words.
+const CHOICE_OPTIONS: [(&str, &[&str]); 4] = [
+    ("no-quorum-policy", &["ignore", "freeze", "stop", "demote", "suicide", "fence"]),
+    ("node-health-strategy", &["none", "migrate-on-red", "only-green", "progressive", "custom"]),
+    ("placement-strategy", &["default", "utilization", "minimal", "balanced"]),
+    ("stonith-action", &["reboot", "off", "poweroff"]),
+];
+
+/// The meta-attributes of a clone that only some classes of agents support, with those classes.
+const CLONE_FEATURES: [(&str, &[&str]); 2] =
+    [("promotable", &["ocf"]), ("globally-unique", &["ocf", "stonith"])];
 
 struct SemanticChecker<'a> {
     configuration: &'a Element,
@@ -93,25 +133,51 @@ impl<'a> SemanticChecker<'a> {
 
     fn options(&mut self) {
         for name in BOOLEAN_OPTIONS {
-            if let Some((pair, value)) = self.option(name)
-                && read_boolean(value).is_none()
-            {
-                self.report(
-                    Level::Error,
-                    pair,
-                    format!("the cluster option `{name}` is `{value}`, but must be true or false"),
-                );
-            }
+            self.check_option(name, "true or false", |value| read_boolean(value).is_some());
         }
-        const POLICIES: [&str; 6] = ["ignore", "freeze", "stop", "demote", "suicide", "fence"];
-        if let Some((pair, value)) = self.option("no-quorum-policy")
-            && !POLICIES.iter().any(|policy| policy.eq_ignore_ascii_case(value))
+        for name in DURATION_OPTIONS {
+            let is_valid = |value: &str| value.parse::<Interval>().is_ok();
+            self.check_option(name, "a span of time like 30s", is_valid);
+        }
+        for name in NUMBER_OPTIONS {
+            self.check_option(name, "a number", |value| value.parse::<Score>().is_ok());
+        }
+        for (name, choices) in CHOICE_OPTIONS {
+            let is_valid = |value: &str| choices.iter().any(|one| one.eq_ignore_ascii_case(value));
+            self.check_option(name, &format!("one of {}", choices.join(", ")), is_valid);
+        }
+    }
+
+    fn check_option(&mut self, name: &str, expected: &str, is_valid: impl Fn(&str) -> bool) {
+        if let Some((pair, value)) = self.option(name)
+            && !is_valid(value)
         {
-            let text = format!(
-                "the cluster option `no-quorum-policy` is `{value}`, but must be one of {}",
-                POLICIES.join(", ")
-            );
+            let text = format!("the cluster option `{name}` is `{value}`, but must be {expected}");
             self.report(Level::Error, pair, text);
+        }
+    }
+
+    /// Reports each clone that needs a feature which the class of one of its agents lacks.
+    fn clones(&mut self) {
+        let configuration = self.configuration;
+        for clone in self.all_resources().filter(|one| matches!(one.name(), "clone" | "master")) {
+            for primitive in clone.descendants().filter(|one| one.name() == "primitive") {
+                let template = primitive.get("template").and_then(|id| configuration.find_id(id));
+                let Some(class) = template.unwrap_or(primitive).get("class") else { continue };
+                for (feature, classes) in CLONE_FEATURES {
+                    let is_set = value_of(clone, "meta_attributes", feature)
+                        .and_then(|(_, value)| read_boolean(value))
+                        .unwrap_or(feature == "promotable" && clone.name() == "master");
+                    if is_set && !classes.contains(&class) {
+                        let text = format!(
+                            "{} cannot be {feature}, because {} has an agent of the class `{class}`",
+                            describe(clone),
+                            describe(primitive)
+                        );
+                        self.report(Level::Error, clone, text);
+                    }
+                }
+            }
         }
     }
 
@@ -336,6 +402,38 @@ mod tests {
         let text = "the cluster option `no-quorum-policy` is `ignored`, but must be one of \
                     ignore, freeze, stop, demote, suicide, fence";
         check(&policy("ignored"), "", "", &[(Level::Error, text)]);
+    }
+
+    #[test]
+    fn an_option_must_have_a_value_of_its_type() {
+        for (name, valid, expected) in [
+            ("cluster-delay", "2min", "a span of time like 30s"),
+            ("load-threshold", "80%", "a number"),
+            ("node-health-red", "-INFINITY", "a number"),
+            ("stonith-action", "off", "one of reboot, off, poweroff"),
+        ] {
+            let option =
+                |value: &str| format!("<nvpair id='p' name='{name}' value='{value}'/>{NO_FENCING}");
+            check(&option(valid), "", "", &[]);
+            let text = format!("the cluster option `{name}` is `x`, but must be {expected}");
+            check(&option("x"), "", "", &[(Level::Error, text.as_str())]);
+        }
+    }
+
+    #[test]
+    fn only_a_clone_of_ocf_agents_can_be_promotable() {
+        let clone = |agent: &str| {
+            format!(
+                "<template id='t' class='systemd'/><clone id='c'><meta_attributes id='m'>\
+                 <nvpair id='n' name='promotable' value='true'/></meta_attributes>\
+                 <primitive id='p' {agent}/></clone>"
+            )
+        };
+        let text = "<clone id=\"c\"> cannot be promotable, because <primitive id=\"p\"> has an \
+                    agent of the class `systemd`";
+        check(NO_FENCING, &clone("class='ocf'"), "", &[]);
+        check(NO_FENCING, &clone("class='systemd'"), "", &[(Level::Error, text)]);
+        check(NO_FENCING, &clone("template='t'"), "", &[(Level::Error, text)]);
     }
 
     #[test]
