@@ -4,13 +4,19 @@ use std::env;
 use std::fs;
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
 
 use cib::Element;
+use cib::acl::Permissions;
 use cib::edit::{self, EditError, Request};
 use model::ticket::TicketEdit;
 use model::{ExitCode, WallTime};
 
 use crate::replace::rewrite;
+use crate::users;
+
+/// The file name that stands for standard input.
+const STDIN: &str = "-";
 
 /// An error from reading or changing the CIB.
 #[derive(Debug, thiserror::Error)]
@@ -187,10 +193,19 @@ impl CibSource {
         matches!(self, Self::Live(_))
     }
 
-    /// Reads the whole CIB.
+    /// Reads the part of the CIB that the user in `CIB_user` may read.
     pub fn query(&mut self) -> Result<Element, SourceError> {
+        self.query_as(users::acting().as_deref())
+    }
+
+    /// Reads the CIB. If the source is a file or a shadow copy, its access lists apply to `user`.
+    /// The live cluster applies its access lists to the user of the connection.
+    ///
+    /// # Errors
+    /// Returns an error if the CIB cannot be read, or if the user may read nothing.
+    pub fn query_as(&mut self, user: Option<&str>) -> Result<Element, SourceError> {
         match self {
-            Self::File(path) | Self::Shadow { path, .. } => read_with_status(path),
+            Self::File(path) | Self::Shadow { path, .. } => readable(read_with_status(path)?, user),
             Self::Live(cluster) => cluster.query(None),
         }
     }
@@ -203,12 +218,7 @@ impl CibSource {
     pub fn change(&mut self, request: &Request) -> Result<Element, SourceError> {
         match self {
             Self::File(path) | Self::Shadow { path, .. } => {
-                let old = read_with_status(path)?;
-                let new = with_status(edit::apply(&old, request)?);
-                if new != old {
-                    write(path, &new)?;
-                }
-                Ok(new)
+                change_file(path, users::acting().as_deref(), request)
             }
             Self::Live(cluster) => {
                 cluster.change(request)?;
@@ -241,11 +251,50 @@ impl CibSource {
 
     /// Like [`Self::change`], but does not fetch the new CIB.
     pub fn send(&mut self, request: &Request) -> Result<(), SourceError> {
+        self.send_as(users::acting().as_deref(), request)
+    }
+
+    /// Like [`Self::send`], with the same meaning of `user` as in [`Self::query_as`].
+    ///
+    /// # Errors
+    /// Returns an error if the change is rejected or cannot be stored.
+    pub fn send_as(&mut self, user: Option<&str>, request: &Request) -> Result<(), SourceError> {
         match self {
             Self::Live(cluster) => cluster.change(request),
-            Self::File(_) | Self::Shadow { .. } => self.change(request).map(|_| ()),
+            Self::File(path) | Self::Shadow { path, .. } => {
+                change_file(path, user, request).map(|_| ())
+            }
         }
     }
+}
+
+/// Returns the part of a CIB that its access lists let `user` read.
+fn readable(document: Element, user: Option<&str>) -> Result<Element, SourceError> {
+    let permissions = users::permissions(user, &document);
+    let Permissions::Listed { user, .. } = &permissions else { return Ok(document) };
+    permissions.readable(&document).ok_or_else(|| {
+        SourceError::Refused(EditError {
+            code: ExitCode::InsufficientPriv,
+            message: format!("the access lists do not let user `{user}` read the configuration"),
+        })
+    })
+}
+
+/// Changes the CIB in a file if its access lists allow `user` to, and returns the new CIB.
+fn change_file(path: &Path, user: Option<&str>, request: &Request) -> Result<Element, SourceError> {
+    let old = read_with_status(path)?;
+    let new = with_status(users::permissions(user, &old).apply(&old, request)?);
+    if new == old {
+        return Ok(new);
+    }
+    if path == Path::new(STDIN) {
+        return Err(SourceError::Refused(EditError {
+            code: ExitCode::Usage,
+            message: "a CIB from standard input cannot be changed; name a file".to_owned(),
+        }));
+    }
+    write(path, &new)?;
+    Ok(new)
 }
 
 /// Returns the directory of shadow copies. `CIB_shadow_dir` overrides the default, which is the
@@ -285,7 +334,10 @@ pub fn read(path: &Path) -> Result<Element, SourceError> {
 /// A fragment would look like a cluster without nodes or resources, and changes to it would have no
 /// effect.
 pub fn read_cib(path: &Path) -> Result<Element, SourceError> {
-    let document = read(path)?;
+    require_cib(path, read(path)?)
+}
+
+fn require_cib(path: &Path, document: Element) -> Result<Element, SourceError> {
     if document.name() == "cib" {
         return Ok(document);
     }
@@ -295,7 +347,23 @@ pub fn read_cib(path: &Path) -> Result<Element, SourceError> {
 /// Reads a CIB and adds an empty status section if there is none. A node's on-disk CIB, for
 /// example, has no status section.
 fn read_with_status(path: &Path) -> Result<Element, SourceError> {
-    read_cib(path).map(with_status)
+    if path != Path::new(STDIN) {
+        return read_cib(path).map(with_status);
+    }
+    let fail = |source| SourceError::File { path: path.to_owned(), verb: "read", source };
+    let document = cib::parse(cached_stdin().map_err(fail)?)
+        .map_err(|source| SourceError::NotXml { path: path.to_owned(), source })?;
+    require_cib(path, document).map(with_status)
+}
+
+/// Returns the text of standard input, which a tool may need for more than one query.
+fn cached_stdin() -> std::io::Result<&'static str> {
+    static TEXT: OnceLock<String> = OnceLock::new();
+    if let Some(text) = TEXT.get() {
+        return Ok(text.as_str());
+    }
+    let text = read_stdin()?;
+    Ok(TEXT.get_or_init(|| text).as_str())
 }
 
 fn with_status(document: Element) -> Element {

@@ -16,3 +16,4 @@ pub mod saved_inputs;
 pub mod tarball;
 pub mod terminal;
 mod unit_files;
+pub mod users;
