@@ -151,5 +151,5 @@ fn crm_verify_refuses_malformed_xml() {
         "crm_verify: Couldn't parse input from cut.xml: line 3, column 1: </cib> where </configuration> was \
          expected, for the one of line 2\nexit 78\n"
     );
-    assert!(home.tool("crm_verify -x none.xml", &[]).ends_with("exit 1\n"));
+    assert!(home.tool("crm_verify -x none.xml", &[]).ends_with("exit 78\n"));
 }

@@ -19,6 +19,7 @@ mod borderline_constraints;
 mod borderline_order;
 mod borderline_rules;
 mod capabilities;
+mod cib_tools;
 mod clones;
 mod constraints;
 mod desired;

@@ -303,7 +303,7 @@ fn capacity_changes_are_shown_with_the_scores() {
         [
             "Original: alder capacity: memory=8",
             "pcmk__primitive_assign: a allocation score on alder: 0",
-            "pcmk__finalize_assignment: a utilization on alder: memory=3",
+            "pcmk__assign_resource: a utilization on alder: memory=3",
             "Remaining: alder capacity: memory=5",
         ],
         "{text}"
@@ -364,7 +364,7 @@ fn an_invalid_input_is_refused_and_live_check_honors_cib_file() {
     std::fs::write(home.path("wrong.xml"), "<resources/>").expect("a file");
     let text = home.tool("crm_simulate -x wrong.xml", &[]);
     assert!(text.contains("wrong.xml is not a CIB: it holds <resources>, not <cib>"), "{text}");
-    assert!(text.contains("exit 66"), "{text}");
+    assert!(text.ends_with("exit 1\n"), "{text}");
     let text = home.tool("crm_simulate -L --output-as=html", &[]);
     assert!(text.contains("formats are text, xml, none") && text.contains("exit 105"), "{text}");
     let text = home.tool("crm_simulate -L -R", &[]);

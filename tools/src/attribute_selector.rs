@@ -1,8 +1,7 @@
 //! Locates node attributes and cluster options in the CIB.
 
 use cib::Element;
-
-use super::resource_parameters::pair_id;
+use status::nodes::KnownNode;
 
 /// A CIB section that holds attributes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -89,6 +88,12 @@ pub(super) fn node_id(document: &Element, name: &str) -> Option<String> {
     nodes.into_iter().find(|node| node.name == name).map(|node| node.id)
 }
 
+/// Finds a node by its name. If no node has exactly that name, the case of letters is ignored.
+pub(super) fn find_node(document: &Element, name: &str) -> Option<KnownNode> {
+    let nodes = status::nodes::known(document).into_iter();
+    nodes.filter(|node| node.name.eq_ignore_ascii_case(name)).min_by_key(|node| node.name != name)
+}
+
 impl AttributeSelector {
     /// Returns the parent element of the attribute sets.
     fn owner<'a>(&self, document: &'a Element) -> Option<&'a Element> {
@@ -144,12 +149,24 @@ impl AttributeSelector {
         }
     }
 
+    /// Builds the id of a new `nvpair`. No schema restricts the ids in the status section, so the
+    /// name of a clone instance keeps its colon there.
+    fn pair_id(&self, set: &str, name: &str) -> String {
+        let is_allowed = |c: char| {
+            c.is_alphanumeric()
+                || matches!(c, '-' | '_' | '.')
+                || (c == ':' && self.section == Section::Status)
+        };
+        let id = format!("{set}-{name}").replace('#', ".");
+        id.chars().map(|c| if is_allowed(c) { c } else { '_' }).collect()
+    }
+
     /// Builds the XML for a new attribute, wrapped in its set and the set's parents. Returns `None`
     /// if the node or the name is missing.
     pub(super) fn new_pair(&self, document: &Element, value: &str) -> Option<Element> {
         let name = self.name.as_deref()?;
         let set_id = self.set.clone().unwrap_or_else(|| self.default_set_id());
-        let id = self.id.clone().unwrap_or_else(|| pair_id(&set_id, name));
+        let id = self.id.clone().unwrap_or_else(|| self.pair_id(&set_id, name));
         let pair = Element::new("nvpair").with("id", id).with("name", name).with("value", value);
         let set = Element::new(self.section.set_kind()).with("id", set_id).with_child(pair);
         let node = self.node.as_deref();
@@ -214,6 +231,8 @@ mod tests {
             made(Section::Status, Some("2")),
             r#"<node_state id="2"><transient_attributes id="2"><instance_attributes id="status-2"><nvpair id="status-2-x_y" name="x y" value="1"/></instance_attributes></transient_attributes></node_state>"#
         );
+        assert_eq!(place(Section::Status, None, "").pair_id("s", "a:1#b"), "s-a:1.b");
+        assert_eq!(place(Section::Nodes, None, "").pair_id("s", "a:1#b"), "s-a_1.b");
         assert!(place(Section::Status, Some("9"), "a").new_pair(&document, "1").is_none());
     }
 

@@ -63,6 +63,19 @@ Options:
 `crm_attribute --promotion` does the same, and means reboot where nothing is said.
 ";
 
+/// Parses the options of `crm_master` or `crm_standby`, which exit with 1 after a usage error.
+fn wrapper_options(
+    tool: &str,
+    arguments: &[String],
+    specs: &[Spec],
+    usage: &str,
+) -> Result<Options, ToolOutput> {
+    frame::options(tool, arguments, specs, usage).map_err(|output| {
+        let is_usage_error = output.code == Some(ExitCode::Usage);
+        if is_usage_error { ToolOutput { code: Some(ExitCode::Error), ..output } } else { output }
+    })
+}
+
 /// Returns the given options as arguments for `crm_attribute`.
 fn forwarded_options(options: &Options, names: &[&'static str]) -> Vec<String> {
     names
@@ -76,7 +89,7 @@ fn forwarded_options(options: &Options, names: &[&'static str]) -> Vec<String> {
 }
 
 fn master(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
-    let options = frame::options("crm_master", arguments, &MASTER, MASTER_USAGE)?;
+    let options = wrapper_options("crm_master", arguments, &MASTER, MASTER_USAGE)?;
     let given = options.value("resource").map(str::to_owned);
     let resource = given.or_else(|| std::env::var("OCF_RESOURCE_INSTANCE").ok());
     let Some(resource) = resource.filter(|resource| !resource.is_empty()) else {
@@ -129,7 +142,7 @@ Options:
 ";
 
 fn standby(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
-    let options = frame::options("crm_standby", arguments, &STANDBY, STANDBY_USAGE)?;
+    let options = wrapper_options("crm_standby", arguments, &STANDBY, STANDBY_USAGE)?;
     let mut words = vec!["--name=standby".to_owned()];
     words.extend(forwarded_options(&options, &["node", "id", "quiet"]));
     let with = |lifetime: &str, more: &[String]| {
@@ -261,7 +274,7 @@ fn failcount(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
         .into_iter()
         .filter(|count| count.node == node && count.resource == resource)
         .filter(|count| operation.is_none_or(|name| count.operation == name))
-        .filter(|count| operation.is_none() || interval.is_none_or(|ms| count.interval_ms == ms))
+        .filter(|count| operation.is_none() || count.interval_ms == interval.unwrap_or(0))
         .collect();
     let total: Option<u64> = counts.iter().map(|count| count.count).sum();
     let total = total.and_then(|count| i64::try_from(count).ok());
@@ -331,6 +344,7 @@ mod tests {
             assert_eq!(answer.code, Some(code));
             assert!(answer.err.contains("Usage: "));
         }
+        assert_eq!(master(&words(&["--unknown"])).unwrap_err().code, Some(ExitCode::Error));
         if std::env::var_os("OCF_RESOURCE_INSTANCE").is_none() {
             assert_eq!(master(&words(&["-G"])).unwrap_err().code, Some(ExitCode::Error));
         }

@@ -2,15 +2,16 @@
 
 use std::fmt::Write as _;
 
-use cib::acl::{self, Permissions};
 use cib::edit::{self, Request, Target};
-use cib::{Element, digest, xpath};
+use cib::{Element, acl, digest, xpath};
 use model::ExitCode;
 
 use client::cib_source::{CibSource, SourceError};
+use client::users;
 
 use super::access_view::{self, Style};
 use super::answer::{ToolOutput, VERSION, xml_input};
+use super::frame;
 use super::options::{Options, Spec, Takes};
 use super::pacemakerd::{BUILD, FEATURES};
 
@@ -29,7 +30,7 @@ const SPECS: [Spec; 35] = [
     ('R', "replace", Takes::Nothing),
     ('D', "delete", Takes::Nothing),
     ('d', "delete-all", Takes::Nothing),
-    ('a', "empty", Takes::Nothing),
+    ('a', "empty", Takes::Optional),
     ('5', "md5-sum", Takes::Nothing),
     ('6', "md5-sum-versioned", Takes::Nothing),
     ('S', "show-access", Takes::Optional),
@@ -48,7 +49,7 @@ const SPECS: [Spec; 35] = [
     ('A', "xpath", Takes::Value),
     ('e', "node-path", Takes::Nothing),
     ('N', "node", Takes::Value),
-    ('h', "host", Takes::Value),
+    ('h', "host", Takes::Optional),
     ('m', "score", Takes::Nothing),
 ];
 
@@ -78,7 +79,8 @@ fn answer(arguments: &[String]) -> ToolOutput {
         Ok(options) => options,
         Err(error) => return usage(&format!("cibadmin: {error}\n")),
     };
-    if options.has("help") {
+    // `-h` asks for help, but Pacemaker 2 takes `-h NODE` for `--host`.
+    if options.has("help") || (options.has("host") && options.value("host").is_none()) {
         return ToolOutput::text(USAGE);
     }
     if options.has("version") {
@@ -88,6 +90,11 @@ fn answer(arguments: &[String]) -> ToolOutput {
         return ToolOutput::text(format!("{BUILD}: {FEATURES}\n"));
     }
     let Some(command) = options.last_of(&COMMANDS) else { return usage("") };
+    if let Some(text) = options.value("timeout")
+        && frame::milliseconds(text.trim_start_matches('-')).is_none()
+    {
+        return usage(&format!("cibadmin: invalid timeout: `{text}`\n"));
+    }
     if matches!(command, "erase" | "delete-all" | "upgrade") && !options.has("force") {
         return ToolOutput::fail(
             ExitCode::Unsafe,
@@ -105,14 +112,19 @@ fn answer(arguments: &[String]) -> ToolOutput {
         Ok(xml) => xml,
         Err(error) => return ToolOutput::fail(ExitCode::Config, error),
     };
-    match command {
-        "md5-sum" | "md5-sum-versioned" => sum(command, xml.as_ref()),
+    let mut output = match command {
+        "md5-sum" | "md5-sum-versioned" => return sum(command, xml.as_ref()),
         "query" => query(&options),
         _ => match request(command, &options, xml) {
             Ok(request) => change(&options, &request),
-            Err(error) => ToolOutput::fail(ExitCode::Usage, error),
+            Err(output) => return output,
         },
+    };
+    if let Some(scope) = unknown_scope(&options) {
+        let warning = format!("warning: `{scope}` is no section; the whole CIB is used instead\n");
+        output.err.insert_str(0, &warning);
     }
+    output
 }
 
 fn usage(first: &str) -> ToolOutput {
@@ -125,8 +137,8 @@ fn usage(first: &str) -> ToolOutput {
 
 fn empty(options: &Options) -> ToolOutput {
     let mut document = edit::empty();
-    if let Some(schema) = options.words.first() {
-        document.set("validate-with", schema.as_str());
+    if let Some(schema) = options.value("empty").or(options.words.first().map(String::as_str)) {
+        document.set("validate-with", schema);
     }
     ToolOutput::text(document.to_xml())
 }
@@ -143,24 +155,41 @@ fn sum(command: &str, xml: Option<&Element>) -> ToolOutput {
     ToolOutput { out: format!("{digest}\n"), err: label, code: None }
 }
 
+/// Returns the value of `--scope`, unless an `--xpath` follows it.
+fn scope(options: &Options) -> Option<&str> {
+    let last = options.last_of(&["scope", "obj_type", "xpath"]).filter(|name| *name != "xpath")?;
+    options.value(last).filter(|scope| !matches!(*scope, "" | "all" | "cib"))
+}
+
+fn unknown_scope(options: &Options) -> Option<&str> {
+    scope(options).filter(|scope| !edit::is_section(scope))
+}
+
 fn target(options: &Options) -> Target {
-    if let Some(xpath) = options.value("xpath") {
-        Target::XPath(xpath.to_owned())
-    } else {
-        match options.value("scope").or_else(|| options.value("obj_type")) {
-            Some("" | "all" | "cib") | None => Target::Document,
-            Some(section) => Target::Section(section.to_owned()),
-        }
+    match (options.last_of(&["scope", "obj_type", "xpath"]), scope(options)) {
+        (Some("xpath"), _) => Target::XPath(options.value("xpath").unwrap_or_default().to_owned()),
+        (_, Some(section)) if edit::is_section(section) => Target::Section(section.to_owned()),
+        _ => Target::Document,
     }
 }
 
-fn request(command: &str, options: &Options, xml: Option<Element>) -> Result<Request, String> {
+fn request(command: &str, options: &Options, xml: Option<Element>) -> Result<Request, ToolOutput> {
     let target = target(options);
+    // A mistyped section must not turn the change of one section into a change of all.
+    if let Some(scope) = unknown_scope(options)
+        && (command == "create" || xml.as_ref().is_some_and(|xml| xml.name() == "cib"))
+    {
+        let sections = edit::SECTIONS.join(", ");
+        let text =
+            format!("cibadmin: `{scope}` is no section; use configuration, {sections}, status");
+        return Err(ToolOutput::fail(ExitCode::Config, text));
+    }
     let needed = |xml: Option<Element>| {
         xml.ok_or_else(|| {
-            format!(
+            let text = format!(
                 "cibadmin: --{command} needs XML; give it with --xml-text, --xml-file or --xml-pipe"
-            )
+            );
+            ToolOutput::fail(ExitCode::Software, text)
         })
     };
     Ok(match command {
@@ -172,7 +201,7 @@ fn request(command: &str, options: &Options, xml: Option<Element>) -> Result<Req
         "delete" | "delete-all" => {
             // Ignore any XML input if an XPath is given, because that identifies the elements by
             // itself.
-            let xml = xml.filter(|_| !matches!(target, Target::XPath(_)));
+            let xml = if matches!(target, Target::XPath(_)) { None } else { Some(needed(xml)?) };
             match command {
                 "delete" => Request::Delete { target, xml },
                 _ => Request::DeleteAll { target, xml },
@@ -190,8 +219,7 @@ fn change(options: &Options, request: &Request) -> ToolOutput {
         Ok(source) => source,
         Err(error) => return not_connected(&error),
     };
-    let changed =
-        check_file_acls(options, &mut source, request).and_then(|()| source.send(request));
+    let changed = source.send_as(user(options).as_deref(), request);
     let ignored = match request {
         Request::Create { xml, .. }
         | Request::Modify { xml, .. }
@@ -204,25 +232,6 @@ fn change(options: &Options, request: &Request) -> ToolOutput {
     match changed {
         Ok(()) => ToolOutput::default().warn_of(ignored),
         Err(error) => failed(&error, Some(request)),
-    }
-}
-
-/// Checks the ACLs for a change to a CIB file. A live cluster does this check itself.
-fn check_file_acls(
-    options: &Options,
-    source: &mut CibSource,
-    request: &Request,
-) -> Result<(), SourceError> {
-    if source.is_live() {
-        return Ok(());
-    }
-    let document = source.query()?;
-    match permissions(options, &document) {
-        Permissions::All => Ok(()),
-        listed @ Permissions::Listed { .. } => {
-            listed.apply(&document, request)?;
-            Ok(())
-        }
     }
 }
 
@@ -254,18 +263,25 @@ fn error_text(code: ExitCode) -> &'static str {
 }
 
 fn failed(error: &SourceError, request: Option<&Request>) -> ToolOutput {
-    let reason = match error {
-        SourceError::File { .. } | SourceError::NotXml { .. } => return not_connected(error),
-        _ => error_text(error.code()),
+    if matches!(error, SourceError::File { .. } | SourceError::NotXml { .. }) {
+        return not_connected(error);
+    }
+    let (code, reason) = match (request, error.code()) {
+        (Some(Request::Patch(xml)), ExitCode::DataErr) if xml.name() != "diff" => {
+            (ExitCode::Software, error_text(ExitCode::Usage))
+        }
+        (Some(Request::Patch(_)), ExitCode::DataErr | ExitCode::NoSuch | ExitCode::Digest) => {
+            (ExitCode::Error, error_text(ExitCode::Digest))
+        }
+        (_, code) => (code, error_text(code)),
     };
-    let mut answer =
-        ToolOutput::fail(error.code(), format!("Call failed: {reason} ({})", error.chain()));
-    if let (ExitCode::Exists, Some(Request::Create { xml, .. })) = (error.code(), request) {
+    let mut answer = ToolOutput::fail(code, format!("Call failed: {reason} ({})", error.chain()));
+    if let (ExitCode::Exists, Some(Request::Create { xml, .. })) = (code, request) {
         let mut update = Element::new("failed_update");
         if let Some(id) = xml.id() {
             update.set("id", id);
         }
-        update.set("object_type", xml.name());
+        update.set("object-type", xml.name());
         update.set("operation", "cib_create");
         update.set("reason", reason);
         update.push(xml.clone());
@@ -275,7 +291,7 @@ fn failed(error: &SourceError, request: Option<&Request>) -> ToolOutput {
 }
 
 fn query(options: &Options) -> ToolOutput {
-    let document = match CibSource::open().map(|mut source| source.query()) {
+    let document = match CibSource::open().map(|mut source| source.query_as(None)) {
         Ok(Ok(document)) => document,
         Ok(Err(error)) => return failed(&error, None),
         Err(error) => return not_connected(&error),
@@ -283,7 +299,9 @@ fn query(options: &Options) -> ToolOutput {
     if options.has("show-access") {
         return show_access(options, &document);
     }
-    let Some(document) = permissions(options, &document).readable(&document) else {
+    let Some(document) =
+        users::permissions(user(options).as_deref(), &document).readable(&document)
+    else {
         return ToolOutput::fail(ExitCode::InsufficientPriv, "Call failed: Permission denied");
     };
     let bare = |element: &Element| {
@@ -323,9 +341,9 @@ fn show_access(options: &Options, document: &Element) -> ToolOutput {
     if target(options) != Target::Document {
         let text =
             "cibadmin: --show-access shows the whole configuration; leave out --scope and --xpath";
-        return ToolOutput::fail(ExitCode::Usage, text);
+        return ToolOutput::fail(ExitCode::Config, text);
     }
-    match acl::grants(document, &user, &groups(&user)) {
+    match acl::grants(document, &user, &users::groups(&user)) {
         Some(grants) => ToolOutput::text(access_view::print(document, &user, &grants, style)),
         None => ToolOutput::fail(
             ExitCode::Config,
@@ -336,28 +354,7 @@ fn show_access(options: &Options, document: &Element) -> ToolOutput {
 
 /// Returns the user to act as, from `--user` or `CIB_user`.
 fn user(options: &Options) -> Option<String> {
-    match options.value("user") {
-        Some(user) => Some(user.to_owned()),
-        None => std::env::var("CIB_user").ok().filter(|user| !user.is_empty()),
-    }
-}
-
-/// Returns the permissions of the user in `--user` or `CIB_user`. If neither is set, no
-/// restrictions are applied locally.
-fn permissions(options: &Options, document: &Element) -> Permissions {
-    user(options).map_or(Permissions::All, |user| Permissions::of(document, &user, &groups(&user)))
-}
-
-/// Returns the names of a local user's groups.
-fn groups(user: &str) -> Vec<String> {
-    let Ok(Some(account)) = nix::unistd::User::from_name(user) else { return Vec::new() };
-    let Ok(name) = std::ffi::CString::new(user) else { return Vec::new() };
-    nix::unistd::getgrouplist(&name, account.gid)
-        .unwrap_or_default()
-        .into_iter()
-        .filter_map(|gid| nix::unistd::Group::from_gid(gid).ok().flatten())
-        .map(|group| group.name)
-        .collect()
+    options.value("user").map(str::to_owned).or_else(users::acting)
 }
 
 fn no_such(why: &str) -> ToolOutput {
@@ -411,7 +408,7 @@ const USAGE: &str = "\
 cibadmin - query and edit the cluster's configuration
 Usage: cibadmin <command> [options]
 Options:
- -?, --help               This text
+ -h, --help               This text
  -$, --version            Version information
  -V, --verbose            Say more (accepted, nothing more to say)
 
@@ -422,7 +419,8 @@ Commands:
  -B, --bump               Increase the CIB's epoch value by 1
  -C, --create             Create an object in the CIB (fails if it exists)
  -M, --modify             Find an object anywhere in the CIB and update it
-                          (fails if it does not exist unless -c is also given)
+                          (fails if it does not exist unless -c is also given);
+                          NAME=\"NAME++\" and NAME=\"NAME+=N\" add to an attribute's value
  -P, --patch              Supply an update in the form of an XML diff (see crm_diff)
  -R, --replace            Recursively replace an object in the CIB
  -D, --delete             Delete the first object that matches, such as
@@ -450,7 +448,7 @@ Data:
  -o, --scope=SECTION      Limit the command to one section: configuration, nodes, resources,
                           constraints, crm_config, rsc_defaults, op_defaults, acls,
                           fencing-topology, tags, alerts, status
- -A, --xpath=XPATH        Limit the command to what an XPath finds
+ -A, --xpath=XPATH        Limit the command to what an XPath finds; of -o and -A, the last counts
  -e, --node-path          With --query --xpath: return the paths of what is found;
                           with --no-children, too, their ids
 
@@ -478,7 +476,9 @@ mod tests {
     fn wrong_usage_exits_64_and_dangerous_commands_want_force() {
         assert_eq!(run_with(&[]).code, Some(ExitCode::Usage));
         assert_eq!(run_with(&["--foo"]).code, Some(ExitCode::Usage));
-        assert_eq!(run_with(&["--create"]).code, Some(ExitCode::Usage));
+        assert_eq!(run_with(&["--create"]).code, Some(ExitCode::Software));
+        assert_eq!(run_with(&["-Q", "-t", "soon"]).code, Some(ExitCode::Usage));
+        assert_eq!(run_with(&["-h"]).out, USAGE);
         for command in ["-E", "-u", "-d"] {
             assert_eq!(run_with(&[command]).code, Some(ExitCode::Unsafe));
         }
@@ -488,6 +488,7 @@ mod tests {
 
     #[test]
     fn an_empty_document_names_the_schema_that_was_asked_for() {
+        assert!(run_with(&["--empty=pacemaker-3.0"]).out.contains("\"pacemaker-3.0\""));
         assert!(run_with(&["--empty"]).out.contains(upgrade::CURRENT));
         assert!(run_with(&["--empty", "pacemaker-3.0"]).out.contains("\"pacemaker-3.0\""));
     }

@@ -85,6 +85,10 @@ fn with_promotion(arguments: &[String]) -> Vec<String> {
 
 pub(super) fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
     let options = frame::options(TOOL, &with_promotion(arguments), &SPECS, USAGE)?;
+    if options.value("output-as") == Some("none") {
+        let output = execute(&options, arguments, false)?;
+        return Ok(ToolOutput { out: String::new(), ..output });
+    }
     let xml = frame::wants_xml(&options)?;
     execute(&options, arguments, xml).map_err(|answer| frame::failed(TOOL, arguments, xml, answer))
 }
@@ -131,7 +135,7 @@ fn section(options: &Options) -> Result<Section, ToolOutput> {
         Some("forever" | "nodes") => Some(Section::Nodes),
         Some(other) => {
             return Err(fail(
-                ExitCode::Usage,
+                ExitCode::Protocol,
                 format!("`{other}` is no lifetime of an attribute; use reboot or forever"),
             ));
         }
@@ -140,7 +144,7 @@ fn section(options: &Options) -> Result<Section, ToolOutput> {
         None => None,
         Some(word) => Some(Section::of(word).ok_or_else(|| {
             fail(
-                ExitCode::Usage,
+                ExitCode::Protocol,
                 format!(
                     "`{word}` is no section with attributes; use nodes, status, crm_config, \
                      rsc_defaults, op_defaults or tickets"
@@ -149,13 +153,14 @@ fn section(options: &Options) -> Result<Section, ToolOutput> {
         })?),
     };
     let node = options.has("node");
-    Ok(match (lifetime, kind) {
+    let is_type_last = options.last_of(&["lifetime", "type"]) == Some("type");
+    let given = if is_type_last { kind } else { lifetime };
+    Ok(match given {
         _ if options.has("utilization") => Section::Utilization,
-        (_, Some(section)) if !matches!(section, Section::Nodes | Section::Status) => section,
-        (Some(section), _) | (None, Some(section)) => section,
-        (None, None) if options.has("promotion") => Section::Status,
-        (None, None) if node => Section::Nodes,
-        (None, None) => Section::Options,
+        Some(section) => section,
+        None if options.has("promotion") => Section::Status,
+        None if node => Section::Nodes,
+        None => Section::Options,
     })
 }
 
@@ -196,10 +201,13 @@ fn execute(options: &Options, arguments: &[String], xml: bool) -> Result<ToolOut
             ToolOutput::text(list_options::text(OptionClass::Cluster, options.has("all")))
         });
     }
-    attrd_updater::check_wait(TOOL, options)?;
+    // A file has no other nodes to wait for.
+    if options.value("wait") != Some("cluster") || !matches!(CibSource::offline(), Ok(Some(_))) {
+        attrd_updater::check_wait(TOOL, options)?;
+    }
     let section = section(options)?;
     let verb = verb(options);
-    let pattern = pattern(options, section, &verb)?;
+    let pattern = pattern(options, &verb)?;
     let name = name(options)?;
     if name.is_none() && pattern.is_none() && verb != Command::Query {
         return Err(fail(ExitCode::Usage, "Command requires --name or --pattern argument"));
@@ -223,11 +231,11 @@ fn execute(options: &Options, arguments: &[String], xml: bool) -> Result<ToolOut
     let mut node = None;
     if section.is_per_node() {
         let name = node_name(options, source.is_live())?;
-        let id = super::attribute_selector::node_id(&document, &name).ok_or_else(|| {
+        let found = super::attribute_selector::find_node(&document, &name).ok_or_else(|| {
             fail(ExitCode::NoSuch, format!("Could not map name={name} to a UUID"))
         })?;
-        selector.node = Some(id);
-        node = Some(name);
+        selector.node = Some(found.id);
+        node = Some(found.name);
     }
     let transient = node.filter(|_| section == Section::Status && source.is_live());
     match (verb, transient) {
@@ -255,21 +263,15 @@ fn done(output: ToolOutput, arguments: &[String], xml: bool) -> ToolOutput {
     if xml { frame::xml(TOOL, arguments, Vec::new()) } else { output }
 }
 
-fn pattern(
-    options: &Options,
-    section: Section,
-    verb: &Command,
-) -> Result<Option<regex::Regex>, ToolOutput> {
+fn pattern(options: &Options, verb: &Command) -> Result<Option<regex::Regex>, ToolOutput> {
     let Some(text) = options.value("pattern") else { return Ok(None) };
-    if *verb != Command::Query && section != Section::Status {
-        return Err(fail(
-            ExitCode::Usage,
-            "Error: pattern can only be used with query, or with till-reboot update or delete",
-        ));
+    if options.has("name") {
+        return Err(fail(ExitCode::Usage, "--name and --pattern exclude each other"));
     }
+    let code = if *verb == Command::Query { ExitCode::NoSuch } else { ExitCode::Usage };
     regex::Regex::new(text)
         .map(Some)
-        .map_err(|error| fail(ExitCode::Usage, format!("`{text}` is not a valid pattern: {error}")))
+        .map_err(|error| fail(code, format!("`{text}` is not a valid pattern: {error}")))
 }
 
 /// An attribute in the output of a query.
@@ -320,7 +322,8 @@ fn found_or_default(
     xml: bool,
 ) -> Result<ToolOutput, ToolOutput> {
     if values.is_empty() {
-        let Some(value) = options.value("default") else { return Err(no_such()) };
+        let default = options.value("default").filter(|_| selector.pattern.is_none());
+        let Some(value) = default else { return Err(no_such()) };
         values.push(AttributeValue {
             id: None,
             name: selector.name.clone().unwrap_or_default(),
@@ -530,12 +533,13 @@ Commands (without one: query):
 
 Which attribute:
  -n, --name=NAME          Its name; for queries not needed: all are shown then
- -P, --pattern=REGEX      All whose name matches (with -G, or with -v, -D and -l reboot)
+ -P, --pattern=REGEX      All whose name matches
  -p, --promotion[=RES]    The promotion score of a resource: RES, or the one an agent runs for
  -N, --node=NODE          An attribute of this node (not an option of the cluster)
  -l, --lifetime=LIFETIME  reboot: as long as the node's membership; forever: until deleted
  -z, --utilization        A utilization attribute of the node
- -t, --type=SECTION       nodes, status, crm_config, rsc_defaults, op_defaults, tickets
+ -t, --type=SECTION       nodes, status, crm_config, rsc_defaults, op_defaults, tickets;
+                          of -l and -t, the last counts
  -s, --set-name=ID        In the set with this XML id
  -i, --id=ID              With this XML id
 
@@ -543,7 +547,7 @@ Options:
  -d, --default=VALUE      Show this where there is none
  -q, --quiet              Show the value only
  -W, --wait=UNTIL         no or local: a change is always answered when this node has it
-     --output-as=FORMAT   text or xml
+     --output-as=FORMAT   text, xml or none
  -h, --help               This text
  -$, --version            Version information
 
@@ -576,6 +580,8 @@ mod tests {
             (&["-t", "status", "-n", "terminate", "-N", "x", "-v", "true"], Section::Status),
             (&["-t", "reboot", "-n", "a", "-v", "true"], Section::Status),
             (&["-l", "forever", "-n", "a"], Section::Nodes),
+            (&["-l", "reboot", "-t", "nodes"], Section::Nodes),
+            (&["-t", "crm_config", "-l", "reboot"], Section::Status),
             (&["-N", "x", "-z", "-n", "cpu", "-G"], Section::Utilization),
             (&["-p", "db", "-v", "1"], Section::Status),
             (&["-p", "db", "-l", "forever", "-v", "1"], Section::Nodes),
@@ -584,7 +590,7 @@ mod tests {
             assert_eq!(section(&options(words)).unwrap(), expected, "{words:?}");
         }
         let bad = section(&options(&["-l", "long", "-n", "a"])).unwrap_err();
-        assert_eq!(bad.code, Some(ExitCode::Usage));
+        assert_eq!(bad.code, Some(ExitCode::Protocol));
     }
 
     #[test]

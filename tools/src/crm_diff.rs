@@ -39,6 +39,10 @@ fn answer(arguments: &[String]) -> ToolOutput {
     if options.has("version") {
         return ToolOutput::text(VERSION);
     }
+    if options.has("no-version") && options.has("cib") && !options.has("patch") {
+        let text = "crm_diff: --no-version and --cib exclude each other";
+        return ToolOutput::fail(ExitCode::Usage, text);
+    }
     let first = input(&options, &["original", "original-string"], "first");
     let second = input(&options, &["new", "new-string", "patch"], "second");
     let (old, other) = match (first, second) {
@@ -66,7 +70,7 @@ fn diff(options: &Options, old: &Element, new: &Element) -> ToolOutput {
     let mut patchset = if options.has("no-version") {
         patch::diff_unversioned(old, &with_version_of(old, new))
     } else if old.name() != "cib" {
-        patch::diff_unversioned(old, new)
+        diff_of_fragments(old, new)
     } else {
         patch::diff(old, new)
     };
@@ -77,6 +81,21 @@ fn diff(options: &Options, old: &Element, new: &Element) -> ToolOutput {
         patch::sign(&mut patchset, new);
     }
     ToolOutput { out: patchset.to_xml(), code: Some(ExitCode::Error), ..ToolOutput::default() }
+}
+
+/// Returns the patch between two parts of a CIB. A version attribute that `old` lacks counts as 1,
+/// and one that `new` lacks counts as unchanged.
+fn diff_of_fragments(old: &Element, new: &Element) -> Element {
+    let (mut source, mut target) = (Element::new("source"), Element::new("target"));
+    for key in Version::ATTRIBUTES {
+        let before = old.get(key).unwrap_or("1");
+        source.set(key, before);
+        target.set(key, new.get(key).unwrap_or(before));
+    }
+    let versions = Element::new("version").with_child(source).with_child(target);
+    let mut patchset = patch::diff_unversioned(old, new);
+    patchset.content_mut().insert(0, versions.into());
+    patchset
 }
 
 /// Returns `new` with the version attributes of `old`, so that the resulting patch does not change
@@ -101,7 +120,7 @@ fn apply(old: &Element, patchset: &Element) -> ToolOutput {
     match patch::apply(old, &changes) {
         Ok(new) => ToolOutput::text(new.to_xml()),
         Err(error) => ToolOutput::fail(
-            ExitCode::Error,
+            if patchset.name() == "diff" { ExitCode::Error } else { ExitCode::Software },
             format!("Could not apply patch: Application of update diff failed ({error})"),
         ),
     }
@@ -159,6 +178,14 @@ mod tests {
     }
 
     #[test]
+    fn the_patch_of_a_fragment_has_versions() {
+        let output = run_with(&["-O", "<a epoch=\"4\"/>", "-N", "<a x=\"1\"/>"]);
+        let target = r#"<target admin_epoch="1" epoch="4" num_updates="1"/>"#;
+        assert!(output.out.contains(target), "{}", output.out);
+        assert_eq!(run_with(&["-O", "<a/>", "-N", "<a/>"]).code, None);
+    }
+
+    #[test]
     fn the_order_of_attributes_is_no_difference() {
         let old = r#"<cib epoch="1"><a><b id="1" x="1" y="2"/><c p="1" q="2"/><c p="3" q="4"/></a></cib>"#;
         let new = r#"<cib epoch="1"><a><b y="2" x="1" id="1"/><c q="2" p="1"/><c q="4" p="3"/></a></cib>"#;
@@ -191,6 +218,7 @@ mod tests {
     fn missing_or_malformed_input_is_an_error() {
         assert_eq!(run_with(&["-O", "<a", "-N", "<a/>"]).code, Some(ExitCode::DataErr));
         assert_eq!(run_with(&["-O", "<a/>"]).code, Some(ExitCode::DataErr));
+        assert_eq!(run_with(&["-O", "<a/>", "-N", "<a/>", "-uc"]).code, Some(ExitCode::Usage));
         assert_eq!(run_with(&["-P"]).code, Some(ExitCode::Usage));
     }
 }

@@ -1,7 +1,7 @@
 //! `crm_simulate`: shows the actions that the cluster would take and the resulting status.
 
 use std::mem::ManuallyDrop;
-use std::path::Path;
+use std::path::PathBuf;
 
 use cib::Element;
 use crmd::core::graph::TransitionGraph;
@@ -66,7 +66,8 @@ Show what the cluster would do with a CIB, and what would come of it
 Operations:
   -R, --run                   Show the actions the cluster would take
   -S, --simulate              As --run, then take them on paper and show the new status
-  -X, --in-place              As --simulate, and store the result back in the input file
+  -X, --in-place              As --simulate, and store the result back in the file of
+                              --xml-file, or in the shadow copy
   -s, --show-scores           Show scores of resources on nodes
   -U, --show-utilization      Show the nodes' capacity
   -A, --show-attrs            Show node attributes
@@ -118,7 +119,11 @@ pub(crate) fn run(arguments: &[String]) -> ExitCode {
     }
     match answer(&options, arguments) {
         Ok(answer) => answer.print(),
-        Err((code, text)) => ToolOutput::fail(code, format!("crm_simulate: {text}")).print(),
+        Err((code, text)) => {
+            let xml = options.value("output-as") == Some("xml");
+            let output = ToolOutput::fail(code, format!("crm_simulate: {text}"));
+            frame::failed("crm_simulate", arguments, xml, output).print()
+        }
     }
 }
 
@@ -130,7 +135,7 @@ fn input(options: &Options) -> Result<Element, Failure> {
     let live = is_live(options);
     let read = if live { None } else { xml_input(options) };
     let document = match read {
-        Some(read) => read.map_err(|error| (ExitCode::NoInput, error.to_string()))?,
+        Some(read) => read.map_err(|error| (ExitCode::DataErr, error.to_string()))?,
         None => {
             let mut source = CibSource::open().map_err(|e| (e.code(), e.chain()))?;
             source.query().map_err(|e| (e.code(), e.chain()))?
@@ -144,7 +149,7 @@ fn input(options: &Options) -> Result<Element, Failure> {
 pub(crate) fn upgrade_input(document: Element, from: &str) -> Result<Element, Failure> {
     if document.name() != "cib" {
         let text = format!("{from} is not a CIB: it holds <{}>, not <cib>", document.name());
-        return Err((ExitCode::NoInput, text));
+        return Err((ExitCode::Error, text));
     }
     let old = ["pacemaker-0", "pacemaker-1", "pacemaker-2"];
     let schema = document.get("validate-with").unwrap_or("none");
@@ -181,6 +186,26 @@ impl Format {
 fn is_live(options: &Options) -> bool {
     let source = options.last_of(&["xml-file", "xml-pipe", "live-check"]);
     matches!(source, None | Some("live-check"))
+}
+
+/// Returns the file in which `--in-place` stores the result. The live cluster and `CIB_file` are
+/// never changed.
+fn in_place_file(options: &Options) -> Result<Option<PathBuf>, Failure> {
+    if !options.has("in-place") {
+        return Ok(None);
+    }
+    if is_live(options) {
+        return match CibSource::offline().map_err(|error| (error.code(), error.chain()))? {
+            Some(CibSource::Shadow { path, .. }) => Ok(Some(path)),
+            Some(CibSource::File(_) | CibSource::Live(_)) | None => Ok(None),
+        };
+    }
+    let is_piped = options.last_of(&["xml-file", "xml-pipe"]) == Some("xml-pipe");
+    let Some(file) = options.value("xml-file").filter(|file| !is_piped && *file != "-") else {
+        let text = "--in-place cannot store the result in standard input; use --save-output";
+        return Err((ExitCode::Config, text.to_owned()));
+    };
+    Ok(Some(PathBuf::from(file)))
 }
 
 /// The options that name an output file.
@@ -226,9 +251,7 @@ pub(crate) fn with_local_offset(
 
 fn answer(options: &Options, arguments: &[String]) -> Result<ToolOutput, Failure> {
     let format = Format::of(options)?;
-    if options.has("in-place") && !options.has("xml-file") {
-        return Err((ExitCode::Usage, "--in-place needs --xml-file".to_owned()));
-    }
+    let in_place = in_place_file(options)?;
     if format != Format::Text
         && let Some(name) = SAVE_OPTIONS.iter().find(|name| options.value(name) == Some("-"))
     {
@@ -340,7 +363,7 @@ fn answer(options: &Options, arguments: &[String]) -> Result<ToolOutput, Failure
         }
     }
     if let Some(path) = options.value("save-dotfile") {
-        output.store(path, &plan.dot)?;
+        output.store(path, &plan.dot).map_err(graph_not_written)?;
     }
     if let Some(tree) = plan.graph.take() {
         let graph = TransitionGraph::from_xml(&tree)
@@ -376,8 +399,10 @@ fn answer(options: &Options, arguments: &[String]) -> Result<ToolOutput, Failure
     if let Some(path) = options.value("save-output") {
         output.store(path, &document.to_xml())?;
     }
-    if let Some(path) = options.value("xml-file").filter(|_| options.has("in-place")) {
-        cib_source::write(Path::new(path), &document).map_err(|e| (e.code(), e.chain()))?;
+    if let Some(path) = in_place {
+        cib_source::write(&path, &document).map_err(|e| (e.code(), e.chain()))?;
+    } else if options.has("in-place") {
+        warnings.push_str("warning: --in-place stores nothing without --xml-file or CIB_shadow\n");
     }
     finish(output, ToolOutput { err, code, ..ToolOutput::default() }, &warnings, options, arguments)
 }
@@ -408,16 +433,18 @@ fn plan(
     let path = options.value("save-graph");
     if simulate || path == Some("-") {
         return pengine::schedule(document, now, scheduler).try_map(|graph| {
-            path.map_or(Ok(()), |path| output.store(path, &graph.to_xml()))?;
+            path.map_or(Ok(()), |path| output.store(path, &graph.to_xml()))
+                .map_err(graph_not_written)?;
             Ok(simulate.then_some(graph))
         });
     }
     let Some(path) = path else {
         return pengine::schedule_into(document, now, scheduler, ()).try_map(|()| Ok(None));
     };
-    let file = std::fs::File::create(path).map_err(|error| not_written(path, &error))?;
+    let failed = |error: std::io::Error| graph_not_written(not_written(path, &error));
+    let file = std::fs::File::create(path).map_err(failed)?;
     pengine::schedule_into(document, now, scheduler, cib::XmlStream::new(file))
-        .try_map(|written| written.map(|_file| None).map_err(|error| not_written(path, &error)))
+        .try_map(|written| written.map(|_file| None).map_err(failed))
 }
 
 /// Returns the `execution-date` of a saved scheduler input, in seconds since the epoch.
@@ -523,5 +550,12 @@ fn store(path: &str, text: &str) -> Result<(), Failure> {
 }
 
 fn not_written(path: &str, error: &std::io::Error) -> Failure {
-    (ExitCode::CantCreat, format!("failed to write `{path}`: {error}"))
+    let is_missing = error.kind() == std::io::ErrorKind::NotFound;
+    let code = if is_missing { ExitCode::NoSuch } else { ExitCode::CantCreat };
+    (code, format!("failed to write `{path}`: {error}"))
+}
+
+/// Gives a failure the exit status for a graph that cannot be written, whatever the cause.
+fn graph_not_written((_, text): Failure) -> Failure {
+    (ExitCode::IoErr, text)
 }

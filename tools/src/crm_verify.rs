@@ -9,17 +9,19 @@ use status::facts;
 
 use client::cib_source::{self, CibSource};
 
-use super::answer::{InputError, ToolOutput, VERSION, xml_input};
+use super::answer::{ToolOutput, xml_input};
+use super::frame;
 use super::options::{Options, Spec, Takes};
 
-const SPECS: [Spec; 12] = [
+const TOOL: &str = "crm_verify";
+
+const SPECS: [Spec; 11] = [
     ('h', "help", Takes::Nothing),
     ('?', "help-all", Takes::Nothing),
     ('$', "version", Takes::Nothing),
     ('V', "verbose", Takes::Nothing),
     ('q', "quiet", Takes::Nothing),
     (' ', "output-as", Takes::Value),
-    (' ', "output-to", Takes::Value),
     ('L', "live-check", Takes::Nothing),
     ('x', "xml-file", Takes::Value),
     ('p', "xml-pipe", Takes::Nothing),
@@ -29,87 +31,47 @@ const SPECS: [Spec; 12] = [
 
 /// Runs `crm_verify`.
 pub(crate) fn run(arguments: &[String]) -> ExitCode {
-    let options = match Options::parse(arguments, &SPECS) {
-        Ok(options) => options,
-        Err(error) => {
-            return ToolOutput::fail(ExitCode::Usage, format!("crm_verify: {error}")).print();
-        }
-    };
-    let answer = answer(&options);
-    match options.value("output-as") {
-        None | Some("text") => answer,
-        Some("xml") => as_xml(answer, arguments),
-        Some(other) => ToolOutput::fail(
-            ExitCode::Error,
-            format!("crm_verify: Invalid output format `{other}`; formats are text, xml"),
-        ),
-    }
-    .print()
+    formatted(arguments).unwrap_or_else(|output| output).print()
 }
 
-/// Wraps the result in Pacemaker's `pacemaker-result` XML element.
-fn as_xml(answer: ToolOutput, arguments: &[String]) -> ToolOutput {
-    let code = answer.code.unwrap_or(ExitCode::Ok);
-    let mut status =
-        Element::new("status").with("code", code.code().to_string()).with("message", code.text());
-    if code != ExitCode::Ok {
-        let mut errors = Element::new("errors");
-        for line in answer.err.lines() {
-            let mut error = Element::new("error");
-            error.content_mut().push(cib::Content::Text(line.into()));
-            errors.push(error);
-        }
-        status.push(errors);
+/// Returns the result in the format that `--output-as` selects.
+fn formatted(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
+    let options = frame::options(TOOL, arguments, &SPECS, USAGE)?;
+    if options.value("output-as") == Some("none") {
+        return Ok(ToolOutput { code: answer(&options).code, ..ToolOutput::default() });
     }
-    let result = Element::new("pacemaker-result")
-        .with("api-version", "2.25")
-        .with("request", format!("crm_verify {}", arguments.join(" ")))
-        .with_child(status);
-    ToolOutput { out: result.to_xml(), err: String::new(), code: Some(code) }
+    let xml = frame::wants_xml(&options)?;
+    let output = answer(&options);
+    Ok(match (xml, output.code) {
+        (false, _) => output,
+        (true, None) => frame::xml(TOOL, arguments, Vec::new()),
+        (true, Some(_)) => frame::with_status(TOOL, arguments, Vec::new(), output),
+    })
 }
 
 fn answer(options: &Options) -> ToolOutput {
-    if options.has("help") || options.has("help-all") {
-        return ToolOutput::text(USAGE);
-    }
-    if options.has("version") {
-        return ToolOutput::text(VERSION);
-    }
-    let document = if options.has("live-check") {
-        live().map_err(|why| ToolOutput::fail(ExitCode::NoInput, format!("crm_verify: {why}")))
-    } else {
-        match xml_input(options) {
-            Some(read) => read.map_err(|why| {
-                // Report an invalid configuration only for malformed XML. A file that cannot be
-                // read may still be valid.
-                let code = match why {
-                    InputError::Malformed { .. } => ExitCode::Config,
-                    InputError::Unreadable { .. } => ExitCode::Error,
-                };
-                ToolOutput::fail(code, format!("crm_verify: {why}"))
-            }),
-            None => Err(ToolOutput::fail(
-                ExitCode::Error,
-                "crm_verify: No configuration source specified.  Use --help for usage information.",
-            )),
-        }
-    };
-    match document {
-        Ok(document) => verify(options, &document),
-        Err(answer) => answer,
-    }
+    input(options).map_or_else(|output| output, |document| verify(options, &document))
 }
 
-fn live() -> Result<Element, String> {
-    CibSource::open()
-        .and_then(|mut source| source.query())
-        .map_err(|error| format!("CIB query failed: {}", error.chain()))
+fn input(options: &Options) -> Result<Element, ToolOutput> {
+    if options.has("live-check") {
+        return CibSource::open().and_then(|mut source| source.query()).map_err(|error| {
+            ToolOutput::fail(error.code(), format!("{TOOL}: CIB query failed: {}", error.chain()))
+        });
+    }
+    let Some(read) = xml_input(options) else {
+        return Err(ToolOutput::fail(
+            ExitCode::Error,
+            "crm_verify: No configuration source specified.  Use --help for usage information.",
+        ));
+    };
+    read.map_err(|error| ToolOutput::fail(ExitCode::Config, format!("{TOOL}: {error}")))
 }
 
 fn verify(options: &Options, document: &Element) -> ToolOutput {
     if document.name() != "cib" {
         return ToolOutput::fail(
-            ExitCode::Protocol,
+            ExitCode::Config,
             "crm_verify: This tool can only check complete configurations \
              (i.e. those starting with <cib>).",
         );
@@ -121,7 +83,7 @@ fn verify(options: &Options, document: &Element) -> ToolOutput {
     if usable && options.has("verbose") {
         answer.err.push_str(&threshold_warnings(&current));
     }
-    if options.has("quiet") {
+    if options.has("quiet") && options.value("output-as") != Some("xml") {
         answer.err.clear();
     }
     if !usable {
@@ -158,7 +120,7 @@ fn check_configuration(document: &Element, current: &Element, from: &str) -> (bo
     // Look for unclean nodes only if the CIB has a status section. Without one, as in input from
     // crmsh, the node states are unknown.
     let lost = if document.child("status").is_some() { unclean_nodes(current) } else { Vec::new() };
-    if !lost.is_empty() {
+    if !lost.is_empty() || document.get("validate-with") == Some("none") {
         for node in lost {
             answer.err.push_str(&format!(
                 "{from}warning: node `{node}` is unclean: what runs there is not known, and it is to \
@@ -197,7 +159,8 @@ Usage:
   crm_verify [OPTION...]
 
 Check a cluster configuration: its syntax, and common mistakes in what it says. What is wrong is
-printed with its line. Exits 0 when the configuration can be used, 78 when it can't or leaves a node in doubt
+printed with its line. Exits 0 when the configuration can be used, 78 when it can't, has no schema,
+or leaves a node in doubt
 
 Data sources:
   -L, --live-check        Check the configuration used by the running cluster (or CIB_file)
@@ -207,7 +170,8 @@ Data sources:
 
 Additional options:
   -S, --save-xml=FILE     Save the verified XML to the named file
-  --output-as=FORMAT      text (default) or xml
+  --output-as=FORMAT      text (default), xml or none
+  --output-to=FILE        Write the XML output to a file
 
 Application Options:
   -h, --help              Show this text
@@ -305,7 +269,7 @@ mod tests {
             "{}",
             output.err
         );
-        assert_eq!(run_with("<resources/>").code, Some(ExitCode::Protocol));
+        assert_eq!(run_with("<resources/>").code, Some(ExitCode::Config));
         assert_eq!(run_with("<cib").code, Some(ExitCode::Config));
     }
 }

@@ -95,7 +95,9 @@ fn described(name: &str, text: &str) -> Element {
 
 /// Converts an option to an OCF `parameter` element.
 pub(super) fn parameter(option: &Parameter) -> Element {
-    let mut content = Element::new("content").with("type", option.kind.as_str());
+    // The API schema has no type for positive integers.
+    let kind = if option.kind == "count" { "nonnegative_integer" } else { option.kind.as_str() };
+    let mut content = Element::new("content").with("type", kind);
     if let Some(default) = &option.default {
         content.set("default", default.as_str());
     }

@@ -43,7 +43,7 @@ impl Placing {
         let (rsc, node) = (&self.cluster[rsc], &self.cluster[node]);
         self.record.add_utilization_line(|| {
             let takes = listed(&rsc.utilization);
-            format!("pcmk__finalize_assignment: {} utilization on {}:{takes}", rsc.id, node.name)
+            format!("pcmk__assign_resource: {} utilization on {}:{takes}", rsc.id, node.name)
         });
     }
 

@@ -1,0 +1,80 @@
+//! Tests `cibadmin`, `crm_attribute`, `crm_verify` and `crm_simulate` on files and shadow copies.
+
+use crate::home::TestDir;
+
+const RUNNING: &str = include_str!("../compare/tools/cibs/cib-running.xml");
+const WITH_ACCESS_LISTS: &str = include_str!("../compare/tools/cibs/cib-access.xml");
+
+fn with_cib(text: &str) -> TestDir {
+    let home = TestDir::new();
+    home.set_cib(text);
+    home
+}
+
+#[test]
+fn the_access_lists_of_a_file_apply_to_cib_user() {
+    let home = with_cib(WITH_ACCESS_LISTS);
+    let run = |user: &str, line: &str| home.tool(line, &[("CIB_user", user)]);
+    for (user, line, ending) in [
+        ("nobody", "crm_attribute -n enable-acl -G", "exit 4\n"),
+        ("nobody", "crm_verify -L", "exit 4\n"),
+        ("rita", "crm_attribute -n batch-limit -v 1", "exit 4\n"),
+        ("rita", "crm_attribute -N ant -n site -q", "north\n"),
+        ("kim", "crm_attribute -N ant -n site -q", "exit 105\n"),
+    ] {
+        let output = run(user, line);
+        assert!(output.ends_with(ending), "{user}: {line}: {output}");
+    }
+    assert!(!home.document().contains("batch-limit"));
+    assert_eq!(run("kim", "crm_attribute -n batch-limit -v 1"), "");
+    assert!(home.document().contains("batch-limit"));
+}
+
+#[test]
+fn a_cib_on_standard_input_can_be_read_but_not_changed() {
+    let home = with_cib(RUNNING);
+    let program = crate::program::path();
+    let run = |words: &str| {
+        home.shell(&format!("CIB_file=- {program} crm_attribute -n batch-limit {words} < cib.xml"))
+    };
+    assert_eq!(run("-q"), "5\n");
+    assert!(run("-v 1").contains("a CIB from standard input cannot be changed"));
+}
+
+#[test]
+fn a_pattern_changes_and_deletes_permanent_attributes() {
+    let home = with_cib(RUNNING);
+    assert_eq!(home.tool("crm_attribute -N ant -t nodes -P rack -v 9", &[]), "");
+    assert_eq!(home.tool("crm_attribute -N ANT -q", &[]), "9\n9\nnorth\n");
+    assert!(home.tool("crm_attribute -N ant -P rack -D", &[]).starts_with("Deleted "));
+    assert_eq!(home.tool("crm_attribute -N ant -q", &[]), "north\n");
+}
+
+#[test]
+fn the_last_scope_counts_and_an_unknown_one_replaces_no_cib() {
+    let home = with_cib(RUNNING);
+    assert_eq!(home.tool("cibadmin -Q -n -A //group -o nodes", &[]), "<nodes/>\n");
+    assert!(home.tool("cibadmin -Q -o tickets", &[]).contains("<ticket_state "));
+    assert!(home.tool("cibadmin -R -o resource -x cib.xml", &[]).ends_with("exit 78\n"));
+}
+
+#[test]
+fn a_simulation_in_place_changes_the_shadow_copy_but_not_cib_file() {
+    let home = with_cib(RUNNING);
+    std::fs::write(home.path("shadow.try"), RUNNING).expect("a file");
+    let shadow = [("CIB_shadow", "try"), ("CIB_shadow_dir", ".")];
+    let line = "crm_simulate -L --in-place --node-down=bee -Q";
+    assert_eq!(home.tool(line, &shadow), "");
+    assert!(home.tool("cibadmin -Q", &shadow).contains("shop_monitor_10000"));
+    assert!(home.tool(line, &[]).contains("stores nothing"));
+    assert!(!home.document().contains("shop_monitor_10000"));
+}
+
+#[test]
+fn crm_verify_takes_the_common_output_options() {
+    let home = with_cib(RUNNING);
+    assert_eq!(home.tool("crm_verify -L --text-fancy", &[]), "");
+    assert_eq!(home.tool("crm_verify -L --output-as=xml --output-to=result.xml", &[]), "");
+    let result = std::fs::read_to_string(home.path("result.xml")).expect("a file");
+    assert!(result.contains("<status code=\"0\""), "{result}");
+}
