@@ -72,7 +72,7 @@ pub(crate) fn lines(
     if !one_by_one && !scope.active_only && resource.instances_max > listed {
         inactive(resource, status, scope, &mut lines);
     }
-    if lines.len() == 1 && (scope.active_only || scope.node.is_some()) {
+    if lines.len() == 1 && (scope.active_only || !scope.nodes.is_empty()) {
         lines.clear();
     }
     lines

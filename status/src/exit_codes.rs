@@ -58,3 +58,14 @@ pub fn exit_status(number: i32) -> (&'static str, &'static str) {
         ("CRM_EX_UNKNOWN", "Unknown exit status")
     })
 }
+
+/// Returns the execution status (`op-status`) of an operation in the wording of XML outputs.
+pub fn execution_status(number: i32) -> &'static str {
+    match number {
+        -1 => "Pending",
+        0 => "Done",
+        2 => "Timed out",
+        3 => "Unsupported",
+        other => model::ExecStatus::from_code(other).text(),
+    }
+}

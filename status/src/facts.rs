@@ -288,6 +288,12 @@ pub fn histories<'a>(
     wanted: &HistoryFilter<'_>,
 ) -> Option<Vec<NodeHistory<'a>>> {
     let known = ResourceIndex::of(cib, status);
+    let selected: BTreeSet<&str> = if wanted.scope.resources.is_empty() {
+        BTreeSet::new()
+    } else {
+        let primitives = wanted.scope.primitives_with_history(status).into_iter();
+        primitives.flat_map(|one| [one.history_id.as_str(), one.name.as_str()]).collect()
+    };
     let mut all = Vec::new();
     let mut any = false;
     let states = cib.child("status").into_iter().flat_map(|s| s.children_named("node_state"));
@@ -302,7 +308,7 @@ pub fn histories<'a>(
         let histories = state.at(&["lrm", "lrm_resources"]).into_iter().flat_map(Element::children);
         for history in histories {
             let id = history.id().unwrap_or_default();
-            if !wanted.scope.has_resource(id) {
+            if !wanted.scope.has_resource(id) && !selected.contains(id) {
                 continue;
             }
             resources.extend(resource_history(&known, name, history, wanted.failed_only));

@@ -51,7 +51,8 @@ pub struct DisplayOptions {
     pub timing: bool,
     pub detail: bool,
     pub brief: bool,
-    pub node: Option<String>,
+    /// The nodes to show. If the list is empty, all nodes are shown.
+    pub nodes: Vec<String>,
     /// The resources to show. If the list is empty, all resources are shown.
     pub resources: Vec<String>,
     pub ban_prefix: String,
@@ -87,7 +88,7 @@ impl DisplayOptions {
             timing: false,
             detail: full,
             brief: false,
-            node: None,
+            nodes: Vec::new(),
             resources: Vec::new(),
             ban_prefix: String::new(),
             descriptions: None,
@@ -101,7 +102,7 @@ impl DisplayOptions {
             active_only: !self.inactive,
             brief: self.brief,
             hide_location: false,
-            node: self.node.as_deref(),
+            nodes: &self.nodes,
             resources: &self.resources,
             descriptions: self.descriptions.as_ref(),
         }
@@ -110,8 +111,33 @@ impl DisplayOptions {
 
 /// Renders the selected sections as text.
 pub fn screen(cib: &Element, seen: &ClusterSnapshot, wanted: &DisplayOptions) -> String {
+    screen_with_warnings(cib, seen, wanted, &[])
+}
+
+/// The titles of the sections that describe the cluster and its nodes.
+const SUMMARY_TITLE: &str = "Cluster Summary:";
+const NODES_TITLE: &str = "Node List:";
+
+/// Renders the selected sections as text, with `warnings` in a section after the nodes.
+///
+/// Scripts parse the beginning of the output, and Checkmk takes each line after the title of the
+/// resources for a resource or a failed action.
+pub fn screen_with_warnings(
+    cib: &Element,
+    seen: &ClusterSnapshot,
+    wanted: &DisplayOptions,
+    warnings: &[String],
+) -> String {
+    let mut all = sections(cib, seen, wanted);
+    if !warnings.is_empty() {
+        let place = all
+            .iter()
+            .take_while(|(title, _)| [SUMMARY_TITLE, NODES_TITLE].contains(title))
+            .count();
+        all.insert(place, ("Warnings:", bulleted(warnings.to_vec())));
+    }
     let mut out = String::new();
-    for (title, lines) in sections(cib, seen, wanted) {
+    for (title, lines) in all {
         if !out.is_empty() {
             out.push('\n');
         }
@@ -162,14 +188,14 @@ pub fn sections(
     let (status, scope) = (&seen.status, wanted.scope());
     let has = |part| wanted.parts.contains(&part);
     let mut sections: Vec<(&'static str, Vec<String>)> =
-        vec![("Cluster Summary:", summary(cib, seen, wanted))];
+        vec![(SUMMARY_TITLE, summary(cib, seen, wanted))];
     if has(Part::Nodes) {
         let lines = if wanted.by_node {
             nodes_with_resources(status, wanted)
         } else {
             bulleted(node_lines(status, scope))
         };
-        sections.push(("Node List:", lines));
+        sections.push((NODES_TITLE, lines));
     }
     if has(Part::Resources) {
         sections.extend(resources(status, wanted));
@@ -235,7 +261,7 @@ pub fn failures(status: &Status, scope: Scope<'_>) -> Vec<FailedAction> {
 /// began.
 fn failures_at_their_end(status: &Status, scope: Scope<'_>) -> Vec<FailedAction> {
     let ended = |one| FailedAction { at: failure_time(status, one), ..FailedAction::of(one) };
-    let failed = status.failed_operations.iter().map(ended);
+    let failed = status.failed_operations.iter().filter(|one| !one.is_masked_probe()).map(ended);
     failed.filter(|one| scope.has_node(&one.node) && scope.has_resource(&one.resource)).collect()
 }
 
@@ -421,9 +447,7 @@ fn bans(status: &Status, wanted: &DisplayOptions) -> Vec<String> {
     status
         .bans
         .iter()
-        .filter(|ban| {
-            wanted.scope().has_resource(&ban.resource) && ban.id.starts_with(&wanted.ban_prefix)
-        })
+        .filter(|ban| wanted.scope().has_ban(status, ban) && ban.id.starts_with(&wanted.ban_prefix))
         .map(|ban| {
             let role = if ban.promoted_only { "as Promoted " } else { "" };
             let node = named(&ban.node);

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use pengine::status::{NodeStatus, ResourceStatus};
+use pengine::status::{BanStatus, NodeStatus, ResourceKind, ResourceStatus, Status};
 
 /// A filter that selects nodes and resources, with the level of detail.
 #[derive(Clone, Copy, Debug, Default)]
@@ -15,8 +15,8 @@ pub struct Scope<'a> {
     pub brief: bool,
     /// Omits the nodes on which primitives run.
     pub hide_location: bool,
-    /// If set, shows only this node and its resources.
-    pub node: Option<&'a str>,
+    /// The nodes to show, together with their resources. If the list is empty, all nodes are shown.
+    pub nodes: &'a [String],
     /// The resources to show, together with their parents and children. If the list is empty, all
     /// resources are shown.
     pub resources: &'a [String],
@@ -27,7 +27,7 @@ pub struct Scope<'a> {
 impl<'a> Scope<'a> {
     /// Returns `true` if the node passes the filter.
     pub fn has_node(&self, name: &str) -> bool {
-        self.node.is_none_or(|node| node == name)
+        self.nodes.is_empty() || self.nodes.iter().any(|node| node == name)
     }
 
     /// Returns the scope to use inside `resource`, or `None` if neither it nor any descendant is
@@ -62,14 +62,53 @@ impl<'a> Scope<'a> {
 
     /// Returns `true` if a primitive passes the node filter.
     pub(crate) fn matches_node(&self, resource: &ResourceStatus) -> bool {
-        self.node.is_none_or(|node| {
-            resource.nodes.is_empty() || resource.nodes.iter().any(|name| name == node)
-        })
+        resource.nodes.is_empty() || resource.nodes.iter().any(|name| self.has_node(name))
+    }
+
+    /// Returns `true` if a top-level resource passes the node filter: it is stopped, or a part of it
+    /// is active on a selected node.
+    pub(crate) fn has_top_level(&self, resource: &ResourceStatus) -> bool {
+        if self.nodes.is_empty() {
+            return true;
+        }
+        let parts = Self::default().primitives(resource);
+        let nodes: Vec<&String> = parts.into_iter().flat_map(|part| &part.nodes).collect();
+        nodes.is_empty() || nodes.iter().any(|name| self.has_node(name))
+    }
+
+    /// Returns the primitives within `resource` that pass the resource filter.
+    fn primitives(self, resource: &ResourceStatus) -> Vec<&ResourceStatus> {
+        let Some(scope) = self.within(resource) else { return Vec::new() };
+        if resource.kind == ResourceKind::Primitive {
+            return vec![resource];
+        }
+        resource.children.iter().flat_map(|child| scope.primitives(child)).collect()
+    }
+
+    /// Returns the primitives whose operation histories pass the resource filter. Any part of a
+    /// clone or bundle selects all its parts, while a member of a group selects only itself.
+    pub(crate) fn primitives_with_history(self, status: &Status) -> Vec<&ResourceStatus> {
+        let selected = status.resources.iter().filter(|top| self.within(top).is_some());
+        selected
+            .flat_map(|top| {
+                let scope = if top.kind == ResourceKind::Group { self } else { Self::default() };
+                scope.primitives(top)
+            })
+            .collect()
+    }
+
+    /// Returns `true` if the banned resource or its top-level parent passes the resource filter.
+    pub(crate) fn has_ban(&self, status: &Status, ban: &BanStatus) -> bool {
+        let is_parent =
+            |top: &ResourceStatus| self.has_resource(&top.id) && holds(top, &ban.resource);
+        self.has_resource(&ban.resource) || status.resources.iter().any(is_parent)
     }
 }
 
 fn is_called(resource: &ResourceStatus, wanted: &str) -> bool {
-    resource.id == wanted || resource.name == wanted
+    // A replica has the name of one of its parts, and the name selects only that part.
+    !matches!(resource.kind, ResourceKind::Replica { .. })
+        && (resource.id == wanted || resource.name == wanted || resource.configured_id() == wanted)
 }
 
 fn holds(resource: &ResourceStatus, wanted: &str) -> bool {

@@ -54,7 +54,7 @@ pub fn all_resource_lines(status: &Status, scope: Scope<'_>) -> Vec<String> {
             .filter(|resource| resource.active || !scope.active_only);
         lines.extend(brief_text::lines(primitives, !scope.active_only));
     }
-    for resource in listed.filter(|resource| !counted(resource)) {
+    for resource in listed.filter(|resource| !counted(resource) && scope.has_top_level(resource)) {
         lines.extend(resource_lines(resource, status, scope));
     }
     lines
@@ -63,15 +63,13 @@ pub fn all_resource_lines(status: &Status, scope: Scope<'_>) -> Vec<String> {
 /// Returns the bullet lines of the resources that are not fully active.
 pub fn inactive_resource_lines(status: &Status, scope: Scope<'_>) -> Vec<String> {
     let idle = status.resources.iter().filter(|one| is_listed(one) && !one.fully_active);
-    idle.flat_map(|resource| resource_lines(resource, status, scope)).collect()
+    let shown = idle.filter(|resource| scope.has_top_level(resource));
+    shown.flat_map(|resource| resource_lines(resource, status, scope)).collect()
 }
 
 /// Returns the bullet lines of the resources that are active on `node`, without the node's name.
 pub fn lines_on_node(node: &NodeStatus, status: &Status, scope: Scope<'_>) -> Vec<String> {
-    let found = node.running.iter().filter_map(|id| {
-        let (top, resource) = status.resources.iter().find_map(|top| find(top, id))?;
-        scope.within(top).map(|_| resource)
-    });
+    let found = primitives_on_node(node, status, scope).into_iter();
     if scope.brief {
         return brief_text::lines_of_node(found.filter(|resource| resource.active));
     }
@@ -84,9 +82,17 @@ pub fn lines_on_node(node: &NodeStatus, status: &Status, scope: Scope<'_>) -> Ve
         .collect()
 }
 
-/// Finds a primitive by its id.
-pub fn primitive_of<'a>(status: &'a Status, id: &str) -> Option<&'a ResourceStatus> {
-    status.resources.iter().find_map(|top| find(top, id)).map(|(_, resource)| resource)
+/// Returns the primitives that are active on `node` and belong to a selected top-level resource.
+pub(crate) fn primitives_on_node<'a>(
+    node: &NodeStatus,
+    status: &'a Status,
+    scope: Scope<'_>,
+) -> Vec<&'a ResourceStatus> {
+    let found = node.running.iter().filter_map(|id| {
+        let (top, resource) = status.resources.iter().find_map(|top| find(top, id))?;
+        scope.within(top).map(|_| resource)
+    });
+    found.collect()
 }
 
 /// Finds the primitive `id` within `resource`. Returns `resource` and the primitive.
@@ -303,7 +309,7 @@ fn bundle(
     }
     // An active bundle lists all of its replicas, unless the output is limited to one node.
     let elsewhere = |replica: &ResourceStatus| {
-        scope.active_only && scope.node.is_some() && replica.nodes.is_empty()
+        scope.active_only && !scope.nodes.is_empty() && replica.nodes.is_empty()
     };
     let shown = resource.children.iter().filter(|replica| !elsewhere(replica));
     let scope = Scope { active_only: false, ..scope };

@@ -1,11 +1,11 @@
 //! Formats the cluster state like `crm_mon --output-as=xml`. Agents and exporters match the output
 //! line by line, so the order of attributes matters.
 
+use crate::exit_codes::{execution_status, exit_status};
 use crate::failures::FailedAction;
 use crate::scope::Scope;
 use crate::seen::ClusterSnapshot;
 use cib::Element;
-use model::{ExecStatus, OcfCode};
 use pengine::status::{BanStatus, NodeKind, NodeStatus, ResourceKind, ResourceStatus, Status};
 
 use crate::facts as monitor;
@@ -33,7 +33,8 @@ fn resources_of<'a>(
 ) -> Element {
     let mut all = Element::new("resources");
     // Top-level orphans are listed only while they are active.
-    for resource in shown.filter(|resource| !resource.orphaned || resource.active) {
+    let listed = shown.filter(|resource| !resource.orphaned || resource.active);
+    for resource in listed.filter(|resource| scope.has_top_level(resource)) {
         one(status, resource, scope).into_iter().for_each(|element| all.push(element));
     }
     all
@@ -51,19 +52,23 @@ fn one(status: &Status, resource: &ResourceStatus, scope: Scope<'_>) -> Option<E
 fn undescribed(status: &Status, resource: &ResourceStatus, scope: Scope<'_>) -> Option<Element> {
     let scope = scope.within(resource)?;
     let element = match &resource.kind {
-        ResourceKind::Primitive => {
-            return scope.has_primitive(resource).then(|| primitive(status, resource));
+        ResourceKind::Primitive => return Some(primitive(status, resource)),
+        ResourceKind::Group => {
+            // Pacemaker counts the members from the first one that is shown.
+            let members = resource.children.iter().skip_while(|one| scope.within(one).is_none());
+            Element::new("group")
+                .with("id", resource.id.as_str())
+                .with("number_resources", members.count().to_string())
+                .with("maintenance", boolean(resource.maintenance))
+                .with("managed", boolean(resource.managed))
+                .with("disabled", boolean(is_disabled(resource)))
         }
-        ResourceKind::Group => Element::new("group")
-            .with("id", resource.id.as_str())
-            .with("number_resources", resource.children.len().to_string())
-            .with("managed", boolean(resource.managed))
-            .with("disabled", boolean(is_disabled(resource))),
         ResourceKind::Clone { promotable, unique } => {
             let mut clone = Element::new("clone")
                 .with("id", resource.id.as_str())
                 .with("multi_state", boolean(*promotable))
                 .with("unique", boolean(*unique))
+                .with("maintenance", boolean(resource.maintenance))
                 .with("managed", boolean(resource.managed))
                 .with("disabled", boolean(is_disabled(resource)))
                 .with("failed", boolean(resource.failed))
@@ -83,21 +88,44 @@ fn undescribed(status: &Status, resource: &ResourceStatus, scope: Scope<'_>) -> 
             .with("type", launcher.as_str())
             .with("image", image.as_str())
             .with("unique", boolean(*unique))
+            .with("maintenance", boolean(resource.maintenance))
             .with("managed", boolean(resource.managed))
             .with("failed", boolean(resource.failed)),
         ResourceKind::Replica { number, .. } => {
             Element::new("replica").with("id", number.to_string())
         }
     };
-    let parts = resource.children.iter().filter_map(|child| one(status, child, scope));
     let mut element = element;
-    parts.for_each(|part| element.push(part));
-    let limited = scope.node.is_some() || !scope.resources.is_empty();
+    for child in &resource.children {
+        let Some(scope) = scope_of_child(resource, child, scope) else { continue };
+        one(status, child, scope).into_iter().for_each(|part| element.push(part));
+    }
+    let limited = !scope.nodes.is_empty() || !scope.resources.is_empty();
     (!limited || element.children().next().is_some()).then_some(element)
 }
 
+/// Returns the scope to use for a child of `parent`, or `None` if the child is not shown.
+///
+/// The node filter selects whole instances and replicas. The resource filter selects whole
+/// instances too.
+fn scope_of_child<'a>(
+    parent: &ResourceStatus,
+    child: &ResourceStatus,
+    scope: Scope<'a>,
+) -> Option<Scope<'a>> {
+    match parent.kind {
+        ResourceKind::Clone { .. } => {
+            let is_shown = scope.matches_node(child) && scope.within(child).is_some();
+            is_shown.then_some(Scope { resources: &[], ..scope })
+        }
+        ResourceKind::Bundle { .. } => scope.matches_node(child).then_some(scope),
+        ResourceKind::Primitive | ResourceKind::Group | ResourceKind::Replica { .. } => Some(scope),
+    }
+}
+
+/// Returns `true` if the target role keeps the resource stopped or unpromoted.
 fn is_disabled(resource: &ResourceStatus) -> bool {
-    resource.target_role.as_deref() == Some("Stopped")
+    resource.target_role.is_some()
 }
 
 /// Returns `<resource>`, including the nodes on which it runs.
@@ -113,6 +141,7 @@ fn primitive(status: &Status, resource: &ResourceStatus) -> Element {
     element.set("active", boolean(resource.active));
     element.set("orphaned", boolean(resource.orphaned));
     element.set("blocked", boolean(resource.blocked));
+    element.set("maintenance", boolean(resource.maintenance));
     element.set("managed", boolean(resource.managed));
     element.set("failed", boolean(resource.failed));
     element.set("failure_ignored", boolean(resource.failure_ignored));
@@ -135,18 +164,21 @@ fn primitive(status: &Status, resource: &ResourceStatus) -> Element {
     element
 }
 
-/// Returns `<nodes>`. If `with_resources` is `true`, each node contains its active resources.
+/// Returns `<nodes>`. If `resources` is given, each node contains its active resources in that
+/// scope.
 pub fn nodes<'a>(
     status: &Status,
     shown: impl Iterator<Item = &'a NodeStatus>,
-    with_resources: bool,
+    resources: Option<Scope<'_>>,
 ) -> Element {
     let mut all = Element::new("nodes");
     for node in shown {
         let mut element = self::node(node);
-        let here = node.running.iter().filter(|_| with_resources);
-        for resource in here.filter_map(|id| crate::status_text::primitive_of(status, id)) {
-            element.push(primitive(status, resource));
+        if let Some(scope) = resources {
+            for resource in crate::status_text::primitives_on_node(node, status, scope) {
+                let unfiltered = Scope { resources: &[], ..scope };
+                one(status, resource, unfiltered).into_iter().for_each(|part| element.push(part));
+            }
         }
         all.push(element);
     }
@@ -252,7 +284,8 @@ pub fn attributes<'a>(
     let mut all = Element::new("node_attributes");
     for node in nodes.filter(|node| node.online) {
         let mut element = Element::new("node").with("name", node.name.as_str());
-        for attribute in monitor::attributes(cib, node) {
+        let attributes = monitor::attributes(cib, node).into_iter();
+        for attribute in attributes.filter(|attribute| !attribute.name.starts_with('#')) {
             let mut one = Element::new("attribute")
                 .with("name", attribute.name)
                 .with("value", attribute.value);
@@ -317,7 +350,7 @@ fn operation_history(operation: &Element) -> Element {
         .with("call", call)
         .with("task", monitor::task(operation))
         .with("rc", rc.to_string())
-        .with("rc_text", OcfCode::from_code(rc).text());
+        .with("rc_text", exit_status(rc).1);
     if !matches!(interval, "" | "0") {
         shown.set("interval", format!("{interval}ms"));
     }
@@ -340,11 +373,11 @@ pub fn failures(failed: &[FailedAction]) -> Option<Element> {
         let mut element = Element::new("failure")
             .with("op_key", key)
             .with("node", failure.node.as_str())
-            .with("exitstatus", OcfCode::from_code(failure.result).text())
+            .with("exitstatus", exit_status(failure.result).1)
             .with("exitreason", failure.reason.as_str())
             .with("exitcode", failure.result.to_string())
             .with("call", failure.call.to_string())
-            .with("status", ExecStatus::from_code(failure.status).text());
+            .with("status", execution_status(failure.status));
         if let Some(at) = failure.at.and_then(|at| jiff::Timestamp::from_second(at).ok()) {
             let at = at.to_zoned(crate::clock::zone().clone());
             let form =
@@ -361,7 +394,8 @@ pub fn failures(failed: &[FailedAction]) -> Option<Element> {
 }
 
 /// Returns `<tickets>`; `None` when there are none.
-pub fn tickets(status: &Status) -> Option<Element> {
+pub fn tickets(cib: &Element, status: &Status) -> Option<Element> {
+    let states = cib.at(&["status", "tickets"]);
     let mut all = Element::new("tickets");
     for ticket in &status.tickets {
         let mut element = Element::new("ticket")
@@ -370,6 +404,12 @@ pub fn tickets(status: &Status) -> Option<Element> {
             .with("standby", boolean(ticket.standby));
         if let Some(last) = ticket.last_granted {
             element.set("last-granted", summary_text::time(last));
+        }
+        let state = states.and_then(|states| states.find_id(&ticket.id));
+        for (name, value) in state.into_iter().flat_map(Element::attributes) {
+            if !matches!(name, "id" | "status" | "standby" | "last-granted" | "expires") {
+                element.set(name, value);
+            }
         }
         all.push(element);
     }
@@ -380,8 +420,7 @@ pub fn tickets(status: &Status) -> Option<Element> {
 /// no such bans.
 pub fn bans(status: &Status, scope: Scope<'_>, prefix: &str) -> Option<Element> {
     let mut all = Element::new("bans");
-    let is_shown =
-        |ban: &&BanStatus| scope.has_resource(&ban.resource) && ban.id.starts_with(prefix);
+    let is_shown = |ban: &&BanStatus| scope.has_ban(status, ban) && ban.id.starts_with(prefix);
     for ban in status.bans.iter().filter(is_shown) {
         all.push(
             Element::new("ban")
@@ -401,7 +440,7 @@ pub fn everything(cib: &Element, seen: &ClusterSnapshot) -> Vec<Element> {
     let status = &seen.status;
     let mut all = vec![
         summary(cib, seen),
-        nodes(status, status.nodes.iter(), false),
+        nodes(status, status.nodes.iter(), None),
         resources(status, Scope::default()),
     ];
     all.extend(attributes(cib, status.nodes.iter()));
@@ -413,7 +452,7 @@ pub fn everything(cib: &Element, seen: &ClusterSnapshot) -> Vec<Element> {
         .map(FailedAction::of)
         .collect();
     all.extend(failures(&failed));
-    all.extend(tickets(status));
+    all.extend(tickets(cib, status));
     all.extend(bans(status, Scope::default(), ""));
     all
 }

@@ -74,8 +74,8 @@ fn a_check_in_xml_has_the_reason() {
     for line in [
         "  <resource-agent-action action=\"validate\" class=\"ocf\" type=\"Address\" rsc=\"addr\" provider=\"test\">\n",
         "      <override name=\"ip\" value=\"x\" rsc=\"addr\"/>\n",
-        "    <agent-status code=\"6\" message=\"not configured\" execution_code=\"0\" \
-         execution_message=\"complete\" reason=\"x is no address\"/>\n",
+        "    <agent-status code=\"6\" message=\"Not configured\" execution_code=\"0\" \
+         execution_message=\"Done\" reason=\"x is no address\"/>\n",
         "      <output source=\"stderr\">ocf-exit-reason:x is no address\n</output>\n",
         "  <status code=\"6\" message=\"Not configured\">\n",
     ] {

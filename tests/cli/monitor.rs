@@ -153,7 +153,7 @@ fn a_bundle_and_its_guest_nodes_are_whole_in_xml() {
     for expected in [
         r#"<node name="box-0" id="box-0" online="true""#,
         r#"is_dc="false" resources_running="1" type="remote" id_as_resource="box-podman-0"/>"#,
-        r#"<bundle id="box" type="podman" image="img:1" unique="false" managed="true" failed="false">"#,
+        r#"<bundle id="box" type="podman" image="img:1" unique="false" maintenance="false" managed="true" failed="false">"#,
         r#"<replica id="0">"#,
         r#"<resource id="box-ip-10.0.0.5" resource_agent="ocf:heartbeat:IPaddr2" role="Started""#,
         r#"<node name="alder" id="1" cached="true"/>"#,

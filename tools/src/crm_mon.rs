@@ -15,7 +15,7 @@ use status::monitor_html;
 use status::monitor_text::{self, DisplayOptions, Part};
 use status::scope::Scope;
 use status::seen::ClusterSnapshot;
-use status::status_xml;
+use status::{status_text, status_xml};
 
 use client::cib_source::{CibSource, SourceError};
 use client::live::{Endpoint, LiveError};
@@ -51,18 +51,21 @@ fn begin(options: &Options, arguments: &[String]) -> Result<ExitCode, ToolOutput
         recipient: options.value("external-recipient").unwrap_or_default().to_owned(),
         fencings: options.has("watch-fencing"),
     });
-    let wanted = wanted(options)?;
+    let wanted = wanted(options)
+        .map_err(|answer| frame::failed(TOOL, arguments, form == OutputFormat::Xml, answer))?;
     let target = target(options);
     let interval = options.value("interval").map_or(Some(DEFAULT_INTERVAL_MS), frame::milliseconds);
     let Some(interval) = interval.filter(|ms| *ms > 0) else {
         return Err(fail(ExitCode::Usage, "--interval needs a time like 5 or 10s"));
     };
     if options.has("daemonize") {
-        if target.is_none() && agent.is_none() {
+        if target.is_some() || agent.is_some() {
+            return daemonize(options, arguments);
+        }
+        if !reads_file(options) {
             let text = "--daemonize requires --output-to or --external-agent";
             return Err(fail(ExitCode::Usage, text));
         }
-        return daemonize(options, arguments);
     }
     if options.has("simple-status") {
         return Ok(simple(options).print());
@@ -91,14 +94,18 @@ fn target(options: &Options) -> Option<&Path> {
     file.filter(|file| *file != "-").map(Path::new)
 }
 
+/// Returns `true` if the status comes from a CIB file.
+fn reads_file(options: &Options) -> bool {
+    options.has("xml-file") || matches!(CibSource::offline(), Ok(Some(_)))
+}
+
 /// Returns `true` if the status is shown only once.
 fn is_once(options: &Options, form: OutputFormat) -> bool {
-    let is_file = || options.has("xml-file") || matches!(CibSource::offline(), Ok(Some(_)));
     options.has("one-shot")
         // Show a CIB file only once, because it does not change by itself.
-        || is_file()
+        || reads_file(options)
         || matches!(form, OutputFormat::Xml | OutputFormat::OldXml | OutputFormat::Text)
-        || (form == OutputFormat::Html && target(options).is_none())
+        || (matches!(form, OutputFormat::Html | OutputFormat::Silent) && target(options).is_none())
 }
 
 /// Restarts this program in the background and writes its PID to `--pid-file`.
@@ -276,20 +283,19 @@ fn show(
         wanted.descriptions = Some(facts::descriptions(&cib));
     }
     wanted.resources = wanted.resources.iter().flat_map(|name| expand_tag(&cib, name)).collect();
+    wanted.nodes = wanted.nodes.iter().flat_map(|name| expand_node(&cib, &seen, name)).collect();
     let wanted = &wanted;
     Ok(match form {
         OutputFormat::Console | OutputFormat::Text => {
-            let state = monitor_text::screen(&cib, &seen, wanted);
-            let lines: String = warnings.iter().map(|text| format!("  * {text}\n")).collect();
-            ToolOutput::text(match (lines.as_str(), is_once(options, form)) {
-                ("", _) => state,
-                // In one-shot output, put the warnings last, because scripts parse the beginning of
-                // the output. On a live screen, put them first, because the bottom of the screen
-                // may be cut off.
-                (lines, true) => format!("{state}\nWarnings:\n{lines}"),
-                (lines, false) => format!("Warnings:\n{lines}\n{state}"),
+            ToolOutput::text(if warnings.is_empty() || is_once(options, form) {
+                monitor_text::screen_with_warnings(&cib, &seen, wanted, &warnings)
+            } else {
+                // On a live screen, put the warnings first, because the bottom may be cut off.
+                let lines: String = warnings.iter().map(|text| format!("  * {text}\n")).collect();
+                format!("Warnings:\n{lines}\n{}", monitor_text::screen(&cib, &seen, wanted))
             })
         }
+        OutputFormat::Silent => ToolOutput::default(),
         OutputFormat::Xml => frame::xml(TOOL, arguments, xml(&cib, &seen, wanted)),
         OutputFormat::OldXml => {
             let mut root = Element::new("crm_mon").with("version", "3.0.1");
@@ -304,7 +310,21 @@ fn show(
     })
 }
 
-/// Expands a `--resource` argument: a tag gives its members, and any other name gives itself.
+/// Expands a `--node` argument to node names. A tag refers to nodes by their IDs.
+fn expand_node(cib: &Element, seen: &ClusterSnapshot, name: &str) -> Vec<String> {
+    let nodes = &seen.status.nodes;
+    let members = expand_tag(cib, name);
+    if nodes.iter().any(|node| node.name == name) || members == [name] {
+        return vec![name.to_owned()];
+    }
+    let name_of = |id: String| match nodes.iter().find(|node| node.id == id) {
+        Some(node) => node.name.clone(),
+        None => id,
+    };
+    members.into_iter().map(name_of).collect()
+}
+
+/// Expands a filter argument: a tag gives its members, and any other name gives itself.
 fn expand_tag(cib: &Element, name: &str) -> Vec<String> {
     let tags = cib.at(&["configuration", "tags"]);
     let tag = tags.and_then(|tags| tags.children().find(|tag| tag.id() == Some(name)));
@@ -333,7 +353,10 @@ fn xml(cib: &Element, seen: &ClusterSnapshot, wanted: &DisplayOptions) -> Vec<El
         all.push(summary);
     }
     if has(&[Part::Nodes]) {
-        all.push(status_xml::nodes(status, nodes(), wanted.by_node));
+        // Below a node, a resource has its description even without `--show-description`.
+        let descriptions = wanted.by_node.then(|| facts::descriptions(cib));
+        let resources = descriptions.as_ref().map(|all| Scope { descriptions: Some(all), ..scope });
+        all.push(status_xml::nodes(status, nodes(), resources));
     }
     if has(&[Part::Resources]) {
         let resources = if wanted.by_node {
@@ -341,7 +364,8 @@ fn xml(cib: &Element, seen: &ClusterSnapshot, wanted: &DisplayOptions) -> Vec<El
         } else {
             status_xml::resources(status, scope)
         };
-        if resources.children().next().is_some() {
+        // The element stays if it is empty only because of a filter.
+        if status_text::listed(status).any(|one| !wanted.by_node || !one.fully_active) {
             all.push(resources);
         }
     }
@@ -360,7 +384,7 @@ fn xml(cib: &Element, seen: &ClusterSnapshot, wanted: &DisplayOptions) -> Vec<El
         all.push(status::fencings::xml(&seen.fencings));
     }
     if has(&[Part::Tickets]) {
-        all.extend(status_xml::tickets(status));
+        all.extend(status_xml::tickets(cib, status));
     }
     if has(&[Part::Bans]) {
         all.extend(status_xml::bans(status, scope, &wanted.ban_prefix));
@@ -498,6 +522,27 @@ mod tests {
     }
 
     #[test]
+    fn warnings_come_between_the_nodes_and_the_resources() {
+        let cib = document();
+        let (wanted, warnings) =
+            (DisplayOptions::for_pcs(false, false), ["a link is down".to_owned()]);
+        let text = monitor_text::screen_with_warnings(&cib, &facts::seen(&cib), &wanted, &warnings);
+        let expected = "ser3 ]\n\nWarnings:\n  * a link is down\n\nFull List of Resources:\n";
+        assert!(text.contains(expected), "{text}");
+    }
+
+    #[test]
+    fn a_running_cluster_lists_no_probe_that_found_the_software_missing() {
+        let cib =
+            cib::parse(include_str!("../../tests/compare/tools/cibs/mon-failed.xml")).unwrap();
+        let mut seen = facts::seen(&cib);
+        seen.is_live = true;
+        let text = monitor_text::screen(&cib, &seen, &DisplayOptions::for_pcs(false, false));
+        let (_, failures) = text.split_once("Failed Resource Actions:").unwrap();
+        assert!(failures.contains("site start on alder") && !failures.contains("probe"), "{text}");
+    }
+
+    #[test]
     fn xml_has_the_lines_that_agents_grep() {
         let options = Options::parse(&words(&["--output-as=xml"]), &SPECS).unwrap();
         let cib = document();
@@ -506,7 +551,7 @@ mod tests {
         for line in [
             "    <node name=\"ser1\" id=\"1\" online=\"true\" standby=\"false\" ",
             "      <resource id=\"PP\" resource_agent=\"ocf:pacemaker:Stateful\" role=\"Promoted\" active=\"true\" ",
-            "    <resource id=\"B\" resource_agent=\"ocf:heartbeat:Dummy\" role=\"Stopped\" target_role=\"Stopped\" active=\"false\" orphaned=\"false\" blocked=\"false\" managed=\"true\" failed=\"false\" failure_ignored=\"false\" nodes_running_on=\"0\"/>",
+            "    <resource id=\"B\" resource_agent=\"ocf:heartbeat:Dummy\" role=\"Stopped\" target_role=\"Stopped\" active=\"false\" orphaned=\"false\" blocked=\"false\" maintenance=\"false\" managed=\"true\" failed=\"false\" failure_ignored=\"false\" nodes_running_on=\"0\"/>",
             "    <ban id=\"cli-ban-G-on-ser3\" resource=\"G\" node=\"ser3\" weight=\"-1000000\" promoted-only=\"false\" master_only=\"false\"/>",
             "  <status code=\"0\" message=\"OK\"/>",
         ] {

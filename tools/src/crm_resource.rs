@@ -71,7 +71,7 @@ const SPECS: [Spec; 71] = [
     ('v', "parameter-value", Takes::Value),
     ('m', "meta", Takes::Nothing),
     ('z', "utilization", Takes::Nothing),
-    (' ', "element", Takes::Value),
+    (' ', "element", Takes::Nothing),
     ('n', "operation", Takes::Value),
     ('I', "interval", Takes::Value),
     (' ', "class", Takes::Value),
@@ -145,6 +145,10 @@ fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
     if !options.words.is_empty() && !takes_pairs {
         let answer =
             fail(ExitCode::Usage, format!("non-option words: {}", options.words.join(" ")));
+        return Err(frame::failed(TOOL, arguments, xml, answer));
+    }
+    if options.has("expired") && !matches!(command, "clear" | "un-move") {
+        let answer = fail(ExitCode::Usage, "--expired requires --clear or -U");
         return Err(frame::failed(TOOL, arguments, xml, answer));
     }
     let mut call = Invocation::new(options);

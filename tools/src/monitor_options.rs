@@ -67,6 +67,8 @@ pub(super) enum OutputFormat {
     /// The legacy XML format of `--as-xml`, with the root element `crm_mon`.
     OldXml,
     Html,
+    /// No output. Only the exit status shows whether the status can be read.
+    Silent,
 }
 
 pub(super) fn form(options: &Options) -> Result<OutputFormat, ToolOutput> {
@@ -79,9 +81,12 @@ pub(super) fn form(options: &Options) -> Result<OutputFormat, ToolOutput> {
             "html" => Ok(OutputFormat::Html),
             "text" => Ok(OutputFormat::Text),
             "console" => Ok(OutputFormat::Console),
+            "none" => Ok(OutputFormat::Silent),
             other => Err(fail(
-                ExitCode::Usage,
-                format!("`{other}` is no output format; use console, html, text or xml"),
+                ExitCode::Error,
+                format!(
+                    "invalid output format `{other}`; formats are console, html, none, text, xml"
+                ),
             )),
         },
         None => Ok(OutputFormat::Console),
@@ -217,11 +222,16 @@ pub(super) fn wanted(options: &Options) -> Result<DisplayOptions, ToolOutput> {
         timing: options.has("timing-details"),
         detail: options.has("show-detail"),
         brief: options.has("brief"),
-        node: options.value("node").map(str::to_owned),
-        resources: options.value("resource").map(str::to_owned).into_iter().collect(),
+        nodes: filter(options, "node"),
+        resources: filter(options, "resource"),
         ban_prefix,
         descriptions: None,
     })
+}
+
+/// Returns the names that `--node` or `--resource` selects. `*` selects all, like an empty list.
+fn filter(options: &Options, option: &str) -> Vec<String> {
+    options.value(option).filter(|name| *name != "*").map(str::to_owned).into_iter().collect()
 }
 
 pub(super) const USAGE: &str = "\
@@ -229,7 +239,7 @@ crm_mon - the state of the cluster
 Usage: crm_mon [options]
 
 Output:
-     --output-as=FORMAT       console (default), text, html, xml
+     --output-as=FORMAT       console (default), text, html, xml, none
      --output-to=FILE         Write to this file (- is standard output)
  -1, --one-shot               Show the state once and exit
  -i, --interval=TIME          Show it again so often (5s)
@@ -245,8 +255,8 @@ What to show:
  -I, --include=PART,...       Also these parts (--include=list names them)
  -U, --exclude=PART,...       Not these parts
      --show-description       What is written about resources
-     --node=NODE              Only what is about this node
-     --resource=ID            Only what is about this resource
+     --node=NODE              Only what is about this node or tag
+     --resource=ID            Only what is about this resource or tag
  -n, --group-by-node          Resources node by node
  -b, --brief                  Resources counted by agent
  -r, --inactive               Also resources that do not run

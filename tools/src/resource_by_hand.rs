@@ -7,6 +7,7 @@ use cib::Element;
 use model::ExitCode;
 use pcs::agent::AgentName;
 use status::effective;
+use status::exit_codes::{execution_status, exit_status};
 
 use client::agent_files;
 use client::manual_action::{self, ActionResult, RunError, RunOptions};
@@ -161,7 +162,7 @@ fn run(
             );
             let status = Element::new("agent-status")
                 .with("code", "3")
-                .with("message", model::OcfCode::from_code(3).text())
+                .with("message", exit_status(3).1)
                 .with("execution_code", "4")
                 .with("execution_message", "Error")
                 .with("reason", error.to_string());
@@ -191,18 +192,18 @@ fn output(done: &ActionResult, trace: bool) -> String {
 
 fn result(done: &ActionResult) -> Vec<Element> {
     let code = done.code.to_string();
-    let (execution, name, reason) = match done.aborted {
+    let (execution, reason) = match done.aborted {
         Some(why) => {
-            let (execution, name, reason) = why.status();
-            (execution, name, Some(reason))
+            let (execution, _, reason) = why.status();
+            (execution, Some(reason))
         }
-        None => ("0", "complete", done.reason()),
+        None => ("0", done.reason()),
     };
     let mut status = Element::new("agent-status")
         .with("code", &*code)
-        .with("message", model::OcfCode::from_code(done.code).text())
+        .with("message", exit_status(done.code).1)
         .with("execution_code", execution)
-        .with("execution_message", name);
+        .with("execution_message", execution.parse::<i32>().map_or("Error", execution_status));
     if let Some(reason) = reason {
         status.set("reason", reason);
     }

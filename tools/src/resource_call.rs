@@ -189,6 +189,16 @@ fn not_found(id: &str, hint: &str) -> ToolOutput {
     operation_failed(ExitCode::NoSuch, &format!("Resource '{id}' not found{hint}"))
 }
 
+/// Returns an error if `node` is given and the cluster has no such node.
+pub(super) fn check_node_exists(status: &Status, node: Option<&str>) -> Result<(), ToolOutput> {
+    match node {
+        Some(node) if !status.nodes.iter().any(|known| known.name == node) => {
+            Err(operation_failed(ExitCode::NoSuch, &format!("Node '{node}' not found")))
+        }
+        _ => Ok(()),
+    }
+}
+
 /// Finds a resource by its id or by the id of one of its instances.
 pub(super) fn find<'a>(document: &'a Element, id: &str) -> Option<&'a Element> {
     pcs::resource::find(document, id).or_else(|| {

@@ -6,21 +6,26 @@ use std::fmt::Write as _;
 use cib::Element;
 use model::{ExecStatus, ExitCode};
 use pengine::status::{ResourceStatus, Status};
+use status::exit_codes::execution_status;
 use status::{facts, summary_text};
 use wire::tools::action::{Kind, Target};
 
 use super::answer::ToolOutput;
 use super::frame;
-use super::resource_call::{CommandOutput, Invocation, fail, find, live, no_controller};
+use super::resource_call::{
+    CommandOutput, Invocation, check_node_exists, fail, find, live, no_controller,
+};
 use super::resource_queries::{locations, primitives};
 
-/// Runs `--list-operations`, which covers only online nodes, or `--list-all-operations` if `all` is
-/// `true`.
+/// Runs `--list-operations`, which covers only nodes that are online or wait to be fenced, or
+/// `--list-all-operations` if `all` is `true`.
 pub(super) fn operations(call: &mut Invocation, all: bool) -> Result<CommandOutput, ToolOutput> {
     let document = call.document()?;
     let status = call.seen(&document)?.status;
     let wanted = call.options.value("resource").map(str::to_owned);
     let node = call.node().map(str::to_owned);
+    check_node_exists(&status, node.as_deref())?;
+    let lost = facts::lost_nodes(&status);
     let named = by_name(&status.resources);
     let mut text = String::new();
     let mut list = Element::new("operations");
@@ -28,7 +33,8 @@ pub(super) fn operations(call: &mut Invocation, all: bool) -> Result<CommandOutp
     for state in states {
         let name = state.get("uname").or(state.id()).unwrap_or_default();
         let online = status.nodes.iter().any(|known| known.name == name && known.online);
-        if !(all || online) || node.as_ref().is_some_and(|node| node != name) {
+        let may_be_active = online || (status.fencing && lost.contains(name));
+        if !(all || may_be_active) || node.as_ref().is_some_and(|node| node != name) {
             continue;
         }
         let resources = state.at(&["lrm", "lrm_resources"]).into_iter().flat_map(Element::children);
@@ -52,12 +58,9 @@ pub(super) fn operations(call: &mut Invocation, all: bool) -> Result<CommandOutp
     Ok(CommandOutput { text, xml, ..CommandOutput::default() })
 }
 
+/// Returns `CLASS:PROVIDER:TYPE`, with an empty provider if the class has none.
 fn agent(resource: &Element) -> String {
-    let get = |key: &str| resource.get(key).unwrap_or_default();
-    match resource.get("provider") {
-        Some(provider) => format!("{}:{provider}:{}", get("class"), get("type")),
-        None => format!("{}:{}", get("class"), get("type")),
-    }
+    ["class", "provider", "type"].map(|key| resource.get(key).unwrap_or_default()).join(":")
 }
 
 /// Returns the index of the first operation of a resource's current activation.
@@ -111,7 +114,8 @@ struct Operation<'a> {
     rc: &'a str,
     changed: Option<String>,
     exec: Option<&'a str>,
-    status: &'static str,
+    /// The execution status (`op-status`).
+    status: i32,
 }
 
 impl<'a> Operation<'a> {
@@ -128,7 +132,7 @@ impl<'a> Operation<'a> {
                 .filter(|seconds| *seconds > 0)
                 .map(summary_text::time),
             exec: get("exec-time"),
-            status: ExecStatus::from_code(status).text(),
+            status,
         }
     }
 
@@ -143,7 +147,8 @@ impl<'a> Operation<'a> {
             self.rc,
             changed.unwrap_or_default(),
             exec.unwrap_or_default(),
-            self.status
+            // Agents look for `pending` and `complete`, so the text keeps these words.
+            ExecStatus::from_code(self.status).text()
         )
     }
 
@@ -153,7 +158,7 @@ impl<'a> Operation<'a> {
             .with("node", self.node)
             .with("call", self.call)
             .with("rc", self.rc)
-            .with("status", self.status)
+            .with("status", execution_status(self.status))
             .with("rsc", resource)
             .with("agent", agent);
         if let Some(at) = &self.changed {

@@ -11,7 +11,7 @@ use pcs::resource::ban;
 use pengine::status::{ResourceKind, ResourceStatus};
 
 use super::answer::ToolOutput;
-use super::resource_call::{CommandOutput, Invocation, fail};
+use super::resource_call::{CommandOutput, Invocation, check_node_exists, fail, operation_failed};
 use super::resource_queries::{find_instances, locations};
 
 /// The parameters of a location constraint created by `--move` or `--ban`.
@@ -72,6 +72,8 @@ struct ResourceState {
     resource: String,
     promoted: bool,
     is_promotable: bool,
+    /// `true` for a primitive that is active on several nodes at once.
+    is_multiply_active: bool,
     /// The nodes on which the resource is active.
     active: Vec<String>,
     promoted_on: Vec<String>,
@@ -93,21 +95,26 @@ fn resource_state(call: &mut Invocation) -> Result<ResourceState, ToolOutput> {
     }
     let status = call.seen(&document)?.status;
     call.check_exists(&document, &status)?;
-    if let Some(node) = call.node()
-        && !status.nodes.iter().any(|known| known.name == node)
-    {
-        return Err(fail(
-            ExitCode::NoSuch,
-            format!("Node '{node}' not found\nError performing operation: {}", ExitCode::NoSuch),
-        ));
-    }
+    check_node_exists(&status, call.node())?;
     let places = locations(&status, &resource);
     let active = places.iter().map(|place| place.node.to_owned()).collect();
     let promoted_on =
         places.iter().filter(|p| p.promoted).map(|place| place.node.to_owned()).collect();
     let promoted = call.options.has("promoted") || call.options.has("master");
     let is_promotable = is_promotable(&status.resources, &resource);
-    Ok(ResourceState { document, resource, promoted, is_promotable, active, promoted_on })
+    let is_multiply_active = matches!(
+        find_instances(&status.resources, &resource).as_slice(),
+        [only] if only.kind == ResourceKind::Primitive && only.nodes.len() > 1
+    );
+    Ok(ResourceState {
+        document,
+        resource,
+        promoted,
+        is_promotable,
+        is_multiply_active,
+        active,
+        promoted_on,
+    })
 }
 
 /// Returns `true` if the resource is or belongs to a promotable clone or a bundle.
@@ -204,6 +211,11 @@ pub(super) fn prefer(call: &mut Invocation) -> Result<CommandOutput, ToolOutput>
             ),
         ));
     }
+    if resource_state.is_multiply_active {
+        let (resource, nodes) = (&resource_state.resource, resource_state.active.join(", "));
+        let text = format!("Resource '{resource}' not moved: it is active on {nodes} at once");
+        return Err(operation_failed(ExitCode::Multiple, &text));
+    }
     let force = call.options.has("force");
     let here =
         if resource_state.promoted { &resource_state.promoted_on } else { &resource_state.active };
@@ -236,7 +248,7 @@ pub(super) fn prefer(call: &mut Invocation) -> Result<CommandOutput, ToolOutput>
             .extend(until.iter().map(|at| format!("Migration will take effect until: {at}\n")));
     }
     // With `--force`, also ban the resource from its current node.
-    if let [from] = resource_state.active.as_slice()
+    if let [from] = here.as_slice()
         && force
         && *from != node
     {
@@ -317,11 +329,12 @@ pub(super) fn clear(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> 
     remove_all(call, ids)
 }
 
-/// Removes the expired `cli-` constraints of all resources.
+/// Removes the expired `cli-` constraints of all resources, for `--node` or for all nodes.
 fn clear_expired(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> {
     let document = call.document()?;
     let now = status::clock::now();
     let ids = constraints(&document)
+        .filter(|constraint| call.node().is_none_or(|node| ban::node_of(constraint) == Some(node)))
         .filter_map(Element::id)
         .filter(|id| id.starts_with("cli-") && is_expired(&document, id, &now))
         .map(str::to_owned)

@@ -9,21 +9,24 @@ use admin::{DEFAULT_WAIT_TIMEOUT, Error};
 use cib::Element;
 use cib::edit::{Request, Target};
 use model::ExitCode;
-use status::effective::effective;
+use status::effective::{effective, expanded};
 
 use super::answer::ToolOutput;
 use super::frame::with_text;
-use super::resource_call::{CommandOutput, Invocation, fail, library_failure, session};
+use super::resource_call::{
+    CommandOutput, Invocation, fail, find, library_failure, operation_failed, session,
+};
+use super::resource_queries::locations;
 use super::resource_relations;
 
-/// Returns the element name of the attribute set that the options select.
-fn kind(call: &Invocation) -> &'static str {
-    if call.options.has("meta") {
-        "meta_attributes"
-    } else if call.options.has("utilization") {
-        "utilization"
-    } else {
-        "instance_attributes"
+/// Returns the element name of the attribute set that the options select, or `None` if they select
+/// the attributes of the resource's own element.
+fn kind(call: &Invocation) -> Option<&'static str> {
+    match call.options.last_of(&["meta", "utilization", "element"]) {
+        Some("meta") => Some("meta_attributes"),
+        Some("utilization") => Some("utilization"),
+        Some(_) => None,
+        None => Some("instance_attributes"),
     }
 }
 
@@ -33,8 +36,10 @@ pub(super) fn get(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> {
     let document = call.document()?;
     let element = call.element(&document)?;
     let id = call.resource()?;
-    let kind = kind(call);
-    let value = effective(&document, &element, kind, &name);
+    let value = match kind(call) {
+        Some(kind) => effective(&document, &element, kind, &name),
+        None => expanded(&document, &element).get(&name).map(str::to_owned),
+    };
     let Some(value) = value else {
         return Ok(CommandOutput {
             stderr: format!("Attribute '{name}' not found for '{id}'\n"),
@@ -150,22 +155,28 @@ fn find_pair<'a>(
 pub(super) fn set(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> {
     let name = call.options.value("set-parameter").unwrap_or_default().to_owned();
     call.resource()?;
-    let Some(value) = call.options.value("parameter-value").map(str::to_owned) else {
+    let value = call.options.value("parameter-value").filter(|value| !value.is_empty());
+    let Some(value) = value.map(str::to_owned) else {
         return Err(fail(ExitCode::Usage, "You need to supply a value with the -v option"));
     };
     let document = call.document()?;
-    let kind = kind(call);
+    let Some(kind) = kind(call) else {
+        return change_element(call, &document, &name, Some(value.as_str()));
+    };
     let mut text = String::new();
+    let mut settings = Element::new("resource-settings");
     let mut resources = vec![call.resource()?.to_owned()];
     let mut done = 0;
     while let Some(resource) = resources.get(done).cloned() {
         let (owners, remark) = owners(call, &document, &resource, (kind, &name), "update")?;
         text.push_str(&remark);
         for element in owners {
-            let request = set_request(call, &element, (kind, &name), &value, &mut text)?;
-            call.change(&request)?;
+            let xml = setting(call, &element, (kind, &name), &value, &mut text)?;
+            settings.push(xml.clone());
+            let target = Target::Section("resources".to_owned());
+            call.change(&Request::Modify { target, xml, allow_create: false })?;
         }
-        if call.options.has("recursive") {
+        if kind == "meta_attributes" && call.options.has("recursive") {
             let dependents = resource_relations::dependents(&document, &resource);
             let new: Vec<String> =
                 dependents.into_iter().filter(|one| !resources.contains(one)).collect();
@@ -173,17 +184,42 @@ pub(super) fn set(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> {
         }
         done += 1;
     }
+    let text = if call.is_quiet() { String::new() } else { text };
+    Ok(CommandOutput { text, xml: vec![settings], ..CommandOutput::default() })
+}
+
+/// Sets an attribute of the resource's own element, or deletes it if `value` is `None`.
+fn change_element(
+    call: &mut Invocation,
+    document: &Element,
+    name: &str,
+    value: Option<&str>,
+) -> Result<CommandOutput, ToolOutput> {
+    let mut xml = call.element(document)?;
+    // The request finds the element by its ID, so a new ID would replace another resource.
+    if name == "id" {
+        return Err(fail(ExitCode::Usage, "--element cannot change the id of a resource"));
+    }
+    let text = if let Some(value) = value {
+        xml.set(name, value);
+        format!("Set attribute: name={name} value={value}\n")
+    } else {
+        xml.unset(name);
+        format!("Deleted attribute: {name}\n")
+    };
+    call.change(&Request::Replace { target: Target::Section("resources".to_owned()), xml })?;
     Ok(CommandOutput::text(if call.is_quiet() { String::new() } else { text }))
 }
 
-/// Builds the request that sets an attribute, and appends a description of it to `text`.
-fn set_request(
+/// Builds a resource's element with only the attribute to set, and appends a description of the
+/// change to `text`.
+fn setting(
     call: &Invocation,
     element: &Element,
     (kind, name): (&str, &str),
     value: &str,
     text: &mut String,
-) -> Result<Request, ToolOutput> {
+) -> Result<Element, ToolOutput> {
     let id = element.id().unwrap_or_default();
     let mut pair = Element::new("nvpair");
     let xml = if let Some(known) = find_pair(call, element, kind, name)? {
@@ -209,9 +245,7 @@ fn set_request(
     let _infallible = writeln!(text, " name={name} value={value}");
     pair.set("name", name);
     pair.set("value", value);
-    let xml = Element::new(element.name()).with("id", id).with_child(xml.with_child(pair));
-    let target = Target::Section("resources".to_owned());
-    Ok(Request::Modify { target, xml, allow_create: false })
+    Ok(Element::new(element.name()).with("id", id).with_child(xml.with_child(pair)))
 }
 
 /// Builds the id of an `nvpair`, replacing invalid characters with underscores.
@@ -225,7 +259,7 @@ pub(super) fn delete(call: &mut Invocation) -> Result<CommandOutput, ToolOutput>
     let name = call.options.value("delete-parameter").unwrap_or_default().to_owned();
     call.resource()?;
     let document = call.document()?;
-    let kind = kind(call);
+    let Some(kind) = kind(call) else { return change_element(call, &document, &name, None) };
     let (owners, mut text) = owners(call, &document, call.resource()?, (kind, &name), "delete")?;
     for element in owners {
         let Some(pair) = find_pair(call, &element, kind, &name)? else { continue };
@@ -273,10 +307,13 @@ pub(super) fn set_property(call: &mut Invocation) -> Result<CommandOutput, ToolO
     Ok(CommandOutput::default())
 }
 
-/// Runs `--delete`.
+/// Runs `--delete`. Succeeds if the resource does not exist.
 pub(super) fn delete_resource(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> {
     call.resource()?;
     let document = call.document()?;
+    if call.options.has("resource-type") && find(&document, call.resource()?).is_none() {
+        return Ok(CommandOutput::default());
+    }
     let element = element_with_type(call, &document)?;
     let id = element.id().unwrap_or_default();
     call.change(&Request::Delete {
@@ -290,11 +327,15 @@ pub(super) fn delete_resource(call: &mut Invocation) -> Result<CommandOutput, To
 pub(super) fn restart(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> {
     let id = call.resource()?.to_owned();
     let limit = call.timeout()?.unwrap_or(DEFAULT_WAIT_TIMEOUT);
-    if !call.is_live()? {
-        return Err(fail(ExitCode::Usage, "--restart needs the running cluster, not a file"));
-    }
     let document = call.document()?;
     let resource = call.element(&document)?.id().unwrap_or(&id).to_owned();
+    let not_active = format!("'{id}' is not running anywhere and so cannot be restarted");
+    if !call.is_live()? {
+        if locations(&call.seen(&document)?.status, &id).is_empty() {
+            return Err(operation_failed(ExitCode::NoSuch, &not_active));
+        }
+        return Err(fail(ExitCode::Usage, "--restart needs the running cluster, not a file"));
+    }
     let timeout = Instant::now()
         .checked_add(limit)
         .map_or(RestartTimeout::PerStep(limit), RestartTimeout::Deadline);
@@ -304,9 +345,7 @@ pub(super) fn restart(call: &mut Invocation) -> Result<CommandOutput, ToolOutput
     };
     let advice = format!("`crm_resource --why -r {id}` says why");
     let text = match &error {
-        Error::Resource(ResourceError::NotActive { .. }) => {
-            format!("'{id}' is not running anywhere and so cannot be restarted")
-        }
+        Error::Resource(ResourceError::NotActive { .. }) => not_active,
         Error::Resource(ResourceError::NotStopped { .. }) => {
             format!("'{id}' could not be stopped; {advice}")
         }
@@ -321,9 +360,8 @@ pub(super) fn restart(call: &mut Invocation) -> Result<CommandOutput, ToolOutput
 
 #[cfg(test)]
 mod tests {
-    use super::super::resource_call::find;
     use super::super::testing::document;
-    use super::{effective, pair_id};
+    use super::{effective, find, pair_id};
 
     #[test]
     fn meta_attributes_have_defaults_and_others_do_not() {

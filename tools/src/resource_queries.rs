@@ -6,15 +6,17 @@ use std::fmt::Write as _;
 use admin::explain::ExplainRequest;
 use cib::Element;
 use model::ExitCode;
-use pengine::status::{ResourceKind, ResourceStatus, Status};
-use status::effective::expanded;
+use pengine::status::{NodeStatus, ResourceKind, ResourceStatus, Status};
+use status::effective::{effective, expanded};
 use status::facts;
 use status::scope::Scope;
 use status::status_xml;
 
 use super::answer::ToolOutput;
 use super::frame::with_text;
-use super::resource_call::{CommandOutput, Invocation, fail, find};
+use super::resource_call::{
+    CommandOutput, Invocation, check_node_exists, fail, find, operation_failed,
+};
 
 /// A node on which a resource is active.
 pub(super) struct ActiveLocation<'a> {
@@ -28,7 +30,7 @@ pub(super) fn locations<'a>(status: &'a Status, id: &str) -> Vec<ActiveLocation<
     let mut found: Vec<ActiveLocation<'_>> = Vec::new();
     for primitive in find_instances(&status.resources, id).into_iter().flat_map(primitives) {
         let promoted = primitive.role == "Promoted";
-        for node in &primitive.nodes {
+        for node in primitive.nodes.iter().rev() {
             match found.iter_mut().find(|location| location.node == node) {
                 Some(location) => location.promoted |= promoted,
                 None => found.push(ActiveLocation { node, promoted }),
@@ -61,13 +63,20 @@ pub(super) fn find_instances<'a>(all: &'a [ResourceStatus], id: &str) -> Vec<&'a
     found
 }
 
-/// Returns the primitives within a resource. A clone's instances are in reverse order.
+/// Returns the primitives within a resource. A clone's instances are in reverse order. So are a
+/// bundle's replicas, with the contained resources first.
 pub(super) fn primitives(resource: &ResourceStatus) -> Vec<&ResourceStatus> {
     let parts = || resource.children.iter();
     match resource.kind {
         ResourceKind::Primitive => vec![resource],
         ResourceKind::Clone { .. } => parts().rev().flat_map(primitives).collect(),
-        ResourceKind::Group | ResourceKind::Bundle { .. } | ResourceKind::Replica { .. } => {
+        ResourceKind::Bundle { .. } => {
+            let mut all: Vec<&ResourceStatus> = parts().rev().flat_map(primitives).collect();
+            // Only a contained resource has an instance number.
+            all.sort_by_key(|part| part.id == part.configured_id());
+            all
+        }
+        ResourceKind::Group | ResourceKind::Replica { .. } => {
             parts().flat_map(primitives).collect()
         }
     }
@@ -107,21 +116,30 @@ pub(super) fn locate(call: &mut Invocation) -> Result<CommandOutput, ToolOutput>
 pub(super) fn list(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> {
     let document = call.document()?;
     let seen = call.seen(&document)?;
-    let scope = Scope { node: call.node(), hide_location: true, ..Scope::default() };
+    let scope = Scope { hide_location: true, ..Scope::default() };
     let lines = status::status_text::all_resource_lines(&seen.status, scope);
-    let text = if lines.is_empty() {
-        "NO resources configured\n".to_owned()
-    } else {
-        lines.iter().fold("Full List of Resources:\n".to_owned(), |mut out, line| {
-            let _infallible = writeln!(out, "  {line}");
-            out
-        })
-    };
-    Ok(CommandOutput {
-        text,
-        xml: vec![status_xml::resources(&seen.status, scope)],
-        ..CommandOutput::default()
-    })
+    let descriptions = facts::descriptions(&document);
+    let described = Scope { descriptions: Some(&descriptions), ..scope };
+    let xml = vec![status_xml::resources(&seen.status, described)];
+    if lines.is_empty() {
+        return Ok(CommandOutput { xml, ..no_resources() });
+    }
+    let text = lines.iter().fold("Full List of Resources:\n".to_owned(), |mut out, line| {
+        let _infallible = writeln!(out, "  {line}");
+        out
+    });
+    Ok(CommandOutput { text, xml, ..CommandOutput::default() })
+}
+
+/// Returns the output of `--list` for a cluster without resources.
+fn no_resources() -> CommandOutput {
+    let failure =
+        fail(ExitCode::NoSuch, format!("Error performing operation: {}", ExitCode::NoSuch));
+    CommandOutput {
+        stderr: failure.err,
+        code: failure.code,
+        ..CommandOutput::text("NO resources configured\n")
+    }
 }
 
 /// Returns the ids of all primitive instances, in Pacemaker's order.
@@ -161,6 +179,9 @@ pub(super) fn names(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> 
     let document = call.document()?;
     let seen = call.seen(&document)?;
     let names = instance_names(&seen.status.resources);
+    if names.is_empty() {
+        return Err(operation_failed(ExitCode::NoSuch, "NO resources configured"));
+    }
     let mut xml =
         Element::new("list").with("name", "resource names").with("count", names.len().to_string());
     for name in &names {
@@ -199,7 +220,7 @@ pub(super) fn xml(call: &mut Invocation, is_expanded: bool) -> Result<CommandOut
         }
         let scope = Scope { resources: std::slice::from_ref(&id), ..Scope::default() };
         let all = status_xml::resources(&seen.status, scope);
-        parts.extend(inside(&all, &id).cloned());
+        parts.extend(inside(&all, &id).or_else(|| inside(&all, &resource.id)).cloned());
     }
     text.push_str("Resource XML:\n");
     text.push_str(&shown.to_xml());
@@ -220,11 +241,7 @@ pub(super) fn why(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> {
     let document = call.document()?;
     let status = call.seen(&document)?.status;
     let node = call.node().map(str::to_owned);
-    if let Some(node) = &node
-        && !status.nodes.iter().any(|known| known.name == *node)
-    {
-        return Err(fail(ExitCode::NoSuch, format!("Node '{node}' not found")));
-    }
+    check_node_exists(&status, node.as_deref())?;
     let lost = facts::lost_nodes(&status);
     let is_here = |id: &str| {
         let mut locations = locations(&status, id);
@@ -246,7 +263,7 @@ pub(super) fn why(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> {
             Some(_) => {}
             None => reason.set("running", if here { "true" } else { "false" }),
         }
-        reason.push(explain(&document, id, here, node.as_deref(), &mut text));
+        reason.push(explain(&document, &status, id, here, node.as_deref(), &mut text));
         let locations = locations(&status, id);
         if !here && locations.iter().any(|location| lost.contains(location.node)) {
             text = text.replacen(" is not running", " is not running on any node that answers", 1);
@@ -287,7 +304,14 @@ pub(super) fn why(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> {
         if let Some(node) = &node {
             item.set("host", node.as_str());
         }
-        all.push(item.with_child(explain(&document, id, here, node.as_deref(), &mut text)));
+        all.push(item.with_child(explain(
+            &document,
+            &status,
+            id,
+            here,
+            node.as_deref(),
+            &mut text,
+        )));
     }
     let reason = Element::new("reason").with_child(all);
     Ok(CommandOutput { text, xml: vec![reason], ..CommandOutput::default() })
@@ -306,6 +330,7 @@ fn instances(resource: &ResourceStatus) -> Vec<&ResourceStatus> {
 /// Returns a `check` element that names the resource's outermost parent.
 fn explain(
     document: &Element,
+    status: &Status,
     id: &str,
     here: bool,
     node: Option<&str>,
@@ -319,12 +344,29 @@ fn explain(
         top = parent;
     }
     let mut check = Element::new("check").with("id", top);
-    for (owner, cause) in causes(document, id) {
+    let unhealthy = lacks_healthy_node(document, status, top, node);
+    let unhealthy = unhealthy.then(|| (top.to_owned(), Cause::Unhealthy));
+    for (owner, cause) in causes(document, id).into_iter().chain(unhealthy) {
         let (attribute, value) = cause.attribute();
         check.set(attribute, value);
         let _infallible = writeln!(text, "{}", cause.text(&owner));
     }
     check
+}
+
+/// Returns `true` if node health counts against a resource on `node`, or on every node if `node` is
+/// `None`.
+fn lacks_healthy_node(document: &Element, status: &Status, id: &str, node: Option<&str>) -> bool {
+    let is_selected = |known: &&NodeStatus| node.is_none_or(|name| known.name == name);
+    let scores = status.nodes.iter().filter(is_selected).map(|known| known.health_score.value());
+    let is_exempt = || {
+        find(document, id)
+            .and_then(|element| {
+                effective(document, element, "meta_attributes", "allow-unhealthy-nodes")
+            })
+            .is_some_and(|text| pcs::options::is_true(&text))
+    };
+    scores.max().is_some_and(|best| best < 0) && !is_exempt()
 }
 
 /// A configuration setting that keeps a resource stopped, unpromoted or unmanaged.
@@ -333,6 +375,7 @@ enum Cause {
     RemainsStopped,
     NotPromoted,
     Unmanaged,
+    Unhealthy,
 }
 
 impl Cause {
@@ -347,6 +390,7 @@ impl Cause {
             Self::Unmanaged => format!(
                 "Configuration prevents cluster from stopping or starting unmanaged '{owner}'"
             ),
+            Self::Unhealthy => format!("node-health-strategy keeps '{owner}' off unhealthy nodes"),
         }
     }
 
@@ -355,6 +399,7 @@ impl Cause {
             Self::RemainsStopped => ("remain_stopped", "true"),
             Self::NotPromoted => ("promotable", "false"),
             Self::Unmanaged => ("unmanaged", "true"),
+            Self::Unhealthy => ("unhealthy", "true"),
         }
     }
 }

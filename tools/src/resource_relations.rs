@@ -139,6 +139,10 @@ impl<'a> ConstraintPrinter<'a> {
                 shown.set(key, element.get(key).unwrap_or_default());
             }
             shown.set("score", score);
+            shown.set("node-attribute", element.get("node-attribute").unwrap_or("#uname"));
+            if let Some(role) = element.get("rsc-role").filter(|role| *role != "Started") {
+                shown.set("rsc-role", role);
+            }
             if let Some(role) = with_role {
                 shown.set("with-rsc-role", role);
             }

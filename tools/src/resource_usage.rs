@@ -55,6 +55,7 @@ Options:
  -v, --parameter-value=VALUE  With -p
  -m, --meta                   A meta attribute is meant (with -p, -g, -d)
  -z, --utilization            A utilization attribute is meant (with -p, -g, -d)
+     --element                An attribute of the XML element is meant (with -p, -g, -d)
  -s, --set-name=ID            The set of attributes that is meant (with -p, -d)
  -i, --nvpair=ID              The pair that is meant (with -p, -d)
  -t, --resource-type=ELEMENT  primitive, group, clone, bundle (with -D)
@@ -63,7 +64,7 @@ Options:
  -u, --lifetime=DURATION      How long a constraint holds: PT5M, P1D (with -M, -B)
      --promoted               The promoted role is meant (with -M, -B, -U)
  -e, --expired                Only constraints whose lifetime is over (with -U)
-     --recursive              Follow chains of colocations (with -a)
+     --recursive              Follow chains of colocations (with -a, or with -p and --meta)
  -T, --timeout=TIME           How long to wait (with --wait, --restart)
  -f, --force                  Do it in spite of doubts
  -Q, --quiet                  Say less

@@ -20,7 +20,7 @@ pub(crate) fn status(
     fail_counts: bool,
 ) -> Element {
     let mut all = Element::new(name)
-        .with_child(status_xml::nodes(status, status.nodes.iter(), false))
+        .with_child(status_xml::nodes(status, status.nodes.iter(), None))
         .with_child(status_xml::resources(status, Scope::default()));
     if attributes && let Some(attributes) = status_xml::attributes(cib, status.nodes.iter()) {
         all.push(attributes);

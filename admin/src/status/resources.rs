@@ -55,7 +55,7 @@ impl ClusterState {
         let ids = tag.map_or_else(|| filter.id.iter().cloned().collect(), |tag| tag.idref_list);
         let scope = Scope {
             active_only: filter.active_only,
-            node: filter.node.as_deref(),
+            nodes: filter.node.as_slice(),
             resources: &ids,
             ..Scope::default()
         };

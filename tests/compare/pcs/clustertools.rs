@@ -8,8 +8,10 @@
 //! snapshot tests or the scheduler's test cases, and `FILE` stands for its path.
 
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 
 use libtest_mimic::Completion;
+use regex::Regex;
 
 use crate::dice::Dice;
 use crate::lines::Line;
@@ -31,17 +33,38 @@ pub(crate) const AREAS: &[(&str, &str)] = &[
 /// The intentional differences and their reasons.
 const INTENTIONAL_DIFFERENCES: &str = include_str!("clustertools.txt");
 
-/// Pairs of Pacemaker 2.1.5 wording and its 3.0 replacement, taken from recorded `pcs status`
-/// output.
+/// Pairs of Pacemaker 2.1.5 wording and its 3.0 replacement.
 const REWORDED: &[(&str, &str)] = &[
     ("'error'", "'Error occurred'"),
     ("'not running'", "'Not running'"),
     ("'promoted'", "'Promoted'"),
     ("'not installed'", "'Not installed'"),
     ("status='complete'", "status='Done'"),
+    ("status=\"complete\"", "status=\"Done\""),
+    ("status=\"pending\"", "status=\"Pending\""),
+    ("status=\"Timed Out\"", "status=\"Timed out\""),
+    ("status=\"NOT SUPPORTED\"", "status=\"Unsupported\""),
     ("60s-interval", "1m-interval"),
     ("<crm_mon version=\"2.1.5\">", "<crm_mon version=\"3.0.1\">"),
 ];
+
+/// The XML attributes that Pacemaker 3.0 added or reworded. The comparison keeps only the first
+/// group of each match. A reworded text has its numeric code beside it.
+static CHANGED_IN_3_0: LazyLock<Vec<Regex>> = LazyLock::new(|| {
+    [
+        r#"(<(?:resource|group|clone|bundle) .*) maintenance="\w+""#,
+        r#"(<resource .* nodes_running_on=.*) description="[^"]*""#,
+        r#"(<ticket .* standby="\w+"(?: last-granted="[^"]*")?)(?: [\w-]+="[^"]*")*"#,
+        r##"(<rsc_colocation .*) node-attribute="#uname""##,
+        r#"(<operation_history .*) rc_text="[^"]*""#,
+        r#"(<failure .*) exitstatus="[^"]*""#,
+        r#"(<agent-status .*) message="[^"]*""#,
+        r#"(<agent-status .*) execution_message="[^"]*""#,
+    ]
+    .into_iter()
+    .filter_map(|pattern| Regex::new(pattern).ok())
+    .collect()
+});
 
 /// The directory of the installed Pacemaker tools that ours are compared with.
 const ORACLES: &str = "/usr/sbin";
@@ -79,6 +102,9 @@ fn data(outcome: &Outcome, tool: &str) -> Vec<String> {
         |line: &String| !line.contains("Last updated:") && !line.contains("<last_update");
     let plain = |line: &String| {
         let line = line.replace(&format!("{ORACLES}/{tool}"), tool);
+        let line = CHANGED_IN_3_0
+            .iter()
+            .fold(line, |line, pattern| pattern.replace(&line, "${1}").into_owned());
         REWORDED.iter().fold(line, |line, (old, new)| line.replace(old, new))
     };
     let mut lines: Vec<String> =
