@@ -464,7 +464,8 @@ impl Group {
     fn expire(&mut self, now: Monotonic, out: &mut Vec<Effect>) {
         let token_ms = self.conf.token_ms;
         let expired = self.take_expired(now);
-        let is_own_fault = !expired.is_empty() && self.is_isolated(now);
+        // Without a view, no member can show that the fault is the peer's.
+        let is_own_fault = !expired.is_empty() && (self.view().is_none() || self.is_isolated(now));
         for (node, peer) in &mut self.peers {
             self.has_changes |= peer.forget_candidate(now, token_ms);
             if expired.contains(node)

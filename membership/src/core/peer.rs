@@ -54,7 +54,7 @@ pub(super) struct Peer {
     /// The run of the peer's daemon that was last lost, the time of that loss, and the number of
     /// recent losses.
     flaps: Option<(Incarnation, Monotonic, u32)>,
-    /// `true` if this node missed the heartbeats of most members when it last lost the peer.
+    /// `true` if this node had no view, or missed the heartbeats of most members, when it last lost the peer.
     was_own_fault: bool,
 }
 

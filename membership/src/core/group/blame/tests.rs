@@ -148,6 +148,24 @@ fn a_split_that_has_healed_leaves_witnesses_for_the_next_fault() {
     }
 }
 
+#[test]
+fn a_node_that_was_cut_off_before_its_first_view_suspects_nobody_afterwards() {
+    let mut net = formed(5, 0);
+    net.crash(1);
+    net.cut_both(1, 2);
+    net.start(1, true);
+    net.run(150);
+    assert!(net.host(1).group.view().is_none());
+    assert_eq!(net.host(1).group.contacts().count(), 3);
+    [3, 4, 5].into_iter().for_each(|peer| net.cut_both(1, peer));
+    net.run(3_000);
+    net.heal();
+    net.run(4_000);
+    assert_eq!(net.view(1), [1, 2, 3, 4, 5]);
+    let now = net.now;
+    assert!(!net.host(1).group.suspects(now).is_steadier(NodeId(2), NodeId(3)));
+}
+
 /// Drops all heartbeats sent to the given nodes for half a token timeout.
 fn isolate_briefly(net: &mut Net, nodes: &[u32]) {
     for node in nodes {
