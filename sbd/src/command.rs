@@ -21,7 +21,7 @@ Without -d it uses the disks that SBD_DEVICE names in /etc/default/sbd.
 
   create [-1 N] [-2 N] [-3 N] [-4 N]
                     OVERWRITE the disks; seconds for: watchdog (5), allocate (2), loop (1),
-                    msgwait (twice the watchdog's, at least 10)
+                    msgwait (twice the watchdog's, at least 10); on s390x: watchdog 15, msgwait 30
   dump              show the headers
   list              show nodes and their last messages
   allocate NODE     give a node its place

@@ -13,6 +13,9 @@ pub const SLOTS: u8 = 255;
 /// The maximum length of a node name in bytes. Longer names are truncated.
 pub const NAME_MAX: usize = 63;
 
+/// The default watchdog timeout in seconds. The watchdog of s390x, diag288, accepts no less than 15.
+pub const WATCHDOG_TIMEOUT: u32 = if cfg!(target_arch = "s390x") { 15 } else { 5 };
+
 /// The time that a host may spend flushing its data before it fences itself.
 const FLUSH_SECONDS: u32 = 1;
 
@@ -35,13 +38,13 @@ pub struct Timeouts {
 
 impl Default for Timeouts {
     fn default() -> Self {
-        Self { watchdog: 5, allocate: 2, interval: 1, msgwait: 10 }
+        Self { watchdog: WATCHDOG_TIMEOUT, allocate: 2, interval: 1, msgwait: 2 * WATCHDOG_TIMEOUT }
     }
 }
 
 impl Timeouts {
     /// Returns the timeouts for a new disk. `msgwait` defaults to twice the watchdog timeout, and
-    /// to at least 10 seconds.
+    /// to at least twice [`WATCHDOG_TIMEOUT`].
     pub fn of_options(options: TimeoutOptions) -> Self {
         let usual = Self::default();
         let watchdog = options.watchdog.unwrap_or(usual.watchdog);

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use model::{Interval, Paths};
 
+use crate::layout::WATCHDOG_TIMEOUT;
 use crate::options::{DISKS_MAX, Options};
 
 /// The default watchdog device.
@@ -12,9 +13,6 @@ const WATCHDOG: &str = "/dev/watchdog";
 
 /// The value of `SBD_WATCHDOG_DEV` that disables the watchdog.
 const NO_WATCHDOG: &str = "/dev/null";
-
-/// The default watchdog timeout in seconds.
-const WATCHDOG_TIMEOUT: u32 = 5;
 
 /// Seconds that the daemon waits for its disks at start, unless `-s` is given.
 const START_TIMEOUT: u32 = 120;
@@ -328,7 +326,14 @@ mod tests {
         let settings = Settings::read("", "host", &Options::default()).expect("read");
         assert_eq!((settings.disks.len(), &*settings.node), (0, "host"));
         assert_eq!(settings.watchdog.as_deref(), Some("/dev/watchdog".as_ref()));
-        assert_eq!(settings.watchdog_timeout, 5);
+    }
+
+    #[test]
+    fn the_default_timeout_suits_the_architecture_and_equals_that_of_a_new_disk() {
+        let seconds = if std::env::consts::ARCH == "s390x" { 15 } else { 5 };
+        assert_eq!(read("").watchdog_timeout, seconds);
+        let disk = crate::layout::Timeouts::default();
+        assert_eq!((disk.watchdog, disk.msgwait), (seconds, 2 * seconds));
     }
 
     #[test]

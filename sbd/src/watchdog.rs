@@ -13,14 +13,12 @@ use rustix::ioctl;
 
 use crate::disk::FILES_VARIABLE;
 use crate::feeder::Feeder;
+use crate::layout::WATCHDOG_TIMEOUT;
 use crate::pause::pause;
 
 /// The sysfs directory that lists watchdogs. Unlike opening a device, reading it does not arm a
 /// watchdog.
 const CLASS: &str = "/sys/class/watchdog";
-
-/// The watchdog timeout used by `test`.
-const TEST_SECONDS: u32 = 5;
 
 /// The timeouts to try, longest first, for a watchdog that cannot be disabled and is fed by a
 /// helper process while sbd is stopped. Hardware may reject long timeouts.
@@ -277,7 +275,7 @@ pub fn is_watchdog(path: &Path) -> bool {
 /// Arms a watchdog and lets it reset this host. Returns an error message if the reset does not
 /// happen.
 pub fn test(paths: &Paths, path: &Path) -> String {
-    let armed = match Watchdog::arm_unchecked(paths, path, TEST_SECONDS, set_timeout) {
+    let armed = match Watchdog::arm_unchecked(paths, path, WATCHDOG_TIMEOUT, set_timeout) {
         Ok(armed) => armed,
         Err(error) => return error,
     };

@@ -217,7 +217,7 @@ fn text(node: &str, watchdog: &str, disks: &[String], options: &Pairs) -> String
         ("SBD_PACEMAKER", "yes".to_owned()),
         ("SBD_STARTMODE", "always".to_owned()),
         ("SBD_WATCHDOG_DEV", watchdog.to_owned()),
-        ("SBD_WATCHDOG_TIMEOUT", "5".to_owned()),
+        ("SBD_WATCHDOG_TIMEOUT", sbd::layout::WATCHDOG_TIMEOUT.to_string()),
     ]);
     if !disks.is_empty() {
         values.insert("SBD_DEVICE", format!("\"{}\"", disks.join(";")));
