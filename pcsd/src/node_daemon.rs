@@ -10,6 +10,7 @@ use model::quorum_device::DeviceVote;
 use model::{ExitCode, NodeId, Paths};
 use pcs::cluster::protocol::{JoinState, QuorumState};
 use status::live::LiveInfo;
+use status::problem::ProblemKind;
 use tonic::Streaming;
 use tonic::transport::Channel;
 use wire::tools::action::{Kind, Leave, Reload};
@@ -146,10 +147,21 @@ fn compute_join_state(info: &LiveInfo, status: &Element) -> JoinState {
     } else {
         let executor =
             (!info.executor_connected).then(|| "its executor is not connected".to_owned());
-        info.log.obstacle.clone().or_else(|| info.waiting.first().cloned()).or(executor)
+        log_obstacle(info).or_else(|| info.waiting.first().cloned()).or(executor)
     };
     let (leaving, features) = (info.leaving, info.features.clone());
     JoinState { online, pending: !online && !leaving, leaving, waiting_for, features }
+}
+
+/// Returns the reason why the log cannot commit. If traffic between the nodes is blocked, adds that
+/// problem with its remedy, because an election cannot end then.
+fn log_obstacle(info: &LiveInfo) -> Option<String> {
+    let obstacle = info.log.obstacle.as_ref()?;
+    let blocked = info
+        .problems
+        .iter()
+        .find(|problem| problem.kind == ProblemKind::TrafficBlocked && !problem.is_event);
+    Some(blocked.map_or_else(|| obstacle.clone(), |problem| format!("{obstacle}; {problem}")))
 }
 
 /// Returns the quorum state, based on the current membership and the votes in corosync.conf.
@@ -266,6 +278,7 @@ async fn delete_with_retry(
 mod tests {
     use super::*;
     use status::live::LiveNode;
+    use status::problem::{Problem, Remedy, Severity, Subject};
 
     fn live(members: &[(&str, bool)]) -> LiveInfo {
         let nodes = members.iter().zip(1..).map(|(&(name, member), id)| LiveNode {
@@ -302,6 +315,23 @@ mod tests {
             info.membership.quorum.device = Some(DeviceCount { votes: 1, vote: Some(vote) });
             assert_eq!(votes(&info, &conf("", 1)).quorum, needed);
         }
+    }
+
+    #[test]
+    fn a_node_that_waits_for_an_election_names_blocked_traffic() {
+        let problem =
+            |kind, text: &str| Problem::new(kind, Severity::Warning, Subject::Cluster, text);
+        let waiting_for = |info: &LiveInfo| {
+            compute_join_state(info, &cib::parse("<status/>").unwrap()).waiting_for
+        };
+        let mut info = live(&[("a", true), ("b", true)]);
+        info.log.obstacle = Some("a DC is being elected".into());
+        info.problems.push(problem(ProblemKind::LinkDown, "link 1 is down"));
+        assert_eq!(waiting_for(&info).as_deref(), Some("a DC is being elected"));
+        let blocked = problem(ProblemKind::TrafficBlocked, "no connection to b");
+        info.problems.push(blocked.with_remedy(Remedy::manual("Open the port")));
+        let expected = "a DC is being elected; no connection to b. Open the port";
+        assert_eq!(waiting_for(&info).as_deref(), Some(expected));
     }
 
     #[test]
