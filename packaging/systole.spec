@@ -1,4 +1,4 @@
-# `packaging/rpm` sets the version, and makes the source archive of a commit.
+# `packaging/rpm` sets the version, and makes the source archive of a commit. That of a source RPM has the crates too.
 %global debug_package %{nil}
 %global _build_id_links none
 # packaging/tree has compressed the manual pages.
@@ -17,6 +17,8 @@ BuildRequires:  cargo >= 1.90
 BuildRequires:  gcc
 Requires(posttrans): /usr/sbin/useradd
 Recommends:     resource-agents
+# crmsh reads these schemas.
+Recommends:     pacemaker-schemas
 Recommends:     iproute
 Recommends:     dbus
 Recommends:     kmod
@@ -29,13 +31,18 @@ Recommends:     libdlm_lt.so.3%{library_suffix}
 Provides:       corosync = 3.1.9
 Provides:       corosync-qdevice = 3.0.3
 Provides:       dlm = 4.3.0
+# SUSE has dlm_controld in this package.
+Provides:       libdlm = 4.3.0
 Provides:       pacemaker = 3.0.1
 Provides:       pacemaker-cli = 3.0.1
+# SUSE's booth requires this.
+Provides:       pacemaker-ticket-support = 2.0
 Provides:       pcs = 0.12.0
 Provides:       sbd = 1.5.2
 Conflicts:      corosync
 Conflicts:      corosync-qdevice
 Conflicts:      dlm
+Conflicts:      libdlm
 Conflicts:      pacemaker
 Conflicts:      pacemaker-cli
 Conflicts:      pacemaker-remote
@@ -69,7 +76,7 @@ printf 'auth include common-auth\naccount include common-account\n' >%{buildroot
 # Systole's dlm_controld does not know the members of lockspaces that another one has set up.
 lockspaces=$(ls /sys/kernel/dlm 2>/dev/null || :)
 if [ -n "$lockspaces" ] && [ -f /usr/sbin/dlm_controld ] && [ ! -L /usr/sbin/dlm_controld ]; then
-    echo "Systole is not installed, because the package dlm still serves these lockspaces:" $lockspaces >&2
+    echo "Systole is not installed, because the original dlm_controld still serves these lockspaces:" $lockspaces >&2
     echo "Unmount the shared file systems and stop the shared volume groups first. If that hangs, reboot this node." >&2
     exit 1
 fi
@@ -104,6 +111,7 @@ for file in /run/systemd/system/*.d/50-pacemaker.conf; do
         sed -i 's/^Before=systole-resources.target *$/Before=pacemaker.service pacemaker_remote.service/' "$file" || :
 done
 [ "$1" != 0 ] || rm -rf /var/cache/systole
+[ "$1" != 0 ] || semodule -X 200 -r systole >/dev/null 2>&1 || :
 [ ! -d /run/systemd/system ] || systemctl daemon-reload || :
 
 %files
@@ -115,6 +123,8 @@ done
 /usr/sbin/*
 /usr/lib/pacemaker
 /usr/lib/systole
+/usr/libexec/systole
+/usr/lib/firewalld/services/systole.xml
 %{units}/*.service
 %{units}/*.target
 /usr/lib/udev/rules.d/*.rules

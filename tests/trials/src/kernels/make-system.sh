@@ -12,7 +12,7 @@ packages=/var/local/packages
 mkdir -p "$system$packages/partial"
 chroot "$system" apt-get update
 chroot "$system" apt-get install -y --download-only --no-install-recommends -o Dir::Cache::archives=$packages \
-    gfs2-utils lvm2 lvm2-lockd mdadm ocfs2-tools psmisc libcmap4 libdlm3 pacemaker-resource-agents
+    gfs2-utils lvm2 lvm2-lockd mdadm ocfs2-tools psmisc libcmap4 libdlm3 pacemaker-common pacemaker-resource-agents
 (
     cd "$system$packages"
     rm -r partial lock
