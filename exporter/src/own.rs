@@ -7,7 +7,6 @@ use admin::status::{ClusterState, ClusterStatus};
 use cib::Element;
 use model::quorum_device::{DeviceConnection, DeviceStatus, DeviceVote, HeuristicsResult};
 use serde_json::json;
-use status::fencings::Outcome;
 use status::history_text::primitive_limit_ms;
 use status::lockspaces::LockspaceState;
 use status::remote_nodes::RemoteState;
@@ -72,7 +71,7 @@ fn quorum_device(device: &DeviceStatus) -> Vec<Family> {
 fn fencings(state: &ClusterState) -> Family {
     let mut family = Family::counter(
         "systole_fencings_total",
-        "The number of finished fencings of the node in the fencing history.",
+        "The number of finished fencings of the node since this node daemon started.",
     );
     // Begin each series at 0, because `increase` cannot see the step to the first sample.
     for node in &state.snapshot.status.nodes {
@@ -80,13 +79,12 @@ fn fencings(state: &ClusterState) -> Family {
             family.count(&[("node", &node.name), ("result", result)], 0);
         }
     }
-    for fencing in &state.snapshot.fencings {
-        let result = match fencing.outcome {
-            Outcome::Done => "done",
-            Outcome::Failed => "failed",
-            Outcome::Pending => continue,
-        };
-        family.count(&[("node", &fencing.target), ("result", result)], 1);
+    if let Some(info) = &state.live {
+        for (result, counts) in [("done", &info.done_fencings), ("failed", &info.failed_fencings)] {
+            for (node, count) in counts {
+                family.count(&[("node", node.as_str()), ("result", result)], *count);
+            }
+        }
     }
     family
 }

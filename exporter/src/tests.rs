@@ -46,6 +46,7 @@ fn observation() -> Observation {
 
     let mut info = LiveInfo::default();
     info.membership.local = 1;
+    info.failed_fencings.insert("n1".to_owned(), 700);
     info.membership.nodes.push(NodeStatus {
         id: model::NodeId(1),
         name: "n1".to_owned(),
@@ -109,6 +110,7 @@ fn series_have_the_labels_and_values_of_ha_cluster_exporter() {
         r#"systole_quorum_device_voting{device="q:5403"} 0"#,
         "# TYPE systole_fencings_total counter",
         r#"systole_fencings_total{node="n1",result="done"} 0"#,
+        r#"systole_fencings_total{node="n1",result="failed"} 700"#,
         r#"systole_operation_duration_seconds{resource="web",action="start"} 1.5"#,
         r#"systole_operation_timeout_seconds{resource="web",action="start"} 40"#,
         r#"systole_director_server_weight{director="lb",server="10.0.0.11:80"} 0"#,

@@ -89,6 +89,12 @@ pub struct LiveInfo {
     /// The connections to remote nodes, guest nodes and bundle nodes, sorted by name.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub remote_nodes: Vec<LiveRemoteNode>,
+    /// The number of successful fencings of each node since the node daemon started.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub done_fencings: BTreeMap<String, u32>,
+    /// The number of failed fencings of each node since the node daemon started.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub failed_fencings: BTreeMap<String, u32>,
 }
 
 impl LiveInfo {

@@ -362,6 +362,7 @@ impl NodeCore {
             State::Pending | State::Held(_) => return,
         };
         if is_new {
+            self.fencings.count(&record.request.target.name, record.request.action, is_done);
             let happened = AlertEvent::Fencing {
                 target: record.request.target.name.clone(),
                 action: record.request.action.to_string(),

@@ -480,6 +480,11 @@ impl NodeCore {
         &self.fencer
     }
 
+    /// Returns the number of successful or of failed fencings of each node since the start.
+    pub fn fencing_counts(&self, is_done: bool) -> BTreeMap<String, u32> {
+        self.fencings.counts(is_done)
+    }
+
     /// Returns the raft leadership state.
     pub fn leadership(&self) -> Leadership {
         self.log.leadership()

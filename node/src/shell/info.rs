@@ -82,6 +82,8 @@ pub(super) fn live(core: &NodeCore, network: &Network, now: Now) -> LiveInfo {
         membership,
         lockspaces: core.lockspaces(now),
         remote_nodes: remote_nodes(core),
+        done_fencings: core.fencing_counts(true),
+        failed_fencings: core.fencing_counts(false),
         ..LiveInfo::default()
     };
     info.set_problems(core.problems(now));

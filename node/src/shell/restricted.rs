@@ -119,6 +119,8 @@ impl Visibility {
             problem.reporters.retain(|node| self.allows(node));
         }
         info.fencings.retain(|fencing| self.allows(&fencing.target));
+        info.done_fencings.retain(|target, _| self.allows(target));
+        info.failed_fencings.retain(|target, _| self.allows(target));
         for fencing in &mut info.fencings {
             fencing.devices.retain(|device| self.allows(device));
             if !self.allows(&fencing.reason) {
@@ -411,6 +413,8 @@ mod tests {
         });
         let mut info = LiveInfo {
             fencings: vec![fencing("db"), fencing("web")],
+            done_fencings: [("db".to_owned(), 1)].into(),
+            failed_fencings: [("db".to_owned(), 1)].into(),
             fencer: Some(FencerInfo { distrusted: distrusted.into(), ..FencerInfo::default() }),
             ..LiveInfo::default()
         };

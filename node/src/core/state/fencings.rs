@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use stonithd::core::FencingId;
+use stonithd::core::{Action, FencingId};
 
 use super::admitted::Admitted;
 use super::repetitions::Repetitions;
@@ -18,6 +18,9 @@ pub(in crate::core) struct Fencings {
     /// The fencing results that have triggered alerts. The flag is `true` for success, because a
     /// fencing reported as failed may still succeed later.
     alerted: BTreeSet<(FencingId, bool)>,
+    /// The numbers of finished fencings, by target and success. The history cannot provide them,
+    /// because it drops old records.
+    counts: BTreeMap<(String, bool), u32>,
     pub(in crate::core) admitted: Admitted,
     pub(in crate::core) repetitions: Repetitions,
 }
@@ -44,5 +47,37 @@ impl Fencings {
             self.alerted.pop_first();
         }
         is_new
+    }
+
+    /// Counts a new fencing result, unless the action switches the target on or unfences it.
+    pub(in crate::core) fn count(&mut self, target: &str, action: Action, is_done: bool) {
+        if action.ends_boot() {
+            let count = self.counts.entry((target.to_owned(), is_done)).or_default();
+            *count = count.saturating_add(1);
+        }
+    }
+
+    /// Returns the number of successful or of failed fencings of each target.
+    pub(in crate::core) fn counts(&self, is_done: bool) -> BTreeMap<String, u32> {
+        let selected = self.counts.iter().filter(|(key, _)| key.1 == is_done);
+        selected.map(|(key, count)| (key.0.clone(), *count)).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_counts_exceed_the_size_of_the_history_and_leave_unfencings_out() {
+        let mut fencings = Fencings::default();
+        for _ in 0..2_000 {
+            fencings.count("n1", Action::Reboot, false);
+        }
+        fencings.count("n1", Action::Off, true);
+        fencings.count("n1", Action::On, true);
+        fencings.count("n2", Action::On, false);
+        assert_eq!(fencings.counts(true), BTreeMap::from([("n1".to_owned(), 1)]));
+        assert_eq!(fencings.counts(false), BTreeMap::from([("n1".to_owned(), 2_000)]));
     }
 }
