@@ -12,15 +12,16 @@ use hyper_util::rt::TokioIo;
 use pcs::cluster::known_hosts::{Destination, KnownHost};
 use pcs::cluster::protocol::{Request, TOKEN_COOKIE};
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::crypto::{CryptoProvider, verify_tls12_signature, verify_tls13_signature};
+use rustls::crypto::{CryptoProvider, verify_tls13_signature_with_raw_key};
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
-use rustls::{CertificateError, ClientConfig, DigitallySignedStruct, SignatureScheme};
+use rustls::{AlertDescription, CertificateError, ClientConfig, DigitallySignedStruct, SignatureScheme};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpStream, UnixStream};
 use tokio::task::JoinSet;
 use tokio_rustls::TlsConnector;
 
 use crate::hosts::reason;
+use crate::public_key::PublicKey;
 
 /// The connection timeout. A host on the same network normally responds within milliseconds.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -121,7 +122,7 @@ pub struct PcsdResponse {
 }
 
 /// A certificate verifier that accepts only the pinned certificate, or any certificate if none is
-/// pinned. Handshake signatures are always verified.
+/// pinned. Handshake signatures are always verified, with a certificate of any X.509 version.
 #[derive(Debug)]
 struct PinnedVerifier {
     fingerprint: Option<String>,
@@ -131,6 +132,10 @@ struct PinnedVerifier {
 /// The TLS error for a certificate that differs from the one recorded by `pcs host auth`.
 const OTHER_CERTIFICATE: rustls::Error =
     rustls::Error::InvalidCertificate(CertificateError::ApplicationVerificationFailure);
+
+/// The TLS error for a server that supports none of the offered algorithms.
+const NO_COMMON_ALGORITHM: rustls::Error =
+    rustls::Error::AlertReceived(AlertDescription::HandshakeFailure);
 
 impl ServerCertVerifier for PinnedVerifier {
     fn verify_server_cert(
@@ -154,7 +159,8 @@ impl ServerCertVerifier for PinnedVerifier {
         dss: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, rustls::Error> {
         let algorithms = &self.provider.signature_verification_algorithms;
-        verify_tls12_signature(message, cert, dss, algorithms)
+        PublicKey::of(cert)?.verify_tls12_signature(message, dss, algorithms)?;
+        Ok(HandshakeSignatureValid::assertion())
     }
 
     fn verify_tls13_signature(
@@ -164,7 +170,7 @@ impl ServerCertVerifier for PinnedVerifier {
         dss: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, rustls::Error> {
         let algorithms = &self.provider.signature_verification_algorithms;
-        verify_tls13_signature(message, cert, dss, algorithms)
+        verify_tls13_signature_with_raw_key(message, &PublicKey::of(cert)?.der, dss, algorithms)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
@@ -285,6 +291,10 @@ async fn connect(
             let cause = error.get_ref().and_then(|cause| cause.downcast_ref());
             if cause == Some(&OTHER_CERTIFICATE) {
                 PcsdError::OtherCertificate
+            } else if cause == Some(&NO_COMMON_ALGORITHM) {
+                let advice = "no common TLS algorithm; give its pcsd a key of the type RSA, P-256, \
+                              P-384 or Ed25519, and the default ciphers";
+                PcsdError::Unreachable(advice.to_owned())
             } else {
                 unreachable(error)
             }
@@ -402,5 +412,40 @@ mod tests {
             response.unwrap().unwrap_err(),
             PcsdError::Unreachable("Connection refused".into())
         );
+    }
+
+    /// Returns `true` if the handshake with a server that has this certificate and key succeeds.
+    async fn connects(
+        pair: rustls::sign::CertifiedKey,
+        version: &'static rustls::SupportedProtocolVersion,
+    ) -> bool {
+        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let config = rustls::ServerConfig::builder_with_provider(provider)
+            .with_protocol_versions(&[version])
+            .unwrap()
+            .with_no_client_auth()
+            .with_cert_resolver(Arc::new(rustls::sign::SingleCertAndKey::from(pair)));
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let port = listener.local_addr().unwrap().port();
+        let destination = Destination { addr: "127.0.0.1".into(), port };
+        let server = async {
+            let (stream, _) = listener.accept().await.unwrap();
+            tokio_rustls::TlsAcceptor::from(Arc::new(config)).accept(stream).await
+        };
+        let (_accepted, connected) = tokio::join!(server, connect(&destination, None));
+        connected.is_ok()
+    }
+
+    #[test]
+    fn a_certificate_of_any_version_is_accepted_only_from_the_owner_of_its_key() {
+        let pair = |pem: &[u8]| crate::pcsd_files::certified_key(pem, pem).unwrap();
+        let old = pair(include_bytes!("pcsd_files/fixtures/version-1.pem"));
+        let new = pair(include_bytes!("pcsd_files/fixtures/p-256.pem"));
+        let mixed = rustls::sign::CertifiedKey::new(old.cert.clone(), Arc::clone(&new.key));
+        for version in [&rustls::version::TLS12, &rustls::version::TLS13] {
+            assert!(block_on(connects(old.clone(), version)).unwrap());
+            assert!(block_on(connects(new.clone(), version)).unwrap());
+            assert!(!block_on(connects(mixed.clone(), version)).unwrap());
+        }
     }
 }

@@ -1,11 +1,11 @@
 //! pcsd's TLS certificate, which is generated on the first start and stored on disk.
 
+use std::path::PathBuf;
 use std::sync::{Arc, PoisonError, RwLock};
 
+use client::pcsd_files::{self, Defect, Finding, StoredCertificate};
 use model::Paths;
 use rustls::ServerConfig;
-use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::server::{ClientHello, ResolvesServerCert};
 use rustls::sign::CertifiedKey;
 
@@ -26,18 +26,12 @@ pub(crate) enum CertificateError {
         #[source]
         source: rcgen::Error,
     },
-    /// A file does not contain the expected PEM data.
-    #[error(
-        "'{path}' holds no usable {what}; remove '{path}' and its counterpart, and pcsd makes \
-         new ones when it starts"
-    )]
-    InvalidPem {
-        path: String,
-        /// The expected content: "certificate" or "private key".
-        what: &'static str,
-    },
-    /// The certificate and key do not match, or rustls cannot use them.
-    #[error("pcsd's certificate and key do not fit each other or cannot be used")]
+    /// A file cannot be read, or contains no PEM.
+    #[error(transparent)]
+    File(#[from] Finding),
+    #[error("pcsd cannot use the certificate that it has made")]
+    Generated(#[from] Defect),
+    #[error("cannot set up TLS")]
     Tls(#[from] rustls::Error),
 }
 
@@ -71,23 +65,41 @@ impl ResolvesServerCert for ServerCertificate {
     }
 }
 
-/// Loads the certificate and its key. If either is missing, generates and stores a new pair.
+/// Loads the certificate and its key. If they are missing or unusable, generates and stores a new
+/// pair.
 pub(crate) fn load(paths: &Paths, host: &str) -> Result<Arc<ServerCertificate>, CertificateError> {
-    let (certificate_path, key_path) = (paths.pcsd_certificate(), paths.pcsd_key());
-    let (certificate, key) = match (store::read(&certificate_path)?, store::read(&key_path)?) {
-        (Some(certificate), Some(key)) => (certificate, key),
-        _ => {
-            let (certificate, key) = generate(host)?;
-            save(paths, &certificate, &key)?;
-            tracing::info!("created a new certificate in {}", certificate_path.display());
-            (certificate.into_bytes(), key.into_bytes())
+    match pcsd_files::read_certificate(paths)? {
+        StoredCertificate::Usable(pair) => return Ok(ServerCertificate::new(pair)),
+        StoredCertificate::Missing => {}
+        StoredCertificate::Unusable(finding) => {
+            tracing::warn!("{finding}");
+            keep_copies(paths)?;
         }
+    }
+    let (certificate, key) = generate(host)?;
+    save(paths, &certificate, &key)?;
+    tracing::info!("created a new certificate in {}", paths.pcsd_certificate().display());
+    Ok(ServerCertificate::new(pcsd_files::certified_key(certificate.as_bytes(), key.as_bytes())?))
+}
+
+/// Copies the certificate and the key to `NAME.old-N`, with the first number that is free for both.
+fn keep_copies(paths: &Paths) -> Result<(), StoreError> {
+    let files = [paths.pcsd_certificate(), paths.pcsd_key()];
+    let copies = |number: u32| {
+        files.each_ref().map(|path| PathBuf::from(format!("{}.old-{number}", path.display())))
     };
-    let (certificate, key) = parse(
-        (&certificate, &certificate_path.display().to_string()),
-        (&key, &key_path.display().to_string()),
-    )?;
-    Ok(ServerCertificate::new(pair(certificate, key)?))
+    let mut number = 1;
+    while copies(number).iter().any(|copy| copy.exists()) {
+        number += 1;
+    }
+    for (path, copy) in files.iter().zip(copies(number)) {
+        if let Some(bytes) = store::read(path)? {
+            // The file of the certificate may contain the key too.
+            store::write(&copy, &bytes, SECRET)?;
+            tracing::warn!("the old {} is kept as {}", path.display(), copy.display());
+        }
+    }
+    Ok(())
 }
 
 /// Builds a TLS server configuration that presents the given certificate.
@@ -110,37 +122,13 @@ pub(crate) fn save(paths: &Paths, certificate: &str, key: &str) -> Result<(), St
 
 /// Checks that a certificate and a key are usable and match.
 pub(crate) fn check(certificate: &[u8], key: &[u8]) -> Result<CertifiedKey, RequestError> {
-    let parsed = parse((certificate, "ssl_cert"), (key, "ssl_key"));
-    parsed.and_then(|(chain, key)| pair(chain, key)).map_err(|error| match error {
-        CertificateError::InvalidPem { what, .. } => {
-            RequestError::Invalid(format!("this is no usable {what} in PEM"))
+    pcsd_files::certified_key(certificate, key).map_err(|defect| match defect {
+        Defect::NoCertificate => RequestError::invalid("this is no usable certificate in PEM"),
+        Defect::NoKey => RequestError::invalid("this is no usable private key in PEM"),
+        Defect::UnsupportedKey | Defect::KeyMismatch => {
+            RequestError::Invalid(format!("pcsd cannot use this certificate, because {defect}"))
         }
-        other => RequestError::Invalid(model::with_causes(&other)),
     })
-}
-
-type Parsed = (Vec<CertificateDer<'static>>, PrivateKeyDer<'static>);
-
-/// Parses a PEM certificate chain and key. Each is paired with the name of its source, for error
-/// messages.
-fn parse(certificate: (&[u8], &str), key: (&[u8], &str)) -> Result<Parsed, CertificateError> {
-    let form = |path: &str, what| CertificateError::InvalidPem { path: path.to_owned(), what };
-    let chain: Vec<_> = CertificateDer::pem_slice_iter(certificate.0)
-        .collect::<Result<_, _>>()
-        .map_err(|_| form(certificate.1, "certificate"))?;
-    if chain.is_empty() {
-        return Err(form(certificate.1, "certificate"));
-    }
-    let key = PrivateKeyDer::from_pem_slice(key.0).map_err(|_| form(key.1, "private key"))?;
-    Ok((chain, key))
-}
-
-fn pair(
-    chain: Vec<CertificateDer<'static>>,
-    key: PrivateKeyDer<'static>,
-) -> Result<CertifiedKey, CertificateError> {
-    let provider = rustls::crypto::ring::default_provider();
-    Ok(CertifiedKey::from_der(chain, key, &provider)?)
 }
 
 /// Generates a self-signed certificate and its key. Peers pin the certificate, so the validity
@@ -190,5 +178,29 @@ mod tests {
         assert!(check(other.as_bytes(), key.as_bytes()).is_err());
         let error = check(b"rubbish", key.as_bytes()).unwrap_err();
         assert_eq!(error, RequestError::invalid("this is no usable certificate in PEM"));
+    }
+
+    /// Starts with `pem` as certificate and key, and returns the certificate file afterwards.
+    fn start_with(paths: &Paths, pem: &str) -> String {
+        save(paths, pem, pem).unwrap();
+        load(paths, "n1").unwrap();
+        store::read_text(&paths.pcsd_certificate()).unwrap().unwrap()
+    }
+
+    #[test]
+    fn version_1_is_used_and_an_unsupported_key_is_replaced_and_kept() {
+        let root = tempfile::tempdir().unwrap();
+        let paths = Paths::under(Some(root.path().into()));
+        let version_1 = include_str!("../../client/src/pcsd_files/fixtures/version-1.pem");
+        assert_eq!(start_with(&paths, version_1), version_1);
+        let p_521 = include_str!("../../client/src/pcsd_files/fixtures/p-521.pem");
+        for number in 1..=2 {
+            assert_ne!(start_with(&paths, p_521), p_521);
+            assert!(pcsd_files::check(&paths).is_empty());
+            for name in ["pcsd.crt", "pcsd.key"] {
+                let copy = paths.pcsd_dir().join(format!("{name}.old-{number}"));
+                assert_eq!(store::read_text(&copy).unwrap().unwrap(), p_521);
+            }
+        }
     }
 }

@@ -35,11 +35,13 @@ mod users;
 mod web;
 mod write_timeout;
 
+use std::net::SocketAddr;
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
 
 use model::Paths;
+use tokio::net::TcpListener;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio_rustls::TlsAcceptor;
 
@@ -64,7 +66,7 @@ enum StartError {
     Tokens(#[from] users::tokens::TokensError),
     #[error("cannot listen on {address}{hint}")]
     Listen {
-        address: std::net::SocketAddr,
+        address: SocketAddr,
         hint: &'static str,
         #[source]
         source: std::io::Error,
@@ -134,6 +136,9 @@ fn logging(paths: &Paths, debug: bool, file: Option<std::path::PathBuf>) -> exec
 }
 
 fn start(paths: Paths, settings: &settings::Settings) -> Result<(), StartError> {
+    for warning in &settings.warnings {
+        tracing::warn!("{warning}");
+    }
     let host = nix::unistd::gethostname()
         .ok()
         .and_then(|name| name.into_string().ok())
@@ -150,6 +155,31 @@ fn start(paths: Paths, settings: &settings::Settings) -> Result<(), StartError> 
     ended
 }
 
+/// Binds the HTTPS port. Of the addresses of a host name, those of other hosts are left out.
+fn listen(settings: &settings::Settings) -> Result<Vec<(SocketAddr, TcpListener)>, StartError> {
+    let mut listeners = Vec::new();
+    for &address in &settings.listen {
+        let is_last_chance = listeners.is_empty() && settings.listen.last() == Some(&address);
+        match http::listen(address) {
+            Ok(listener) => listeners.push((address, listener)),
+            Err(error) if settings.is_elsewhere(address, &error) && !is_last_chance => {
+                tracing::warn!("cannot listen on {address} of PCSD_BIND_ADDR: {error}");
+            }
+            Err(source) => {
+                let hint = match source.kind() {
+                    std::io::ErrorKind::AddrInUse => {
+                        " because another process holds that port; end it, or set PCSD_PORT in \
+                         /etc/default/pcsd"
+                    }
+                    _ => "",
+                };
+                return Err(StartError::Listen { address, hint, source });
+            }
+        }
+    }
+    Ok(listeners)
+}
+
 async fn run(
     paths: Paths,
     host: String,
@@ -158,21 +188,8 @@ async fn run(
 ) -> Result<(), StartError> {
     let tls = certificate::server_config(Arc::clone(&certificate))?;
     let tls = TlsAcceptor::from(Arc::new(tls));
-    let mut listeners = Vec::new();
-    for address in &settings.listen {
-        let listener = http::listen(*address).map_err(|source| StartError::Listen {
-            address: *address,
-            hint: match source.kind() {
-                std::io::ErrorKind::AddrInUse => {
-                    " because another process holds that port; end it, or set PCSD_PORT in \
-                     /etc/default/pcsd"
-                }
-                _ => "",
-            },
-            source,
-        })?;
-        listeners.push(listener);
-    }
+    let listeners = listen(settings)?;
+    let addresses: Vec<String> = listeners.iter().map(|(address, _)| address.to_string()).collect();
     // Bind the local socket only after the TCP port is ours. A second pcsd fails on the port, and
     // so never touches this socket or the cluster daemons.
     let local = http::listen_local(&paths.pcsd_socket())?;
@@ -188,7 +205,7 @@ async fn run(
     let remote = Arc::new(Remote::new(paths.clone(), services.clone(), certificate)?);
     let web = Web::new(Arc::clone(&remote), host, settings.web);
     let handlers = Arc::new(Handlers { remote, web });
-    for listener in listeners {
+    for (_, listener) in listeners {
         tokio::spawn(http::serve(listener, Some(tls.clone()), Arc::clone(&handlers)));
     }
     for address in &settings.metrics {
@@ -202,7 +219,6 @@ async fn run(
         }
     }
     tokio::spawn(http::serve_local(local, handlers));
-    let addresses: Vec<String> = settings.listen.iter().map(ToString::to_string).collect();
     tracing::info!(
         "pcsd has started (version {}) and listens on {}",
         model::version::get(),

@@ -1,11 +1,12 @@
 //! pcsd's own settings, from `/etc/default/pcsd` or `/etc/sysconfig/pcsd`.
 
 use std::collections::BTreeMap;
-use std::net::{IpAddr, Ipv6Addr, SocketAddr};
+use std::io;
+use std::net::{IpAddr, Ipv6Addr, SocketAddr, ToSocketAddrs as _};
 use std::time::Duration;
 
+use client::pcsd_files::{self, Consequence, Finding, SESSION_LIFETIME_DEFAULT};
 use model::Paths;
-use pcs::cluster::known_hosts::DEFAULT_PORT;
 
 use crate::store::{self, StoreError};
 
@@ -14,11 +15,26 @@ use crate::store::{self, StoreError};
 pub(crate) struct Settings {
     /// The addresses to listen on.
     pub(crate) listen: Vec<SocketAddr>,
+    /// The addresses in `listen` that come from a host name, which can have addresses elsewhere.
+    named: Vec<SocketAddr>,
     /// `true` if debug logging, which includes requests, is enabled.
     pub(crate) debug: bool,
     /// The addresses on which the metrics are served without TLS and without a token.
     pub(crate) metrics: Vec<SocketAddr>,
     pub(crate) web: WebSettings,
+    /// The lifetime of new tokens of all users except hacluster.
+    pub(crate) token_lifetime: Option<Duration>,
+    /// The settings that are ignored.
+    pub(crate) warnings: Vec<Finding>,
+}
+
+impl Settings {
+    /// Returns `true` if `error` only says that an address of a host name is not on this host.
+    pub(crate) fn is_elsewhere(&self, address: SocketAddr, error: &io::Error) -> bool {
+        let is_absent = error.kind() == io::ErrorKind::AddrNotAvailable
+            || error.raw_os_error() == Some(nix::libc::EAFNOSUPPORT);
+        is_absent && self.named.contains(&address)
+    }
 }
 
 /// The settings of the web page.
@@ -32,52 +48,77 @@ pub(crate) struct WebSettings {
 
 impl Default for WebSettings {
     fn default() -> Self {
-        Self { has_page: true, session_lifetime: Duration::from_secs(3600) }
-    }
-}
-
-impl Default for Settings {
-    fn default() -> Self {
-        // A socket bound to `[::]` accepts both IPv6 and IPv4.
-        let any = IpAddr::V6(Ipv6Addr::UNSPECIFIED);
-        Self {
-            listen: vec![SocketAddr::new(any, DEFAULT_PORT)],
-            debug: false,
-            metrics: Vec::new(),
-            web: WebSettings::default(),
-        }
+        Self { has_page: true, session_lifetime: SESSION_LIFETIME_DEFAULT }
     }
 }
 
 /// An error in loading the settings.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum SettingsError {
-    /// The file cannot be read.
+    /// The file cannot be read, or a line is invalid.
     #[error(transparent)]
-    Store(#[from] StoreError),
-    /// A line is invalid.
-    #[error("{path}:{line}: {what}")]
-    Line {
-        path: String,
-        /// The line number, starting at 1.
-        line: usize,
-        /// A description of the problem and of the valid values.
-        what: String,
+    File(#[from] Finding),
+    #[error("PCSD_BIND_ADDR '{name}' is no address and no known host name")]
+    UnknownHost {
+        name: String,
+        #[source]
+        source: io::Error,
     },
 }
 
-/// Reads the settings of this host.
+/// Reads the settings of this host, and resolves the host names in them.
 pub(crate) fn load(paths: &Paths) -> Result<Settings, SettingsError> {
-    for path in paths.settings("pcsd") {
-        if let Some(text) = store::read_text(&path)? {
-            return parse(&text).map_err(|(line, what)| SettingsError::Line {
-                path: path.display().to_string(),
-                line,
-                what,
-            });
+    load_with(paths, |name, port| (name, port).to_socket_addrs().map(Iterator::collect))
+}
+
+fn load_with(
+    paths: &Paths,
+    resolve: impl Fn(&str, u16) -> io::Result<Vec<SocketAddr>>,
+) -> Result<Settings, SettingsError> {
+    let (file, warnings) = pcsd_files::read_settings(paths);
+    if let Some(fatal) = warnings.iter().find(|one| one.consequence() == Consequence::NoStart) {
+        return Err(SettingsError::File(fatal.clone()));
+    }
+    let (mut all, mut named) = (Vec::new(), Vec::new());
+    for name in &file.bind {
+        if let Ok(address) = name.parse::<IpAddr>() {
+            all.push(SocketAddr::new(address, file.port));
+        } else {
+            let found = resolve(name, file.port)
+                .map_err(|source| SettingsError::UnknownHost { name: name.clone(), source })?;
+            all.extend_from_slice(&found);
+            named.extend(found);
         }
     }
-    Ok(Settings::default())
+    if file.bind.is_empty() {
+        all.push(SocketAddr::new(IpAddr::V6(Ipv6Addr::UNSPECIFIED), file.port));
+    }
+    let listen = without_overlaps(&all);
+    let mut metrics = Vec::new();
+    if let Some(port) = file.metrics_port {
+        metrics.clone_from(&listen);
+        for address in &mut metrics {
+            address.set_port(port);
+        }
+    }
+    let web = WebSettings { has_page: file.has_page, session_lifetime: file.session_lifetime };
+    let (debug, token_lifetime) = (file.debug, file.token_lifetime);
+    Ok(Settings { listen, named, debug, metrics, web, token_lifetime, warnings })
+}
+
+/// Removes the addresses that another one includes, because both cannot be bound. A socket on
+/// `[::]` accepts both IPv6 and IPv4.
+fn without_overlaps(all: &[SocketAddr]) -> Vec<SocketAddr> {
+    let mut kept = Vec::new();
+    for address in all {
+        let includes = |other: &SocketAddr| {
+            other != address && other.ip().is_unspecified() && (other.is_ipv6() || address.is_ipv4())
+        };
+        if !kept.contains(address) && !all.iter().any(includes) {
+            kept.push(*address);
+        }
+    }
+    kept
 }
 
 /// Returns the environment variables that systemd would load for the cluster daemons from their
@@ -92,54 +133,41 @@ pub(crate) fn cluster_environment(paths: &Paths) -> Result<BTreeMap<String, Stri
     Ok(all)
 }
 
-/// Parses `NAME=value` lines, ignoring unknown names.
-fn parse(text: &str) -> Result<Settings, (usize, String)> {
-    let mut port = DEFAULT_PORT;
-    let mut addresses: Vec<IpAddr> = Vec::new();
-    let (mut debug, mut metrics_port, mut web) = (false, None, WebSettings::default());
-    for (number, name, value) in exec::pacemaker::assignments(text) {
-        let parse_port = || {
-            let port = value.parse::<u16>().ok().filter(|port| *port != 0);
-            port.ok_or_else(|| (number, format!("{name} '{value}' is not a port, use 1..65535")))
-        };
-        match name {
-            "PCSD_PORT" => port = parse_port()?,
-            "PCSD_METRICS_PORT" if value.is_empty() => metrics_port = None,
-            "PCSD_METRICS_PORT" => metrics_port = Some(parse_port()?),
-            "PCSD_DISABLE_GUI" => web.has_page = !model::is_true(value),
-            "PCSD_SESSION_LIFETIME" if !value.is_empty() => {
-                let seconds =
-                    value.parse().ok().filter(|seconds| *seconds != 0).ok_or_else(|| {
-                        (number, format!("{name} '{value}' is not a positive number of seconds"))
-                    })?;
-                web.session_lifetime = Duration::from_secs(seconds);
-            }
-            "PCSD_BIND_ADDR" => {
-                for address in value.split(',').map(str::trim).filter(|part| !part.is_empty()) {
-                    addresses.push(address.parse().map_err(|_| {
-                        let way_out = "use an IPv4 or IPv6 address, or several with commas";
-                        (number, format!("PCSD_BIND_ADDR '{address}' is no address, {way_out}"))
-                    })?);
-                }
-            }
-            "PCSD_DEBUG" => debug = model::is_true(value),
-            _ => {}
-        }
-    }
-    if addresses.is_empty() {
-        addresses.push(IpAddr::V6(Ipv6Addr::UNSPECIFIED));
-    }
-    let on = |port| addresses.iter().map(|address| SocketAddr::new(*address, port)).collect();
-    Ok(Settings { listen: on(port), debug, metrics: metrics_port.map(on).unwrap_or_default(), web })
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    /// Loads `text` on a host that knows only the name `n1`.
+    fn parse(text: &str) -> Result<Settings, SettingsError> {
+        let root = tempfile::tempdir().unwrap();
+        let paths = Paths::under(Some(root.path().into()));
+        store::write(&paths.settings("pcsd")[0], text.as_bytes(), store::PUBLIC).unwrap();
+        load_with(&paths, |name, port| match name {
+            "n1" => Ok([1, 2].map(|last| SocketAddr::from(([10, 0, 0, last], port))).to_vec()),
+            _ => Err(io::Error::from(io::ErrorKind::NotFound)),
+        })
+    }
+
+    fn addresses(text: &str) -> Vec<String> {
+        parse(text).unwrap().listen.iter().map(ToString::to_string).collect()
+    }
+
     #[test]
     fn the_default_is_port_2224_on_all_addresses() {
-        assert_eq!(parse("# PCSD_PORT=1\n\nPCSD_SSL_CIPHERS=x").unwrap(), Settings::default());
+        assert_eq!(addresses("# PCSD_PORT=1\n\nPCSD_SSL_CIPHERS=x"), ["[::]:2224"]);
+        assert_eq!(parse("PCSD_SSL_CIPHERS=x").unwrap().warnings.len(), 1);
+        assert_eq!(parse("").unwrap().web, WebSettings::default());
+    }
+
+    #[test]
+    fn a_host_name_stands_for_its_addresses_and_no_address_is_bound_twice() {
+        assert_eq!(addresses("PCSD_BIND_ADDR=n1,10.0.0.1"), ["10.0.0.1:2224", "10.0.0.2:2224"]);
+        assert_eq!(addresses("PCSD_BIND_ADDR=0.0.0.0,::"), ["[::]:2224"]);
+        assert_eq!(addresses("PCSD_BIND_ADDR=n1,0.0.0.0,::1"), ["0.0.0.0:2224", "[::1]:2224"]);
+        let settings = parse("PCSD_BIND_ADDR=n1,10.0.0.3").unwrap();
+        let absent = io::Error::from(io::ErrorKind::AddrNotAvailable);
+        assert!(settings.is_elsewhere(settings.listen[0], &absent));
+        assert!(!settings.is_elsewhere(settings.listen[2], &absent));
     }
 
     #[test]
@@ -172,19 +200,12 @@ mod tests {
         let Settings { metrics, web, .. } = parse(text).unwrap();
         assert_eq!(metrics, ["[::1]:9664".parse().unwrap()]);
         assert_eq!(web, WebSettings { has_page: false, session_lifetime: Duration::from_secs(60) });
-        assert!(parse("PCSD_SESSION_LIFETIME=1h").is_err());
-        assert!(parse("PCSD_METRICS_PORT=0").is_err());
-    }
-
-    #[test]
-    fn a_comment_may_follow_a_value() {
-        let settings = parse("PCSD_PORT=\"2224\" # as before").unwrap();
-        assert_eq!(settings, Settings::default());
     }
 
     #[test]
     fn a_wrong_line_is_named() {
-        assert_eq!(parse("\nPCSD_PORT=0").unwrap_err().0, 2);
-        assert!(parse("PCSD_BIND_ADDR=here").unwrap_err().1.contains("'here' is no address"));
+        let error = |text: &str| parse(text).unwrap_err().to_string();
+        assert!(error("\nPCSD_METRICS_PORT=0").contains("pcsd:2: PCSD_METRICS_PORT '0' is not"));
+        assert!(error("PCSD_BIND_ADDR=here").contains("'here' is no address"));
     }
 }

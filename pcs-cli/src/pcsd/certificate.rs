@@ -7,11 +7,12 @@ use std::collections::BTreeMap;
 
 use pcs::cluster::known_hosts::KnownHost;
 use pcs::cluster::protocol::{KnownHostsChange, Request};
+use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 
 use crate::context::{Cli, Context, Failure, fail, print_error};
 use crate::hosts::{self, progress};
+use client::pcsd_files::{self, Defect};
 use client::peers::{self, Fields, RemoteHost, send_to_all};
 
 /// A certificate and its key, as PEM.
@@ -31,15 +32,19 @@ impl CertificateAndKey {
         let Ok(first) = CertificateDer::from_pem_slice(certificate_text.as_bytes()) else {
             return fail(format!("'{}' holds no certificate in PEM", certificate.display()));
         };
-        let Ok(secret) = PrivateKeyDer::from_pem_slice(key_text.as_bytes()) else {
-            return fail(format!("'{}' holds no private key in PEM", key.display()));
-        };
-        let fingerprint = peers::fingerprint(&first);
-        let provider = rustls::crypto::ring::default_provider();
-        let fits = rustls::sign::CertifiedKey::from_der(vec![first], secret, &provider);
-        if let Err(error) = fits {
-            return fail(format!("SSL certificate does not match the key: {error}"));
+        match pcsd_files::certified_key(certificate_text.as_bytes(), key_text.as_bytes()) {
+            Ok(_) => {}
+            Err(Defect::NoKey) => {
+                return fail(format!("'{}' holds no private key in PEM", key.display()));
+            }
+            Err(defect @ Defect::KeyMismatch) => {
+                return fail(format!("SSL certificate does not match the key: {defect}"));
+            }
+            Err(defect @ (Defect::NoCertificate | Defect::UnsupportedKey)) => {
+                return fail(format!("pcsd cannot use this certificate, because {defect}"));
+            }
         }
+        let fingerprint = peers::fingerprint(&first);
         Ok(Self { certificate: certificate_text, key: key_text, fingerprint })
     }
 
