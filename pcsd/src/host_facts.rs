@@ -51,6 +51,7 @@ pub(crate) fn collect(paths: &Paths, agents: &str) -> HostFacts {
         remote_key_digest: Some(file_digest(&lrmd::remote::key_file(paths))),
         unreachable: BTreeMap::new(),
         units: BTreeMap::new(),
+        selinux_domains: BTreeMap::new(),
     }
 }
 

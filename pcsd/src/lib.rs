@@ -23,6 +23,7 @@ mod remote;
 mod report;
 mod sbd_daemon;
 mod sbd_state;
+mod selinux_facts;
 mod services;
 mod settings;
 mod storage_facts;

@@ -226,7 +226,8 @@ impl Remote {
                     Some(_) => facts.unreachable,
                 };
                 let units = crate::unit_facts::collect(&self.services, form.get("agents")).await;
-                let facts = HostFacts { storage, unreachable, units, ..facts };
+                let selinux_domains = crate::selinux_facts::collect(&self.paths).await;
+                let facts = HostFacts { storage, unreachable, units, selinux_domains, ..facts };
                 json(&HostFacts { slow_operations: operations, ..facts })
             }
             Request::Repetitions => {

@@ -1,4 +1,5 @@
-//! Checks each host's clock, disks, agents and firewall, and whether it starts the cluster at boot.
+//! Checks each host's clock, disks, agents, firewall and SELinux domains, and whether it starts the
+//! cluster at boot.
 
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 
@@ -11,6 +12,10 @@ const CLOCK_SKEW_MAX_MS: i64 = 2_000;
 
 /// The percentage of free disk space below which a finding is reported.
 const FREE_PERCENT_MIN: u8 = 5;
+
+/// The domains that Systole's SELinux module gives the daemons: the first with the policy of RHEL
+/// and SUSE, and the second with the reference policy.
+const CLUSTER_DOMAINS: [&str; 2] = ["cluster_t", "initrc_t"];
 
 pub(super) fn check(facts: &Facts) -> Vec<Problem> {
     let mut problems = Vec::new();
@@ -98,7 +103,24 @@ fn of_host(facts: &Facts, name: &str, report: &HostReport) -> Vec<Problem> {
         };
         problems.push(warning(ProblemKind::AgentMissing, name, message, Remedy::manual(advice)));
     }
+    problems.extend(selinux_domain(name, report));
     problems
+}
+
+/// Checks that the daemons of a host with SELinux run in the cluster's domain.
+fn selinux_domain(name: &str, report: &HostReport) -> Option<Problem> {
+    let mut domains = report.facts.selinux_domains.iter();
+    let (daemon, domain) =
+        domains.find(|(_, domain)| !CLUSTER_DOMAINS.contains(&domain.as_str()))?;
+    let message = format!(
+        "the {daemon} of {name} runs in the SELinux domain {domain}, so services may start \
+         unconfined, and DRBD's fence handler may not reach the cluster"
+    );
+    let advice = format!(
+        "On {name}, run 'semodule -X 200 -i /usr/share/systole/selinux/systole.cil' and \
+         'restorecon -R /usr/libexec/systole /run/systole', then stop and start the cluster there"
+    );
+    Some(warning(ProblemKind::SelinuxDomain, name, message, Remedy::manual(advice)))
 }
 
 /// Checks that the cluster would start again by itself after a power failure.

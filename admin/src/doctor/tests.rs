@@ -184,6 +184,20 @@ fn each_fault_of_a_host_is_named() {
 }
 
 #[test]
+fn a_daemon_outside_the_selinux_domain_of_the_cluster_is_named() {
+    let with = |domain: &str| {
+        texts(&with_host(|host| {
+            host.facts.selinux_domains.insert("executor".to_owned(), domain.to_owned());
+        }))
+    };
+    assert_eq!(with("cluster_t"), [""; 0]);
+    assert_eq!(with("initrc_t"), [""; 0]);
+    let found = with("unconfined_service_t").concat();
+    let expected = "the executor of ser2 runs in the SELinux domain unconfined_service_t";
+    assert!(found.contains(expected), "{found}");
+}
+
+#[test]
 fn corosync_conf_is_compared_by_its_settings_and_hides_a_key() {
     let with = |text: &str| texts(&with_host(|host| host.corosync_conf = Some(text.to_owned())));
     assert_eq!(with("# note\ntotem {\nkey: secret\n\ttoken:   3000\n}\n"), [""; 0]);

@@ -329,6 +329,9 @@ pub struct HostFacts {
     /// their names without `.service`.
     #[serde(default)]
     pub units: BTreeMap<String, UnitFacts>,
+    /// The SELinux domain of each running daemon. It is empty if SELinux is disabled.
+    #[serde(default)]
+    pub selinux_domains: BTreeMap<String, String>,
 }
 
 /// The state of a systemd unit on a host.

@@ -217,6 +217,8 @@ pub enum ProblemKind {
     NotEnabledAtBoot,
     /// systemd starts or stops a daemon that an OCF resource manages.
     UnitConflict,
+    /// A daemon runs outside the SELinux domain of the cluster.
+    SelinuxDomain,
     NodeInStandby,
     NodeInMaintenance,
     /// `stop-all-resources` is set.

@@ -1,7 +1,9 @@
 //! Checks whether the local host is ready to migrate from Pacemaker to Systole: its cluster key,
-//! agents, sbd, lockspaces, systemd units and connectivity to the other nodes.
+//! agents, sbd, lockspaces, systemd units, connectivity to the other nodes, and the software
+//! around the cluster.
 
-use std::path::Path;
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
 
 use cib::Element;
 use client::agent_files;
@@ -10,20 +12,19 @@ use sbd::settings::Settings;
 
 use super::cluster::output;
 use super::finding::Finding;
-use super::lockspaces;
+use super::{firewalld, lockspaces, programs, security};
 
 /// The Debian and RPM packages that Systole's package replaces.
-const REPLACED: [&str; 12] = [
+const REPLACED: [&str; 11] = [
     "corosync",
     "corosync-qdevice",
     "dlm",
     "dlm-controld",
+    "libdlm",
     "pacemaker",
     "pacemaker-cli",
     "pacemaker-cli-utils",
-    "pacemaker-common",
     "pacemaker-remote",
-    "pacemaker-schemas",
     "pcs",
     "sbd",
 ];
@@ -51,7 +52,25 @@ pub(super) fn findings(document: &Element, conf: &Conf, me: &NodeEntry) -> Vec<F
     all.extend(lockspaces::unit());
     all.extend(dependent_units());
     all.extend(super::port::findings(conf, me));
+    all.extend(neighbours(document, conf));
     all.into_iter().map(|finding| finding.on(me.name.as_str())).collect()
+}
+
+/// Checks the software around the cluster.
+fn neighbours(document: &Element, conf: &Conf) -> Vec<Finding> {
+    let paths = client::hosts::paths();
+    let mut all = Vec::from_iter(security::fips(&paths));
+    all.extend(security::selinux(&paths, || output("semodule", &["--list-modules"], None).ok()));
+    let ports: Vec<u16> = conf.links().into_iter().map(|link| conf.port(link)).collect();
+    all.extend(firewalld::findings(&ports, |words| output("firewall-cmd", words, None).ok()));
+    all.extend(programs::packages(&REPLACED));
+    let agents = super::configuration::agents(document).into_iter();
+    let agents = agents.filter(|(agent, _)| !agent_files::is_built_in(agent));
+    let agents = agents.filter_map(|(agent, _)| agent_files::program(&agent));
+    let alerts = document.at(&["configuration", "alerts"]).into_iter().flat_map(Element::children);
+    let alerts = alerts.filter_map(|alert| alert.get("path")).map(PathBuf::from);
+    all.extend(programs::scripts(&paths, agents.chain(alerts).collect()));
+    all
 }
 
 /// Checks that there is a usable cluster key (`authkey`). Corosync can run without one, but Systole
@@ -156,7 +175,7 @@ fn dependent_units() -> Vec<Finding> {
         "corosync.service",
     ];
     let listed = output("systemctl", &show, None).unwrap_or_default();
-    let units: std::collections::BTreeSet<&str> =
+    let units: BTreeSet<&str> =
         listed.split_whitespace().filter(|unit| !OWN_UNITS.contains(unit)).collect();
     let active = units
         .into_iter()

@@ -9,12 +9,15 @@ mod configuration;
 mod device;
 mod error;
 mod finding;
+mod firewalld;
 mod host;
 mod lockspaces;
 mod output;
 mod port;
+mod programs;
 mod remote;
 mod remote_nodes;
+mod security;
 mod tickets;
 
 use std::process::ExitCode;
