@@ -12,7 +12,7 @@ use sbd::settings::Settings;
 
 use super::cluster::output;
 use super::finding::Finding;
-use super::{firewalld, lockspaces, programs, security};
+use super::{firewalld, lockspaces, pcsd, programs, security};
 
 /// The Debian and RPM packages that Systole's package replaces.
 const REPLACED: [&str; 11] = [
@@ -59,7 +59,8 @@ pub(super) fn findings(document: &Element, conf: &Conf, me: &NodeEntry) -> Vec<F
 /// Checks the software around the cluster.
 fn neighbours(document: &Element, conf: &Conf) -> Vec<Finding> {
     let paths = client::hosts::paths();
-    let mut all = Vec::from_iter(security::fips(&paths));
+    let mut all = pcsd::findings(&paths);
+    all.extend(security::fips(&paths));
     all.extend(security::selinux(&paths, || output("semodule", &["--list-modules"], None).ok()));
     let ports: Vec<u16> = conf.links().into_iter().map(|link| conf.port(link)).collect();
     all.extend(firewalld::findings(&ports, |words| output("firewall-cmd", words, None).ok()));

@@ -13,6 +13,7 @@ mod firewalld;
 mod host;
 mod lockspaces;
 mod output;
+mod pcsd;
 mod port;
 mod programs;
 mod remote;
