@@ -112,7 +112,9 @@ fn without_overlaps(all: &[SocketAddr]) -> Vec<SocketAddr> {
     let mut kept = Vec::new();
     for address in all {
         let includes = |other: &SocketAddr| {
-            other != address && other.ip().is_unspecified() && (other.is_ipv6() || address.is_ipv4())
+            other != address
+                && other.ip().is_unspecified()
+                && (other.is_ipv6() || address.is_ipv4())
         };
         if !kept.contains(address) && !all.iter().any(includes) {
             kept.push(*address);

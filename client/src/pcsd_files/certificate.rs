@@ -59,8 +59,8 @@ pub fn certified_key(certificate: &[u8], key: &[u8]) -> Result<CertifiedKey, Def
     let first = chain.first().ok_or(Defect::NoCertificate)?;
     let public = PublicKey::of(first).map_err(|_| Defect::NoCertificate)?;
     let secret = PrivateKeyDer::from_pem_slice(key).map_err(|_| Defect::NoKey)?;
-    let signer =
-        rustls::crypto::ring::sign::any_supported_type(&secret).map_err(|_| Defect::UnsupportedKey)?;
+    let signer = rustls::crypto::ring::sign::any_supported_type(&secret)
+        .map_err(|_| Defect::UnsupportedKey)?;
     if signer.public_key().is_some_and(|own| *own != *public.der) {
         return Err(Defect::KeyMismatch);
     }
