@@ -203,7 +203,12 @@ async fn run(
     }
     let services = Services::find(&paths)?;
     let fingerprint = certificate.fingerprint();
-    let remote = Arc::new(Remote::new(paths.clone(), services.clone(), certificate)?);
+    let remote = Arc::new(Remote::new(
+        paths.clone(),
+        services.clone(),
+        certificate,
+        settings.token_lifetime,
+    )?);
     let web = Web::new(Arc::clone(&remote), host, settings.web);
     let handlers = Arc::new(Handlers { remote, web });
     for (_, listener) in listeners {

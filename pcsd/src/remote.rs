@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::{Duration, SystemTime};
+use std::time::{Duration, Instant, SystemTime};
 
 use admin::status::Layout;
 use client::peers::FORBIDDEN_BODY;
@@ -12,6 +12,7 @@ use pcs::cluster::protocol::{
     FileRequest, FilesResponse, HostFacts, HostState, HostStatus, KnownHostsChange, NodesToRemove,
     Request, Right, SUPERUSER,
 };
+use pcs::cluster::tokens::TokenChange;
 use tokio::sync::Mutex;
 
 use crate::body::OPEN_BODY_MAX;
@@ -27,6 +28,7 @@ use crate::users::accounts;
 use crate::users::login::{Login, Logins};
 use crate::users::password::{self, PasswordError};
 use crate::users::permissions::{self, Caller};
+use crate::users::standing;
 use crate::users::throttle::Source;
 use crate::users::tokens::{Tokens, TokensError};
 use crate::{
@@ -101,6 +103,10 @@ pub(crate) struct Remote {
     services: Services,
     library: Library,
     tokens: Mutex<Tokens>,
+    /// The lifetime of new tokens of all users except hacluster.
+    token_lifetime: Option<Duration>,
+    /// The time at which each user's tokens were last revoked.
+    revocations: Mutex<BTreeMap<String, Instant>>,
     certificate: Arc<ServerCertificate>,
     /// A lock that serializes changes to the cluster files.
     files: Mutex<()>,
@@ -113,23 +119,48 @@ impl Remote {
         paths: Paths,
         services: Services,
         certificate: Arc<ServerCertificate>,
+        token_lifetime: Option<Duration>,
     ) -> Result<Self, TokensError> {
         let tokens = Mutex::new(Tokens::open(&paths.pcsd_users())?);
         let (files, logins) = (Mutex::new(()), Arc::new(Logins::new()));
         let library = Library::new(paths.clone());
-        Ok(Self { paths, services, library, tokens, certificate, files, logins })
+        let revocations = Mutex::new(BTreeMap::new());
+        Ok(Self {
+            paths,
+            services,
+            library,
+            tokens,
+            token_lifetime,
+            revocations,
+            certificate,
+            files,
+            logins,
+        })
     }
 
     pub(crate) fn paths(&self) -> &Paths {
         &self.paths
     }
 
-    /// Returns the user to whom a token was issued.
+    /// Returns the user to whom a token was issued, if the token and the account are still valid.
     pub(crate) async fn user_of_token(&self, token: &str) -> Option<String> {
-        self.tokens.lock().await.user_of(token).unwrap_or_else(|error| {
+        let user = self.tokens.lock().await.user_of(token, now()).unwrap_or_else(|error| {
             tracing::error!("cannot read the tokens: {}", model::with_causes(&error));
             None
-        })
+        })?;
+        self.is_account_usable(&user).await.then_some(user)
+    }
+
+    /// Returns `true` if the tokens and log-ins of `user` may be used. Otherwise logs the reason.
+    pub(crate) async fn is_account_usable(&self, user: &str) -> bool {
+        let Err(objection) = standing::check(&self.paths, user).await else { return true };
+        tracing::warn!(user, "a token or log-in is refused: {}", model::with_causes(&objection));
+        false
+    }
+
+    /// Returns the time at which the tokens of `user` were last revoked. Earlier log-ins are void.
+    pub(crate) async fn last_revocation(&self, user: &str) -> Option<Instant> {
+        self.revocations.lock().await.get(user).copied()
     }
 
     /// Checks a password. All callers share one count of failed attempts.
@@ -327,6 +358,8 @@ impl Remote {
             Request::OpenDisks => disks::open(&self.paths, form.json()?).await,
             Request::AcceptToken => self.accept_token(source, form).await,
             Request::DropTokens => self.drop_tokens(source, form).await,
+            Request::ListTokens => self.list_tokens(source).await,
+            Request::ChangeTokens => self.change_tokens(source, form).await,
             Request::SetPassword => self.set_password(source, form).await,
         }
     }
@@ -381,8 +414,9 @@ impl Remote {
                 return Reply { status: 429, body };
             }
         }
-        let seconds = SystemTime::UNIX_EPOCH.elapsed().map_or(0, |since| since.as_secs());
-        match self.tokens.lock().await.issue(user, seconds.to_string()) {
+        // The hosts use the tokens of hacluster with each other, and nothing would renew them.
+        let lifetime = self.token_lifetime.filter(|_| user != SUPERUSER).map(|one| one.as_secs());
+        match self.tokens.lock().await.issue(user, now(), lifetime) {
             Ok(token) => {
                 tracing::info!(user, from = %source, "login succeeded; issued a token");
                 Reply { status: 200, body: token }
@@ -592,10 +626,9 @@ impl Remote {
 
     async fn accept_token(&self, source: Source, form: &Form) -> Handled {
         require_root(source, "add a token")?;
-        let seconds = SystemTime::UNIX_EPOCH.elapsed().map_or(0, |since| since.as_secs());
         let mut tokens = self.tokens.lock().await;
         tokens
-            .accept(SUPERUSER, form.get("token"), seconds.to_string())
+            .accept(SUPERUSER, form.get("token"), now(), None)
             .map(|()| String::new())
             .map_err(RequestError::host)
     }
@@ -605,6 +638,33 @@ impl Remote {
         let tokens: Vec<String> = form.json()?;
         let dropped = self.tokens.lock().await.revoke(&tokens);
         dropped.map(|number| number.to_string()).map_err(RequestError::host)
+    }
+
+    async fn list_tokens(&self, source: Source) -> Handled {
+        require_root(source, "list the tokens")?;
+        let listed = self.tokens.lock().await.list(now());
+        json(&listed.map_err(RequestError::host)?)
+    }
+
+    async fn change_tokens(&self, source: Source, form: &Form) -> Handled {
+        require_root(source, "change tokens")?;
+        let change: TokenChange = form.json()?;
+        let changed = match change {
+            TokenChange::RevokeUser(user) => {
+                tracing::info!(user = user.as_str(), "revoking the user's tokens and log-ins");
+                self.revocations.lock().await.insert(user.clone(), Instant::now());
+                self.tokens.lock().await.revoke_user(&user, now())
+            }
+            TokenChange::SetLifetime { tokens, seconds } => {
+                self.tokens.lock().await.set_lifetime(&tokens, now(), seconds)
+            }
+        };
+        changed.map(|number| number.to_string()).map_err(|error| match error {
+            TokensError::UnknownId(_) | TokensError::UnknownUser(_) => RequestError::invalid(error),
+            TokensError::Store(_) | TokensError::Random(_) | TokensError::Malformed { .. } => {
+                RequestError::host(error)
+            }
+        })
     }
 
     async fn set_password(&self, source: Source, form: &Form) -> Handled {
@@ -618,6 +678,12 @@ impl Remote {
         tracing::info!("the password of '{SUPERUSER}' was set");
         Ok(String::new())
     }
+}
+
+/// Returns the current time in seconds since the epoch.
+fn now() -> i64 {
+    let seconds = SystemTime::UNIX_EPOCH.elapsed().map_or(0, |since| since.as_secs());
+    i64::try_from(seconds).unwrap_or(i64::MAX)
 }
 
 /// Runs a function on a thread that may block.

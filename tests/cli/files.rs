@@ -147,6 +147,10 @@ fn certificate_token_and_quorum_device_commands_validate_their_arguments() {
         home.host("pcsd certkey a.pem a.pem"),
         "Error: 'a.pem' holds no certificate in PEM\nexit 1\n"
     );
+    assert_eq!(
+        home.host("pcsd token-lifetime 30d -u ann"),
+        "Error: '30d' is not a valid lifetime, use a duration such as 12h or P30D, or never\nexit 1\n"
+    );
     assert_eq!(home.host("pcsd accept_token"), "Error: 1 argument required\nexit 1\n");
     assert_eq!(
         home.host("pcsd accept_token a.pem"),

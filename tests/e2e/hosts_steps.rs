@@ -247,6 +247,12 @@ const DAEMONS: &[Step] = &[
     succeeds(0, "cp /var/lib/pcsd/pcsd.crt /var/lib/pcsd/pcsd.key /run; pcs pcsd certkey /run/pcsd.crt /run/pcsd.key --force", &["updated"])
         .then(2, "pcs pcsd status", &["ser1: Online"]),
     succeeds(0, "head -c 40 /dev/zero | tr '\\0' a > /run/token; pcs pcsd accept_token /run/token", &[]),
+    succeeds(2, "pcs pcsd tokens", &[" hacluster: created ", "expires never"]),
+    succeeds(2, "pcs pcsd token-lifetime 12h -u hacluster", &["Tokens changed"])
+        .then_absent(2, "pcs pcsd tokens", "expires never")
+        .then(2, "pcs pcsd tokens --output-format=json", &["\"expiry_time\": \"2"]),
+    fails(2, "pcs pcsd token-lifetime 1h 0123", &["no token with the ID '0123'"]),
+    succeeds(2, "pcs pcsd deauth -u nobody", &["revoked on this host: 0"]).then(0, "pcs pcsd status", &["ser3: Online"]),
     succeeds(2, "pcs pcsd deauth", &[]).then(0, "pcs pcsd status", &["ser3: Unable to authenticate"]),
     succeeds(0, "pcs host auth ser3 -u hacluster -p laboratory", &[]).then(1, "pcs pcsd status", &["ser3: Online"]),
     succeeds(0, "pcs client local-auth -u hacluster -p laboratory", &["localhost: Authorized"]),

@@ -1,6 +1,7 @@
 //! `pcs pcsd`: commands for the management daemon.
 
 pub(crate) mod certificate;
+mod tokens;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -19,23 +20,14 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     match words.split_first().map(|(first, rest)| (first.as_str(), rest)) {
         Some(("status", rest)) => status(context, rest),
         Some(("passwd", rest)) => passwd(context, rest),
-        Some(("deauth", rest)) => deauth(context, rest),
+        Some(("deauth", rest)) => tokens::deauth(context, rest),
+        Some(("tokens", rest)) => tokens::list(context, rest),
+        Some(("token-lifetime", rest)) => tokens::set_lifetime(context, rest),
         Some(("accept_token" | "accept-token", rest)) => accept_token(context, rest),
         Some(("certkey", rest)) => certificate::load(context, rest),
         Some(("sync-certificates", rest)) => certificate::sync(context, rest),
         _ => Err(Failure::Usage { area: "pcsd", command: "" }),
     }
-}
-
-/// Revokes tokens that the local pcsd has issued.
-fn deauth(context: &mut Context, words: &[String]) -> Cli {
-    context.supports(&[])?;
-    let fields = vec![("data_json", hosts::json(&words)?)];
-    let dropped = hosts::local(Request::DropTokens, fields, hosts::LOCAL_TIMEOUT)?;
-    if !words.is_empty() && dropped.trim().parse() != Ok(words.len()) {
-        return fail("Not all of these tokens were given out by this host's pcsd");
-    }
-    Ok(())
 }
 
 /// Reads an externally generated token from a file and registers it with the local pcsd.

@@ -121,7 +121,9 @@ pub(crate) const COMMANDS: &[Row] = &[
     ("pcsd", "status", "[<node>...] [--output-format=json|text]", "Show whose pcsd answers"),
     ("pcsd", "certkey", "<certificate> <key> [--force]", "Show another certificate to those who connect"),
     ("pcsd", "sync-certificates", "[--skip-offline]", "Give all nodes this host's certificate"),
-    ("pcsd", "deauth", "[<token>...]", "Take back tokens that this host has given out"),
+    ("pcsd", "tokens", "[-u <user>] [--output-format=json|text]", "List the tokens that this host has issued, without their secrets"),
+    ("pcsd", "token-lifetime", "<duration>|never (<token id>... | -u <user>)", "Set the remaining lifetime of tokens of this host"),
+    ("pcsd", "deauth", "[<token>... | -u <user>]", "Revoke these tokens of this host, those of a user, or all"),
     ("pcsd", "accept_token", "<file>", "Take a token that somebody else made"),
     ("pcsd", "passwd", "[hacluster] [-p <password>]", "Set the password of the cluster's user on this host"),
 ];

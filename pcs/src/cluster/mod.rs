@@ -15,6 +15,7 @@ pub mod sbd_settings;
 pub mod service;
 pub mod setup;
 mod setup_check;
+pub mod tokens;
 
 pub use message::ClusterMessage;
 pub use model::known_hosts;

@@ -163,6 +163,12 @@ requests! {
     /// Revokes tokens that this host has issued. Allowed only for root on the local socket. Systole
     /// extension.
     DropTokens = "drop_tokens" needs Full;
+    /// Returns a [`TokenInfo`](super::tokens::TokenInfo) for each valid token. Allowed only for root
+    /// on the local socket. Systole extension.
+    ListTokens = "list_tokens" needs Full;
+    /// Carries out a [`TokenChange`](super::tokens::TokenChange), and returns the number of affected
+    /// tokens. Allowed only for root on the local socket. Systole extension.
+    ChangeTokens = "change_tokens" needs Full;
     /// Sets the password of `hacluster`. Allowed only for root on the local socket. Systole
     /// extension.
     SetPassword = "set_password" needs Full;

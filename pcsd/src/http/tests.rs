@@ -32,7 +32,7 @@ impl Host {
         let external = crate::external::ExternalServices::new(paths.clone(), "/bin/false".into());
         let services = Services::Supervised(supervisor, sbd, external);
         let certificate = crate::certificate::load(&paths, "n1").unwrap();
-        let remote = Arc::new(Remote::new(paths.clone(), services, certificate).unwrap());
+        let remote = Arc::new(Remote::new(paths.clone(), services, certificate, None).unwrap());
         let web = Web::new(Arc::clone(&remote), "n1".to_owned(), Default::default());
         Self { _root: root, paths, handlers: Arc::new(Handlers { remote, web }) }
     }
@@ -282,4 +282,21 @@ async fn access_lists_hold_while_the_cluster_is_stopped() {
             );
         }
     }
+}
+
+#[tokio::test]
+async fn a_token_needs_its_account_and_only_root_manages_tokens() {
+    let host = Host::new();
+    let text = r#"[{"username": "no such user", "token": "left over"}]"#;
+    store::write(&host.paths.pcsd_users(), text.as_bytes(), store::SECRET).unwrap();
+    assert_eq!(host.ask(None, "left over", "check_auth", "").await.0, 401);
+    let token = host.token().await;
+    let revoke = r#"data_json={"revoke_user":"hacluster"}"#;
+    assert_eq!(host.ask(None, &token, "list_tokens", "").await.0, 400);
+    assert_eq!(host.ask(None, &token, "change_tokens", revoke).await.0, 400);
+    let (_, list) = host.ask(Some(0), "", "list_tokens", "").await;
+    assert!(list.contains("hacluster") && !list.contains(&token), "{list}");
+    assert!(list.contains("no such user") && !list.contains("left over"), "{list}");
+    assert_eq!(host.ask(Some(0), "", "change_tokens", revoke).await, (200, "1".to_owned()));
+    assert_eq!(host.ask(None, &token, "check_auth", "").await.0, 401);
 }

@@ -13,6 +13,12 @@ pub(crate) async fn name_of(uid: u32) -> Option<String> {
     user.flatten().map(|user| user.name)
 }
 
+/// Returns `true` if the user database has an account of this name.
+pub(crate) async fn exists(user: &str) -> bool {
+    let user = user.to_owned();
+    run_blocking(move || matches!(User::from_name(&user), Ok(Some(_)))).await.unwrap_or_default()
+}
+
 /// Returns the names of the groups a user is in.
 pub(crate) async fn groups_of(user: &str) -> Vec<String> {
     let user = user.to_owned();

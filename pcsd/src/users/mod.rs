@@ -8,6 +8,7 @@ pub(crate) mod pam;
 mod pam_library;
 pub(crate) mod password;
 pub(crate) mod permissions;
+pub(crate) mod standing;
 pub(crate) mod throttle;
 pub(crate) mod tokens;
 

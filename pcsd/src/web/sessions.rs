@@ -101,6 +101,11 @@ impl Sessions {
         self.entries.remove(key);
     }
 
+    /// Ends the log-ins of `user` that began at `time` or before.
+    pub(super) fn end_until(&mut self, user: &str, time: Instant) {
+        self.entries.retain(|_, entry| entry.session.user != user || entry.start > time);
+    }
+
     fn expire(&mut self, now: Instant) {
         self.entries.retain(|_, entry| {
             now.saturating_duration_since(entry.last_action) < self.idle_max
@@ -160,5 +165,15 @@ mod tests {
         }
         assert_eq!(sessions.entries.len(), SESSIONS_MAX);
         assert!(sessions.get(&key, now + HOUR / 2).is_some());
+    }
+
+    #[test]
+    fn a_revocation_ends_only_the_earlier_logins_of_its_user() {
+        let (mut sessions, now) = (Sessions::new(HOUR), Instant::now());
+        let later = now + HOUR / 2;
+        let keys = [("ann", now), ("bob", now), ("ann", later)]
+            .map(|(user, time)| SessionKey::of(&sessions.start(user, time).unwrap()));
+        sessions.end_until("ann", now + HOUR / 4);
+        assert_eq!(keys.map(|key| sessions.get(&key, later).is_some()), [false, true, true]);
     }
 }

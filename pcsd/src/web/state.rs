@@ -120,9 +120,7 @@ impl Shared {
         source: Source,
     ) -> Result<Visitor, Refusal> {
         let user = match &credential {
-            Credential::Session(session) => {
-                lock(&self.sessions).get(&session.key, Instant::now()).map(|one| one.user.clone())
-            }
+            Credential::Session(session) => self.user_of_session(session).await,
             Credential::Token(token) => self.remote.user_of_token(token).await,
             Credential::LocalUser(uid) => accounts::name_of(*uid).await,
         };
@@ -133,6 +131,16 @@ impl Shared {
             credential,
             source,
         })
+    }
+
+    /// Returns the user of a log-in, if the log-in and the account are still valid.
+    async fn user_of_session(&self, session: &Session) -> Option<String> {
+        if let Some(time) = self.remote.last_revocation(&session.user).await {
+            lock(&self.sessions).end_until(&session.user, time);
+        }
+        let is_current = lock(&self.sessions).get(&session.key, Instant::now()).is_some();
+        let is_valid = is_current && self.remote.is_account_usable(&session.user).await;
+        is_valid.then(|| session.user.clone())
     }
 
     /// Looks up the user's groups, and checks that the user may read.

@@ -30,13 +30,18 @@ impl Server {
         let external = crate::external::ExternalServices::new(paths.clone(), "/bin/false".into());
         let certificate = crate::certificate::load(&paths, "n1").unwrap();
         let remote =
-            Remote::new(paths, Services::Supervised(supervisor, sbd, external), certificate)
+            Remote::new(paths, Services::Supervised(supervisor, sbd, external), certificate, None)
                 .unwrap();
         Self { _root: root, web: Web::new(Arc::new(remote), "n1".to_owned(), settings) }
     }
 
     /// Starts a log-in without a password check, and returns its `Cookie` header.
     fn cookie(&self) -> String {
+        // pcsd's own password makes hacluster exist on a machine without that account.
+        let password = self.web.shared.remote.paths().pcsd_password();
+        if !password.exists() {
+            crate::store::write(&password, b"{}", crate::store::SECRET).unwrap();
+        }
         let value = lock(&self.web.shared.sessions).start("hacluster", Instant::now()).unwrap();
         format!("other=ä; {}={value}", sessions::COOKIE)
     }
