@@ -101,7 +101,7 @@ rm -f /run/systole-upgrade /run/systole-sbd-enabled
 # Before removal this node leaves the cluster in order. An upgrade leaves everything running.
 if [ "$1" = 0 ]; then
     [ ! -d /run/systemd/system ] || systemctl stop pacemaker.service pacemaker_remote.service pcsd.service
-    systemctl disable --no-reload --quiet pacemaker.service pacemaker_remote.service pcsd.service sbd.service sbd_remote.service || :
+    systemctl disable --no-reload --quiet corosync-qdevice.service pacemaker.service pacemaker_remote.service pcsd.service sbd.service sbd_remote.service || :
 fi
 
 %postun
