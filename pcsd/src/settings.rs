@@ -79,10 +79,14 @@ fn load_with(
     if let Some(fatal) = warnings.iter().find(|one| one.consequence() == Consequence::NoStart) {
         return Err(SettingsError::File(fatal.clone()));
     }
+    let any = SocketAddr::new(IpAddr::V6(Ipv6Addr::UNSPECIFIED), file.port);
     let (mut all, mut named) = (Vec::new(), Vec::new());
     for name in &file.bind {
         if let Ok(address) = name.parse::<IpAddr>() {
             all.push(SocketAddr::new(address, file.port));
+        } else if name == "*" {
+            // The resolver would return only the loopback addresses.
+            all.push(any);
         } else {
             let found = resolve(name, file.port)
                 .map_err(|source| SettingsError::UnknownHost { name: name.clone(), source })?;
@@ -91,7 +95,7 @@ fn load_with(
         }
     }
     if file.bind.is_empty() {
-        all.push(SocketAddr::new(IpAddr::V6(Ipv6Addr::UNSPECIFIED), file.port));
+        all.push(any);
     }
     let listen = without_overlaps(&all);
     let mut metrics = Vec::new();
@@ -164,6 +168,7 @@ mod tests {
     #[test]
     fn a_host_name_stands_for_its_addresses_and_no_address_is_bound_twice() {
         assert_eq!(addresses("PCSD_BIND_ADDR=n1,10.0.0.1"), ["10.0.0.1:2224", "10.0.0.2:2224"]);
+        assert_eq!(addresses("PCSD_BIND_ADDR='*'"), ["[::]:2224"]);
         assert_eq!(addresses("PCSD_BIND_ADDR=0.0.0.0,::"), ["[::]:2224"]);
         assert_eq!(addresses("PCSD_BIND_ADDR=n1,0.0.0.0,::1"), ["0.0.0.0:2224", "[::1]:2224"]);
         let settings = parse("PCSD_BIND_ADDR=n1,10.0.0.3").unwrap();
