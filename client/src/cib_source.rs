@@ -123,9 +123,18 @@ pub trait Cluster {
 /// # Errors
 /// Returns an error if the cluster is not running on this node.
 pub fn connect() -> Result<Box<dyn Cluster>, SourceError> {
+    connect_as(None)
+}
+
+/// Connects to the live cluster on behalf of `user`, who overrides `CIB_user`.
+fn connect_as(user: Option<&str>) -> Result<Box<dyn Cluster>, SourceError> {
     let tool = env::args_os().next().unwrap_or_default();
     let tool = Path::new(&tool).file_name().unwrap_or_default().to_string_lossy().into_owned();
-    Ok(Box::new(crate::live::Live::connect(&tool)?))
+    let mut endpoint = crate::live::Endpoint::from_environment(&tool);
+    if let Some(user) = user {
+        endpoint = endpoint.with_user(user);
+    }
+    Ok(Box::new(endpoint.connect()?))
 }
 
 /// The location of the CIB.
@@ -159,9 +168,17 @@ impl CibSource {
     /// # Errors
     /// Returns an error if the shadow copy does not exist or the cluster is not running.
     pub fn open() -> Result<Self, SourceError> {
+        Self::open_as(None)
+    }
+
+    /// Like [`Self::open`], but connects to the live cluster on behalf of `user`.
+    ///
+    /// # Errors
+    /// Returns an error if the shadow copy does not exist or the cluster is not running.
+    pub fn open_as(user: Option<&str>) -> Result<Self, SourceError> {
         match Self::offline()? {
             Some(source) => Ok(source),
-            None => connect().map(Self::Live),
+            None => connect_as(user).map(Self::Live),
         }
     }
 

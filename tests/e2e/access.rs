@@ -120,6 +120,9 @@ fn access_lists(world: &World, dc: usize, other: usize) -> TestResult {
     let remove = format!("'remove_nodes_from_cib?data_json=%5B%22{}%22%5D'", world.name(dc));
     world.expect_output(other, &ask("anna", &remove), &["400 Bad Request", "`anna`"])?;
 
+    let describe = "cibadmin --user anna -M -X '<primitive id=\"vault\" description=\"x\"/>'";
+    world.expect_failure(other, describe, &["Permission denied", "`anna`"])?;
+
     world.run_ok(dc, "pcs acl user delete anna")?;
     world.until_output(other, "cat /run/events", &["do not let user `anna`"])?;
     world.run_ok(dc, "pcs acl disable")?;

@@ -215,7 +215,7 @@ fn request(command: &str, options: &Options, xml: Option<Element>) -> Result<Req
 }
 
 fn change(options: &Options, request: &Request) -> ToolOutput {
-    let mut source = match CibSource::open() {
+    let mut source = match CibSource::open_as(options.value("user")) {
         Ok(source) => source,
         Err(error) => return not_connected(&error),
     };
