@@ -4,11 +4,12 @@
 //! attributes. So the tool's node tries a change that is aimed at attributes on its whole CIB, with
 //! the caller's access lists. The differences become requests to the attribute store.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use cib::edit::{self, Request, Target};
 use cib::versions::{self, ChangeScope, Version};
 use cib::{Content, Element, xpath};
+use model::ExitCode;
 
 use super::message::{Change, Outcome};
 use super::{changes, size};
@@ -81,6 +82,13 @@ pub(crate) fn split(document: &Element, change: Change) -> Result<SplitChange, O
         return Ok(SplitChange::whole(change));
     };
     let after = changes::apply_change(document, &change)?;
+    // States are matched by ID. With a repeated ID, the right to write one state would reach the
+    // attributes of another node.
+    let mut ids = BTreeSet::new();
+    if !states(&after).all(|state| ids.insert(state.id())) {
+        let text = "the change would give two <node_state> elements the same id";
+        return Err(Outcome::refused(ExitCode::Config, text));
+    }
     let attributes = differences(document, &after);
     // Only the controller writes the rest of the status section. The DC refuses a patch of it, and
     // ignores it in other changes.

@@ -1,7 +1,5 @@
 //! Tests which attributes a change of the CIB sets, and what remains for the DC.
 
-use model::ExitCode;
-
 use super::*;
 
 const DOCUMENT: &str = "<cib validate-with='none' admin_epoch='0' epoch='5' num_updates='0'>\
@@ -121,4 +119,14 @@ fn the_access_lists_apply_to_every_part() {
     ] {
         assert_eq!(as_ann(forbidden), Err(ExitCode::InsufficientPriv));
     }
+}
+
+#[test]
+fn a_writable_state_cannot_take_the_id_of_another_node() {
+    let document = cib::parse(&DOCUMENT.replace("]/transient_attributes", "]")).unwrap();
+    let state = format!("<node_state id='1' uname='n2'>{NEW_STANDBY}</node_state>");
+    let mut change = change("replace", "//node_state[@uname='n2']", &state);
+    assert_eq!(split(&document, change.clone()).unwrap_err().code, ExitCode::Config);
+    change.caller.user = "ann".into();
+    assert!(split(&document, change).is_err());
 }
