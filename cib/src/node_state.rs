@@ -38,6 +38,16 @@ fn with_words(state: &Element) -> Option<Element> {
     Some(shown)
 }
 
+/// Returns `true` if `state` belongs to a node that is missing from `nodes` but may still run
+/// resources. Older tools recognize such a node only by `in_ccm="0"`.
+fn is_removed(state: &Element, nodes: Option<&Element>) -> bool {
+    let is_named =
+        |node: &Element| node.id() == state.id() || node.get("uname") == state.get("uname");
+    state.get("in_ccm") == Some("0")
+        && state.get("boot-id").is_some()
+        && nodes.is_some_and(|nodes| !nodes.children().any(is_named))
+}
+
 /// Converts successive versions of a CIB to the form with words.
 ///
 /// An unchanged `<node_state>` gives the same `Arc` each time, so that [`crate::XmlCache`] can reuse
@@ -50,12 +60,16 @@ pub struct WordForm {
 }
 
 impl WordForm {
-    /// Returns `document` with words in each `<node_state>`.
+    /// Returns `document` with words in each `<node_state>`, except that of a removed node.
     pub fn convert(&mut self, mut document: Element) -> Element {
         let mut former = std::mem::take(&mut self.kept);
+        let nodes = document.at(&["configuration", "nodes"]).cloned();
         let Some(status) = document.child_mut("status") else { return document };
         for content in status.content_mut() {
             let Content::Element(state) = content else { continue };
+            if is_removed(state, nodes.as_ref()) {
+                continue;
+            }
             let address = Arc::as_ptr(state).addr();
             let known = former.remove(&address).map(|(_, shown)| shown);
             let Some(shown) = known.or_else(|| with_words(state).map(Arc::new)) else { continue };
@@ -90,6 +104,17 @@ mod tests {
         }
         let returned = shown.find_id("2").unwrap().clone().with("in_ccm", "true");
         assert_eq!(member_since(&returned), None);
+    }
+
+    #[test]
+    fn a_removed_node_that_may_run_resources_keeps_its_times() {
+        let text = "<cib><configuration><nodes><node id='1' uname='a'/></nodes></configuration>\
+            <status><node_state id='1' uname='a' in_ccm='0' crmd='0' boot-id='7'/>\
+            <node_state id='2' uname='b' in_ccm='0' crmd='0' boot-id='8'/></status></cib>";
+        let shown = WordForm::default().convert(crate::parse(text).unwrap());
+        let states = shown.child("status").unwrap().children();
+        let found: Vec<_> = states.map(|state| state.get("in_ccm")).collect();
+        assert_eq!(found, [Some("false"), Some("0")]);
     }
 
     #[test]
