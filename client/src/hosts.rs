@@ -10,6 +10,13 @@ use pcs::cluster::known_hosts::{KnownHosts, KnownHostsError};
 /// The host name under which a user's `known-hosts` file stores the token for the local pcsd.
 pub const LOCAL_HOST_NAME: &str = "localhost";
 
+/// The size of the key that Debian's `pacemaker-common` generates on every host.
+const PACKAGE_KEY_BYTES: u64 = 4096;
+
+/// The link that starts the executor of a remote node at boot.
+const REMOTE_UNIT_LINK: &str =
+    "/etc/systemd/system/multi-user.target.wants/pacemaker_remote.service";
+
 /// Returns the paths of this host.
 pub fn paths() -> Paths {
     Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE))
@@ -29,7 +36,7 @@ impl HostRole {
     pub fn of(paths: &Paths) -> Self {
         if paths.corosync_conf().exists() {
             Self::ClusterNode
-        } else if paths.pacemaker_authkey().exists() && !paths.corosync_authkey().exists() {
+        } else if has_remote_key(paths) && !paths.corosync_authkey().exists() {
             Self::RemoteNode
         } else {
             Self::Unconfigured
@@ -46,6 +53,16 @@ impl HostRole {
             Self::Unconfigured => "this host is in no cluster, make one with 'pcs cluster setup'",
         }
     }
+}
+
+/// Returns `true` if the host has a key of remote nodes. A key that a package may have generated
+/// counts only if the executor is enabled or has opened its socket.
+fn has_remote_key(paths: &Paths) -> bool {
+    std::fs::metadata(paths.pacemaker_authkey()).is_ok_and(|key| {
+        key.len() != PACKAGE_KEY_BYTES
+            || paths.node_socket().exists()
+            || paths.at(REMOTE_UNIT_LINK).symlink_metadata().is_ok()
+    })
 }
 
 /// Returns the advice for this host if its tools cannot reach the cluster.
@@ -143,6 +160,23 @@ mod tests {
             std::fs::create_dir_all(file.parent().unwrap()).unwrap();
             std::fs::write(file, "").unwrap();
             assert_eq!(HostRole::of(&paths), role);
+        }
+    }
+
+    #[test]
+    fn the_key_of_a_package_makes_a_remote_node_only_with_its_executor() {
+        let root = tempfile::tempdir().unwrap();
+        let paths = Paths::under(Some(root.path().into()));
+        let write = |file: &Path, text: &str| {
+            std::fs::create_dir_all(file.parent().unwrap()).unwrap();
+            std::fs::write(file, text).unwrap();
+        };
+        write(&paths.pacemaker_authkey(), &"k".repeat(4096));
+        for file in [paths.node_socket(), paths.at(REMOTE_UNIT_LINK)] {
+            assert_eq!(HostRole::of(&paths), HostRole::Unconfigured);
+            write(&file, "");
+            assert_eq!(HostRole::of(&paths), HostRole::RemoteNode);
+            std::fs::remove_file(file).unwrap();
         }
     }
 }
