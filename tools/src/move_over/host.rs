@@ -65,6 +65,7 @@ fn neighbours(document: &Element, conf: &Conf) -> Vec<Finding> {
     let ports: Vec<u16> = conf.links().into_iter().map(|link| conf.port(link)).collect();
     all.extend(firewalld::findings(&ports, |words| output("firewall-cmd", words, None).ok()));
     all.extend(programs::packages(&REPLACED));
+    all.extend(programs::crmsh(&paths));
     let agents = super::configuration::agents(document).into_iter();
     let agents = agents.filter(|(agent, _)| !agent_files::is_built_in(agent));
     let agents = agents.filter_map(|(agent, _)| agent_files::program(&agent));

@@ -25,6 +25,12 @@ const LIBRARIES: [&str; 9] = [
 /// The package that uses the Python modules of pcs. No dependency shows such a use.
 const PCS_SNMP: &str = "pcs-snmp";
 
+/// The paths at which distributions install crmsh.
+const CRMSH: [&str; 2] = ["/usr/bin/crm", "/usr/sbin/crm"];
+
+/// The schema with which crmsh validates a configuration.
+const SCHEMA: &str = "/usr/share/pacemaker/pacemaker.rng";
+
 /// The directories in which administrators keep their own scripts, jobs and units.
 const SCRIPT_DIRECTORIES: [&str; 11] = [
     "/etc/cron.d",
@@ -105,6 +111,17 @@ fn package(line: &str, replaced: &[&str]) -> Option<Finding> {
     Some(Finding::warning(text, "make sure that you need none of its cluster functions"))
 }
 
+/// Warns if crmsh is installed without Pacemaker's schemas.
+pub(super) fn crmsh(paths: &Paths) -> Option<Finding> {
+    let is_installed = CRMSH.into_iter().any(|program| paths.at(program).exists());
+    (is_installed && !paths.at(SCHEMA).exists()).then(|| {
+        Finding::warning(
+            format!("crmsh is installed, but 'crm configure' needs the missing file {SCHEMA}"),
+            "install the package pacemaker-common (RPM: pacemaker-schemas)",
+        )
+    })
+}
+
 /// Returns a warning for each missing command in the files `agents` and in the host's scripts.
 pub(super) fn scripts(paths: &Paths, agents: Vec<PathBuf>) -> Vec<Finding> {
     let directories = SCRIPT_DIRECTORIES.into_iter().flat_map(|one| fs::read_dir(paths.at(one)));
@@ -175,6 +192,18 @@ mod tests {
             "installed\tplayer\tlibsamplerate0",
         ] {
             assert_eq!(text(line), None, "{line}");
+        }
+    }
+
+    #[test]
+    fn crmsh_is_reported_only_without_the_schemas() {
+        let root = tempfile::tempdir().unwrap();
+        let paths = Paths::under(Some(root.path().into()));
+        assert!(crmsh(&paths).is_none());
+        for (file, is_reported) in [("/usr/sbin/crm", true), (SCHEMA, false)] {
+            fs::create_dir_all(paths.at(file).parent().unwrap()).unwrap();
+            fs::write(paths.at(file), "").unwrap();
+            assert_eq!(crmsh(&paths).is_some(), is_reported, "{file}");
         }
     }
 
