@@ -157,7 +157,7 @@ impl Settings {
         });
         let max = |place: &ServerAddress| {
             let server = self.servers.iter().find(|server| {
-                server.ip == place.ip && (server.port.is_none() || server.port == place.port)
+                server.ip == place.ip && server.port.zip(place.port).is_none_or(|(a, b)| a == b)
             });
             server.and_then(|server| server.max).unwrap_or(0)
         };
@@ -267,6 +267,21 @@ mod tests {
             .collect();
         assert_eq!(found, [(false, 128, 0), (true, 0xffff_ff00, 1)]);
         assert!(marked.values().all(|service| service.options.persistence_s == 300));
+    }
+
+    #[test]
+    fn a_server_keeps_its_limit_where_all_ports_are_balanced() {
+        let options = [
+            ("virtual", "10.0.0.100:0"),
+            ("server", "10.0.0.1:80,max=5"),
+            ("persistence", "60"),
+            ("forward", "nat"),
+        ];
+        let pairs = options.iter().map(|(name, value)| ((*name).into(), (*value).into())).collect();
+        let settings = Settings::parse(&pairs).unwrap();
+        let place = ServerAddress { port: None, ..place(1) };
+        let pool = Pool { servers: [(place, 1)].into(), has_quorum: true, has_unknown: false };
+        assert_eq!(settings.targets(&pool, true)[&place].max, 5);
     }
 
     #[test]
