@@ -56,6 +56,7 @@ fn the_last_scope_counts_and_an_unknown_one_replaces_no_cib() {
     assert_eq!(home.tool("cibadmin -Q -n -A //group -o nodes", &[]), "<nodes/>\n");
     assert!(home.tool("cibadmin -Q -o tickets", &[]).contains("<ticket_state "));
     assert!(home.tool("cibadmin -R -o resource -x cib.xml", &[]).ends_with("exit 78\n"));
+    assert!(home.tool("cibadmin -d -f -o statsu -X <nvpair/>", &[]).ends_with("exit 78\n"));
 }
 
 #[test]
@@ -77,4 +78,24 @@ fn crm_verify_takes_the_common_output_options() {
     assert_eq!(home.tool("crm_verify -L --output-as=xml --output-to=result.xml", &[]), "");
     let result = std::fs::read_to_string(home.path("result.xml")).expect("a file");
     assert!(result.contains("<status code=\"0\""), "{result}");
+}
+
+#[test]
+fn the_version_has_an_xml_form() {
+    for tool in ["crm_verify", "crm_simulate"] {
+        let output = TestDir::new().tool(&format!("{tool} --version --output-as=xml"), &[]);
+        assert!(output.contains("<version program=\"Pacemaker\" "), "{output}");
+    }
+}
+
+#[test]
+fn a_probe_that_finds_the_software_missing_is_no_failed_action() {
+    let home = with_cib(include_str!("../compare/tools/cibs/mon-failed.xml"));
+    let xml = home.tool("crm_simulate -L --show-failcounts --output-as=xml", &[]);
+    assert_eq!(xml.matches("<failure ").count(), 3, "{xml}");
+    let json: serde_json::Value =
+        serde_json::from_str(&home.pcs("status --output-format=json")).expect("JSON");
+    let actions = json["failed_actions"].as_array().expect("a list");
+    let failed: Vec<_> = actions.iter().filter_map(|action| action["resource"].as_str()).collect();
+    assert_eq!(failed, ["vip", "site", "db"]);
 }

@@ -175,9 +175,11 @@ fn target(options: &Options) -> Target {
 
 fn request(command: &str, options: &Options, xml: Option<Element>) -> Result<Request, ToolOutput> {
     let target = target(options);
-    // A mistyped section must not turn the change of one section into a change of all.
+    // A mistyped section must not turn the change of one section into a change of all, which XML
+    // without an id could do.
+    let is_unspecific = command != "patch" && xml.as_ref().is_some_and(|xml| xml.id().is_none());
     if let Some(scope) = unknown_scope(options)
-        && (command == "create" || xml.as_ref().is_some_and(|xml| xml.name() == "cib"))
+        && (command == "create" || is_unspecific)
     {
         let sections = edit::SECTIONS.join(", ");
         let text =

@@ -12,7 +12,7 @@ use status::{clock, typed_time};
 
 use client::cib_source::{self, CibSource};
 
-use super::answer::{ToolOutput, VERSION, xml_input};
+use super::answer::{ToolOutput, xml_input};
 use super::options::{Options, Spec, Takes};
 use super::simulate_events::{self, inject, specs};
 use super::{frame, simulate_memory, simulate_profile, simulate_xml};
@@ -115,7 +115,7 @@ pub(crate) fn run(arguments: &[String]) -> ExitCode {
         return ToolOutput::text(HELP).print();
     }
     if options.has("version") {
-        return ToolOutput::text(VERSION).print();
+        return frame::version("crm_simulate", arguments, &options).print();
     }
     match answer(&options, arguments) {
         Ok(answer) => answer.print(),

@@ -4,9 +4,8 @@ use cib::Element;
 use pengine::PlannedAction;
 use pengine::status::Status;
 use status::facts::HistoryFilter;
-use status::failures::FailedAction;
 use status::scope::Scope;
-use status::status_xml;
+use status::{monitor_text, status_xml};
 
 use super::frame;
 use crmd::simulation::Step;
@@ -28,8 +27,7 @@ pub(crate) fn status(
     if fail_counts {
         let shown = HistoryFilter { failed_only: true, ..HistoryFilter::default() };
         status_xml::history(cib, status, &shown).into_iter().for_each(|history| all.push(history));
-        let failed: Vec<FailedAction> =
-            status.failed_operations.iter().map(FailedAction::of).collect();
+        let failed = monitor_text::failures(status, Scope::default());
         status_xml::failures(&failed).into_iter().for_each(|failures| all.push(failures));
     }
     all

@@ -163,7 +163,8 @@ fn live(info: &LiveInfo) -> LiveView<'_> {
 
 fn failed_actions(state: &ClusterState) -> Vec<FailedActionView> {
     let status = &state.snapshot.status;
-    let actions = status.failed_operations.iter().map(|operation| {
+    let listed = status.failed_operations.iter().filter(|one| !one.is_masked_probe());
+    let actions = listed.map(|operation| {
         let action = FailedAction::of(operation);
         FailedActionView {
             time: time(failures::failure_time(status, operation)),

@@ -76,6 +76,10 @@ impl Failures<'_> {
     fn problem(&self, id: &str, status: &Status, now: Time) -> Option<Problem> {
         let any =
             |matches: fn(&ResourceStatus) -> bool| self.instances.iter().any(|one| matches(one));
+        // A resource that runs does not need its software on the other nodes.
+        if any(|one| one.active) && self.operations.iter().all(|one| one.is_masked_probe()) {
+            return None;
+        }
         let is_device = any(|one| one.agent.starts_with("stonith:"));
         let area = if is_device { "stonith" } else { "resource" };
         let cleanup =
@@ -228,6 +232,18 @@ mod tests {
         assert_eq!(kinds("monitor", 1_000, "3", 1_001), [ProblemKind::RestartLoop]);
         assert_eq!(kinds("monitor", 1_000, "3", 2_000), [ProblemKind::ResourceFailed]);
         assert_eq!(kinds("monitor", 600_000, "3", 2_000), [ProblemKind::RestartLoop]);
+    }
+
+    #[test]
+    fn missing_software_is_a_problem_only_for_a_stopped_resource() {
+        let text = include_str!("../../../tests/compare/tools/cibs/mon-failed.xml");
+        let cib = cib::parse(text).unwrap();
+        let mut status =
+            pengine::status::read(&cib, WallTime::from_secs(0), &pengine::Options::default());
+        status.failed_operations.retain(|one| one.resource == "absent");
+        assert_eq!(problems(&status, Time::from_unix_secs(0)).len(), 1);
+        status.failed_operations[0].resource = "double".to_owned();
+        assert!(problems(&status, Time::from_unix_secs(0)).is_empty());
     }
 
     #[test]
