@@ -54,6 +54,9 @@ fn a_node_filter_takes_a_tag_and_hides_what_runs_elsewhere() {
 fn xml_has_the_attributes_of_pacemaker_3() {
     for (cib, options, expected) in [
         (SHOP, "-n", r#"nodes_running_on="1" description="The address">"#),
+        (SHOP, "-R", r#"disabled="false" description="The web server">"#),
+        (SHOP, "-n -R", r#" description="All pings">"#),
+        (REMOTE, "-R", r#" description="The containers">"#),
         (SHOP, "", r#" granted="true" owner="1"/>"#),
         (
             MAINTENANCE,

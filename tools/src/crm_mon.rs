@@ -273,13 +273,14 @@ fn show(
     wanted: &DisplayOptions,
 ) -> Result<ToolOutput, ToolOutput> {
     let warns = matches!(form, OutputFormat::Console | OutputFormat::Text);
+    let is_xml = matches!(form, OutputFormat::Xml | OutputFormat::OldXml);
     let (cib, seen, warnings) = read_status(options, wanted, warns).map_err(|error| {
         let answer = fail(error.code, format!("Connection to cluster failed: {}", error.message));
-        let xml = matches!(form, OutputFormat::Xml | OutputFormat::OldXml);
-        frame::failed(TOOL, arguments, xml, answer)
+        frame::failed(TOOL, arguments, is_xml, answer)
     })?;
     let mut wanted = wanted.clone();
-    if options.has("show-description") {
+    // `--show-detail` adds descriptions only to XML, because scripts read the ends of text lines.
+    if options.has("show-description") || (is_xml && wanted.detail) {
         wanted.descriptions = Some(facts::descriptions(&cib));
     }
     wanted.resources = wanted.resources.iter().flat_map(|name| expand_tag(&cib, name)).collect();
