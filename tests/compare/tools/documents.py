@@ -33,7 +33,8 @@ TIME_FORMATS = ["%a %b %d %H:%M:%S %Y", "%Y-%m-%d %H:%M:%S %z", "%Y-%m-%d %H:%M:
 
 
 def find(output: str) -> list[str]:
-    return [match.group() for match in DOCUMENT.finditer(output)]
+    """Returns the XML documents in the output. An HTML page is not XML."""
+    return [match.group() for match in DOCUMENT.finditer(output) if match.group(2) != "html"]
 
 
 def seconds(text: str) -> tuple[str, float] | None:

@@ -2,6 +2,7 @@
 
 It needs root, and a Debian 13 system that .ci/debian13 has made. Messages, versions, paths and time stamps are ignored.
 Our XML output must also be valid by the API schema of that system, unless the original's is not.
+Text and HTML output are not compared.
 
 Each line of calls/TOOL.txt is one of these:
 
