@@ -17,6 +17,10 @@ pub(crate) const TESTS: &[Scenario] = &[
     }),
     scenario("the_pcs_of_python_works_on_our_tools_and_daemons", || {
         World::with_cluster(3, 1, |world| {
+            // This pcs checks the XML of `crm_mon` if it finds schemas, and those of 2.1.5 are too old.
+            for number in 0..world.count() {
+                world.run_ok(number, "mount -t tmpfs none /usr/share/pacemaker/api")?;
+            }
             with_tools(world, &[PCS_RESOURCES, PCS_CONSTRAINTS, PCS_WHOLE, PCS_FENCING, PCS_HOSTS])
         })
     })

@@ -57,7 +57,7 @@ fn step_by_step(world: &mut World) -> TestResult {
     world.run_ok(0, &format!("echo {ca} | fold | pcs -- qdevice net-client setup"))?;
     world.run_ok(1, &format!("{} {tool} -i -c /run/file", receive(&ca)))?;
     let request = stored_file(&format!("{tool} -r -n shop"))?;
-    let sign = format!("echo {request} | pcs -- qdevice sign-net-cert-request --name shop");
+    let sign = format!("echo {request} | pcs qdevice sign-net-cert-request --name shop");
     let signed = device.must(&world.cluster, &sign)?.stdout;
     let pkcs12 = stored_file(&format!("{} {tool} -M -c /run/file", receive(&signed)))?;
     world.run_ok(0, &format!("echo {pkcs12} | pcs -- qdevice net-client import-certificate"))?;
