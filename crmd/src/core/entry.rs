@@ -107,15 +107,6 @@ impl Inventory {
         Self { mandate, resources: resources.map(ResourceId::from).collect() }
     }
 
-    /// Returns `true` if the DC of this term has written the list, or directly follows the DC that
-    /// has. A DC in between may be of an earlier version, which starts resources without listing them.
-    pub(super) fn is_complete_in(&self, (generation, term): (Generation, Term)) -> bool {
-        let steps =
-            (generation.0.checked_sub(self.mandate.0.0), term.0.checked_sub(self.mandate.1.0));
-        // The survivor of a pair needs one term to become the only voter, and one to be elected.
-        matches!(steps, (Some(0), Some(0 | 1)) | (Some(1), Some(2)))
-    }
-
     /// Returns the generation and the term of the DC that wrote the list.
     pub(super) fn mandate(&self) -> (Generation, Term) {
         self.mandate

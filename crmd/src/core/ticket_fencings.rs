@@ -5,14 +5,17 @@
 //! transient attribute of the node, and no DC shows the scheduler the stop of a marked resource. A
 //! stop that precedes the first plan with the fencing causes none.
 //!
-//! A DC of an older version does not remove a mark when the ticket is granted again. A mark therefore
-//! names the grants whose loss has caused it, and has no effect on the loss of a later grant.
+//! A new grant ends the fencing. A mark therefore names the grants whose loss has caused it, and has
+//! no effect on the loss of a later grant. But two grants can look the same, as after the deletion of
+//! the ticket's state, and a DC of an older version removes no mark. So each DC renews the marks when
+//! it plans, and a mark counts only for that DC and the next one. Ignoring a mark is safe: the
+//! scheduler then sees the real history, and still fences if the resource may have its role.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cib::Element;
-use model::{AgentAction, NodeId};
+use model::{AgentAction, Generation, NodeId, Term};
 use serde::{Deserialize, Serialize};
 
 use super::controller::Controller;
@@ -35,14 +38,8 @@ struct TicketMark {
     action: String,
     /// The grants that the resource had lost when the fencing was planned.
     grants: BTreeSet<LostGrant>,
-}
-
-impl TicketMark {
-    /// Parses a mark, unless it names none of the grants that its resource has `lost` now.
-    fn if_current(value: &str, lost: Option<&BTreeSet<LostGrant>>) -> Option<Self> {
-        let mark: Self = serde_json::from_str(value).ok()?;
-        (!mark.grants.is_disjoint(lost?)).then_some(mark)
-    }
+    /// The generation and the term of the DC that has last written the mark.
+    mandate: (Generation, Term),
 }
 
 /// Returns the histories of the resources on a node.
@@ -70,8 +67,17 @@ impl Controller {
         })
     }
 
-    /// Marks the active resources without their ticket on the members that a plan fences, and removes
-    /// the marks that no longer call for a fencing.
+    /// Parses a mark, unless it names none of the grants that its resource has `lost` now, or another
+    /// DC may have seen a new grant since it was written.
+    fn current_mark(&self, value: &str, lost: Option<&BTreeSet<LostGrant>>) -> Option<TicketMark> {
+        let mark: TicketMark = serde_json::from_str(value).ok()?;
+        let is_current =
+            self.mandate.is_or_follows(mark.mandate) && !mark.grants.is_disjoint(lost?);
+        is_current.then_some(mark)
+    }
+
+    /// Marks the active resources without their ticket on the members that a plan fences. Removes the
+    /// marks that no longer call for a fencing, and renews the others.
     pub(super) fn note_ticket_fencings(
         &mut self,
         input: &Element,
@@ -89,29 +95,30 @@ impl Controller {
         }
         let resources = self.fenced_for_tickets();
         let is_member = |node: NodeId| self.nodes.view().members.contains_key(&node);
-        let mut changes: BTreeMap<(NodeId, String), Option<String>> = BTreeMap::new();
+        let mandate = self.mandate.term();
+        let mut changes: BTreeMap<(NodeId, String), Option<TicketMark>> = BTreeMap::new();
         for (node, id, value) in self.ticket_marks() {
             // A plan decides nothing about a node whose executor has not reported to this DC.
             let is_silent = self.members.all().any(|(one, state)| one == node && state.is_silent());
             let is_known = is_member(node) && !is_silent && has_history(section, node, id);
             let is_spared = is_known && !fenced.contains(&node);
-            let is_outdated = TicketMark::if_current(value, resources.get(base_id(id))).is_none();
-            if is_spared || self.is_empty(node) || is_outdated {
-                changes.insert((node, id.to_owned()), None);
-            }
+            let mark = self.current_mark(value, resources.get(base_id(id)));
+            let kept = mark.filter(|_| !is_spared && !self.is_empty(node));
+            changes.insert((node, id.to_owned()), kept.map(|mark| TicketMark { mandate, ..mark }));
         }
         for &node in fenced.iter().filter(|node| is_member(**node) && !self.is_empty(**node)) {
             for one in histories(section, node).filter(|one| shows_activity(one)) {
                 if let Some(id) = one.id()
                     && let Some(grants) = resources.get(base_id(id))
                 {
-                    let mark =
-                        TicketMark { action: activation(one).to_string(), grants: grants.clone() };
-                    changes.insert((node, id.to_owned()), serde_json::to_string(&mark).ok());
+                    let action = activation(one).to_string();
+                    let mark = TicketMark { action, grants: grants.clone(), mandate };
+                    changes.insert((node, id.to_owned()), Some(mark));
                 }
             }
         }
-        for ((node, id), value) in changes {
+        for ((node, id), mark) in changes {
+            let value = mark.and_then(|mark| serde_json::to_string(&mark).ok());
             self.set_attribute(node, &format!("{MARK_PREFIX}{id}"), value, out);
         }
     }
@@ -124,7 +131,7 @@ impl Controller {
         }
         let resources = self.fenced_for_tickets();
         for (node, id, value) in self.ticket_marks() {
-            let Some(mark) = TicketMark::if_current(value, resources.get(base_id(id))) else {
+            let Some(mark) = self.current_mark(value, resources.get(base_id(id))) else {
                 continue;
             };
             let last = history(section, node, id).and_then(|all| newest(all, |_| true));
@@ -142,7 +149,7 @@ impl Controller {
 #[cfg(test)]
 mod tests {
     use model::operation::UNPLANNED_TRANSITION_KEY;
-    use model::{BootId, Generation, Operation, Term};
+    use model::{BootId, Operation};
 
     use super::*;
     use crate::core::attributes::Changed;
@@ -216,9 +223,9 @@ mod tests {
         world
     }
 
-    fn fences_as_dc(world: &mut World) -> bool {
+    fn fences_as_dc(world: &mut World, term: u64) -> bool {
         world.graphs.extend([(); 3].map(|()| graph(&cluster_event(1, "stonith", 2))));
-        world.lead(2);
+        world.lead(term);
         world.advance(10);
         is_fencing_due(world)
     }
@@ -230,7 +237,7 @@ mod tests {
         let mut world = successor(&former);
         let stopped = world.record_of(&stop, 0);
         world.histories.insert(NodeId(2), vec![stopped]);
-        assert!(fences_as_dc(&mut world));
+        assert!(fences_as_dc(&mut world, 2));
     }
 
     fn revoked(last_granted: u32) -> Event {
@@ -239,7 +246,7 @@ mod tests {
     }
 
     #[test]
-    fn a_mark_that_an_older_dc_has_left_does_not_apply_to_the_loss_of_a_later_grant() {
+    fn a_mark_does_not_apply_to_the_loss_of_a_later_grant() {
         for (last_granted, is_same_loss) in [(7, true), (9, false)] {
             let (mut former, stop) = without_ticket();
             former.handle(revoked(7));
@@ -249,8 +256,37 @@ mod tests {
             world.handle(revoked(last_granted));
             let stopped = world.record_of(&stop, 0);
             world.histories.insert(NodeId(2), vec![stopped]);
-            assert_eq!(fences_as_dc(&mut world), is_same_loss, "{last_granted}");
+            assert_eq!(fences_as_dc(&mut world, 2), is_same_loss, "{last_granted}");
             assert_eq!(world.controller.ticket_marks().count(), usize::from(is_same_loss));
+        }
+    }
+
+    /// The ticket has no state at either loss, so the two grants look the same.
+    #[test]
+    fn a_mark_causes_no_fencing_after_a_dc_that_has_not_renewed_it() {
+        for (previous, is_due) in [(1, true), (2, false)] {
+            let (mut former, stop) = without_ticket();
+            replan(&mut former, &cluster_event(1, "stonith", 2));
+            let mut world = successor(&former);
+            let stopped = world.record_of(&stop, 0);
+            world.histories.insert(NodeId(2), vec![stopped]);
+            let (generation, previous, term) = (Generation(1), Term(previous), Term(4));
+            world.handle(Event::VacantTerms { generation, previous, term });
+            assert_eq!(fences_as_dc(&mut world, 4), is_due, "{previous:?}");
+            assert_eq!(world.controller.ticket_marks().count(), usize::from(is_due));
+        }
+    }
+
+    #[test]
+    fn each_dc_renews_a_mark_for_the_next_one() {
+        let (mut former, stop) = without_ticket();
+        replan(&mut former, &cluster_event(1, "stonith", 2));
+        for term in [2, 3] {
+            let mut world = successor(&former);
+            let stopped = world.record_of(&stop, 0);
+            world.histories.insert(NodeId(2), vec![stopped]);
+            assert!(fences_as_dc(&mut world, term), "{term}");
+            former = world;
         }
     }
 
@@ -264,7 +300,7 @@ mod tests {
         world.handle(Event::TakeOver { duty, generation, term });
         world.advance(10);
         assert_eq!(world.controller.ticket_marks().count(), 1);
-        assert!(fences_as_dc(&mut world));
+        assert!(fences_as_dc(&mut world, 2));
     }
 
     #[test]

@@ -87,10 +87,8 @@ impl Controller {
 
     fn inventory<'a>(&self, record: &'a NodeRecord) -> Option<&'a Inventory> {
         let is_plain = record.state == RecordState::Active && record.proof.is_empty();
-        let is_complete = |one: &Inventory| {
-            one.is_complete_in(self.mandate.term())
-                || self.mandate.before_vacancy() == Some(one.mandate())
-        };
+        // A DC in between may be of an earlier version, which starts resources without listing them.
+        let is_complete = |one: &Inventory| self.mandate.is_or_follows(one.mandate());
         record.inventory.as_ref().filter(|one| is_plain && is_complete(one))
     }
 

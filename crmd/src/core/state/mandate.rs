@@ -57,9 +57,18 @@ impl Mandate {
     }
 
     /// Returns the term of the previous DC, if terms without a DC lie between it and this one.
-    pub(in crate::core) fn before_vacancy(&self) -> Option<(Generation, Term)> {
+    fn before_vacancy(&self) -> Option<(Generation, Term)> {
         let vacancy = self.vacancy.filter(|one| (one.generation, one.term) == self.term())?;
         Some((vacancy.generation, vacancy.previous))
+    }
+
+    /// Returns `true` if `earlier` is the term of this DC, or if no other DC lies between the two.
+    pub(in crate::core) fn is_or_follows(&self, earlier: (Generation, Term)) -> bool {
+        let (generation, term) = self.term();
+        let steps = (generation.0.checked_sub(earlier.0.0), term.0.checked_sub(earlier.1.0));
+        // The survivor of a pair needs one term to become the only voter, and one to be elected.
+        matches!(steps, (Some(0), Some(0 | 1)) | (Some(1), Some(2)))
+            || self.before_vacancy() == Some(earlier)
     }
 
     /// Steps down to an ordinary member.
@@ -111,5 +120,21 @@ impl Mandate {
     /// Advances the sequence number past `highest`, which an executor has already seen.
     pub(in crate::core) fn advance_past(&mut self, highest: u64) {
         self.next.sequence = self.next.sequence.max(highest + 1);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_next_dc_follows_a_term() {
+        let follows = |generation, term| {
+            let mut mandate = Mandate::default();
+            mandate.begin(Monotonic(0), Duty::Dc, (Generation(generation), Term(term)), true);
+            mandate.is_or_follows((Generation(1), Term(5)))
+        };
+        assert!(follows(1, 5) && follows(1, 6) && follows(2, 7));
+        assert!(!follows(1, 4) && !follows(1, 7) && !follows(2, 8) && !follows(3, 7));
     }
 }

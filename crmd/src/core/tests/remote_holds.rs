@@ -7,7 +7,6 @@ use model::{Generation, NodeId, Term};
 
 use super::remote_cluster::{Cluster, FAR, GUEST, WEB, meta_attributes, primitive};
 use crate::core::attributes::Changed;
-use crate::core::entry::Inventory;
 use crate::core::interface::{Event, UnknownContents};
 use crate::core::waiting::Waiting;
 
@@ -418,12 +417,4 @@ fn a_missing_node_delays_a_resource_that_was_unmanaged() {
         assert_eq!(listed(&cluster), Some(vec!["app", "web"]), "{setting:?}");
         assert_eq!(move_app(&mut cluster), "", "{setting:?}");
     }
-}
-
-#[test]
-fn a_list_counts_only_for_its_dc_and_the_next_one() {
-    let inventory = Inventory::new((Generation(1), Term(5)), std::iter::empty());
-    let counts = |generation, term| inventory.is_complete_in((Generation(generation), Term(term)));
-    assert!(counts(1, 5) && counts(1, 6) && counts(2, 7));
-    assert!(!counts(1, 4) && !counts(1, 7) && !counts(2, 8) && !counts(3, 7));
 }
