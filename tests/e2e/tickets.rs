@@ -6,6 +6,9 @@ use crate::world::{TestResult, World, ensure};
 
 pub(crate) const TESTS: &[Scenario] = &[
     scenario("each_loss_policy_of_a_ticket_takes_effect", || World::with_fencing(3, loss_policies)),
+    scenario("a_revoked_ticket_has_only_the_node_of_its_resource_fenced_and_only_once", || {
+        World::with_fencing(3, fenced_once)
+    }),
     scenario("a_revoked_ticket_stays_revoked_when_the_dc_loses_power", || {
         World::with_cluster(3, 1, revoked_before_power_loss)
     }),
@@ -94,6 +97,33 @@ fn loss_policies(world: &mut World) -> TestResult {
         "cibadmin -M -c -o status -X '<tickets><ticket_state id=\"F\" granted=\"1\"/></tickets>'";
     world.expect_failure(other, as_xml, &["crm_ticket"])?;
     expect_starts(world, "fenced", 2)
+}
+
+fn fenced_once(world: &mut World) -> TestResult {
+    create(world, "web", "T", "fence")?;
+    world.run_ok(0, "crm_ticket -t T -g -f")?;
+    let home = world.wait_started(0, "web")?;
+    let other = (home + 1) % 3;
+    let success = format!("reboot of {} successful", world.name(home));
+    world.until_idle(other)?;
+    world.run_ok(other, "crm_ticket -t T -r -f")?;
+    world.until_output(other, "pcs stonith history", &[&success])?;
+    world.wait("the node to be without power", || Ok(!world.host(home).is_up()))?;
+    world.wait_online(other, 2)?;
+
+    world.cluster.reboot(home)?;
+    world.wait_online(other, 3)?;
+    world.until_idle(other)?;
+    expect_starts(world, "web", 1)?;
+    world.run_ok(other, "crm_ticket -t T -g -f")?;
+    world.wait("the second start", || Ok(world.journal.count("web", "start end")? == 2))?;
+    world.wait_started(other, "web")?;
+    world.until_idle(other)?;
+    let history = world.expect_output(other, "pcs stonith history", &[&success])?.stdout;
+    let fenced = history.lines().filter(|line| line.contains("successful")).count();
+    let are_up = (0..3).all(|node| world.host(node).is_up());
+    ensure(fenced == 1 && are_up, || format!("there was another fencing:\n{history}"))?;
+    world.check_never_active_twice()
 }
 
 fn revoked_before_power_loss(world: &mut World) -> TestResult {
