@@ -21,6 +21,9 @@ impl NodeCore {
         let Some(met) = met.filter(|met| met.boot == self.settings.boot) else { return };
         if met.generation == self.consensus.generation().0 {
             self.consensus.restore_met(met.nodes.iter().copied());
+            if met.may_bridge {
+                self.remotes.inherit_bridge();
+            }
         }
         self.executor.restore_followed(met.followed);
         self.peers.pings.restore_started(met.started.clone());
@@ -52,6 +55,7 @@ impl NodeCore {
         } else {
             self.sightings.saved().and_then(|met| met.followed)
         };
+        let may_bridge = voters.is_some() && self.may_pass_on_bridge();
         let saved = || self.sightings.saved().map(|met| (met.generation, met.nodes.clone()));
         let (generation, mut nodes) = voters.or_else(saved).unwrap_or_default();
         if !self.policy.fencing || self.is_leaving() {
@@ -72,7 +76,8 @@ impl NodeCore {
         };
         let lost_access = self.sightings.lost_access().clone();
         let (boot, started) = (self.settings.boot, self.peers.pings.started().clone());
-        let met = Met { boot, generation, nodes, followed, returns, lost_access, started };
+        let met =
+            Met { boot, generation, nodes, followed, returns, lost_access, started, may_bridge };
         out.extend(self.sightings.save(met).map(Output::KeepMet));
     }
 }

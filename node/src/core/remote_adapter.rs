@@ -108,6 +108,11 @@ impl NodeCore {
         self.remotes.owes_leases()
     }
 
+    /// Returns `true` if the next daemon of this boot may extend leases in a half.
+    pub(super) fn may_pass_on_bridge(&self) -> bool {
+        self.remotes.may_pass_on_bridge(&facts!(self))
+    }
+
     /// Returns `true` if this node extends leases by visits. See [`RemoteInput::Sound`].
     ///
     /// [`RemoteInput::Sound`]: crate::core::RemoteInput::Sound

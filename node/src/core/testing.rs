@@ -75,7 +75,7 @@ pub(super) struct Host {
     /// The standby and maintenance changes made without quorum, as the daemon saved them.
     decisions: String,
     pub(super) attributes: String,
-    met: String,
+    pub(super) met: String,
     /// The saved ticket state, and the time at which its leases were saved.
     pub(super) tickets: (SavedTickets, u64),
     /// The error of this host's wall clock in milliseconds.

@@ -34,6 +34,7 @@ use model::{Incarnation, NodeId, NodeName};
 
 use super::Remotes;
 use super::interface::{Effect, Facts};
+use super::lease_bridge::LeaseBridge;
 use crate::core::message::{FeedQuery, RemoteMessage};
 use crate::core::remote_io::{Errand, RemoteOutput};
 use crate::core::store;
@@ -66,7 +67,7 @@ impl Remotes {
     fn may_bridge(&self, facts: &Facts<'_>) -> bool {
         let (me, members) = (facts.settings.me, &facts.view.members);
         let is_awaited = if facts.lost_voters.is_some() {
-            // The coordinator loses its right when its daemon restarts. An older log may lack a device.
+            // The coordinator may lack the right, as after a reboot. An older log may lack a device.
             let could_coordinate =
                 facts.consensus.has_newest_log() && !facts.controller.is_arbitrator(me);
             self.bridge.is_open()
@@ -85,6 +86,23 @@ impl Remotes {
         is_awaited && facts.may_visit(me) && all.all(|node| facts.allows_for_visits(*node))
     }
 
+    /// Returns `true` if the next daemon of this boot may take over the right to bridge in a half.
+    ///
+    /// That daemon may not know the versions of the lost voters, or that the last entries are
+    /// committed. So it gets no right while either would forbid this daemon to bridge.
+    pub(in crate::core) fn may_pass_on_bridge(&self, facts: &Facts<'_>) -> bool {
+        self.bridge.is_awaited()
+            && !facts.is_leaving
+            && facts.policy.fencing
+            && !facts.policy.unfencing
+            && facts.consensus.voters().into_iter().all(|node| facts.allows_for_visits(node))
+    }
+
+    /// Takes over the right that the previous daemon has passed on.
+    pub(in crate::core) fn inherit_bridge(&mut self) {
+        self.bridge = LeaseBridge::inherited();
+    }
+
     /// Updates this node's right to bridge.
     pub(super) fn update_bridge(&mut self, facts: &Facts<'_>) {
         self.bridge.note_view(facts.view);
@@ -92,7 +110,9 @@ impl Remotes {
             facts.view.members.contains_key(&leader) && facts.roster().shares_log(leader)
         };
         if let Some(missing) = facts.lost_voters.clone() {
-            self.bridge.note_loss(missing, || facts.is_active_in_pair());
+            let voters = facts.consensus.voters();
+            let is_in_pair = voters.len() == 2 && voters.contains(&facts.settings.me);
+            self.bridge.note_loss(missing, is_in_pair, || facts.is_recorded_active());
         } else if !self.bridge.is_ready()
             && facts.leadership.leader.is_some_and(is_followed)
             && facts.consensus.has_voter_majority()
@@ -228,19 +248,15 @@ impl Facts<'_> {
             && self.settings.nodelist.keys().all(is_settled)
     }
 
-    /// Returns `true` if this node is one of two voters, and no entry ends the record of its boot.
-    ///
-    /// A pair commits nothing that this node has not stored, so the peer must fence it to continue.
-    fn is_active_in_pair(&self) -> bool {
-        let (me, voters) = (self.settings.me, self.consensus.voters());
+    /// Returns `true` if the log has this node's boot as active, and no stored entry ends that.
+    fn is_recorded_active(&self) -> bool {
+        let me = self.settings.me;
         let is_active = |record: &NodeRecord| record.boot == self.settings.boot && record.may_run();
         let ends_record = |data: &[u8]| {
             matches!(store::decode(data), Ok(Entry::Node(record))
                 if record.node == me && !is_active(&record))
         };
-        voters.len() == 2
-            && voters.contains(&me)
-            && self.store.records().get(&me).is_some_and(is_active)
+        self.store.records().get(&me).is_some_and(is_active)
             && !self.consensus.unapplied().any(ends_record)
     }
 }

@@ -22,6 +22,9 @@ pub(in crate::core) struct Met {
     /// The last daemon of each peer from which a message has arrived.
     #[serde(default)]
     pub(in crate::core) started: BTreeMap<NodeId, Incarnation>,
+    /// `true` if the next daemon may extend the leases of remote nodes in a half.
+    #[serde(default)]
+    pub(in crate::core) may_bridge: bool,
 }
 
 /// A boot or daemon of another node that is later than the one in its record.

@@ -345,3 +345,56 @@ fn a_half_extends_leases_after_a_restart_of_the_daemon_of_its_coordinator() {
     cluster.run(2_000);
     assert!(half.iter().any(|node| cluster.core(*node).bridges_leases()));
 }
+
+/// Returns `true` if two of four nodes extend leases after both have restarted their daemons, while
+/// the others cannot be fenced. Before each restart, `prepare` gets that node and a lost one.
+fn bridges_after_restarts(prepare: impl Fn(&mut Cluster, NodeId, NodeId)) -> bool {
+    let (mut cluster, router, _) = guarded(4);
+    // A later entry makes the nodes store that the earlier ones are committed.
+    let web = "<primitive id='web' class='ocf' provider='sim' type='Thing'/>";
+    cluster.change(router, &format!("<resources>{web}</resources>"));
+    cluster.run(1_000);
+    let mut half: Vec<NodeId> = (1..=4).map(NodeId).filter(|node| *node != router).collect();
+    cluster.devices_work = false;
+    for lost in [router, half.pop().unwrap()] {
+        cluster.power_off(lost);
+    }
+    cluster.view(&half, true);
+    cluster.run(2_000);
+    for node in &half {
+        prepare(&mut cluster, *node, router);
+        cluster.start(*node, false);
+        cluster.view(&half, true);
+        cluster.run(1_000);
+    }
+    cluster.run(1_000);
+    half.iter().any(|node| cluster.core(*node).bridges_leases())
+}
+
+#[test]
+fn a_half_extends_leases_after_a_restart_of_all_its_daemons() {
+    assert!(bridges_after_restarts(|_, _, _| {}));
+}
+
+#[test]
+fn a_half_extends_no_lease_after_a_reboot_of_all_its_nodes() {
+    assert!(!bridges_after_restarts(|cluster, node, _| cluster.power_off(node)));
+}
+
+#[test]
+fn a_daemon_passes_on_no_right_to_extend_leases_if_a_voter_runs_an_earlier_version() {
+    assert!(!bridges_after_restarts(|cluster, node, lost| {
+        let core = cluster.host(node).core.as_mut().unwrap();
+        core.peers.reports.note(lost, &Outcome::done());
+        cluster.input(node, Input::Tick);
+    }));
+}
+
+#[test]
+fn a_daemon_that_leaves_passes_on_no_right_to_extend_leases() {
+    let (mut cluster, _, node) = guarded(4);
+    assert!(cluster.host(node).met.contains(r#""may_bridge":true"#));
+    cluster.act(node, Action::Leave { all: false });
+    cluster.run(3_000);
+    assert!(cluster.host(node).met.contains(r#""may_bridge":false"#));
+}
