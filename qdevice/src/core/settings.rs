@@ -69,7 +69,7 @@ impl Settings {
     #[must_use]
     pub fn with_watchdog(mut self, watchdog_ms: u64) -> Self {
         let (limit_ms, device) = (watchdog_ms.div_ceil(2), &mut self.device);
-        // The server drops a node after 1.2 timeouts. A drop within the token delays nothing.
+        // The server drops a node after 1.2 timeouts. See `heartbeat_ms` for a further limit.
         device.timeout_ms = device.timeout_ms.map(|ms| ms.min(limit_ms.max(self.token_ms) * 5 / 6));
         device.heuristics.sync_timeout_ms = device.heuristics.sync_timeout_ms.min(limit_ms);
         self.watchdog_ms = Some(watchdog_ms);
@@ -134,8 +134,14 @@ impl Settings {
         self.device.connect_timeout_ms.unwrap_or(CONNECT_TIMEOUT_MS)
     }
 
-    /// Returns the heartbeat interval with which a dead node is dropped within the token.
+    /// Returns the heartbeat interval with which a dead node is dropped within the token, and within
+    /// half of the watchdog's timeout. The survivors may still keep to a shorter token than this node.
     pub(super) fn heartbeat_ms(&self) -> u64 {
+        let limit_ms = self.watchdog_ms.map_or(u64::MAX, |ms| ms / 3);
+        self.wanted_heartbeat_ms().min(limit_ms).max(HEARTBEAT_MS_MIN)
+    }
+
+    fn wanted_heartbeat_ms(&self) -> u64 {
         let wanted = match self.device.timeout_ms {
             Some(timeout_ms) => timeout_ms * 4 / 5,
             None => {
@@ -147,7 +153,11 @@ impl Settings {
 
     /// Returns the heartbeat interval for a partition in which no failover can wait for a drop.
     pub(super) fn long_heartbeat_ms(&self) -> u64 {
-        if self.device.timeout_ms.is_some() { self.heartbeat_ms() } else { HEARTBEAT_MS_LONG }
+        if self.device.timeout_ms.is_some() {
+            self.wanted_heartbeat_ms()
+        } else {
+            HEARTBEAT_MS_LONG
+        }
     }
 
     /// Returns `true` if a partition of this size needs the device's vote for its quorum.

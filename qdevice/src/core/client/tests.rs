@@ -479,6 +479,18 @@ fn with_a_watchdog_the_drop_and_the_heuristics_take_half_of_its_timeout_at_most(
 }
 
 #[test]
+fn with_a_watchdog_a_long_token_delays_the_drop_only_where_no_survivor_can_wait_for_it() {
+    for timeout_ms in [None, Some(10_000)] {
+        let slow = settings(|settings| {
+            (settings.token_ms, settings.device.timeout_ms) = (30_000, timeout_ms);
+        });
+        assert_eq!(slow.heartbeat_ms(), 8_000);
+        let guarded = slow.with_watchdog(6_000);
+        assert_eq!((guarded.heartbeat_ms(), guarded.long_heartbeat_ms()), (2_000, 8_000));
+    }
+}
+
+#[test]
 fn a_partition_that_changes_while_lms_decides_asks_on_a_new_connection() {
     let mut bench = Bench::new(settings(|settings| {
         lms(settings);
