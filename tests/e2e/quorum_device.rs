@@ -17,6 +17,10 @@ pub(crate) const TESTS: &[Scenario] = &[
         World::with_hosts(3, 1, watchdogs)
     })
     .needs(&[QNETD]),
+    scenario("a_pair_with_watchdogs_survives_a_failure_just_after_the_token_was_raised", || {
+        World::with_hosts(3, 1, raised_token)
+    })
+    .needs(&[QNETD]),
     scenario("a_quorum_device_accepts_certificates_that_were_made_step_by_step", || {
         World::with_hosts(2, 1, step_by_step)
     })
@@ -267,6 +271,31 @@ fn watchdogs(world: &mut World) -> TestResult {
     execute(world, WITH_WATCHDOGS)?;
     let history = world.expect_output(1, "pcs status history web", &["start"])?.combined();
     ensure(!history.contains("stop"), || format!("a change has stopped the resource:\n{history}"))
+}
+
+/// The new token exceeds the watchdog's timeout, and ser2 fails before ser1 may rely on it.
+fn raised_token(world: &mut World) -> TestResult {
+    world.cluster.set_up_with("shop", 2, "")?;
+    world.run_ok(1, "touch /var/lib/watchdog")?;
+    world.run_ok(2, "pcs qdevice setup model net --start")?;
+    for line in [
+        "touch /var/lib/watchdog",
+        "pcs stonith sbd enable watchdog=/var/lib/watchdog SBD_WATCHDOG_TIMEOUT=8",
+        "pcs cluster start --all --wait=90",
+        "pcs quorum device add model net host=ser3 algorithm=ffsplit",
+        "pcs resource create one ocf:test:journal --disabled",
+        "pcs constraint location one prefers ser2",
+        "pcs resource enable one",
+    ] {
+        world.run_ok(0, line)?;
+    }
+    world.wait_started_on(0, "one", 1)?;
+    world.until_output(0, "pcs status", &[GRANTED])?;
+    world.run_ok(0, "pcs cluster config update totem token=15000")?;
+    world.crash(1)?;
+    world.wait_started_on(0, "one", 0)?;
+    ensure(world.host(0).is_up(), || "ser1 was reset".to_owned())?;
+    world.check_never_active_twice()
 }
 
 const PAIR_LIMIT: &str = "also resets the other node";

@@ -136,6 +136,9 @@ pub enum Event {
     ExpectedVotes(u32),
     /// `true` if the configuration lets a partition without quorum keep running its resources.
     ServesWithoutQuorum(bool),
+    /// A peer is lost after this many milliseconds of silence, even if a token is longer. `None`
+    /// ends the limit.
+    TokenLimit(Option<u64>),
 }
 
 /// The reason that a packet failed authentication.

@@ -7,7 +7,8 @@
 //!
 //! # Timing
 //!
-//! - If two nodes have different token timeouts, the longer one applies.
+//! - If two nodes have different token timeouts, the longer one applies. A node that may not feed
+//!   watchdogs for that long sets a limit.
 //! - A node that was itself paused extends its peers' deadlines by the length of the pause.
 //! - A joining node that does not hear all members yet waits for half a token timeout. A view
 //!   formed earlier would lack a healthy member.
@@ -95,6 +96,8 @@ pub struct Group {
     stuck: bool,
     /// `true` if the configuration lets a partition without quorum keep running its resources.
     serves_without_quorum: bool,
+    /// See [`Event::TokenLimit`].
+    token_limit_ms: Option<u64>,
     /// The quorate peers whose newer corosync.conf no longer lists this node.
     removed_by: BTreeSet<NodeId>,
     /// The peers whose packets have failed authentication.
@@ -151,6 +154,7 @@ impl Group {
             left: false,
             stuck: false,
             serves_without_quorum: false,
+            token_limit_ms: None,
             removed_by: BTreeSet::new(),
             unreadable_peers: BTreeSet::new(),
             me,
@@ -206,6 +210,7 @@ impl Group {
                 self.has_changes = true;
             }
             Event::ServesWithoutQuorum(serves) => self.serves_without_quorum = serves,
+            Event::TokenLimit(limit_ms) => self.token_limit_ms = limit_ms,
         }
         self.expire(now, out);
         self.end_needless_holds(now);
@@ -236,7 +241,7 @@ impl Group {
         let contacts = self.peers.values().filter_map(|peer| peer.contact.as_ref());
         let links = self.peers.values().flat_map(|peer| peer.links.values());
         let first = contacts
-            .map(|contact| contact.deadline(token))
+            .map(|contact| contact.deadline(token, self.token_limit_ms))
             .chain(links.filter(|link| link.up).map(|link| link.down_at))
             .chain(self.wake_at)
             .chain(self.has_unsent_changes.then(|| self.budget.next_at(now)))

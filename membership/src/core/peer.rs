@@ -128,11 +128,12 @@ pub(super) enum HeartbeatOutcome {
 
 impl Contact {
     /// Returns the time at which the peer is lost unless a heartbeat arrives. The longer of the two
-    /// nodes' token timeouts applies.
-    pub(super) fn deadline(&self, token_ms: u64) -> Monotonic {
+    /// nodes' token timeouts applies, up to `limit_ms`.
+    pub(super) fn deadline(&self, token_ms: u64, limit_ms: Option<u64>) -> Monotonic {
+        let longer_ms = token_ms.max(self.last.token_ms.into());
         // Allow at least three and a half heartbeat intervals, because older versions send every
         // 100 ms however short their token timeout is.
-        let allowed_ms = token_ms.max(self.last.token_ms.into()).max(self.overdue_ms());
+        let allowed_ms = longer_ms.min(limit_ms.unwrap_or(u64::MAX)).max(self.overdue_ms());
         self.heard_at + allowed_ms + self.grace_ms
     }
 

@@ -131,6 +131,7 @@ enum Command {
     Device(DeviceAnswer, Option<Duration>),
     ExpectedVotes(u32),
     ServesWithoutQuorum(bool),
+    TokenLimit(Option<u64>),
     DropPreviousKey,
     Stop,
 }
@@ -332,6 +333,11 @@ impl Handle {
     /// peers are readmitted without the usual delay.
     pub fn serves_without_quorum(&self, serves: bool) {
         self.send(Command::ServesWithoutQuorum(serves));
+    }
+
+    /// See [`crate::core::Event::TokenLimit`].
+    pub fn limit_token(&self, limit_ms: Option<u64>) {
+        self.send(Command::TokenLimit(limit_ms));
     }
 
     /// Returns the warnings that currently apply.

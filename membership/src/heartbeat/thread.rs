@@ -469,6 +469,7 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
                 Ok(Command::ServesWithoutQuorum(serves)) => {
                     self.handle_event(Event::ServesWithoutQuorum(serves));
                 }
+                Ok(Command::TokenLimit(limit_ms)) => self.handle_event(Event::TokenLimit(limit_ms)),
                 Ok(Command::DropPreviousKey) => {
                     self.keyring.drop_previous();
                     self.opener.set_keyring(self.keyring.clone());

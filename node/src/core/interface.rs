@@ -152,6 +152,10 @@ pub enum Input {
     PeerLeft(NodeId),
     /// The token timeout has changed to this many milliseconds.
     Token(u64),
+    /// The longest token timeout of any member has changed to this many milliseconds.
+    LongestToken(u64),
+    /// See [`stonithd::core::Event::HoldWatchdogs`].
+    HoldWatchdogs { ms: u64 },
     /// The node list in corosync.conf has changed.
     Nodelist(Nodelist),
     /// This node has reloaded corosync.conf, and all other members must reload it too.

@@ -39,6 +39,8 @@ use super::work::Jobs;
 #[derive(Debug)]
 pub struct NodeCore {
     pub(super) settings: Settings,
+    /// The value of the last [`Input::LongestToken`].
+    longest_token_ms: u64,
     /// The node list from corosync.conf.
     pub(super) nodelist: Nodelist,
     pub(super) consensus: Consensus,
@@ -122,6 +124,7 @@ impl NodeCore {
         };
         settings.nodelist = nodelist.resolved(store.committed());
         let mut core = Self {
+            longest_token_ms: 0,
             nodelist,
             consensus,
             log,
@@ -215,6 +218,10 @@ impl NodeCore {
                 self.notify_consensus(now, raft::Event::Token(token_ms));
                 self.notify_fencer(now, stonithd::core::Event::Token(token_ms));
                 out.push(Output::Executor(self.executor_policy()));
+            }
+            Input::LongestToken(token_ms) => self.longest_token_ms = token_ms,
+            Input::HoldWatchdogs { ms } => {
+                self.notify_fencer(now, stonithd::core::Event::HoldWatchdogs { ms });
             }
             Input::Nodelist(nodelist) => {
                 self.notify_consensus(
@@ -456,6 +463,11 @@ impl NodeCore {
 
     pub fn settings(&self) -> &Settings {
         &self.settings
+    }
+
+    /// Returns the longest token timeout of any member, which applies to remote nodes.
+    pub fn longest_token_ms(&self) -> u64 {
+        self.longest_token_ms.max(self.settings.token_ms)
     }
 
     /// Returns the current membership view.

@@ -21,6 +21,7 @@ macro_rules! facts {
         let lost_voters = $core.lost_voters();
         Facts {
             settings: &$core.settings,
+            longest_token_ms: $core.longest_token_ms(),
             view: &$core.view,
             store: &$core.store,
             consensus: &$core.consensus,

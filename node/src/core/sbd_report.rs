@@ -1,9 +1,15 @@
 //! Builds this node's health reports for sbd, and its promise to the other nodes of how soon its
 //! watchdog resets it after it is lost.
+//!
+//! A node that hears no majority feeds watchdogs, its own and those of its remote nodes, only for the
+//! token that the other nodes certainly allow for. If that ends before the longest token of any member,
+//! the node drops the silent members early, so that it can still get quorum without them. They may
+//! already rely on the longer token, so the wait for their watchdogs begins only after that token.
 
 use std::time::Duration;
 
 use crmd::core::entry::Watchdog;
+use lrmd::core::lease;
 use membership::heartbeat::Silence;
 use model::{NodeId, View};
 use sbd::core::ClusterState;
@@ -41,19 +47,11 @@ pub struct SbdReporter {
     is_sound: bool,
     /// See [`Self::may_grant`].
     may_grant: bool,
-    /// `None` until this daemon has had a view.
-    tokens: Option<KnownTokens>,
-}
-
-/// The tokens for which this node may continue without hearing a majority.
-#[derive(Clone, Copy, Debug)]
-struct KnownTokens {
-    /// The longest token of any member, which this node's guarantee contains. It limits how long this
-    /// node feeds its own watchdog, so the others need not remember a token that they have lowered.
-    longest: KnownToken,
-    /// This node's own token, which the guarantees of its remote nodes contain. It limits how long
-    /// this node grants them leases.
-    own: KnownToken,
+    /// The token for which this node may continue without hearing a majority, or `None` until this
+    /// daemon has had a view.
+    token: Option<KnownToken>,
+    /// See [`Self::token_limit_ms`].
+    token_limit_ms: Option<u64>,
 }
 
 /// A token for which the other nodes certainly wait before they count a host as off.
@@ -100,10 +98,15 @@ impl KnownToken {
         };
     }
 
+    fn known_ms(self) -> u64 {
+        let (Self::Current { token_ms: known_ms } | Self::Raised { known_ms, .. }) = self;
+        known_ms
+    }
+
     /// Returns `false` if a majority has been silent for longer than the other nodes may allow for.
     fn covers(self, silence: Silence) -> bool {
-        let (Self::Current { token_ms: known_ms } | Self::Raised { known_ms, .. }) = self;
-        Duration::from_millis(silence.majority_ms) <= Duration::from_millis(known_ms) + STANDSTILL
+        Duration::from_millis(silence.majority_ms)
+            <= Duration::from_millis(self.known_ms()) + STANDSTILL
     }
 }
 
@@ -132,33 +135,50 @@ impl SbdReporter {
         let (view, me) = (core.view(), core.settings().me);
         let may_be_split = two_node && !core.is_safe_sole_voter();
         let awake = now.saturating_sub(self.stall_ended);
-        let heard = silence.map(|silence| (silence, self.follow_tokens(now, core, silence)));
-        self.is_withheld = !heard.is_some_and(|(silence, tokens)| {
-            is_current(view.number, silence, awake) && tokens.longest.covers(silence)
+        let heard = silence.map(|silence| (silence, self.follow_token(now, core, silence)));
+        self.is_withheld = !heard.is_some_and(|(silence, token)| {
+            is_current(view.number, silence, awake) && token.covers(silence)
+        });
+        self.token_limit_ms = heard.and_then(|(silence, token)| {
+            let is_early = !token.covers(silence) && token.known_ms() < silence.longest_token_ms;
+            (is_early && has_watchdogs(core)).then_some(token.known_ms())
         });
         let fencings = core.fencer().records();
         self.is_sound = !self.is_withheld
             && silence.is_some_and(hears_majority)
             && state(view, me, false, &fencings) == ClusterState::Healthy;
         let reported = (!self.is_withheld).then(|| state(view, me, may_be_split, &fencings));
-        self.may_grant = reported == Some(ClusterState::Healthy)
-            && heard.is_some_and(|(silence, tokens)| tokens.own.covers(silence));
+        self.may_grant = reported == Some(ClusterState::Healthy);
         reported
     }
 
-    fn follow_tokens(&mut self, now: Duration, core: &NodeCore, silence: Silence) -> KnownTokens {
-        let tokens = self.tokens.get_or_insert_with(|| {
-            let known = KnownToken::at_start(silence.token_ms, recorded_guarantee(core));
-            KnownTokens { longest: known, own: known }
-        });
-        let is_recorded = || is_guarantee_recorded(core);
-        tokens.longest.update(now, silence.longest_token_ms, silence, is_recorded);
-        tokens.own.update(now, silence.token_ms, silence, is_recorded);
-        *tokens
+    fn follow_token(&mut self, now: Duration, core: &NodeCore, silence: Silence) -> KnownToken {
+        let at_start = || KnownToken::at_start(silence.token_ms, recorded_guarantee(core));
+        let token = self.token.get_or_insert_with(at_start);
+        let token_ms = allowed_by_remotes_ms(core).fold(silence.longest_token_ms, u64::min);
+        token.update(now, token_ms, silence, || is_guarantee_recorded(core));
+        *token
     }
 
-    /// Returns `true` if this node may grant leases on its own connections. Its last report must have
-    /// been healthy, and it must have heard a majority within its own token.
+    /// Returns the silence after which members must be dropped, if this node may not feed watchdogs
+    /// until their tokens expire.
+    pub fn token_limit_ms(&self) -> Option<u64> {
+        self.token_limit_ms
+    }
+
+    /// Returns the input that postpones the wait for watchdogs until the longest token has expired,
+    /// while a majority is silent. This node, or another one of its half, may drop members earlier.
+    pub fn watchdog_hold(&self, silence: Silence) -> Option<Input> {
+        let ms = match self.token_limit_ms {
+            Some(_) => silence.longest_token_ms,
+            None if hears_majority(silence) => return None,
+            None => silence.longest_token_ms.checked_sub(silence.majority_ms)?,
+        };
+        Some(Input::HoldWatchdogs { ms })
+    }
+
+    /// Returns `true` if this node may grant leases on its own connections, because its last report
+    /// was healthy.
     pub fn may_grant(&self) -> bool {
         self.may_grant
     }
@@ -198,9 +218,25 @@ fn is_guarantee_recorded(core: &NodeCore) -> bool {
     !core.fencer().guards().iter().any(is_longer)
 }
 
+/// Returns the token that the recorded guarantee allows for, of each remote node that this node routes.
+/// Such a guarantee contains the token twice for the lease, and twice for the end of the host.
+fn allowed_by_remotes_ms(core: &NodeCore) -> impl Iterator<Item = u64> {
+    core.store.records().values().filter_map(move |record| {
+        let Watchdog { watchdog_ms, ends_after_ms, .. } = record.watchdog?;
+        let rest_ms = ends_after_ms.saturating_sub(lease::length_ms(0, watchdog_ms));
+        let is_routed = core.remotes.is_routing(record.name.as_ref()?);
+        is_routed.then(|| report::allowed_token_ms(watchdog_ms, rest_ms) / 2)
+    })
+}
+
+/// Returns `true` if a watchdog resets any host of the cluster that is left without quorum.
+fn has_watchdogs(core: &NodeCore) -> bool {
+    core.store.records().values().any(|record| record.watchdog.is_some())
+        || core.fencer().guards().iter().any(|one| one.ends_after_ms != WatchdogGuarantee::NEVER)
+}
+
 /// Returns `true` if a majority was heard within a time that does not depend on any token. The
-/// guarantee of a remote node allows only for the token of its router, which may be shorter than that
-/// of a visitor.
+/// guarantee of a remote node may allow for a shorter token than that of a visitor.
 fn hears_majority(silence: Silence) -> bool {
     Duration::from_millis(silence.majority_ms) <= STANDSTILL
 }
@@ -329,25 +365,30 @@ mod tests {
     }
 
     #[test]
-    fn a_router_that_misses_the_majority_grants_leases_only_for_its_own_token() {
-        let cluster = Cluster::with(3, FENCED, &[]);
-        let core = cluster.core(cluster.follower());
-        let [longest, own] = [30_000, 1_000].map(|token_ms| KnownToken::Current { token_ms });
-        let tokens = Some(KnownTokens { longest, own });
-        let mut reporter = SbdReporter { tokens, ..SbdReporter::default() };
-        // The last row raises the router's own token while it is cut off.
-        for (token_ms, silent_ms, grants) in [
-            (1_000, 100, true),
-            (1_000, 2_000, true),
-            (1_000, 2_001, false),
-            (30_000, 29_000, false),
+    fn a_node_that_may_not_feed_for_a_raised_token_drops_members_early_but_waits_for_watchdogs() {
+        // The columns are the watchdog, the known token, the silence, the limit and the hold.
+        for (is_guarded, token_ms, silent_ms, limit_ms, hold_ms) in [
+            (true, 1_000, 1_000, None, None),
+            (true, 1_000, 2_000, None, Some(8_000)),
+            (true, 1_000, 2_001, Some(1_000), Some(10_000)),
+            (true, 10_000, 9_000, None, Some(1_000)),
+            (true, 10_000, u64::MAX, None, None),
+            (false, 1_000, 3_000, None, Some(7_000)),
         ] {
-            let view = core.view().number;
-            let mixed =
-                Silence { view, token_ms, longest_token_ms: 30_000, ..silence(silent_ms, 0) };
-            let state = reporter.report(Duration::from_secs(60), core, false, Some(mixed));
-            assert_eq!(state, Some(ClusterState::Healthy));
-            assert_eq!(reporter.may_grant(), grants, "after {silent_ms} ms");
+            let mut cluster = Cluster::with(3, FENCED, &[]);
+            let me = cluster.follower();
+            if is_guarded {
+                cluster.input(me, Input::Guarded { watchdog_ms: 5_000, ends_after_ms: 27_500 });
+            }
+            let token = Some(KnownToken::Current { token_ms });
+            let mut reporter = SbdReporter { token, ..SbdReporter::default() };
+            let silence = Silence { view: cluster.core(me).view().number, ..raised(silent_ms) };
+            reporter.report(Duration::from_secs(60), cluster.core(me), false, Some(silence));
+            let hold = reporter.watchdog_hold(silence).map(|input| {
+                let Input::HoldWatchdogs { ms } = input else { panic!("{input:?}") };
+                ms
+            });
+            assert_eq!((reporter.token_limit_ms(), hold), (limit_ms, hold_ms), "{silent_ms} ms");
         }
     }
 

@@ -165,6 +165,11 @@ impl Heartbeats {
         self.handle.token_ms().max(1)
     }
 
+    /// Limits the time for which a silent peer is kept, or ends that limit.
+    pub(super) fn limit_token(&self, limit_ms: Option<u64>) {
+        self.handle.limit_token(limit_ms);
+    }
+
     /// Returns a node's addresses, with those on working links first.
     pub(super) fn addresses(&self, node: NodeId) -> Vec<std::net::SocketAddr> {
         self.handle.addresses(node)

@@ -116,13 +116,7 @@ impl Daemon {
                     self.check_host();
                     let now = self.clock.elapsed();
                     if self.io.sbd.is_due(now) {
-                        let silence = self.io.network.heartbeats().silence();
-                        if self.io.sbd.report(now, &self.core, silence) && self.core.owes_leases() {
-                            self.step(Input::Remote(crate::core::RemoteInput::Healthy));
-                        }
-                        if self.io.sbd.is_sound() && self.core.bridges_leases() {
-                            self.step(Input::Remote(crate::core::RemoteInput::Sound));
-                        }
+                        self.report_health(now);
                         self.announce_watchdog();
                     }
                 }
@@ -200,12 +194,34 @@ impl Daemon {
         }
     }
 
+    /// Reports to sbd, and acts on what the report allows.
+    fn report_health(&mut self, now: Duration) {
+        let silence = self.io.network.heartbeats().silence();
+        let former_limit_ms = self.io.sbd.reporter().token_limit_ms();
+        if self.io.sbd.report(now, &self.core, silence) && self.core.owes_leases() {
+            self.step(Input::Remote(crate::core::RemoteInput::Healthy));
+        }
+        if self.io.sbd.reporter().is_sound() && self.core.bridges_leases() {
+            self.step(Input::Remote(crate::core::RemoteInput::Sound));
+        }
+        if let Some(hold) = silence.and_then(|one| self.io.sbd.reporter().watchdog_hold(one)) {
+            self.step(hold);
+        }
+        let limit_ms = self.io.sbd.reporter().token_limit_ms();
+        if limit_ms != former_limit_ms {
+            self.io.network.heartbeats().limit_token(limit_ms);
+        }
+    }
+
     /// Announces how soon this host's watchdog resets it after it loses the cluster, if that time
-    /// is new or has changed.
+    /// is new or has changed. The remote nodes get the same token for theirs.
     fn announce_watchdog(&mut self) {
         let heartbeats = self.io.network.heartbeats();
         let longest_ms = heartbeats.silence().map(|silence| silence.longest_token_ms);
         let token_ms = longest_ms.unwrap_or_else(|| heartbeats.token_ms());
+        if token_ms != self.core.longest_token_ms() {
+            self.step(Input::LongestToken(token_ms));
+        }
         if let Some(guard) = self.io.sbd.new_guarantee(&self.core, token_ms) {
             self.step(guard);
         }

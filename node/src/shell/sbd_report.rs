@@ -71,9 +71,9 @@ impl SbdClient {
         self.reporter.may_grant()
     }
 
-    /// See [`SbdReporter::is_sound`].
-    pub(super) fn is_sound(&self) -> bool {
-        self.reporter.is_sound()
+    /// Returns the reporter, which has the conclusions from the last report.
+    pub(super) fn reporter(&self) -> &SbdReporter {
+        &self.reporter
     }
 
     /// Returns the input that announces how soon this host's watchdog resets it, or `None` if there

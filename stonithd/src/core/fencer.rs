@@ -131,6 +131,7 @@ impl Fencer {
                 self.context.self_fencing.set_remotes(now.monotonic, nodes)
             }
             Event::Token(token_ms) => self.context.cluster.set_token(token_ms),
+            Event::HoldWatchdogs { ms } => self.context.self_fencing.hold(now.monotonic + ms),
             Event::Tick => {}
         }
         self.judge_recent_returns(out);

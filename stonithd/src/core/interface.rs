@@ -82,6 +82,9 @@ pub enum Event {
     ConfirmStopped { target: Target, client: String, user: Option<String> },
     /// The token timeout has changed. Contains the new value in milliseconds.
     Token(u64),
+    /// The wait for a watchdog begins no earlier than `ms` milliseconds from now, because silent
+    /// nodes may rely on a token that has not expired yet.
+    HoldWatchdogs { ms: u64 },
     /// Time passed.
     Tick,
 }

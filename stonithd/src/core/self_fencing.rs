@@ -98,6 +98,8 @@ pub(super) struct SelfFencing {
     /// The time at which any member was last lost or restarted its daemon. It may have given a
     /// remote node a lease that it could no longer report.
     last_loss: Monotonic,
+    /// See [`super::Event::HoldWatchdogs`].
+    held_until: Monotonic,
     remotes: BTreeMap<NodeId, GuardedRemote>,
 }
 
@@ -202,6 +204,11 @@ impl SelfFencing {
         }
     }
 
+    /// Lets no wait for a watchdog begin before `until`.
+    pub(super) fn hold(&mut self, until: Monotonic) {
+        self.held_until = self.held_until.max(until);
+    }
+
     pub(super) fn remotes(&self) -> &BTreeMap<NodeId, GuardedRemote> {
         &self.remotes
     }
@@ -269,6 +276,7 @@ impl SelfFencing {
             return Verdict::Wait;
         }
         let since = self.lost_at.get(&node).map_or(since, |lost| since.max(*lost));
+        let since = since.max(self.held_until);
         let (since, until) = match remote.map(|one| one.unfed) {
             None => (since, now),
             Some(None) => return Verdict::Wait,
@@ -359,6 +367,16 @@ mod tests {
             (Some("0"), None),
         ] {
             assert_eq!(off_after(&after_loss(timeout)), seconds, "{timeout:?}");
+        }
+    }
+
+    #[test]
+    fn the_wait_for_a_node_that_was_dropped_early_begins_after_its_token() {
+        for (until, seconds) in [(9_000, 10), (40_000, 40)] {
+            let mut all = after_loss(None);
+            all.hold(Monotonic(until));
+            all.hold(Monotonic(5_000));
+            assert_eq!(off_after(&all), Some(seconds));
         }
     }
 

@@ -72,11 +72,10 @@ impl Group {
     /// one more token timeout for a peer that another member still hears. After that, this node
     /// leaves the membership itself.
     pub(super) fn take_expired(&mut self, now: Monotonic) -> Vec<NodeId> {
-        let token_ms = self.conf.token_ms;
-        let deadlines = self
-            .peers
-            .iter()
-            .filter_map(|(node, peer)| Some((*node, peer.contact.as_ref()?.deadline(token_ms))));
+        let (token_ms, limit_ms) = (self.conf.token_ms, self.token_limit_ms);
+        let deadlines = self.peers.iter().filter_map(|(node, peer)| {
+            Some((*node, peer.contact.as_ref()?.deadline(token_ms, limit_ms)))
+        });
         let mut expired: Vec<_> = deadlines.filter(|(_, deadline)| now >= *deadline).collect();
         if !expired.is_empty() && self.is_isolated(now) {
             let wait_ms = token_ms + self.stagger_ms();
@@ -89,7 +88,7 @@ impl Group {
             } else {
                 // The last report of an overdue member is too old to confirm a loss.
                 let awaits_witness = self.member_contacts().any(|(_, contact)| {
-                    contact.is_overdue(now) && now < contact.deadline(token_ms)
+                    contact.is_overdue(now) && now < contact.deadline(token_ms, limit_ms)
                 });
                 expired
                     .retain(|(node, _)| !awaits_witness && !self.is_heard_by_another(now, *node));
@@ -110,7 +109,7 @@ impl Group {
     fn is_heard_by_another(&self, now: Monotonic, node: NodeId) -> bool {
         self.member_contacts().any(|(member, _)| member == node)
             && self.member_contacts().any(|(witness, contact)| {
-                now < contact.deadline(self.conf.token_ms)
+                now < contact.deadline(self.conf.token_ms, self.token_limit_ms)
                     && self.is_eligible(now, witness, &self.peers[&witness])
                     && contact.last.hears_on_time(node)
             })

@@ -15,7 +15,7 @@ impl NodeCore {
             let message = format!(
                 "{ATTRIBUTE}='{text}' of {} is invalid, so the token of {} applies",
                 list(nodes),
-                Interval(self.settings.token_ms)
+                Interval(self.longest_token_ms())
             );
             let advice = format!("Set this meta attribute to {VALID_VALUES}");
             Problem::new(ProblemKind::SettingIgnored, Severity::Warning, Subject::Cluster, message)

@@ -21,6 +21,8 @@ use crate::core::store::Store;
 /// The state of the rest of the node daemon at the time of an event.
 pub(in crate::core) struct Facts<'a> {
     pub(in crate::core) settings: &'a Settings,
+    /// The longest token timeout of any member.
+    pub(in crate::core) longest_token_ms: u64,
     pub(in crate::core) view: &'a View,
     pub(in crate::core) store: &'a Store,
     pub(in crate::core) consensus: &'a Consensus,

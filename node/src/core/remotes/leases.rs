@@ -9,12 +9,18 @@ use stonithd::core::GuardedRemote;
 
 use super::Remotes;
 use super::interface::{Effect, Facts};
+use super::links::RemoteLink;
 use crate::core::remote_io::RemoteOutput;
 
 impl Remotes {
     /// Returns `true` if a remote node has asked for a lease.
     pub(in crate::core) fn owes_leases(&self) -> bool {
         self.connections.links.values().any(|link| link.lease_request.is_some())
+    }
+
+    /// Returns `true` if this node has a working connection to the remote node `name`.
+    pub(in crate::core) fn is_routing(&self, name: &NodeName) -> bool {
+        self.connections.links.get(name).is_some_and(RemoteLink::is_up)
     }
 
     /// Responds to the requests for leases. Only a node that is being fenced is refused.

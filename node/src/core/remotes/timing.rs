@@ -23,7 +23,7 @@ impl Remotes {
 
 impl Facts<'_> {
     pub(in crate::core) fn timing_of(&self, name: &NodeName) -> Timing {
-        let token_ms = self.settings.token_ms;
+        let token_ms = self.longest_token_ms;
         let silence_ms = self.policy.remote_tokens.get(name).unwrap_or(token_ms);
         let recorded = || {
             let record = self.store.records().get(&self.controller.remote_id(name.as_str())?)?;

@@ -1,7 +1,10 @@
 //! Tests of the visits with which any member probes a remote node or extends its lease.
 
+use std::time::Duration;
+
 use crmd::core::Event;
 use crmd::core::attributes::Changed;
+use membership::heartbeat::Silence;
 use model::remote::{
     Armed, Endpoint, FromRemote, Greeting, LinkError, Request, Response, Session, Stamp,
 };
@@ -9,6 +12,7 @@ use model::{BootId, ExecutorId, ExecutorReport, Incarnation, Monotonic, NodeId};
 use stonithd::core::State;
 
 use crate::core::message::{Action, FeedQuery, FenceParams, Outcome, PeerMessage, RemoteMessage};
+use crate::core::sbd_report::SbdReporter;
 use crate::core::testing::{Cluster, FENCED};
 use crate::core::{Errand, Input, LinkEvent, Output, RemoteInput, RemoteOutput};
 
@@ -39,11 +43,15 @@ fn link_input(cluster: &Cluster, router: NodeId, event: LinkEvent) -> Input {
 
 /// Returns a cluster whose log has the watchdog of `far`, its router and another node.
 fn guarded(nodes: u32) -> (Cluster, NodeId, NodeId) {
+    guarded_for(nodes, 16_500)
+}
+
+fn guarded_for(nodes: u32, ends_after_ms: u64) -> (Cluster, NodeId, NodeId) {
     let (mut cluster, router, other) = connecting_among(nodes);
     let up = link_input(&cluster, router, LinkEvent::Up(GREETING));
     cluster.input(router, up);
     let (authority, _) = cluster.core(router).remotes.links()["far"].joined_by.unwrap();
-    let armed = Armed { by: authority, watchdog_ms: 5_000, ends_after_ms: 16_500 };
+    let armed = Armed { by: authority, watchdog_ms: 5_000, ends_after_ms };
     let (boot, executor) = (GREETING.boot, ExecutorId(1));
     let history = ExecutorReport::History { authority, boot, executor, records: Vec::new() };
     for message in [FromRemote::Armed(Some(armed)), FromRemote::Report(history)] {
@@ -197,6 +205,40 @@ fn a_router_tells_a_remote_node_without_a_remote_token_which_wait_the_log_has() 
     surviving(|cluster, _, router| {
         assert_eq!(cluster.core(router).remotes.links()["far"].timing.recorded_ms, Some(16_500));
     });
+}
+
+#[test]
+fn a_router_grants_leases_for_the_longest_token_that_the_recorded_guarantee_allows_for() {
+    for (ends_after_ms, silent_ms, limit_ms) in [
+        (16_500, 2_000, None),
+        (16_500, 2_001, Some(1_000)),
+        (52_500, 11_001, Some(10_000)),
+        (132_500, 30_000, None),
+    ] {
+        let (cluster, router, _) = guarded_for(2, ends_after_ms);
+        let (core, mut reporter) = (cluster.core(router), SbdReporter::default());
+        let view = core.view().number;
+        let heard =
+            Silence { view, token_ms: 1_000, longest_token_ms: 30_000, all_ms: 0, majority_ms: 0 };
+        for ms in (60_000..65_000).step_by(500) {
+            reporter.report(Duration::from_millis(ms), core, false, Some(heard));
+        }
+        let silence = Silence { majority_ms: silent_ms, ..heard };
+        reporter.report(Duration::from_secs(65), core, false, Some(silence));
+        assert_eq!(reporter.may_grant(), limit_ms.is_none(), "after {silent_ms} ms");
+        assert_eq!(reporter.token_limit_ms(), limit_ms, "after {silent_ms} ms");
+    }
+}
+
+#[test]
+fn a_remote_node_gets_the_longest_token_of_any_member() {
+    let (mut cluster, router, _) = guarded(2);
+    for token_ms in [30_000, 1_000] {
+        cluster.input(router, Input::LongestToken(token_ms));
+        cluster.run(500);
+        let timing = cluster.core(router).remotes.links()["far"].timing;
+        assert_eq!((timing.token_ms, timing.silence_ms), (token_ms, token_ms));
+    }
 }
 
 #[test]
