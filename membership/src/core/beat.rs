@@ -45,6 +45,8 @@ pub struct Heartbeat {
     pub sequence: u64,
     /// The token timeout that receivers must apply to the sender, in milliseconds.
     pub token_ms: u32,
+    /// The silence after which the sender drops members before their token, or has just done so.
+    pub token_limit_ms: Option<u64>,
     /// The sender's heartbeat interval in milliseconds.
     pub interval_ms: u64,
     /// `true` if the sender is leaving the cluster cleanly.
@@ -165,6 +167,7 @@ const TO_UNLISTED: u8 = 2;
 const HAS_INTERVAL: u8 = 4;
 const HAS_LOG: u8 = 8;
 const HAS_QUORUM_DIGEST: u8 = 64;
+const HAS_TOKEN_LIMIT: u8 = 128;
 
 /// The device's vote is an index into this list, in two bits of the second flags byte.
 const DEVICE_VOTES: [Option<DeviceVote>; 4] =
@@ -271,10 +274,12 @@ impl Heartbeat {
         let log = if self.log.is_some() { HAS_LOG } else { 0 };
         let device = index_of(&DEVICE_VOTES, &self.device) << DEVICE_SHIFT;
         let quorum = if self.quorum_digest.is_some() { HAS_QUORUM_DIGEST } else { 0 };
+        let limit = if self.token_limit_ms.is_some() { HAS_TOKEN_LIMIT } else { 0 };
         let flags = named
             | interval
             | log
             | quorum
+            | limit
             | device
             | if self.to_unlisted { TO_UNLISTED } else { 0 };
         if flags != 0 {
@@ -295,6 +300,9 @@ impl Heartbeat {
         if let Some(digest) = self.quorum_digest {
             out.extend_from_slice(&digest.to_be_bytes());
         }
+        if let Some(limit_ms) = self.token_limit_ms {
+            put_var(out, limit_ms);
+        }
     }
 
     /// Decodes a heartbeat. Trailing bytes are ignored so that later versions can add fields.
@@ -314,6 +322,7 @@ impl Heartbeat {
             incarnation: Incarnation(from.fixed()?),
             sequence: from.var()?,
             token_ms: from.var32()?,
+            token_limit_ms: None,
             conf_version: from.var()?,
             conf_digest: from.fixed()?,
             quorum_digest: None,
@@ -372,6 +381,9 @@ impl Heartbeat {
         }
         if more & HAS_QUORUM_DIGEST != 0 {
             heartbeat.quorum_digest = Some(from.fixed()?);
+        }
+        if more & HAS_TOKEN_LIMIT != 0 {
+            heartbeat.token_limit_ms = Some(from.var()?);
         }
         Ok(heartbeat)
     }
@@ -473,6 +485,7 @@ mod tests {
             incarnation: Incarnation(u64::MAX),
             sequence: u64::MAX,
             token_ms: 1000,
+            token_limit_ms: None,
             interval_ms: 100,
             leaving: true,
             conf_version: 7,
@@ -512,7 +525,8 @@ mod tests {
     fn each_vote_of_a_device_and_each_share_of_the_log_survives_the_wire() {
         for (device, share) in DEVICE_VOTES.into_iter().flat_map(|vote| SHARES.map(|s| (vote, s))) {
             let log = Some(LogVerdict { position: (3, 1 << 40), share });
-            let beat = Heartbeat { device, log, quorum_digest: Some(11), ..heartbeat(32) };
+            let (quorum_digest, token_limit_ms) = (Some(11), Some(3_000));
+            let beat = Heartbeat { device, log, quorum_digest, token_limit_ms, ..heartbeat(32) };
             assert_eq!(Heartbeat::decode(&bytes(&beat)), Ok(beat.clone()));
             assert!(bytes(&beat).len() <= HEARTBEAT_BYTES_MAX);
         }

@@ -210,6 +210,9 @@ pub enum Effect {
     /// The next view lacks a node that is still heard and may return. For at least `ms`
     /// milliseconds from now, this node must not fence. Emitted before that view.
     HoldFencing { ms: u64 },
+    /// Silent members may be dropped before their token expires, which is `ms` milliseconds from now.
+    /// Until then they may act as members. Emitted before the view without them.
+    AwaitToken { ms: u64 },
     /// Report a warning to the administrator.
     Warning(Warning),
     /// This node has finished leaving the cluster, so the heartbeat thread may exit.

@@ -8,7 +8,7 @@
 //! # Timing
 //!
 //! - If two nodes have different token timeouts, the longer one applies. A node that may not feed
-//!   watchdogs for that long sets a limit.
+//!   watchdogs for that long sets a limit (`token_limit`).
 //! - A node that was itself paused extends its peers' deadlines by the length of the pause.
 //! - A joining node that does not hear all members yet waits for half a token timeout. A view
 //!   formed earlier would lack a healthy member.
@@ -25,6 +25,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::{Member, Monotonic, NodeId, Safeguard, View};
 
 use self::outdated::NewerSettings;
+use self::token_limit::TokenLimit;
 use super::agreement::{self, Choice};
 use super::ballot::Ballot;
 use super::beat::{Heartbeat, Proposal, ViewStamp, heartbeat_interval_ms};
@@ -96,8 +97,7 @@ pub struct Group {
     stuck: bool,
     /// `true` if the configuration lets a partition without quorum keep running its resources.
     serves_without_quorum: bool,
-    /// See [`Event::TokenLimit`].
-    token_limit_ms: Option<u64>,
+    token_limit: TokenLimit,
     /// The quorate peers whose newer corosync.conf no longer lists this node.
     removed_by: BTreeSet<NodeId>,
     /// The peers whose packets have failed authentication.
@@ -154,7 +154,7 @@ impl Group {
             left: false,
             stuck: false,
             serves_without_quorum: false,
-            token_limit_ms: None,
+            token_limit: TokenLimit::default(),
             removed_by: BTreeSet::new(),
             unreadable_peers: BTreeSet::new(),
             me,
@@ -210,8 +210,9 @@ impl Group {
                 self.has_changes = true;
             }
             Event::ServesWithoutQuorum(serves) => self.serves_without_quorum = serves,
-            Event::TokenLimit(limit_ms) => self.token_limit_ms = limit_ms,
+            Event::TokenLimit(limit_ms) => self.token_limit.own_ms = limit_ms,
         }
+        self.follow_token_limit(now, out);
         self.expire(now, out);
         self.end_needless_holds(now);
         // Recompute only if something has changed or a timer is due. Most heartbeats repeat the
@@ -241,7 +242,7 @@ impl Group {
         let contacts = self.peers.values().filter_map(|peer| peer.contact.as_ref());
         let links = self.peers.values().flat_map(|peer| peer.links.values());
         let first = contacts
-            .map(|contact| contact.deadline(token, self.token_limit_ms))
+            .map(|contact| contact.deadline(token, self.token_limit.applied_ms))
             .chain(links.filter(|link| link.up).map(|link| link.down_at))
             .chain(self.wake_at)
             .chain(self.has_unsent_changes.then(|| self.budget.next_at(now)))
@@ -674,6 +675,7 @@ impl Group {
             incarnation: self.me.incarnation,
             sequence: 0,
             token_ms: u32::try_from(self.conf.token_ms).unwrap_or(u32::MAX),
+            token_limit_ms: self.token_limit.announced_ms,
             interval_ms: heartbeat_interval_ms(self.conf.token_ms),
             leaving: self.leaving_since.is_some(),
             conf_version: self.conf.version,
@@ -775,5 +777,6 @@ mod simulation;
 #[cfg(test)]
 #[allow(clippy::wildcard_enum_match_arm, reason = "a story looks for one effect among many")]
 mod tests;
+mod token_limit;
 mod vote_count;
 mod warnings;

@@ -81,6 +81,8 @@ pub enum Notice {
     },
     /// See [`crate::core::Effect::HoldFencing`].
     HoldFencing { ms: u64 },
+    /// See [`crate::core::Effect::AwaitToken`].
+    AwaitToken { ms: u64 },
     /// See [`crate::core::Effect::AskDevice`].
     AskDevice(DeviceQuestion),
     /// See [`crate::core::Effect::SmallestQuorum`].

@@ -298,6 +298,7 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
                 Effect::EvenSplit(rule) => Notice::EvenSplit(rule),
                 Effect::Listen { ms } => Notice::Listen { ms },
                 Effect::HoldFencing { ms } => Notice::HoldFencing { ms },
+                Effect::AwaitToken { ms } => Notice::AwaitToken { ms },
                 Effect::Warning(warning) => Notice::Warning(warning),
                 Effect::Left => {
                     self.left = true;

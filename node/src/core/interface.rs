@@ -154,8 +154,8 @@ pub enum Input {
     Token(u64),
     /// The longest token timeout of any member has changed to this many milliseconds.
     LongestToken(u64),
-    /// See [`stonithd::core::Event::HoldWatchdogs`].
-    HoldWatchdogs { ms: u64 },
+    /// See [`membership::core::Effect::AwaitToken`].
+    AwaitToken { ms: u64 },
     /// The node list in corosync.conf has changed.
     Nodelist(Nodelist),
     /// This node has reloaded corosync.conf, and all other members must reload it too.

@@ -220,7 +220,8 @@ impl NodeCore {
                 out.push(Output::Executor(self.executor_policy()));
             }
             Input::LongestToken(token_ms) => self.longest_token_ms = token_ms,
-            Input::HoldWatchdogs { ms } => {
+            Input::AwaitToken { ms } => {
+                self.await_absent_nodes(now, ms);
                 self.notify_fencer(now, stonithd::core::Event::HoldWatchdogs { ms });
             }
             Input::Nodelist(nodelist) => {

@@ -4,7 +4,7 @@
 //! A node that hears no majority feeds watchdogs, its own and those of its remote nodes, only for the
 //! token that the other nodes certainly allow for. If that ends before the longest token of any member,
 //! the node drops the silent members early, so that it can still get quorum without them. They may
-//! already rely on the longer token, so the wait for their watchdogs begins only after that token.
+//! already rely on the longer token, so their fencing begins only after that token.
 
 use std::time::Duration;
 
@@ -164,17 +164,6 @@ impl SbdReporter {
     /// until their tokens expire.
     pub fn token_limit_ms(&self) -> Option<u64> {
         self.token_limit_ms
-    }
-
-    /// Returns the input that postpones the wait for watchdogs until the longest token has expired,
-    /// while a majority is silent. This node, or another one of its half, may drop members earlier.
-    pub fn watchdog_hold(&self, silence: Silence) -> Option<Input> {
-        let ms = match self.token_limit_ms {
-            Some(_) => silence.longest_token_ms,
-            None if hears_majority(silence) => return None,
-            None => silence.longest_token_ms.checked_sub(silence.majority_ms)?,
-        };
-        Some(Input::HoldWatchdogs { ms })
     }
 
     /// Returns `true` if this node may grant leases on its own connections, because its last report
@@ -365,15 +354,13 @@ mod tests {
     }
 
     #[test]
-    fn a_node_that_may_not_feed_for_a_raised_token_drops_members_early_but_waits_for_watchdogs() {
-        // The columns are the watchdog, the known token, the silence, the limit and the hold.
-        for (is_guarded, token_ms, silent_ms, limit_ms, hold_ms) in [
-            (true, 1_000, 1_000, None, None),
-            (true, 1_000, 2_000, None, Some(8_000)),
-            (true, 1_000, 2_001, Some(1_000), Some(10_000)),
-            (true, 10_000, 9_000, None, Some(1_000)),
-            (true, 10_000, u64::MAX, None, None),
-            (false, 1_000, 3_000, None, Some(7_000)),
+    fn a_node_that_may_not_feed_for_a_raised_token_drops_members_early() {
+        for (is_guarded, token_ms, silent_ms, limit_ms) in [
+            (true, 1_000, 2_000, None),
+            (true, 1_000, 2_001, Some(1_000)),
+            (true, 10_000, 9_000, None),
+            (true, 10_000, u64::MAX, None),
+            (false, 1_000, 3_000, None),
         ] {
             let mut cluster = Cluster::with(3, FENCED, &[]);
             let me = cluster.follower();
@@ -384,11 +371,7 @@ mod tests {
             let mut reporter = SbdReporter { token, ..SbdReporter::default() };
             let silence = Silence { view: cluster.core(me).view().number, ..raised(silent_ms) };
             reporter.report(Duration::from_secs(60), cluster.core(me), false, Some(silence));
-            let hold = reporter.watchdog_hold(silence).map(|input| {
-                let Input::HoldWatchdogs { ms } = input else { panic!("{input:?}") };
-                ms
-            });
-            assert_eq!((reporter.token_limit_ms(), hold), (limit_ms, hold_ms), "{silent_ms} ms");
+            assert_eq!(reporter.token_limit_ms(), limit_ms, "{silent_ms} ms");
         }
     }
 

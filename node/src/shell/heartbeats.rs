@@ -40,6 +40,10 @@ pub(super) enum GroupInput {
     HoldFencing {
         ms: u64,
     },
+    /// See [`membership::core::Effect::AwaitToken`].
+    AwaitToken {
+        ms: u64,
+    },
     /// The quorum device, if there is one, must be asked for its vote on a new view.
     AskDevice(DeviceQuestion),
     /// The fewest nodes that can have quorum, if they are no majority.
@@ -240,6 +244,7 @@ fn input(notice: Notice, name: &impl Fn(&NodeId) -> String) -> Option<GroupInput
         Notice::Warning(warning) => GroupInput::Warning(warning),
         Notice::Listen { ms } => GroupInput::Listen { ms },
         Notice::HoldFencing { ms } => GroupInput::HoldFencing { ms },
+        Notice::AwaitToken { ms } => GroupInput::AwaitToken { ms },
         Notice::AskDevice(question) => GroupInput::AskDevice(question),
         Notice::SmallestQuorum(nodes) => GroupInput::SmallestQuorum(nodes),
         Notice::StartsAlone(value) => GroupInput::StartsAlone(value),

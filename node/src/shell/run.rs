@@ -204,9 +204,6 @@ impl Daemon {
         if self.io.sbd.reporter().is_sound() && self.core.bridges_leases() {
             self.step(Input::Remote(crate::core::RemoteInput::Sound));
         }
-        if let Some(hold) = silence.and_then(|one| self.io.sbd.reporter().watchdog_hold(one)) {
-            self.step(hold);
-        }
         let limit_ms = self.io.sbd.reporter().token_limit_ms();
         if limit_ms != former_limit_ms {
             self.io.network.heartbeats().limit_token(limit_ms);
@@ -303,6 +300,7 @@ impl Daemon {
             }
             GroupInput::Listen { ms } => self.step(Input::Listen { ms }),
             GroupInput::HoldFencing { ms } => self.step(Input::HoldFencing { ms }),
+            GroupInput::AwaitToken { ms } => self.step(Input::AwaitToken { ms }),
             GroupInput::Warning(warning) => {
                 self.step(Input::Incident(Incident::Membership(warning)))
             }

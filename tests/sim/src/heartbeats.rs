@@ -99,6 +99,10 @@ impl World {
                     let input = Box::new(Input::HoldFencing { ms });
                     self.after(1, SimEvent::Input { node, life, input });
                 }
+                Effect::AwaitToken { ms } => {
+                    let input = Box::new(Input::AwaitToken { ms });
+                    self.after(1, SimEvent::Input { node, life, input });
+                }
                 Effect::MemberRestarted { node: other, .. } => self.break_wire(node, other),
                 Effect::Peer { node: peer, change } => {
                     self.note(|| format!("n{node} sees n{peer}: {change:?}"));

@@ -58,7 +58,7 @@ impl Group {
         self.misses_most(|contact| contact.was_missed(now, self.conf.token_ms))
     }
 
-    fn misses_most(&self, is_missed: impl Fn(&Contact) -> bool) -> bool {
+    pub(super) fn misses_most(&self, is_missed: impl Fn(&Contact) -> bool) -> bool {
         let members = self.view().map_or(0, |view| view.members.len());
         let steady = self.member_contacts().filter(|(_, contact)| !is_missed(contact));
         Safeguard::IsolatedNodeAbstains.is_enabled()
@@ -72,7 +72,7 @@ impl Group {
     /// one more token timeout for a peer that another member still hears. After that, this node
     /// leaves the membership itself.
     pub(super) fn take_expired(&mut self, now: Monotonic) -> Vec<NodeId> {
-        let (token_ms, limit_ms) = (self.conf.token_ms, self.token_limit_ms);
+        let (token_ms, limit_ms) = (self.conf.token_ms, self.token_limit.applied_ms);
         let deadlines = self.peers.iter().filter_map(|(node, peer)| {
             Some((*node, peer.contact.as_ref()?.deadline(token_ms, limit_ms)))
         });
@@ -109,7 +109,7 @@ impl Group {
     fn is_heard_by_another(&self, now: Monotonic, node: NodeId) -> bool {
         self.member_contacts().any(|(member, _)| member == node)
             && self.member_contacts().any(|(witness, contact)| {
-                now < contact.deadline(self.conf.token_ms, self.token_limit_ms)
+                now < contact.deadline(self.conf.token_ms, self.token_limit.applied_ms)
                     && self.is_eligible(now, witness, &self.peers[&witness])
                     && contact.last.hears_on_time(node)
             })

@@ -17,7 +17,8 @@ impl Group {
         self.build_heartbeat(now).fingerprint(hasher);
         (self.highest, self.has_unsent_changes, self.stuck, self.left, &self.newer).hash(hasher);
         (self.next_beat.since(now), self.search_ends().since(now)).hash(hasher);
-        (self.listens_until.since(now), self.token_limit_ms).hash(hasher);
+        self.listens_until.since(now).hash(hasher);
+        self.token_limit.fingerprint(now, hasher);
         self.budget.available(now).hash(hasher);
         self.installed.as_ref().map(|installed| age(installed.at)).hash(hasher);
         self.leaving_since.map(age).hash(hasher);

@@ -48,6 +48,18 @@ fn a_peer_that_stays_away_after_a_standstill_is_recovered() {
 }
 
 #[test]
+fn a_member_that_was_dropped_early_is_fenced_only_after_its_token() {
+    let mut cluster = Cluster::with(2, FENCED, &["a"]);
+    cluster.power_off(PEER);
+    cluster.input(ME, Input::AwaitToken { ms: 10 * TOKEN_MS });
+    cluster.view(&[ME], true);
+    cluster.run(10 * TOKEN_MS - 100);
+    assert_eq!(cluster.fenced, [""; 0]);
+    cluster.run(TOKEN_MS);
+    assert_eq!(cluster.fenced.len(), 1);
+}
+
+#[test]
 fn each_hold_of_the_membership_postpones_the_fencing() {
     let mut cluster = Cluster::with(2, FENCED, &["a"]);
     cluster.power_off(PEER);

@@ -382,23 +382,3 @@ fn a_node_that_is_paused_while_it_starts_forms_no_view_alone() {
     assert!(views.iter().all(|(_, view)| view.members.len() > 1), "{views:?}");
     assert_eq!(net.view(2), [1, 2, 3]);
 }
-
-#[test]
-fn a_token_limit_drops_only_the_silent_members_before_their_token() {
-    for (nodes, survivors) in [(2, vec![1]), (4, vec![1, 2])] {
-        let mut net = Net::new(nodes, 1, VoteRules::default(), 7);
-        net.conf.token_ms = 30_000;
-        net.start_all();
-        net.run(2_000);
-        for id in nodes / 2 + 1..=nodes {
-            net.crash(id);
-        }
-        net.run(2_000);
-        assert_eq!(net.view(1), (1..=nodes).collect::<Vec<u32>>());
-        for id in &survivors {
-            net.handle_event(*id, Event::TokenLimit(Some(1_000)));
-        }
-        net.run(500);
-        assert_eq!(net.view(1), survivors);
-    }
-}
