@@ -35,7 +35,8 @@ pub(super) const TOOL_CONNECTIONS_MAX: usize = TOOLS_MAX + 32;
 #[derive(Debug)]
 pub enum Event {
     /// The connection is made. The endpoint has the address to which the host's name has resolved.
-    Up(Greeting, Endpoint),
+    /// `takes_timing` is `false` for an earlier version, which knows only the cluster's token.
+    Up { greeting: Greeting, endpoint: Endpoint, takes_timing: bool },
     /// A message. The receiver keeps the slot for as long as the message is queued.
     Message(FromRemote, Slot),
     /// A tool on the remote node speaks the node daemon's protocol on `stream`.
@@ -132,7 +133,11 @@ async fn run(
     let token_ms = if accepted.takes_timing { timing.connection_ms() } else { timing.token_ms };
     let token = Duration::from_millis(token_ms);
     let endpoint = resolved(&stream).unwrap_or_else(|| endpoint.clone());
-    events(Event::Up(accepted.greeting, endpoint.clone()));
+    events(Event::Up {
+        greeting: accepted.greeting,
+        endpoint: endpoint.clone(),
+        takes_timing: accepted.takes_timing,
+    });
     // Dropping the set ends the tools' connections together with this one.
     let mut tools = JoinSet::new();
     link_thread::exchange(stream.into(), token, outgoing, |frame, slot| match frame {

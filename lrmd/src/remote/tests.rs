@@ -68,7 +68,7 @@ impl Remote {
         let link =
             Link::dial(key_file, self.endpoint.clone(), hello, move |one| drop(sender.send(one)));
         let result = match events.recv().await.unwrap() {
-            Event::Up(greeting, _) => Ok(greeting.session),
+            Event::Up { greeting, .. } => Ok(greeting.session),
             Event::Down(error) => Err(error),
             other => panic!("{other:?}"),
         };
@@ -279,7 +279,7 @@ async fn a_connection_tells_the_address_to_which_the_name_has_resolved() {
     let named = Endpoint { host: "localhost".to_owned(), ..remote.endpoint.clone() };
     let key_file = remote.directory.path().join("key");
     let _link = Link::dial(key_file, named, hello, move |one| drop(sender.send(one)));
-    assert!(matches!(events.recv().await, Some(Event::Up(_, found)) if found == remote.endpoint));
+    assert!(matches!(events.recv().await, Some(Event::Up { endpoint: found, .. }) if found == remote.endpoint));
 }
 
 #[tokio::test]

@@ -40,6 +40,8 @@ pub enum Errand {
 #[allow(clippy::large_enum_variant, reason = "reports are most of them")]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LinkEvent {
+    /// Precedes `Up` if the node is of an earlier version, whose watchdog ignores `remote-token`.
+    IgnoresRemoteToken,
     Up(Greeting),
     Message(FromRemote),
     Down(LinkError),

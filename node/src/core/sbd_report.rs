@@ -208,13 +208,19 @@ fn is_guarantee_recorded(core: &NodeCore) -> bool {
 }
 
 /// Returns the token that the recorded guarantee allows for, of each remote node that this node routes.
-/// Such a guarantee contains the token twice for the lease, and twice for the end of the host.
+///
+/// Such a guarantee contains the token twice for the lease, and twice for the end of the host. A longer
+/// `remote-token` replaces one of the four. The current token is no guide, because it may have changed.
 fn allowed_by_remotes_ms(core: &NodeCore) -> impl Iterator<Item = u64> {
     core.store.records().values().filter_map(move |record| {
         let Watchdog { watchdog_ms, ends_after_ms, .. } = record.watchdog?;
         let rest_ms = ends_after_ms.saturating_sub(lease::length_ms(0, watchdog_ms));
-        let is_routed = core.remotes.is_routing(record.name.as_ref()?);
-        is_routed.then(|| report::allowed_token_ms(watchdog_ms, rest_ms) / 2)
+        // Round up, or an odd `remote-token` would make the result shorter than the token for good.
+        let tokens_ms = 2 * report::allowed_token_ms(watchdog_ms, rest_ms.saturating_add(1));
+        let name = record.name.as_ref()?;
+        let link = core.remotes.working_link(name)?;
+        let remote_ms = core.policy.remote_tokens.get(name).filter(|_| !link.ignores_remote_token);
+        Some((tokens_ms / 4).min(tokens_ms.saturating_sub(remote_ms.unwrap_or(0)) / 3))
     })
 }
 

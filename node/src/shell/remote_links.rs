@@ -140,9 +140,16 @@ impl RemoteLinks {
         let (sender, tools) = (self.sender.clone(), self.tools.clone());
         let addresses = self.addresses.clone();
         move |event| {
+            let pass = |event: LinkEvent, slot: Option<Slot>| {
+                let input = RemoteInput::Link { name: name.clone(), attempt, event };
+                drop(sender.send(Arrival::Input(input, slot)));
+            };
             let (event, slot) = match event {
-                Event::Up(greeting, endpoint) => {
+                Event::Up { greeting, endpoint, takes_timing } => {
                     addresses.save(&name, &endpoint);
+                    if !takes_timing {
+                        pass(LinkEvent::IgnoresRemoteToken, None);
+                    }
                     (LinkEvent::Up(greeting), None)
                 }
                 Event::Message(message, slot) => (LinkEvent::Message(message), Some(slot)),
@@ -151,8 +158,7 @@ impl RemoteLinks {
                     return drop(tools.send((RemoteUser { node: name.clone(), uid }, stream)));
                 }
             };
-            let input = RemoteInput::Link { name: name.clone(), attempt, event };
-            drop(sender.send(Arrival::Input(input, slot)));
+            pass(event, slot);
         }
     }
 
@@ -254,7 +260,8 @@ mod tests {
             ["far", "127.0.0.1"].map(|host| Endpoint { host: host.to_owned(), port: 3121 });
         let (name, session) = (NodeName::from("far"), Session(1));
         let greeting = Greeting { boot: BootId(7), session };
-        bind().event_handler(name.clone(), 1)(Event::Up(greeting, found.clone()));
+        let up = Event::Up { greeting, endpoint: found.clone(), takes_timing: true };
+        bind().event_handler(name.clone(), 1)(up);
 
         let mut links = bind();
         assert_eq!(links.addresses.choose(&name, Dial::Resume(session), named.clone()), found);

@@ -18,9 +18,9 @@ impl Remotes {
         self.connections.links.values().any(|link| link.lease_request.is_some())
     }
 
-    /// Returns `true` if this node has a working connection to the remote node `name`.
-    pub(in crate::core) fn is_routing(&self, name: &NodeName) -> bool {
-        self.connections.links.get(name).is_some_and(RemoteLink::is_up)
+    /// Returns this node's connection to the remote node `name`, if it works.
+    pub(in crate::core) fn working_link(&self, name: &NodeName) -> Option<&RemoteLink> {
+        self.connections.links.get(name).filter(|link| link.is_up())
     }
 
     /// Responds to the requests for leases. Only a node that is being fenced is refused.

@@ -77,6 +77,8 @@ pub(in crate::core) struct RemoteLink {
     pub(in crate::core) attempt: u64,
     /// The times that were last sent to the remote node.
     pub(in crate::core) timing: Timing,
+    /// `true` if the latest attempt has reached a node whose watchdog ignores `remote-token`.
+    pub(in crate::core) ignores_remote_token: bool,
     pub(super) is_leaving: bool,
     /// The newest join request, and its sender, which gets the reports.
     pub(in crate::core) joined_by: Option<(Authority, NodeId)>,
@@ -103,6 +105,7 @@ impl RemoteLink {
             endpoint,
             attempt: 0,
             timing: Timing::default(),
+            ignores_remote_token: false,
             is_leaving: false,
             joined_by: None,
             commander: None,

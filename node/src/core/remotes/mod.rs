@@ -179,7 +179,7 @@ impl Remotes {
         let (attempt, router) = (self.connections.next_attempt(), facts.name_of(facts.settings.me));
         let timing = facts.timing_of(&name);
         let Some(link) = self.connections.links.get_mut(&name) else { return };
-        (link.attempt, link.timing) = (attempt, timing);
+        (link.attempt, link.timing, link.ignores_remote_token) = (attempt, timing, false);
         let (token_ms, custom_timing) =
             (timing.token_ms, (!timing.is_only_token()).then_some(timing));
         let hello = Hello { name, router: router.into(), dial, token_ms, custom_timing };
@@ -215,6 +215,7 @@ impl Remotes {
                 link.is_leaving = true;
                 None
             }
+            LinkEvent::IgnoresRemoteToken => return link.ignores_remote_token = true,
             LinkEvent::Up(greeting) => {
                 link.connected(greeting);
                 self.send_terms(&name, out);

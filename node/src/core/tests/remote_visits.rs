@@ -209,13 +209,29 @@ fn a_router_tells_a_remote_node_without_a_remote_token_which_wait_the_log_has() 
 
 #[test]
 fn a_router_grants_leases_for_the_longest_token_that_the_recorded_guarantee_allows_for() {
-    for (ends_after_ms, silent_ms, limit_ms) in [
-        (16_500, 2_000, None),
-        (16_500, 2_001, Some(1_000)),
-        (52_500, 11_001, Some(10_000)),
-        (132_500, 30_000, None),
+    for (ends_after_ms, remote_token, is_earlier, silent_ms, limit_ms) in [
+        (16_500, None, false, 2_000, None),
+        (16_500, None, false, 2_001, Some(1_000)),
+        (52_500, None, false, 11_001, Some(10_000)),
+        (132_500, None, false, 30_000, None),
+        (135_500, Some("120s"), false, 2_001, Some(1_000)),
+        (135_501, Some("120001ms"), false, 2_001, Some(1_000)),
+        (222_500, Some("120s"), false, 31_000, None),
+        (132_500, Some("5s"), false, 31_000, None),
+        (132_500, Some("120s"), true, 31_000, None),
     ] {
-        let (cluster, router, _) = guarded_for(2, ends_after_ms);
+        let (mut cluster, router, _) = guarded_for(2, ends_after_ms);
+        if let Some(value) = remote_token {
+            let pair = format!("<nvpair id='far-token' name='remote-token' value='{value}'/>");
+            let meta = format!("<meta_attributes id='far-meta'>{pair}</meta_attributes>");
+            let far = format!("<resources><primitive id='far'>{meta}</primitive></resources>");
+            cluster.change(router, &far);
+            cluster.run(100);
+        }
+        if is_earlier {
+            let input = link_input(&cluster, router, LinkEvent::IgnoresRemoteToken);
+            cluster.input(router, input);
+        }
         let (core, mut reporter) = (cluster.core(router), SbdReporter::default());
         let view = core.view().number;
         let heard =
