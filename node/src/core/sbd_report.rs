@@ -189,6 +189,12 @@ pub fn watchdog_guarantee(guard: report::Protection, token_ms: u64) -> Input {
     Input::Guarded { watchdog_ms, ends_after_ms }
 }
 
+/// Returns the shortest timeout of the watchdogs in the log, those of remote nodes included. Each is
+/// fed only while a partition has quorum.
+pub fn shortest_watchdog_ms(core: &NodeCore) -> Option<u64> {
+    core.store.records().values().filter_map(|record| Some(record.watchdog?.watchdog_ms)).min()
+}
+
 /// Returns the guarantee that the log has for this boot.
 fn recorded_guarantee(core: &NodeCore) -> Option<Watchdog> {
     let (me, boot) = (core.settings().me, core.settings().boot);

@@ -11,6 +11,7 @@ use model::{NodeId, Paths, View};
 use tokio::sync::mpsc;
 
 use crate::core::host_facts::{ConfSummary, HostFacts, Links, NeededVoters};
+use crate::core::sbd_report::shortest_watchdog_ms;
 use crate::core::{Input, NodeCore};
 
 use super::absent::{AbsentNode, PcsdProbes, PcsdReport};
@@ -135,7 +136,7 @@ impl Network {
         let own = self.own_addresses();
         self.peers.listen_on(&own);
         self.update_addresses(core.view());
-        self.device.follow_timeouts(&self.heartbeats);
+        self.device.follow_timeouts(&self.heartbeats, shortest_watchdog_ms(core));
         let doubted = core.doubted_nodes();
         let nodes = core.settings().nodelist.iter();
         let absent = nodes.filter(|(node, _)| !core.view().members.contains_key(node));

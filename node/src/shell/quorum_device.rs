@@ -16,8 +16,10 @@ pub(super) struct QuorumDevice {
     me: NodeId,
     paths: Paths,
     settings: Option<Settings>,
-    /// The timeout of the watchdog, if nothing else makes sbd reset this host.
+    /// The shortest timeout of a watchdog that resets any host unless the vote comes.
     watchdog_ms: Option<u64>,
+    /// The shortest such timeout that the log has.
+    recorded_ms: Option<u64>,
     /// The latest view, for a device that is added later.
     question: Option<DeviceQuestion>,
     client: Option<qdevice::Handle>,
@@ -33,6 +35,7 @@ impl QuorumDevice {
             paths: paths.clone(),
             settings: None,
             watchdog_ms: None,
+            recorded_ms: None,
             question: None,
             client: None,
             notice_sender,
@@ -43,14 +46,15 @@ impl QuorumDevice {
     /// Adds, changes or removes the device as `conf` says.
     pub(super) fn configure(&mut self, conf: &Conf, heartbeats: &Heartbeats) {
         self.settings = Settings::new(conf, self.me, heartbeats.token_ms());
-        self.watchdog_ms = watchdog_ms(&self.paths);
+        self.watchdog_ms = watchdog_ms(&self.paths, self.recorded_ms);
         self.apply(heartbeats);
     }
 
-    /// Adapts the client's times if the token timeout or the watchdog has changed.
-    pub(super) fn follow_timeouts(&mut self, heartbeats: &Heartbeats) {
+    /// Adapts the client's times if the token timeout or a watchdog has changed.
+    pub(super) fn follow_timeouts(&mut self, heartbeats: &Heartbeats, recorded_ms: Option<u64>) {
+        self.recorded_ms = recorded_ms;
         let Some(settings) = &mut self.settings else { return };
-        let current = (heartbeats.token_ms(), watchdog_ms(&self.paths));
+        let current = (heartbeats.token_ms(), watchdog_ms(&self.paths, recorded_ms));
         if (settings.token_ms, self.watchdog_ms) != current {
             (settings.token_ms, self.watchdog_ms) = current;
             self.apply(heartbeats);
@@ -126,9 +130,10 @@ impl QuorumDevice {
     }
 }
 
-fn watchdog_ms(paths: &Paths) -> Option<u64> {
-    match report::guard(paths)? {
-        Protection::Watchdog { seconds, .. } => Some(u64::from(seconds) * 1_000),
-        Protection::Disks => None,
-    }
+fn watchdog_ms(paths: &Paths, recorded_ms: Option<u64>) -> Option<u64> {
+    let own_ms = match report::guard(paths) {
+        Some(Protection::Watchdog { seconds, .. }) => Some(u64::from(seconds) * 1_000),
+        Some(Protection::Disks) | None => None,
+    };
+    own_ms.into_iter().chain(recorded_ms).min()
 }

@@ -35,7 +35,7 @@ pub struct Settings {
     pub config_version: u64,
     pub token_ms: u64,
     pub device: DeviceSettings,
-    /// The timeout of the watchdog, if only a watchdog fences this host.
+    /// The shortest timeout of a watchdog that resets any host unless the vote comes.
     pub watchdog_ms: Option<u64>,
 }
 
@@ -64,7 +64,7 @@ impl Settings {
         })
     }
 
-    /// Shortens the times for a host that only a watchdog fences. sbd gets no report while a view
+    /// Shortens the times if only a watchdog fences some host. sbd gets no report while a view
     /// waits for the vote, so the vote must come well within the watchdog's timeout.
     #[must_use]
     pub fn with_watchdog(mut self, watchdog_ms: u64) -> Self {

@@ -12,7 +12,7 @@ use model::{BootId, ExecutorId, ExecutorReport, Incarnation, Monotonic, NodeId};
 use stonithd::core::State;
 
 use crate::core::message::{Action, FeedQuery, FenceParams, Outcome, PeerMessage, RemoteMessage};
-use crate::core::sbd_report::SbdReporter;
+use crate::core::sbd_report::{SbdReporter, shortest_watchdog_ms};
 use crate::core::testing::{Cluster, FENCED};
 use crate::core::{Errand, Input, LinkEvent, Output, RemoteInput, RemoteOutput};
 
@@ -243,6 +243,14 @@ fn a_router_grants_leases_for_the_longest_token_that_the_recorded_guarantee_allo
         reporter.report(Duration::from_secs(65), core, false, Some(silence));
         assert_eq!(reporter.may_grant(), limit_ms.is_none(), "after {silent_ms} ms");
         assert_eq!(reporter.token_limit_ms(), limit_ms, "after {silent_ms} ms");
+    }
+}
+
+#[test]
+fn the_watchdog_of_a_remote_node_limits_the_wait_for_a_vote_on_every_member() {
+    let (cluster, router, other) = guarded(2);
+    for node in [router, other] {
+        assert_eq!(shortest_watchdog_ms(cluster.core(node)), Some(5_000));
     }
 }
 
