@@ -149,7 +149,10 @@ mod tests {
         let hello = Hello { name, router, dial, token_ms: 60_000, custom_timing: None };
         let _link = Link::dial(key_file, endpoint, hello, move |one| drop(sender.send(one)));
         let event = events.recv().await;
-        assert!(matches!(&event, Some(Event::Up { greeting: one, .. }) if one.boot == BootId(7)), "{event:?}");
+        assert!(
+            matches!(&event, Some(Event::Up { greeting: one, .. }) if one.boot == BootId(7)),
+            "{event:?}"
+        );
 
         relieve(&paths).await;
         TcpListener::bind(address).await.unwrap();

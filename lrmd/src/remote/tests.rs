@@ -279,7 +279,9 @@ async fn a_connection_tells_the_address_to_which_the_name_has_resolved() {
     let named = Endpoint { host: "localhost".to_owned(), ..remote.endpoint.clone() };
     let key_file = remote.directory.path().join("key");
     let _link = Link::dial(key_file, named, hello, move |one| drop(sender.send(one)));
-    assert!(matches!(events.recv().await, Some(Event::Up { endpoint: found, .. }) if found == remote.endpoint));
+    assert!(
+        matches!(events.recv().await, Some(Event::Up { endpoint: found, .. }) if found == remote.endpoint)
+    );
 }
 
 #[tokio::test]
