@@ -25,9 +25,19 @@ fn connecting() -> (Cluster, NodeId, NodeId) {
 }
 
 fn connecting_among(nodes: u32) -> (Cluster, NodeId, NodeId) {
+    connecting_with(nodes, None)
+}
+
+fn connecting_with(nodes: u32, remote_token: Option<&str>) -> (Cluster, NodeId, NodeId) {
     let mut cluster = Cluster::with(nodes, FENCED, &[]);
     let (dc, other) = (cluster.dc(), cluster.follower());
-    let far = "<primitive id='far' class='ocf' provider='pacemaker' type='remote'/>";
+    let meta = remote_token.map_or_else(String::new, |value| {
+        let pair = format!("<nvpair id='far-token' name='remote-token' value='{value}'/>");
+        format!("<meta_attributes id='far-meta'>{pair}</meta_attributes>")
+    });
+    let far = format!(
+        "<primitive id='far' class='ocf' provider='pacemaker' type='remote'>{meta}</primitive>"
+    );
     cluster.change(dc, &format!("<resources>{far}</resources>"));
     cluster.run(1_000);
     let endpoint = Endpoint { host: "far".to_owned(), port: 3121 };
@@ -43,11 +53,15 @@ fn link_input(cluster: &Cluster, router: NodeId, event: LinkEvent) -> Input {
 
 /// Returns a cluster whose log has the watchdog of `far`, its router and another node.
 fn guarded(nodes: u32) -> (Cluster, NodeId, NodeId) {
-    guarded_for(nodes, 16_500)
+    guarded_for(nodes, 16_500, None)
 }
 
-fn guarded_for(nodes: u32, ends_after_ms: u64) -> (Cluster, NodeId, NodeId) {
-    let (mut cluster, router, other) = connecting_among(nodes);
+fn guarded_for(
+    nodes: u32,
+    ends_after_ms: u64,
+    remote_token: Option<&str>,
+) -> (Cluster, NodeId, NodeId) {
+    let (mut cluster, router, other) = connecting_with(nodes, remote_token);
     let up = link_input(&cluster, router, LinkEvent::Up(GREETING));
     cluster.input(router, up);
     let (authority, _) = cluster.core(router).remotes.links()["far"].joined_by.unwrap();
@@ -220,14 +234,7 @@ fn a_router_grants_leases_for_the_longest_token_that_the_recorded_guarantee_allo
         (132_500, Some("5s"), false, 31_000, None),
         (132_500, Some("120s"), true, 31_000, None),
     ] {
-        let (mut cluster, router, _) = guarded_for(2, ends_after_ms);
-        if let Some(value) = remote_token {
-            let pair = format!("<nvpair id='far-token' name='remote-token' value='{value}'/>");
-            let meta = format!("<meta_attributes id='far-meta'>{pair}</meta_attributes>");
-            let far = format!("<resources><primitive id='far'>{meta}</primitive></resources>");
-            cluster.change(router, &far);
-            cluster.run(100);
-        }
+        let (mut cluster, router, _) = guarded_for(2, ends_after_ms, remote_token);
         if is_earlier {
             let input = link_input(&cluster, router, LinkEvent::IgnoresRemoteToken);
             cluster.input(router, input);
