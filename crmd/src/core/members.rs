@@ -32,6 +32,10 @@ impl Controller {
         let quorate = self.nodes.view().quorate;
         self.step_down();
         let same_term = self.mandate.begin(now.monotonic, duty, (generation, term), quorate);
+        if self.ignores_missing_quorum() {
+            // Under any other policy, the executors refuse a delayed start for lack of quorum.
+            self.mandate.outrank_earlier_views(self.nodes.view().number);
+        }
         if !same_term || duty != Duty::Dc {
             // Forget uncommitted proposals to the replicated log. They can still be committed only
             // if this node remains the DC in the same Raft term.

@@ -43,6 +43,16 @@ impl Mandate {
         same_term
     }
 
+    /// Advances the sequence number to a range that belongs to the view with this number.
+    ///
+    /// A coordinator shares its term with the DC or coordinator of an earlier view. Its join request
+    /// must outrank their commands, or a delayed start could run after the history was reported.
+    pub(in crate::core) fn outrank_earlier_views(&mut self, view: u64) {
+        // The limit leaves room for the commands that follow.
+        let first = view.min(u64::from(u32::MAX >> 1)) << 32;
+        self.next.sequence = self.next.sequence.max(first);
+    }
+
     /// Records that no term between `previous` and `term` has had a DC. This has no effect once
     /// `term` has begun, because the DC may have started resources without listing them.
     pub(in crate::core) fn note_vacancy(

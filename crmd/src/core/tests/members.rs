@@ -381,6 +381,26 @@ fn a_follower_requests_a_snapshot_after_a_missed_update() {
 }
 
 #[test]
+fn if_quorum_is_ignored_a_coordinator_outranks_the_commands_of_earlier_views() {
+    let mut world = World::formed();
+    let policy = "<nvpair id=\"nq\" name=\"no-quorum-policy\" value=\"ignore\"/><nvpair id=\"o1\"";
+    let config = crate::core::testing::CONFIG.replace("<nvpair id=\"o1\"", policy);
+    world.handle(Event::Config(std::sync::Arc::new(cib::parse(&config).unwrap())));
+    world.advance(10);
+    world.log = false;
+    world.set_view(&[1], false);
+    world.effects.clear();
+    let (generation, term) = (Generation(1), Term(1));
+    world.handle(Event::TakeOver { duty: Duty::Coordinator, generation, term });
+    let join = world.effects.iter().find_map(|effect| match effect {
+        Effect::Executor { command: ExecutorCommand::Join { authority }, .. } => Some(*authority),
+        _ => None,
+    });
+    let sequence = world.controller.nodes.view().number << 32;
+    assert_eq!(join, Some(model::Authority { generation, term, sequence }));
+}
+
+#[test]
 fn a_command_with_a_stale_sequence_number_is_resent_with_a_higher_one() {
     let mut world = World::formed();
     world.graphs.push_back(graph(&operation(1, "stop", 2, 0, &[])));
