@@ -140,6 +140,18 @@ impl Client {
         }
     }
 
+    /// Lets a queued end of maintenance mode overtake a cleanup that has failed. The cleanup may wait
+    /// for an unreachable member, which is not fenced in maintenance mode.
+    fn cleanup_failed(&mut self) {
+        let end = AdminRequest::Maintenance(false);
+        if self.todo.front() == Some(&AdminRequest::Cleanup)
+            && let Some(index) = self.todo.iter().position(|request| *request == end)
+        {
+            self.todo.remove(index);
+            self.todo.push_front(end);
+        }
+    }
+
     /// Queues the requests that delete a removed node from the CIB.
     pub(crate) fn forget_node(&mut self, node: NodeId) {
         let paths = ["configuration/nodes/node", "status/node_state"];
@@ -310,6 +322,9 @@ impl World {
             self.ticket_changed(node, change, outcome);
         }
         self.command_responded(node, &admin_request, outcome.code == ExitCode::Ok);
+        if admin_request == AdminRequest::Cleanup && outcome.code != ExitCode::Ok {
+            self.client.cleanup_failed();
+        }
         // A cleanup without quorum does not reach the other nodes.
         let has_quorum = self.host(node).core.as_ref().is_some_and(|one| one.core.view().quorate);
         if outcome.code != ExitCode::Ok || (admin_request == AdminRequest::Cleanup && !has_quorum) {
@@ -402,4 +417,22 @@ impl World {
 fn score(node: NodeId, score: u32) -> SetAttribute {
     let (name, value) = (SCORE.to_owned(), Some(score.to_string()));
     SetAttribute { node, set: None, name, value, dampening_ms: None, private: false }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{AdminRequest, Client};
+
+    #[test]
+    fn the_end_of_maintenance_overtakes_a_failed_cleanup() {
+        let (enable, end) = (AdminRequest::Enabled("a", true), AdminRequest::Maintenance(false));
+        let mut client = Client::default();
+        client.clean_up();
+        client.enqueue(enable.clone());
+        client.cleanup_failed();
+        assert_eq!(client.todo, [AdminRequest::Cleanup, enable.clone()]);
+        client.enqueue(end.clone());
+        client.cleanup_failed();
+        assert_eq!(client.todo, [end, AdminRequest::Cleanup, enable]);
+    }
 }
