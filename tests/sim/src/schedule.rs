@@ -264,8 +264,7 @@ impl World {
         let hangs_empty = host.active.iter().all(is_device)
             && host.hang.is_some_and(|(_, since)| now - since >= deadlines::EMPTY_NODE_MS);
         if hangs_empty || (host.powered && host.cut_off_at.is_some_and(is_overdue)) {
-            self.causes.mark_affected(node);
-            self.causes.note_failure();
+            self.causes.note_reboot(now, node);
             self.reset(node, "the operator reboots it");
             if !hangs_empty {
                 self.reboot_dependents(node);

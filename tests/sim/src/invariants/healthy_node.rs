@@ -202,6 +202,16 @@ impl Causes {
         self.split.as_mut().filter(|_| self.has_settled && self.harms.len() == 1)
     }
 
+    /// Records that the operator reboots `node`. If it has rejoined after an even split, the device
+    /// must decide again, so the time for its decision starts again.
+    pub(crate) fn note_reboot(&mut self, now: u64, node: NodeId) {
+        self.mark_affected(node);
+        self.note_failure();
+        if let Some(split) = self.only_split().filter(|_| !REMOTES.contains(&node)) {
+            split.at = now;
+        }
+    }
+
     /// Records a fault that can make another fencing necessary.
     pub(crate) fn note_failure(&mut self) {
         self.faults += 1;
@@ -385,7 +395,7 @@ impl Causes {
 mod tests {
     use model::NodeId;
 
-    use super::{Causes, Harm};
+    use super::{Causes, Harm, Split};
 
     const N1: NodeId = NodeId(1);
     const N2: NodeId = NodeId(2);
@@ -426,6 +436,17 @@ mod tests {
             causes.note_agent(N3, N1, &[N1], true);
             assert_eq!(causes.check_fencing(N1).is_ok(), is_permitted);
         }
+    }
+
+    #[test]
+    fn a_reboot_after_a_split_restarts_the_time_for_the_decision_and_keeps_the_loser() {
+        let mut causes = Causes::default();
+        causes.settle(true);
+        causes.note(6_000, N2, Harm::Serious);
+        causes.note_split(Split { loser: Some(N2), ..Split::new(&[N2], 6_000) });
+        causes.note_reboot(25_000, N2);
+        let split = causes.only_split().map(|split| (split.at, split.loser));
+        assert_eq!(split, Some((25_000, Some(N2))));
     }
 
     #[test]
