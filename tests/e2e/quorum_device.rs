@@ -273,7 +273,8 @@ fn watchdogs(world: &mut World) -> TestResult {
     ensure(!history.contains("stop"), || format!("a change has stopped the resource:\n{history}"))
 }
 
-/// The new token exceeds the watchdog's timeout, and ser2 fails before ser1 may rely on it.
+/// The new token exceeds the watchdog's timeout, and ser2 fails before ser1 may rely on it. The
+/// survivor's daemon then restarts, and cannot wait a whole token for ser2.
 fn raised_token(world: &mut World) -> TestResult {
     world.cluster.set_up_with("shop", 2, "")?;
     world.run_ok(1, "touch /var/lib/watchdog")?;
@@ -293,6 +294,9 @@ fn raised_token(world: &mut World) -> TestResult {
     world.until_output(0, "pcs status", &[GRANTED])?;
     world.run_ok(0, "pcs cluster config update totem token=15000")?;
     world.crash(1)?;
+    world.wait_started_on(0, "one", 0)?;
+    ensure(world.host(0).kill(&World::role("node"))? == 1, || "no daemon was killed".into())?;
+    world.until_output(0, "pcs status", &[GRANTED])?;
     world.wait_started_on(0, "one", 0)?;
     ensure(world.host(0).is_up(), || "ser1 was reset".to_owned())?;
     world.check_never_active_twice()

@@ -127,6 +127,8 @@ pub enum Event {
     WaitForAllSatisfied,
     /// The previous daemon had quorum a moment ago, and did not leave.
     Restarted,
+    /// Follows `Restarted` if this node was the only member of that daemon's last view.
+    WasAlone,
     /// The local state of the replicated log has changed.
     Log(Box<LogClaim>),
     /// The quorum device has answered [`Effect::AskDevice`], or has changed its vote.

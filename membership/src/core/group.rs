@@ -46,9 +46,6 @@ const HOLD_MS_WITHOUT_QUORUM: u64 = 3_000;
 /// The maximum time that a leaving node waits for its peers to install a view without it.
 const LEAVE_MS_MAX: u64 = 400;
 
-/// The minimum time that a starting node waits for peers before it forms a one-node membership.
-const SEARCH_MS_MIN: u64 = 1_000;
-
 /// The membership state machine of one node.
 #[derive(Clone, Debug)]
 pub struct Group {
@@ -92,6 +89,8 @@ pub struct Group {
     next_beat: Monotonic,
     /// The start of the search for peers. A pause before the first view postpones it.
     started: Monotonic,
+    /// See [`Event::WasAlone`].
+    was_alone: bool,
     leaving_since: Option<Monotonic>,
     left: bool,
     stuck: bool,
@@ -150,6 +149,7 @@ impl Group {
             wake_at: None,
             next_beat: now,
             started: now,
+            was_alone: false,
             leaving_since: None,
             left: false,
             stuck: false,
@@ -198,6 +198,7 @@ impl Group {
                 self.has_changes = true;
             }
             Event::Restarted => (self.history.is_resuming, self.has_changes) = (true, true),
+            Event::WasAlone => self.resume_alone(),
             Event::Log(claim) => {
                 self.log = Some(*claim);
                 self.has_changes = true;
@@ -593,23 +594,11 @@ impl Group {
             return false;
         }
         self.disputed_since = None;
+        self.await_full_search(now, ids.len(), out);
         self.listen_if_given_up(now, &ids, out);
         self.hold_fencing(now, &ids, out);
         self.install(now, ViewStamp { number, digest, members: ids }, members, out);
         true
-    }
-
-    /// Returns `true` if this node has just started and must keep waiting for peers before it forms
-    /// a view alone.
-    fn is_waiting_for_peers(&self, now: Monotonic, members: usize) -> bool {
-        self.installed.is_none()
-            && members == 1
-            && !self.peers.is_empty()
-            && now < self.search_ends()
-    }
-
-    fn search_ends(&self) -> Monotonic {
-        self.started + self.conf.token_ms.max(SEARCH_MS_MIN)
     }
 
     fn member(&self, id: NodeId) -> Option<Member> {
@@ -771,6 +760,7 @@ mod choice;
 mod deadline;
 mod fingerprint;
 mod outdated;
+mod search;
 #[cfg(test)]
 #[allow(clippy::wildcard_enum_match_arm, reason = "a story looks for one effect among many")]
 mod simulation;

@@ -129,6 +129,7 @@ enum Command {
     Leave,
     WaitForAllSatisfied,
     Restarted,
+    WasAlone,
     Log(Box<LogClaim>),
     Device(DeviceAnswer, Option<Duration>),
     ExpectedVotes(u32),
@@ -308,6 +309,11 @@ impl Handle {
     /// Reports that the previous daemon had quorum a moment ago.
     pub fn restarted(&self) {
         self.send(Command::Restarted);
+    }
+
+    /// Reports that the previous daemon had that quorum as the only member.
+    pub fn was_alone(&self) {
+        self.send(Command::WasAlone);
     }
 
     /// Reports what this node knows about the replicated log.

@@ -464,6 +464,7 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
                 Ok(Command::Leave) => self.handle_event(Event::LeaveRequested),
                 Ok(Command::WaitForAllSatisfied) => self.handle_event(Event::WaitForAllSatisfied),
                 Ok(Command::Restarted) => self.handle_event(Event::Restarted),
+                Ok(Command::WasAlone) => self.handle_event(Event::WasAlone),
                 Ok(Command::Log(claim)) => self.handle_event(Event::Log(claim)),
                 Ok(Command::Device(answer, end)) => self.device_answered(answer, end),
                 Ok(Command::ExpectedVotes(votes)) => self.handle_event(Event::ExpectedVotes(votes)),

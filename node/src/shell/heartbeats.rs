@@ -179,9 +179,12 @@ impl Heartbeats {
         self.handle.addresses(node)
     }
 
-    /// Reports that the previous daemon had quorum a moment ago.
-    pub(super) fn restarted(&self) {
+    /// Reports that the previous daemon had quorum a moment ago, and whether it was the only member.
+    pub(super) fn restarted(&self, was_alone: bool) {
         self.handle.restarted();
+        if was_alone {
+            self.handle.was_alone();
+        }
     }
 
     /// Marks `wait_for_all` as satisfied.

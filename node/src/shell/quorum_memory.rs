@@ -5,7 +5,7 @@
 //! for that peer and stop its own resources.
 
 use std::collections::BTreeSet;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use model::{Paths, ResourceId};
 use nix::time::{ClockId, clock_gettime};
@@ -17,6 +17,8 @@ use crate::core::QUORUM_MEMORY_MS;
 pub(super) struct QuorumMemory {
     /// The file with the last time at which this node had quorum.
     quorum: PathBuf,
+    /// The same, while this node is the only member.
+    alone: PathBuf,
     left_running: PathBuf,
     executor: lrmd::Paths,
 }
@@ -25,6 +27,7 @@ impl QuorumMemory {
     pub(super) fn new(paths: &Paths) -> Self {
         Self {
             quorum: paths.run_dir().join("quorum"),
+            alone: paths.run_dir().join("quorum-alone"),
             left_running: paths.left_running_file(),
             executor: lrmd::Paths { run: paths.run_dir(), ..lrmd::Paths::default() },
         }
@@ -32,9 +35,12 @@ impl QuorumMemory {
 
     /// Returns `true` if the previous daemon had quorum recently and did not leave gracefully.
     pub(super) fn is_recent(&self) -> bool {
-        let noted =
-            std::fs::read_to_string(&self.quorum).ok().and_then(|text| text.parse::<u64>().ok());
-        noted.zip(since_boot_ms()).is_some_and(|(then, now)| now.abs_diff(then) <= QUORUM_MEMORY_MS)
+        has_recent_time(&self.quorum)
+    }
+
+    /// Returns `true` if the previous daemon last had that quorum as the only member.
+    pub(super) fn was_alone(&self) -> bool {
+        has_recent_time(&self.alone)
     }
 
     fn met_file(&self) -> PathBuf {
@@ -83,18 +89,26 @@ impl QuorumMemory {
         }
     }
 
-    /// Records whether this node has quorum now.
-    pub(super) fn note(&self, has_quorum: bool) {
-        // Ignore errors. Without the file, a restarted daemon waits for its peer, which is safe.
-        let _noted = match since_boot_ms().filter(|_| has_quorum) {
-            Some(now) => exec::files::replace(
-                &self.quorum,
-                now.to_string().as_bytes(),
-                exec::files::FileOptions::RUNTIME,
-            ),
-            None => std::fs::remove_file(&self.quorum),
-        };
+    /// Records whether this node has quorum now, in a view with this number of members.
+    pub(super) fn note(&self, has_quorum: bool, members: usize) {
+        let files = [(&self.alone, has_quorum && members == 1), (&self.quorum, has_quorum)];
+        for (path, applies) in files {
+            // Ignore errors. Without the file, a restarted daemon waits for its peer, which is safe.
+            let _noted = match since_boot_ms().filter(|_| applies) {
+                Some(now) => exec::files::replace(
+                    path,
+                    now.to_string().as_bytes(),
+                    exec::files::FileOptions::RUNTIME,
+                ),
+                None => std::fs::remove_file(path),
+            };
+        }
     }
+}
+
+fn has_recent_time(path: &Path) -> bool {
+    let noted = std::fs::read_to_string(path).ok().and_then(|text| text.parse::<u64>().ok());
+    noted.zip(since_boot_ms()).is_some_and(|(then, now)| now.abs_diff(then) <= QUORUM_MEMORY_MS)
 }
 
 fn since_boot_ms() -> Option<u64> {
@@ -125,10 +139,12 @@ mod tests {
     fn only_a_recent_quorum_is_remembered() {
         let root = tempfile::tempdir().unwrap();
         let memory = QuorumMemory::new(&Paths::under(Some(root.path().into())));
-        memory.note(true);
-        assert!(memory.is_recent());
-        memory.note(false);
-        assert!(!memory.is_recent());
+        memory.note(true, 1);
+        assert!(memory.is_recent() && memory.was_alone());
+        memory.note(true, 2);
+        assert!(memory.is_recent() && !memory.was_alone());
+        memory.note(false, 1);
+        assert!(!memory.is_recent() && !memory.was_alone());
         std::fs::write(&memory.quorum, "0").unwrap();
         assert_eq!(memory.is_recent(), since_boot_ms().unwrap() <= QUORUM_MEMORY_MS);
     }

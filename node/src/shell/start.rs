@@ -304,7 +304,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
         });
     quorum_memory.forget_left_running();
     if is_written && is_restarting {
-        heartbeats.restarted();
+        heartbeats.restarted(quorum_memory.was_alone());
         if conf.nodes.len() == 2 {
             heartbeats.wait_for_all_satisfied();
         }

@@ -114,7 +114,7 @@ impl Storage {
     pub(super) fn save_quorum(&self, core: &NodeCore) {
         // Keep the value that the previous daemon saved until the first membership is known.
         if !core.view().members.is_empty() {
-            self.quorum_memory.note(core.view().quorate);
+            self.quorum_memory.note(core.view().quorate, core.view().members.len());
         }
     }
 
@@ -132,7 +132,7 @@ impl Storage {
 
     /// Discards the saved leases and quorum state. They are only meant for a restart after a crash.
     pub(super) fn discard_restart_state(&self) {
-        self.quorum_memory.note(false);
+        self.quorum_memory.note(false, 0);
         self.tickets.discard_leases();
     }
 

@@ -131,6 +131,9 @@ impl World {
         let is_recent = |(then, at)| then == boot && now - at <= node::core::QUORUM_MEMORY_MS;
         if self.host(node).had_quorum.is_some_and(is_recent) {
             self.group_event(node, Event::Restarted);
+            if self.host(node).last_members == 1 {
+                self.group_event(node, Event::WasAlone);
+            }
             if conf.nodes.len() == 2 {
                 self.group_event(node, Event::WaitForAllSatisfied);
             }
@@ -192,8 +195,9 @@ impl World {
         let pause = if now < daemon.worked_at + BUSY_MS { BUSY_TICK_MS } else { IDLE_TICK_MS };
         let view = daemon.core.view();
         if !view.members.is_empty() {
-            let quorate = view.quorate;
+            let (quorate, members) = (view.quorate, view.members.len());
             let host = self.host(node);
+            host.last_members = members;
             host.had_quorum = quorate.then_some((host.boot, now));
         }
         self.after(pause + late, SimEvent::DaemonTick { node, life });

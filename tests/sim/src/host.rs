@@ -96,6 +96,8 @@ pub(crate) struct Host {
     pub(crate) kept_revocations: String,
     /// The boot id and time at which the node daemon last had quorum.
     pub(crate) had_quorum: Option<(model::BootId, u64)>,
+    /// The number of members at that time.
+    pub(crate) last_members: usize,
     pub(crate) incarnation: u64,
     pub(crate) last_view: u64,
     pub(crate) core: Option<DaemonInstance>,
@@ -315,6 +317,7 @@ impl Host {
             kept_leases: Default::default(),
             kept_revocations: String::new(),
             had_quorum: None,
+            last_members: 0,
             incarnation: 0,
             last_view: 0,
             core: None,
