@@ -1,6 +1,8 @@
 //! The event loop's interface to the client of the quorum device, whose thread starts once
 //! corosync.conf has a device.
 
+use std::path::PathBuf;
+
 use corosync_conf::Conf;
 use crmd::core::journal::{DeviceEvent, JournalEvent};
 use model::quorum_device::{DeviceQuestion, DeviceStatus, DeviceVote};
@@ -48,6 +50,14 @@ impl QuorumDevice {
         self.settings = Settings::new(conf, self.me, heartbeats.token_ms());
         self.watchdog_ms = watchdog_ms(&self.paths, self.recorded_ms);
         self.apply(heartbeats);
+        if self.settings.is_none() {
+            let _was_absent = std::fs::remove_file(self.key_copy());
+        }
+    }
+
+    /// Returns the file that keeps the node's key for the next daemon of this boot.
+    fn key_copy(&self) -> PathBuf {
+        self.paths.run_dir().join("qdevice-credentials")
     }
 
     /// Adapts the client's times if the token timeout or a watchdog has changed.
@@ -66,7 +76,8 @@ impl QuorumDevice {
             let started = heartbeats.device_answers().and_then(|on_answer| {
                 let (certificates, notices) =
                     (self.paths.qdevice_nssdb(), self.notice_sender.clone());
-                qdevice::Handle::spawn(certificates, on_answer, notices, heartbeats.stuck())
+                let copy = self.key_copy();
+                qdevice::Handle::spawn(certificates, copy, on_answer, notices, heartbeats.stuck())
             });
             match started {
                 Ok(client) => self.client = Some(client),

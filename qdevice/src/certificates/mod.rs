@@ -4,6 +4,7 @@
 //! and back without new certificates. NSS's own tools read and write the database. All functions
 //! block, and `db` is the directory of the database.
 
+mod export;
 mod pkcs12;
 mod tools;
 mod x509;
@@ -16,10 +17,11 @@ use std::sync::Arc;
 
 use exec::files::{self, FileOptions, Owner};
 use model::WallTime;
+use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::sign::CertifiedKey;
 
+use self::export::Export;
 pub use self::tools::check_tools;
 use self::tools::{PASSWORD_FILE, Tool};
 pub(crate) use self::x509::Summary;
@@ -189,27 +191,22 @@ pub fn destroy(db: &Path) -> Result<(), CertificateError> {
 
 /// Reads the trusted CA certificates, and the node's certificate and key if it has them.
 pub fn load(db: &Path) -> Result<Credentials, CertificateError> {
-    let nicknames = nicknames(db)?;
-    let pem = authorities(db, &nicknames)?;
-    let authorities = CertificateDer::pem_slice_iter(&pem).filter_map(Result::ok).collect();
-    if !has_identity(&nicknames) {
-        return Ok(Credentials { authorities, identity: None });
+    Export::of(db)?.credentials()
+}
+
+/// Like [`load`], but reads the file `copy` if it was made from the same contents, and writes it
+/// otherwise. An export takes seconds, which a watchdog may not allow a daemon that restarts.
+pub(crate) fn load_with_copy(db: &Path, copy: &Path) -> Result<Credentials, CertificateError> {
+    let fingerprint = fingerprint(db);
+    let saved = fs::read(copy).ok().and_then(|bytes| Export::decode(&bytes, &fingerprint));
+    if let Some(credentials) = saved.and_then(|export| export.credentials().ok()) {
+        return Ok(credentials);
     }
-    let options = ["-W", pkcs12::PASSWORD, "-c", "AES-256-CBC", "-C", "NONE"];
-    let invalid = || CertificateError::Invalid { what: "the node's certificate or key" };
-    let contents = pkcs12::read(&export_identity(db, &options)?).ok_or_else(invalid)?;
-    let provider = rustls::crypto::ring::default_provider();
-    // After a renewal, the nickname has several certificates. The newest one with a key is used.
-    let mut certificates: Vec<_> =
-        contents.certificates.into_iter().map(CertificateDer::from).collect();
-    certificates.sort_by_key(|der| std::cmp::Reverse(Summary::of(der).map(|it| it.not_before)));
-    let identity = certificates.iter().find_map(|der| {
-        contents.keys.iter().find_map(|key| {
-            let key = PrivateKeyDer::Pkcs8(key.clone().into());
-            CertifiedKey::from_der(vec![der.clone()], key, &provider).ok()
-        })
-    });
-    Ok(Credentials { authorities, identity: Some(Arc::new(identity.ok_or_else(invalid)?)) })
+    let _was_absent = fs::remove_file(copy);
+    let export = Export::of(db)?;
+    // Without the copy, the next daemon exports the key again.
+    let _saved = files::replace(copy, &export.encode(&fingerprint), FileOptions::RUNTIME);
+    export.credentials()
 }
 
 /// Returns the nickname of each certificate with its trust flags for TLS.

@@ -45,7 +45,13 @@ fn a_certificate_is_requested_on_one_node_and_reaches_the_others() {
     import(&second, &pkcs12).unwrap();
     assert!(matches!(initialize(&second, b"garbage"), Err(CertificateError::Invalid { .. })));
     let before = fingerprint(&second);
-    let credentials = load(&second).unwrap();
+    let copy = root.path().join("copy");
+    load_with_copy(&second, &copy).unwrap();
+    let saved = fs::metadata(&copy).unwrap();
+    assert_eq!(saved.permissions().mode() & 0o777, 0o600);
+    let credentials = load_with_copy(&second, &copy).unwrap();
+    let is_reused = fs::metadata(&copy).unwrap().modified().unwrap() == saved.modified().unwrap();
+    assert!(is_reused);
     assert_eq!(fingerprint(&second), before);
     assert_eq!(credentials.cluster_name().as_deref(), Some(name));
     let days =
@@ -58,7 +64,11 @@ fn a_certificate_is_requested_on_one_node_and_reaches_the_others() {
 
     initialize(&second, &ca).unwrap();
     assert!(matches!(export(&second), Err(CertificateError::NoIdentity { .. })));
+    assert_eq!(load_with_copy(&second, &copy).unwrap().cluster_name(), None);
+    fs::write(&copy, "garbage").unwrap();
+    assert_eq!(load_with_copy(&second, &copy).unwrap().authorities.len(), 1);
     destroy(&second).unwrap();
+    assert!(load_with_copy(&second, &copy).is_err() && !copy.exists());
     assert!(matches!(load(&second), Err(CertificateError::NotInitialized { .. })));
     assert_eq!(fs::read_dir(root.path().join("b")).unwrap().count(), 0);
 }

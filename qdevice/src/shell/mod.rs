@@ -40,12 +40,14 @@ pub struct Handle {
 }
 
 impl Handle {
-    /// Starts the thread. `db` is the directory of the certificates. The thread calls `on_answer`
+    /// Starts the thread. `db` is the directory of the certificates, and `copy` is a file in which
+    /// their export is kept for the next daemon of this boot. The thread calls `on_answer`
     /// before it tells the server anything that depends on the answer. A grant comes with the
     /// host's uptime at which it ends, and is repeated whenever that time changes. `suspended` is
     /// `true` while this node sends no heartbeats.
     pub fn spawn(
         db: PathBuf,
+        copy: PathBuf,
         on_answer: impl Fn(DeviceAnswer, Option<Duration>) + Send + 'static,
         notices: mpsc::UnboundedSender<Notice>,
         suspended: watch::Receiver<bool>,
@@ -55,7 +57,7 @@ impl Handle {
         let (end, ended) = oneshot::channel();
         let driver = Driver {
             client: Client::new(),
-            credentials: Arc::new(CredentialCache::new(db)),
+            credentials: Arc::new(CredentialCache::new(db, Some(copy))),
             dialer: None,
             connection: None,
             heuristics: JoinSet::new(),

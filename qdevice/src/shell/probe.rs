@@ -53,7 +53,7 @@ async fn converse(
         dialer: Dialer::new(device),
         timeout: CONNECT_TIMEOUT,
         cluster: cluster.to_owned(),
-        credentials: Arc::new(CredentialCache::new(db.unwrap_or_default())),
+        credentials: Arc::new(CredentialCache::new(db.unwrap_or_default(), None)),
     });
     let greet = async {
         loop {

@@ -29,6 +29,8 @@ const RELOAD_AFTER_ERROR: Duration = Duration::from_secs(10);
 #[derive(Debug)]
 pub(super) struct CredentialCache {
     db: PathBuf,
+    /// See [`certificates::load_with_copy`].
+    copy: Option<PathBuf>,
     loaded: Mutex<Option<Loaded>>,
 }
 
@@ -40,8 +42,8 @@ struct Loaded {
 }
 
 impl CredentialCache {
-    pub(super) fn new(db: PathBuf) -> Self {
-        Self { db, loaded: Mutex::new(None) }
+    pub(super) fn new(db: PathBuf, copy: Option<PathBuf>) -> Self {
+        Self { db, copy, loaded: Mutex::new(None) }
     }
 
     /// Returns the current credentials. Blocks while NSS's tools run.
@@ -52,10 +54,13 @@ impl CredentialCache {
             old.fingerprint != fingerprint
                 || (old.result.is_err() && old.at.elapsed() >= RELOAD_AFTER_ERROR)
         });
-        let load = || Loaded {
-            fingerprint,
-            result: certificates::load(&self.db).map_err(|error| error.to_string()),
-            at: Instant::now(),
+        let load = || {
+            let result = match &self.copy {
+                Some(copy) => certificates::load_with_copy(&self.db, copy),
+                None => certificates::load(&self.db),
+            };
+            let result = result.map_err(|error| error.to_string());
+            Loaded { fingerprint, result, at: Instant::now() }
         };
         loaded.get_or_insert_with(load).result.clone()
     }

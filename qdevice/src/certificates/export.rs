@@ -1,0 +1,88 @@
+//! What NSS's tools export from a database, and the form in which a copy of it is saved.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use rustls::pki_types::pem::PemObject as _;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use rustls::sign::CertifiedKey;
+use yasna::BERReader;
+
+use super::pkcs12::{self, Contents};
+use super::{
+    CertificateError, Credentials, Summary, authorities, export_identity, has_identity, nicknames,
+};
+
+const INVALID: CertificateError =
+    CertificateError::Invalid { what: "the node's certificate or key" };
+
+pub(super) struct Export {
+    /// The trusted CA certificates as PEM.
+    authorities: Vec<u8>,
+    /// The node's certificates and keys. It is empty if the node has none.
+    identity: Contents,
+}
+
+impl Export {
+    pub(super) fn of(db: &Path) -> Result<Self, CertificateError> {
+        let nicknames = nicknames(db)?;
+        let authorities = authorities(db, &nicknames)?;
+        if !has_identity(&nicknames) {
+            return Ok(Self { authorities, identity: Contents::default() });
+        }
+        let options = ["-W", pkcs12::PASSWORD, "-c", "AES-256-CBC", "-C", "NONE"];
+        let contents = pkcs12::read(&export_identity(db, &options)?);
+        let identity = contents.filter(|contents| !contents.keys.is_empty()).ok_or(INVALID)?;
+        Ok(Self { authorities, identity })
+    }
+
+    pub(super) fn credentials(&self) -> Result<Credentials, CertificateError> {
+        let authorities =
+            CertificateDer::pem_slice_iter(&self.authorities).filter_map(Result::ok).collect();
+        let Contents { certificates, keys } = &self.identity;
+        if keys.is_empty() {
+            return Ok(Credentials { authorities, identity: None });
+        }
+        let provider = rustls::crypto::ring::default_provider();
+        // After a renewal, the nickname has several certificates. The newest one with a key is used.
+        let mut certificates: Vec<_> =
+            certificates.iter().cloned().map(CertificateDer::from).collect();
+        certificates.sort_by_key(|der| std::cmp::Reverse(Summary::of(der).map(|it| it.not_before)));
+        let identity = certificates.iter().find_map(|der| {
+            keys.iter().find_map(|key| {
+                let key = PrivateKeyDer::Pkcs8(key.clone().into());
+                CertifiedKey::from_der(vec![der.clone()], key, &provider).ok()
+            })
+        });
+        Ok(Credentials { authorities, identity: Some(Arc::new(identity.ok_or(INVALID)?)) })
+    }
+
+    /// Returns the export as DER, together with the `fingerprint` of its database.
+    pub(super) fn encode(&self, fingerprint: &[u8]) -> Vec<u8> {
+        yasna::construct_der(|file| {
+            file.write_sequence(|parts| {
+                parts.next().write_bytes(fingerprint);
+                parts.next().write_bytes(&self.authorities);
+                for list in [&self.identity.certificates, &self.identity.keys] {
+                    parts.next().write_sequence_of(|items| {
+                        list.iter().for_each(|item| items.next().write_bytes(item));
+                    });
+                }
+            });
+        })
+    }
+
+    /// Reads the result of [`Self::encode`]. Returns `None` if it has another fingerprint.
+    pub(super) fn decode(bytes: &[u8], fingerprint: &[u8]) -> Option<Self> {
+        let list = |reader: BERReader<'_, '_>| reader.collect_sequence_of(|item| item.read_bytes());
+        let parsed = yasna::parse_der(bytes, |file| {
+            file.read_sequence(|parts| {
+                let (saved, authorities) = (parts.next().read_bytes()?, parts.next().read_bytes()?);
+                let (certificates, keys) = (list(parts.next())?, list(parts.next())?);
+                Ok((saved, Self { authorities, identity: Contents { certificates, keys } }))
+            })
+        });
+        let (saved, export) = parsed.ok()?;
+        (saved == fingerprint).then_some(export)
+    }
+}
