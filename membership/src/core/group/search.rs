@@ -23,6 +23,15 @@ impl Group {
         if self.conf.nodes.len() == 2 && self.history.last_quorate.is_none() {
             self.history.last_quorate = Some((0, self.conf.nodes.keys().copied().collect()));
         }
+        self.history.wait_for_all_satisfied = true;
+        let (rules, expected) = (&self.conf.rules, self.history.expected);
+        let own = self.conf.votes().get(&self.me.node).copied().unwrap_or(0);
+        let has_tie_rule = rules.two_node || rules.auto_tie_breaker.is_some();
+        let least_quorum = if has_tie_rule { expected.div_ceil(2) } else { expected / 2 + 1 };
+        if rules.device.is_none() && own < least_quorum {
+            // The previous daemon can only have had quorum with lowered expected votes.
+            self.history.set_expected(own);
+        }
     }
 
     /// Returns `true` if this node has just started and must keep waiting for peers before it forms
@@ -138,6 +147,16 @@ mod tests {
         net.run(2_000);
         assert_eq!(net.view(1), [1, 2]);
         assert!(net.views_seen(1).iter().all(|(_, view)| view.members.len() == 2));
+    }
+
+    #[test]
+    fn a_lone_survivor_keeps_its_lowered_expected_votes_and_waits_for_no_other_node() {
+        for was_alone in [true, false] {
+            let rules = VoteRules { wait_for_all: true, ..VoteRules::default() };
+            let mut net = restarted(rules, 2, was_alone);
+            net.run(12_100);
+            assert_eq!(net.full_view(2).quorate, was_alone);
+        }
     }
 
     #[test]
