@@ -24,14 +24,8 @@ impl Group {
             self.history.last_quorate = Some((0, self.conf.nodes.keys().copied().collect()));
         }
         self.history.wait_for_all_satisfied = true;
-        let (rules, expected) = (&self.conf.rules, self.history.expected);
-        let own = self.conf.votes().get(&self.me.node).copied().unwrap_or(0);
-        let has_tie_rule = rules.two_node || rules.auto_tie_breaker.is_some();
-        let least_quorum = if has_tie_rule { expected.div_ceil(2) } else { expected / 2 + 1 };
-        if rules.device.is_none() && own < least_quorum {
-            // The previous daemon can only have had quorum with lowered expected votes.
-            self.history.set_expected(own);
-        }
+        // Lowered expected votes are not restored. Other nodes may have joined just before the
+        // restart, and could then have a majority of their own.
     }
 
     /// Returns `true` if this node has just started and must keep waiting for peers before it forms
@@ -150,13 +144,12 @@ mod tests {
     }
 
     #[test]
-    fn a_lone_survivor_keeps_its_lowered_expected_votes_and_waits_for_no_other_node() {
-        for was_alone in [true, false] {
-            let rules = VoteRules { wait_for_all: true, ..VoteRules::default() };
-            let mut net = restarted(rules, 2, was_alone);
-            net.run(12_100);
-            assert_eq!(net.full_view(2).quorate, was_alone);
-        }
+    fn a_lone_survivor_does_not_wait_for_all_again() {
+        let auto_tie_breaker = Some(TieBreaker::Lowest);
+        let rules = VoteRules { wait_for_all: true, auto_tie_breaker, ..VoteRules::default() };
+        let mut net = restarted(rules, 1, true);
+        net.run(1_100);
+        assert!(net.full_view(1).quorate);
     }
 
     #[test]
