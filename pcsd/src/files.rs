@@ -167,6 +167,7 @@ pub(crate) fn destroy(paths: &Paths) -> Result<(), StoreError> {
         paths.corosync_conf(),
         paths.corosync_authkey(),
         paths.pacemaker_authkey(),
+        qdevice::certificates::copy_file(paths),
         paths.cib_dir(),
         paths.pengine_dir(),
         paths.events_dir(),
@@ -200,6 +201,17 @@ mod tests {
         let _daemon = std::os::unix::net::UnixListener::bind(paths.node_socket()).unwrap();
         assert_eq!(code(b"three", true), FileCode::Unexpected);
         assert_eq!(store::read(&paths.corosync_authkey()).unwrap().unwrap(), b"two");
+    }
+
+    #[test]
+    fn a_destroyed_cluster_leaves_no_copy_of_the_key_for_the_quorum_device() {
+        let root = tempfile::tempdir().unwrap();
+        let paths = Paths::under(Some(root.path().into()));
+        std::fs::create_dir_all(paths.run_dir()).unwrap();
+        let copy = qdevice::certificates::copy_file(&paths);
+        std::fs::write(&copy, "key").unwrap();
+        destroy(&paths).unwrap();
+        assert!(!copy.exists());
     }
 
     #[test]

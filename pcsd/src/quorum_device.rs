@@ -57,5 +57,6 @@ pub(crate) fn import(paths: &Paths, form: &Form) -> Result<String, RequestError>
 
 pub(crate) fn destroy(paths: &Paths, _: &Form) -> Result<String, RequestError> {
     store::remove(&paths.qdevice_nssdb())?;
+    store::remove(&qdevice::certificates::copy_file(paths))?;
     Ok(String::new())
 }

@@ -1,8 +1,6 @@
 //! The event loop's interface to the client of the quorum device, whose thread starts once
 //! corosync.conf has a device.
 
-use std::path::PathBuf;
-
 use corosync_conf::Conf;
 use crmd::core::journal::{DeviceEvent, JournalEvent};
 use model::quorum_device::{DeviceQuestion, DeviceStatus, DeviceVote};
@@ -51,13 +49,8 @@ impl QuorumDevice {
         self.watchdog_ms = watchdog_ms(&self.paths, self.recorded_ms);
         self.apply(heartbeats);
         if self.settings.is_none() {
-            let _was_absent = std::fs::remove_file(self.key_copy());
+            let _was_absent = std::fs::remove_file(qdevice::certificates::copy_file(&self.paths));
         }
-    }
-
-    /// Returns the file that keeps the node's key for the next daemon of this boot.
-    fn key_copy(&self) -> PathBuf {
-        self.paths.run_dir().join("qdevice-credentials")
     }
 
     /// Adapts the client's times if the token timeout or a watchdog has changed.
@@ -76,7 +69,7 @@ impl QuorumDevice {
             let started = heartbeats.device_answers().and_then(|on_answer| {
                 let (certificates, notices) =
                     (self.paths.qdevice_nssdb(), self.notice_sender.clone());
-                let copy = self.key_copy();
+                let copy = qdevice::certificates::copy_file(&self.paths);
                 qdevice::Handle::spawn(certificates, copy, on_answer, notices, heartbeats.stuck())
             });
             match started {

@@ -16,7 +16,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use exec::files::{self, FileOptions, Owner};
-use model::WallTime;
+use model::{Paths, WallTime};
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::sign::CertifiedKey;
@@ -192,6 +192,11 @@ pub fn destroy(db: &Path) -> Result<(), CertificateError> {
 /// Reads the trusted CA certificates, and the node's certificate and key if it has them.
 pub fn load(db: &Path) -> Result<Credentials, CertificateError> {
     Export::of(db)?.credentials()
+}
+
+/// Returns the file in which the node daemon keeps its copy of the certificates and the key.
+pub fn copy_file(paths: &Paths) -> PathBuf {
+    paths.run_dir().join("qdevice-credentials")
 }
 
 /// Like [`load`], but reads the file `copy` if it was made from the same contents, and writes it
