@@ -1,4 +1,4 @@
-//! What NSS's tools export from a database, and the form in which a copy of it is saved.
+//! Exports the certificates and the key from an NSS database, and encodes a copy of them.
 
 use std::path::Path;
 use std::sync::Arc;
