@@ -5,6 +5,7 @@
 //! for that peer and stop its own resources.
 
 use std::collections::BTreeSet;
+use std::io;
 use std::path::{Path, PathBuf};
 
 use model::{Paths, ResourceId};
@@ -47,6 +48,12 @@ impl QuorumMemory {
         self.quorum.with_file_name("met.json")
     }
 
+    /// Removes what an earlier daemon has saved about the other members. Released versions do not
+    /// update those files, so they are outdated once such a version has run.
+    pub(super) fn forget_companions(&self) -> io::Result<()> {
+        [&self.met_file(), &self.alone].into_iter().try_for_each(|path| remove_if_present(path))
+    }
+
     /// Returns the voters that the previous daemon had met, in the form in which it saved them.
     pub(super) fn met(&self) -> String {
         std::fs::read_to_string(self.met_file()).unwrap_or_default()
@@ -81,11 +88,8 @@ impl QuorumMemory {
 
     /// Removes the list of the last stop, because this daemon may start resources.
     pub(super) fn forget_left_running(&self) {
-        match std::fs::remove_file(&self.left_running) {
-            Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
-                tracing::warn!("cannot remove {}: {error}", self.left_running.display());
-            }
-            _ => {}
+        if let Err(error) = remove_if_present(&self.left_running) {
+            tracing::warn!("cannot remove {}: {error}", self.left_running.display());
         }
     }
 
@@ -104,6 +108,11 @@ impl QuorumMemory {
             };
         }
     }
+}
+
+fn remove_if_present(path: &Path) -> io::Result<()> {
+    // A read-only file system refuses even the removal of a missing file.
+    if path.exists() { std::fs::remove_file(path) } else { Ok(()) }
 }
 
 fn has_recent_time(path: &Path) -> bool {
@@ -133,6 +142,18 @@ mod tests {
             QuorumMemory::new(&paths).save_left_running(&["web".into()], in_order);
             assert_eq!(std::fs::read_to_string(paths.left_running_file()).unwrap(), expected);
         }
+    }
+
+    #[test]
+    fn only_the_time_of_the_quorum_outlives_a_released_version() {
+        let root = tempfile::tempdir().unwrap();
+        let memory = QuorumMemory::new(&Paths::under(Some(root.path().into())));
+        memory.forget_companions().unwrap();
+        memory.note(true, 1);
+        memory.save_met("{}");
+        memory.forget_companions().unwrap();
+        assert!(memory.is_recent() && !memory.was_alone());
+        assert_eq!(memory.met(), "");
     }
 
     #[test]

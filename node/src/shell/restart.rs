@@ -22,6 +22,8 @@ use super::disk::{FileWrite, save_attributes};
 pub(crate) struct RestartFiles {
     cib_dir: PathBuf,
     incarnation: PathBuf,
+    /// A copy of the incarnation in the runtime directory, which released versions do not update.
+    copy: PathBuf,
     /// The record, with one line each for the boot id, the incarnation, and the number and length
     /// of the log file.
     record: PathBuf,
@@ -31,14 +33,29 @@ pub(crate) struct RestartFiles {
 impl RestartFiles {
     pub(super) fn new(cib_dir: PathBuf, run_dir: &Path, boot: String) -> Self {
         let (incarnation, record) = (cib_dir.join("incarnation"), run_dir.join("prepared-restart"));
-        Self { cib_dir, incarnation, record, boot }
+        Self { cib_dir, incarnation, copy: run_dir.join("incarnation"), record, boot }
+    }
+
+    /// Returns `true` if the previous daemon has run in this boot and has updated the copy of its
+    /// incarnation. Such a daemon has also kept the other runtime files up to date.
+    pub(super) fn has_current_runtime_files(&self) -> bool {
+        let read = |path| fs::read_to_string(path).ok();
+        read(&self.copy).is_some_and(|copy| read(&self.incarnation) == Some(copy))
+    }
+
+    fn allocate_incarnation(&self) -> Result<Incarnation, String> {
+        let next = next_incarnation(&self.incarnation)?;
+        // Ignore errors. Without the copy, the next daemon inherits less, which is safe.
+        let _copied =
+            files::replace(&self.copy, next.0.to_string().as_bytes(), FileOptions::RUNTIME);
+        Ok(next)
     }
 
     /// Syncs the log and allocates the incarnation for the next daemon. The log accepts no batch
     /// afterwards.
     pub(super) fn prepare(&self, store: &mut LogStore) -> Result<(), String> {
         let Extent { number, length } = store.settle().map_err(|e| model::with_causes(&e))?;
-        let incarnation = next_incarnation(&self.incarnation)?.0;
+        let incarnation = self.allocate_incarnation()?.0;
         let text = format!("{}\n{incarnation}\n{number}\n{length}\n", self.boot);
         // Without the record, the next daemon only repeats the disk work.
         if let Err(error) = files::replace(&self.record, text.as_bytes(), FileOptions::RUNTIME) {
@@ -61,7 +78,7 @@ impl RestartFiles {
             Some((prepared, extent)) if extent == store.extent() && recovered.torn.is_none() => {
                 prepared
             }
-            Some(_) | None => next_incarnation(&self.incarnation)?,
+            Some(_) | None => self.allocate_incarnation()?,
         };
         Ok((store, recovered, incarnation))
     }
@@ -199,6 +216,21 @@ mod tests {
         let prepared = prepare(&restart);
         assert_eq!(restart.open().unwrap().2, prepared);
         assert!(restart.open().unwrap().2 > prepared);
+    }
+
+    #[test]
+    fn runtime_files_are_outdated_after_a_daemon_of_a_released_version() {
+        let directory = tempfile::tempdir().unwrap();
+        let restart = restart_files(directory.path(), "boot");
+        assert!(!restart.has_current_runtime_files());
+        prepare(&restart);
+        assert!(restart.has_current_runtime_files());
+        restart.open().unwrap();
+        assert!(restart.has_current_runtime_files());
+        next_incarnation(&restart.incarnation).unwrap();
+        assert!(!restart.has_current_runtime_files());
+        restart.open().unwrap();
+        assert!(restart.has_current_runtime_files());
     }
 
     #[test]

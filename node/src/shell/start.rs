@@ -227,6 +227,12 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
         })?;
     }
     let restart = RestartFiles::new(paths.cib_dir(), &paths.run_dir(), boot.to_string());
+    let quorum_memory = QuorumMemory::new(paths);
+    if !restart.has_current_runtime_files() {
+        quorum_memory.forget_companions().map_err(|e| {
+            fatal(format!("cannot remove outdated files in {}: {e}", paths.run_dir().display()))
+        })?;
+    }
     let (store, recovered, incarnation) = restart.open().map_err(fatal)?;
     if let Some(torn) = &recovered.torn {
         tracing::warn!("{torn}");
@@ -237,7 +243,6 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
         addresses.get(&me.id).into_iter().flat_map(|links| links.values().copied()).collect();
     let first_link = me.addresses.keys().next().copied().map(LinkId);
     let first_address = first_link.and_then(|link| Some(addresses.get(&me.id)?.get(&link)?.ip()));
-    let quorum_memory = QuorumMemory::new(paths);
     let is_restarting = quorum_memory.is_recent();
     let listeners = listen(&own_addresses, &unresolved, is_restarting)?;
     let view_file = paths.cib_dir().join("view");
