@@ -52,15 +52,20 @@ impl Remotes {
     }
 
     /// Returns the records of the remote nodes whose leases this node extends by visits.
-    fn bridged_nodes<'a>(&self, facts: &Facts<'a>) -> Vec<&'a NodeRecord> {
+    fn bridged_nodes(&self, facts: &Facts<'_>) -> Vec<NodeRecord> {
         let is_unfed = |record: &&NodeRecord| {
-            record.watchdog.is_some()
-                && record.may_run()
+            is_guarded(record)
                 && record.name.as_ref().is_some_and(|name| !facts.is_target(name))
                 && (facts.lost_voters.is_some() || !facts.has_granting_router(record))
         };
-        let unfed: Vec<_> = facts.store.records().values().filter(is_unfed).collect();
-        if !unfed.is_empty() && self.may_bridge(facts) { unfed } else { Vec::new() }
+        let applied = facts.store.records().values();
+        let current = applied.filter(|record| !self.unapplied_guards.contains_key(&record.node));
+        let unfed: Vec<_> =
+            current.chain(self.unapplied_guards.values()).filter(is_unfed).collect();
+        if unfed.is_empty() || !self.may_bridge(facts) {
+            return Vec::new();
+        }
+        unfed.into_iter().cloned().collect()
     }
 
     /// Returns `true` if every fencer waits for the leases of this node's visits.
@@ -106,6 +111,7 @@ impl Remotes {
     /// Updates this node's right to bridge.
     pub(super) fn update_bridge(&mut self, facts: &Facts<'_>) {
         self.bridge.note_view(facts.view);
+        let was_open = self.bridge.is_open();
         let is_followed = |leader: NodeId| {
             facts.view.members.contains_key(&leader) && facts.roster().shares_log(leader)
         };
@@ -119,6 +125,11 @@ impl Remotes {
             && facts.consensus.voters().contains(&facts.settings.me)
         {
             self.bridge.note_leader();
+        }
+        if !self.bridge.is_open() || facts.lost_voters.is_none() {
+            self.unapplied_guards.clear();
+        } else if !was_open {
+            self.unapplied_guards = facts.unapplied_guards();
         }
     }
 
@@ -179,7 +190,27 @@ impl Remotes {
     }
 }
 
+/// Returns `true` if a watchdog resets the running host of `record` when its lease ends.
+fn is_guarded(record: &NodeRecord) -> bool {
+    record.watchdog.is_some() && record.may_run()
+}
+
 impl Facts<'_> {
+    /// Returns the records of guarded hosts that this node has stored and not applied.
+    ///
+    /// A half cannot learn whether they are committed, and need not: a fencer waits for the lease of
+    /// a visit, whichever record has caused that visit.
+    fn unapplied_guards(&self) -> BTreeMap<NodeId, NodeRecord> {
+        let mut records = BTreeMap::new();
+        for data in self.consensus.unapplied() {
+            if let Ok(Entry::Node(record)) = store::decode(data) {
+                records.insert(record.node, record);
+            }
+        }
+        records.retain(|_, record| is_guarded(record));
+        records
+    }
+
     /// Returns `true` if a member of this half, or of the other one, may extend leases.
     pub(super) fn may_be_bridged(&self) -> bool {
         let is_half = 2 * self.view.members.len() <= self.settings.nodelist.len();

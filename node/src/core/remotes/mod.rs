@@ -15,7 +15,7 @@ mod visits;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crmd::core::entry::Entry;
+use crmd::core::entry::{Entry, NodeRecord};
 use crmd::core::link::{Links, NO_QUORUM_REASON, RemoteNode};
 use crmd::core::{self as controller, Now};
 use model::feature::Feature;
@@ -51,6 +51,8 @@ pub(super) struct Remotes {
     connections: RemoteLinks,
     surveys: Surveys,
     bridge: LeaseBridge,
+    /// The records of guarded hosts that were stored but not applied when half of the voters were lost.
+    unapplied_guards: BTreeMap<NodeId, NodeRecord>,
     feeds: Feeds,
     /// The settings last sent to this node's remote nodes.
     terms: Terms,

@@ -401,8 +401,9 @@ fn the_other_members_extend_a_lease_during_a_slow_fencing_of_the_router() {
     assert!(cluster.core(other).bridges_leases());
 }
 
-#[test]
-fn a_half_extends_leases_after_a_restart_of_the_daemon_of_its_coordinator() {
+/// Returns four nodes of which two are left and cannot fence the others, those two, and the lost router.
+/// The record of the watchdog is the last entry, so no node has stored that it is committed.
+fn guarded_half() -> (Cluster, Vec<NodeId>, NodeId) {
     let (mut cluster, router, _) = guarded(4);
     let mut half: Vec<NodeId> = (1..=4).map(NodeId).filter(|node| *node != router).collect();
     cluster.devices_work = false;
@@ -411,6 +412,12 @@ fn a_half_extends_leases_after_a_restart_of_the_daemon_of_its_coordinator() {
     }
     cluster.view(&half, true);
     cluster.run(2_000);
+    (cluster, half, router)
+}
+
+#[test]
+fn a_half_extends_leases_after_a_restart_of_the_daemon_of_its_coordinator() {
+    let (mut cluster, half, _) = guarded_half();
     let coordinator = cluster.core(half[0]).first_survivor().unwrap();
     assert!(half.iter().all(|node| cluster.core(*node).bridges_leases()));
     cluster.start(coordinator, false);
@@ -422,18 +429,7 @@ fn a_half_extends_leases_after_a_restart_of_the_daemon_of_its_coordinator() {
 /// Returns `true` if two of four nodes extend leases after both have restarted their daemons, while
 /// the others cannot be fenced. Before each restart, `prepare` gets that node and a lost one.
 fn bridges_after_restarts(prepare: impl Fn(&mut Cluster, NodeId, NodeId)) -> bool {
-    let (mut cluster, router, _) = guarded(4);
-    // A later entry makes the nodes store that the earlier ones are committed.
-    let web = "<primitive id='web' class='ocf' provider='sim' type='Thing'/>";
-    cluster.change(router, &format!("<resources>{web}</resources>"));
-    cluster.run(1_000);
-    let mut half: Vec<NodeId> = (1..=4).map(NodeId).filter(|node| *node != router).collect();
-    cluster.devices_work = false;
-    for lost in [router, half.pop().unwrap()] {
-        cluster.power_off(lost);
-    }
-    cluster.view(&half, true);
-    cluster.run(2_000);
+    let (mut cluster, half, router) = guarded_half();
     for node in &half {
         prepare(&mut cluster, *node, router);
         cluster.start(*node, false);
