@@ -17,13 +17,14 @@ use model::Incarnation;
 use super::clock::wall_time;
 use super::disk::{FileWrite, save_attributes};
 
+/// The prefix of the number in the file `incarnation`. Released versions skip it, and do not write it.
+const MARK: &str = " ";
+
 /// The files that a start of the daemon needs on disk, and the record of their preparation.
 #[derive(Debug)]
 pub(crate) struct RestartFiles {
     cib_dir: PathBuf,
     incarnation: PathBuf,
-    /// A copy of the incarnation in the runtime directory, which released versions do not update.
-    copy: PathBuf,
     /// The record, with one line each for the boot id, the incarnation, and the number and length
     /// of the log file.
     record: PathBuf,
@@ -33,29 +34,19 @@ pub(crate) struct RestartFiles {
 impl RestartFiles {
     pub(super) fn new(cib_dir: PathBuf, run_dir: &Path, boot: String) -> Self {
         let (incarnation, record) = (cib_dir.join("incarnation"), run_dir.join("prepared-restart"));
-        Self { cib_dir, incarnation, copy: run_dir.join("incarnation"), record, boot }
+        Self { cib_dir, incarnation, record, boot }
     }
 
-    /// Returns `true` if the previous daemon has run in this boot and has updated the copy of its
-    /// incarnation. Such a daemon has also kept the other runtime files up to date.
-    pub(super) fn has_current_runtime_files(&self) -> bool {
-        let read = |path| fs::read_to_string(path).ok();
-        read(&self.copy).is_some_and(|copy| read(&self.incarnation) == Some(copy))
-    }
-
-    fn allocate_incarnation(&self) -> Result<Incarnation, String> {
-        let next = next_incarnation(&self.incarnation)?;
-        // Ignore errors. Without the copy, the next daemon inherits less, which is safe.
-        let _copied =
-            files::replace(&self.copy, next.0.to_string().as_bytes(), FileOptions::RUNTIME);
-        Ok(next)
+    /// Returns `true` if the previous daemon had a version that does not update all runtime files.
+    pub(super) fn follows_released_version(&self) -> bool {
+        fs::read_to_string(&self.incarnation).is_ok_and(|text| !text.starts_with(MARK))
     }
 
     /// Syncs the log and allocates the incarnation for the next daemon. The log accepts no batch
     /// afterwards.
     pub(super) fn prepare(&self, store: &mut LogStore) -> Result<(), String> {
         let Extent { number, length } = store.settle().map_err(|e| model::with_causes(&e))?;
-        let incarnation = self.allocate_incarnation()?.0;
+        let incarnation = next_incarnation(&self.incarnation)?.0;
         let text = format!("{}\n{incarnation}\n{number}\n{length}\n", self.boot);
         // Without the record, the next daemon only repeats the disk work.
         if let Err(error) = files::replace(&self.record, text.as_bytes(), FileOptions::RUNTIME) {
@@ -78,7 +69,7 @@ impl RestartFiles {
             Some((prepared, extent)) if extent == store.extent() && recovered.torn.is_none() => {
                 prepared
             }
-            Some(_) | None => self.allocate_incarnation()?,
+            Some(_) | None => next_incarnation(&self.incarnation)?,
         };
         Ok((store, recovered, incarnation))
     }
@@ -111,7 +102,7 @@ fn next_incarnation(path: &Path) -> Result<Incarnation, String> {
     // clock that goes back cannot decrease it.
     let clock = u64::try_from(wall_time().0).unwrap_or(0);
     let next = (last + 1).max(clock);
-    let text = next.to_string();
+    let text = format!("{MARK}{next}");
     let written = files::replace(path, text.as_bytes(), FileOptions::CONFIGURATION);
     // On a full disk no new file can be created, so overwrite the existing one in place.
     let written = written.or_else(|error| match error.kind() {
@@ -204,7 +195,7 @@ mod tests {
         let (mut store, _, running) = restart.open().unwrap();
         restart.prepare(&mut store).unwrap();
         let text = fs::read_to_string(&restart.incarnation).unwrap();
-        let prepared = Incarnation(text.parse().unwrap());
+        let prepared = Incarnation(text.trim().parse().unwrap());
         assert!(prepared > running);
         prepared
     }
@@ -219,18 +210,16 @@ mod tests {
     }
 
     #[test]
-    fn runtime_files_are_outdated_after_a_daemon_of_a_released_version() {
+    fn a_daemon_of_a_released_version_is_noticed() {
         let directory = tempfile::tempdir().unwrap();
         let restart = restart_files(directory.path(), "boot");
-        assert!(!restart.has_current_runtime_files());
-        prepare(&restart);
-        assert!(restart.has_current_runtime_files());
-        restart.open().unwrap();
-        assert!(restart.has_current_runtime_files());
-        next_incarnation(&restart.incarnation).unwrap();
-        assert!(!restart.has_current_runtime_files());
-        restart.open().unwrap();
-        assert!(restart.has_current_runtime_files());
+        assert!(!restart.follows_released_version());
+        let released = prepare(&restart).0 + 1;
+        assert!(!restart.follows_released_version());
+        fs::write(&restart.incarnation, released.to_string()).unwrap();
+        assert!(restart.follows_released_version());
+        assert!(restart.open().unwrap().2 > Incarnation(released));
+        assert!(!restart.follows_released_version());
     }
 
     #[test]

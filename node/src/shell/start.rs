@@ -228,7 +228,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
     }
     let restart = RestartFiles::new(paths.cib_dir(), &paths.run_dir(), boot.to_string());
     let quorum_memory = QuorumMemory::new(paths);
-    if !restart.has_current_runtime_files() {
+    if restart.follows_released_version() {
         quorum_memory.forget_companions().map_err(|e| {
             fatal(format!("cannot remove outdated files in {}: {e}", paths.run_dir().display()))
         })?;
