@@ -157,7 +157,7 @@ fn net_client(context: &Context, words: &[&str]) -> Cli {
         ["import-certificate"] => {
             certificates::import(&database, &read_base64("the certificate and its key")?)
         }
-        ["destroy"] => certificates::destroy(&database),
+        ["destroy"] => certificates::destroy_with_copy(&context.session.host().paths),
         _ => return usage("net-client"),
     };
     match result {

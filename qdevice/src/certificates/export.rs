@@ -6,15 +6,17 @@ use std::sync::Arc;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::sign::CertifiedKey;
-use yasna::BERReader;
+use yasna::{BERMode, BERReader};
 
 use super::pkcs12::{self, Contents};
 use super::{
-    CertificateError, Credentials, Summary, authorities, export_identity, has_identity, nicknames,
+    CertificateError, Credentials, Defect, Summary, asn1, authorities, export_identity,
+    has_identity, nicknames,
 };
 
-const INVALID: CertificateError =
-    CertificateError::Invalid { what: "the node's certificate or key" };
+fn invalid(defect: Defect) -> CertificateError {
+    CertificateError::Invalid { what: "the node's certificate or key", defect }
+}
 
 pub(super) struct Export {
     /// The trusted CA certificates as PEM.
@@ -31,8 +33,10 @@ impl Export {
             return Ok(Self { authorities, identity: Contents::default() });
         }
         let options = ["-W", pkcs12::PASSWORD, "-c", "AES-256-CBC", "-C", "NONE"];
-        let contents = pkcs12::read(&export_identity(db, &options)?);
-        let identity = contents.filter(|contents| !contents.keys.is_empty()).ok_or(INVALID)?;
+        let identity = pkcs12::read(&export_identity(db, &options)?).map_err(invalid)?;
+        if identity.keys.is_empty() {
+            return Err(invalid(Defect::NoKey));
+        }
         Ok(Self { authorities, identity })
     }
 
@@ -48,13 +52,23 @@ impl Export {
         let mut certificates: Vec<_> =
             certificates.iter().cloned().map(CertificateDer::from).collect();
         certificates.sort_by_key(|der| std::cmp::Reverse(Summary::of(der).map(|it| it.not_before)));
-        let identity = certificates.iter().find_map(|der| {
-            keys.iter().find_map(|key| {
+        let mut defect = Defect::NoKey;
+        for der in &certificates {
+            for key in keys {
                 let key = PrivateKeyDer::Pkcs8(key.clone().into());
-                CertifiedKey::from_der(vec![der.clone()], key, &provider).ok()
-            })
-        });
-        Ok(Credentials { authorities, identity: Some(Arc::new(identity.ok_or(INVALID)?)) })
+                match CertifiedKey::from_der(vec![der.clone()], key, &provider) {
+                    Ok(own) => {
+                        return Ok(Credentials { authorities, identity: Some(Arc::new(own)) });
+                    }
+                    Err(rustls::Error::InconsistentKeys(_)) => {}
+                    Err(rustls::Error::InvalidCertificate(_)) => {
+                        defect = Defect::UnsupportedCertificate;
+                    }
+                    Err(_) => defect = Defect::UnsupportedKey,
+                }
+            }
+        }
+        Err(invalid(defect))
     }
 
     /// Returns the export as DER, together with the `fingerprint` of its database.
@@ -75,7 +89,7 @@ impl Export {
     /// Reads the result of [`Self::encode`]. Returns `None` if it has another fingerprint.
     pub(super) fn decode(bytes: &[u8], fingerprint: &[u8]) -> Option<Self> {
         let list = |reader: BERReader<'_, '_>| reader.collect_sequence_of(|item| item.read_bytes());
-        let parsed = yasna::parse_der(bytes, |file| {
+        let parsed = asn1::parse(bytes, BERMode::Der, |file| {
             file.read_sequence(|parts| {
                 let (saved, authorities) = (parts.next().read_bytes()?, parts.next().read_bytes()?);
                 let (certificates, keys) = (list(parts.next())?, list(parts.next())?);

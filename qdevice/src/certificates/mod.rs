@@ -4,6 +4,7 @@
 //! and back without new certificates. NSS's own tools read and write the database. All functions
 //! block, and `db` is the directory of the database.
 
+mod asn1;
 mod export;
 mod pkcs12;
 mod tools;
@@ -18,7 +19,7 @@ use std::sync::Arc;
 use exec::files::{self, FileOptions, Owner};
 use model::{Paths, WallTime};
 use rustls::pki_types::CertificateDer;
-use rustls::pki_types::pem::PemObject as _;
+use rustls::pki_types::pem::{self, PemObject as _};
 use rustls::sign::CertifiedKey;
 
 use self::export::Export;
@@ -50,10 +51,30 @@ pub enum CertificateError {
     NoAuthority { db: PathBuf },
     #[error("{} has no certificate '{NODE_NICKNAME}' with its key", db.display())]
     NoIdentity { db: PathBuf },
-    #[error("{what} is not valid")]
-    Invalid { what: &'static str },
+    #[error("{what} is not valid, because {defect}")]
+    Invalid { what: &'static str, defect: Defect },
     #[error("{}: {error}", path.display())]
     Io { path: PathBuf, error: io::Error },
+}
+
+/// The reason why a certificate or a key cannot be used.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum Defect {
+    #[error("its PEM is incomplete or damaged")]
+    Pem,
+    #[error("it is truncated, damaged, or neither PEM nor DER")]
+    Length,
+    #[error("it does not have the expected structure")]
+    Structure,
+    #[error("no key belongs to the certificate")]
+    NoKey,
+    #[error("the certificate is no well-formed X.509 version 3")]
+    UnsupportedCertificate,
+    #[error(
+        "the key is none of RSA with 2048, 3072 or 4096 bits, ECDSA with P-256 or P-384, and \
+         Ed25519"
+    )]
+    UnsupportedKey,
 }
 
 fn at(path: &Path) -> impl Fn(io::Error) -> CertificateError {
@@ -106,9 +127,14 @@ pub(crate) fn fingerprint(db: &Path) -> Vec<u8> {
 /// Returns the first certificate in `bytes`, which are DER, or text that contains PEM.
 fn certificate(bytes: &[u8], what: &'static str) -> Result<Vec<u8>, CertificateError> {
     let text = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
-    let der =
-        CertificateDer::from_pem_slice(text).map_or_else(|_| bytes.to_vec(), |der| der.to_vec());
-    Summary::of(&der).map(|_| der).ok_or(CertificateError::Invalid { what })
+    let invalid = |defect: Defect| CertificateError::Invalid { what, defect };
+    let der = match CertificateDer::from_pem_slice(text) {
+        Ok(der) => der.to_vec(),
+        Err(pem::Error::NoItemsFound) => bytes.to_vec(),
+        Err(_) => return Err(invalid(Defect::Pem)),
+    };
+    Summary::parse(&der).map_err(invalid)?;
+    Ok(der)
 }
 
 /// Replaces the database by a new one that trusts `ca`. After an error, the old one is unchanged.
@@ -197,6 +223,16 @@ pub fn load(db: &Path) -> Result<Credentials, CertificateError> {
 /// Returns the file in which the node daemon keeps its copy of the certificates and the key.
 pub fn copy_file(paths: &Paths) -> PathBuf {
     paths.run_dir().join("qdevice-credentials")
+}
+
+/// Removes the node's database and the node daemon's copy of the key, if they exist.
+pub fn destroy_with_copy(paths: &Paths) -> Result<(), CertificateError> {
+    destroy(&paths.qdevice_nssdb())?;
+    let copy = copy_file(paths);
+    match fs::remove_file(&copy) {
+        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(at(&copy)(error)),
+        _ => Ok(()),
+    }
 }
 
 /// Like [`load`], but reads the file `copy` if it was made from the same contents, and writes it

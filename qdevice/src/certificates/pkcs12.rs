@@ -9,7 +9,9 @@ use std::num::NonZeroU32;
 use cbc::cipher::block_padding::Pkcs7;
 use cbc::cipher::{BlockModeDecrypt as _, KeyIvInit as _};
 use ring::pbkdf2;
-use yasna::{ASN1Error, ASN1ErrorKind, ASN1Result, BERReader, BERReaderSeq, Tag};
+use yasna::{ASN1Error, ASN1ErrorKind, ASN1Result, BERMode, BERReader, BERReaderSeq, Tag};
+
+use super::{Defect, asn1};
 
 /// The password of the export. It protects nothing, but NSS versions encode an empty password in
 /// different ways.
@@ -27,21 +29,22 @@ pub(super) struct Contents {
     pub(super) keys: Vec<Vec<u8>>,
 }
 
-pub(super) fn read(bytes: &[u8]) -> Option<Contents> {
-    let safe = yasna::parse_ber(bytes, |file| {
+pub(super) fn read(bytes: &[u8]) -> Result<Contents, Defect> {
+    let safe = asn1::parse(bytes, BERMode::Ber, |file| {
         file.read_sequence(|parts| {
             let (_version, safe) = (parts.next().read_u8()?, read_wrapped(parts.next())?);
             skip_rest(parts)?;
             Ok(safe)
         })
-    });
-    let groups = yasna::parse_ber(&safe.ok()?, |safe| safe.collect_sequence_of(read_wrapped));
+    })?;
+    let groups = asn1::parse(&safe, BERMode::Ber, |safe| safe.collect_sequence_of(read_wrapped))?;
     let mut contents = Contents::default();
-    for group in groups.ok()? {
-        yasna::parse_ber(&group, |bags| bags.read_sequence_of(|bag| read_bag(bag, &mut contents)))
-            .ok()?;
+    for group in groups {
+        asn1::parse(&group, BERMode::Ber, |bags| {
+            bags.read_sequence_of(|bag| read_bag(bag, &mut contents))
+        })?;
     }
-    Some(contents)
+    Ok(contents)
 }
 
 fn invalid() -> ASN1Error {

@@ -72,3 +72,26 @@ fn a_certificate_is_requested_on_one_node_and_reaches_the_others() {
     assert!(matches!(load(&second), Err(CertificateError::NotInitialized { .. })));
     assert_eq!(fs::read_dir(root.path().join("b")).unwrap().count(), 0);
 }
+
+#[test]
+fn a_damaged_certificate_is_refused_with_the_cause() {
+    let error = |bytes: &[u8]| certificate(bytes, "it").unwrap_err().to_string();
+    let mut huge = vec![0x30, 12, 0x30, 10, 0x02, 0x88];
+    huge.extend(u64::MAX.to_be_bytes());
+    assert_eq!(error(&huge), format!("it is not valid, because {}", Defect::Length));
+    assert_eq!(Summary::of(&huge), None);
+    assert!(error(&[0x30, 0]).ends_with(&Defect::Structure.to_string()));
+    assert!(error(b"-----BEGIN CERTIFICATE-----\nMIIB\n").ends_with(&Defect::Pem.to_string()));
+}
+
+#[test]
+fn the_copy_of_the_key_is_removed_with_the_database() {
+    let root = tempfile::tempdir().unwrap();
+    let paths = Paths::under(Some(root.path().into()));
+    destroy_with_copy(&paths).unwrap();
+    fs::create_dir_all(paths.qdevice_nssdb()).unwrap();
+    fs::create_dir_all(paths.run_dir()).unwrap();
+    fs::write(copy_file(&paths), "key").unwrap();
+    destroy_with_copy(&paths).unwrap();
+    assert!(!paths.qdevice_nssdb().exists() && !copy_file(&paths).exists());
+}

@@ -1,7 +1,9 @@
 //! Reads the common name and the validity of a certificate, which rustls does not expose.
 
 use model::WallTime;
-use yasna::{ASN1Error, ASN1ErrorKind, ASN1Result, BERReader, Tag};
+use yasna::{ASN1Error, ASN1ErrorKind, ASN1Result, BERMode, BERReader, Tag};
+
+use super::{Defect, asn1};
 
 const COMMON_NAME: &[u64] = &[2, 5, 4, 3];
 
@@ -16,14 +18,18 @@ pub(crate) struct Summary {
 impl Summary {
     /// Returns `None` unless `der` is a certificate.
     pub(crate) fn of(der: &[u8]) -> Option<Self> {
-        let parsed = yasna::parse_der(der, |certificate| {
+        Self::parse(der).ok()
+    }
+
+    /// Reads a certificate in DER.
+    pub(super) fn parse(der: &[u8]) -> Result<Self, Defect> {
+        asn1::parse(der, BERMode::Der, |certificate| {
             certificate.read_sequence(|parts| {
                 let summary = read_signed_part(parts.next())?;
                 let (_algorithm, _signature) = (parts.next().read_der()?, parts.next().read_der()?);
                 Ok(summary)
             })
-        });
-        parsed.ok()
+        })
     }
 }
 
