@@ -59,9 +59,6 @@ impl Settings {
                 | Scheduler::SourceHash
         );
         let mark = self.virtuals.iter().find(|a| matches!(a, VirtualAddress::Mark(_)));
-        if let Some(address) = self.virtuals.iter().find(|address| address.has_all_ports()) {
-            return Some(format!("the address {address} for all ports"));
-        }
         match mark {
             _ if self.forward == Forward::Tunnel => Some("forward=tun".to_owned()),
             _ if !is_known => Some(format!("scheduler={}", self.scheduler)),
@@ -134,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn an_address_for_all_ports_needs_ipvs() {
+    fn an_address_for_all_ports_works_with_both_balancers() {
         let options = [
             ("virtual", "10.0.0.100:0"),
             ("server", "10.0.0.1,port=80"),
@@ -142,7 +139,7 @@ mod tests {
             ("forward", "dr"),
         ];
         assert_eq!(choice(&options, true), Ok(Balancer::Ipvs));
-        assert!(choice(&options, false).unwrap_err().contains("10.0.0.100:0 for all ports"));
+        assert_eq!(choice(&options, false), Ok(Balancer::Nftables));
     }
 
     #[test]

@@ -145,7 +145,7 @@ impl VirtualAddress {
     }
 
     /// Returns `true` for an IP address with port 0.
-    pub(super) fn has_all_ports(&self) -> bool {
+    pub(crate) fn has_all_ports(&self) -> bool {
         matches!(self, Self::Socket(address) if address.port() == 0)
     }
 }

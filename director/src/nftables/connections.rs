@@ -42,7 +42,7 @@ pub(crate) fn count(settings: &Settings) -> io::Result<BTreeMap<ServerAddress, u
     for connection in
         director_connections(settings)?.into_iter().filter(|connection| connection.is_open)
     {
-        *counts.entry(place(connection.server)).or_default() += 1;
+        *counts.entry(place(settings, connection.to, connection.server)).or_default() += 1;
     }
     Ok(counts)
 }
@@ -68,8 +68,11 @@ pub(crate) fn close_connections(settings: &Settings, gone: &[ServerAddress]) -> 
     Ok(())
 }
 
-fn place(server: SocketAddr) -> ServerAddress {
-    ServerAddress { ip: server.ip(), port: Some(server.port()) }
+/// Returns the server of a connection to `to` as its pool names it. The pool of a firewall mark or
+/// of an address for all ports has no ports.
+fn place(settings: &Settings, to: SocketAddr, server: SocketAddr) -> ServerAddress {
+    let has_port = settings.virtuals.contains(&VirtualAddress::Socket(to));
+    ServerAddress { ip: server.ip(), port: has_port.then_some(server.port()) }
 }
 
 /// Returns the connections to the director's virtual addresses. Connections balanced by firewall
@@ -79,7 +82,10 @@ fn director_connections(settings: &Settings) -> io::Result<Vec<Connection>> {
     let is_ours = |connection: &Connection| {
         connection.protocol == protocol
             && settings.virtuals.iter().any(|address| match address {
-                VirtualAddress::Socket(address) => *address == connection.to,
+                VirtualAddress::Socket(own) if address.has_all_ports() => {
+                    own.ip() == connection.to.ip() && own.ip() != connection.server.ip()
+                }
+                VirtualAddress::Socket(own) => *own == connection.to,
                 VirtualAddress::Mark(_) => {
                     settings.servers.iter().any(|server| server.ip == connection.server.ip())
                 }
@@ -179,4 +185,23 @@ fn ends(tuple: &[Tuple]) -> Option<(SocketAddr, SocketAddr, u8)> {
         }
     }
     Some((SocketAddr::new(from?, from_port?), SocketAddr::new(to?, to_port?), protocol?))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn connections_are_counted_without_a_port_where_the_pool_has_none() {
+        let server: SocketAddr = "10.0.0.1:443".parse().unwrap();
+        let to: SocketAddr = "10.0.0.100:443".parse().unwrap();
+        for (address, port) in
+            [("10.0.0.100:443", Some(443)), ("10.0.0.100:0", None), ("fwmark:7", None)]
+        {
+            let pairs = [("virtual", address), ("server", "10.0.0.1"), ("persistence", "60")];
+            let pairs = pairs.map(|(name, value)| (name.into(), value.into()));
+            let settings = Settings::parse(&pairs.into()).unwrap();
+            assert_eq!(place(&settings, to, server), ServerAddress { ip: server.ip(), port });
+        }
+    }
 }

@@ -54,17 +54,20 @@ pub(super) fn rules(
         let chain = rules.balance(settings, address, pool, family, Some(connections), |place| {
             ways.get(place).cloned().unwrap_or_default()
         });
-        let (ip, port) = (to.ip(), to.port());
-        entries.push(format!("{word} daddr {ip} {protocol} dport {port} goto {chain}"));
+        // The rules for all ports come later than those of any director for a single port.
+        let (base, priority, ports) = match address.port() {
+            Some(port) => ("ingress", 0, format!("{protocol} dport {port}")),
+            None => ("ingress_all_ports", 1, format!("meta l4proto {protocol}")),
+        };
+        entries.push((base, priority, format!("{word} daddr {} {ports} goto {chain}", to.ip())));
     }
     if interfaces.is_empty() {
         return Err("forward=dr: this node is in no network of the virtual address".to_owned());
     }
     let names: Vec<String> = interfaces.iter().map(|name| format!("\"{name}\"")).collect();
-    let hook =
-        format!("{{ type filter hook ingress devices = {{ {} }} priority 0; }}", names.join(", "));
-    for entry in entries {
-        rules.rule("ingress", &hook, entry);
+    let hook = format!("type filter hook ingress devices = {{ {} }}", names.join(", "));
+    for (base, priority, entry) in entries {
+        rules.rule(base, &format!("{{ {hook} priority {priority}; }}"), entry);
     }
     Ok(rules)
 }
@@ -105,6 +108,18 @@ mod tests {
             "add rule netdev t s_tcp_10.0.0.100_80_to_10.0.0.1_80 fwd ip to 10.0.0.1 device \"eth0\"",
             "add rule netdev t s_tcp_10.0.0.100_80_to_10.0.0.7_80 accept",
             "add rule netdev t v_tcp_10.0.0.100_80 ip saddr . tcp sport @k_tcp_10.0.0.100_80_to_10.0.0.1_80 goto s_tcp_10.0.0.100_80_to_10.0.0.1_80",
+        ] {
+            assert!(script.lines().any(|made| made == line), "{line}\nis not in\n{script}");
+        }
+    }
+
+    #[test]
+    fn an_address_for_all_ports_has_a_later_chain() {
+        let options = [("virtual", "10.0.0.100:0"), ("persistence", "60")];
+        let script = script(&options, &["10.0.0.1"]).unwrap();
+        for line in [
+            "add chain netdev t ingress_all_ports { type filter hook ingress devices = { \"eth0\" } priority 1; }",
+            "add rule netdev t ingress_all_ports ip daddr 10.0.0.100 meta l4proto tcp goto v_tcp_10.0.0.100_0",
         ] {
             assert!(script.lines().any(|made| made == line), "{line}\nis not in\n{script}");
         }

@@ -101,6 +101,10 @@ impl Rules {
         let protocol = settings.protocol;
         let name = sanitize_name(&format!("{protocol}_{address}"));
         let (packet, connection) = match address {
+            VirtualAddress::Socket(to) if address.has_all_ports() => {
+                let packet = format!("{word} daddr {} meta l4proto {protocol}", to.ip());
+                (packet.clone(), format!("ct original {packet}"))
+            }
             VirtualAddress::Socket(to) => {
                 let (ip, port) = (to.ip(), to.port());
                 (
@@ -117,8 +121,14 @@ impl Rules {
         };
         let virtual_chain = format!("v_{name}");
         for (hook, priority) in [("prerouting", "dstnat"), ("output", "-100")] {
+            // The rules for all ports come later than those of any director for a single port.
+            let (chain, priority) = if address.has_all_ports() {
+                (format!("{hook}_all_ports"), "-99")
+            } else {
+                (hook.to_owned(), priority)
+            };
             let line = format!("{{ type nat hook {hook} priority {priority}; }}");
-            self.rule(hook, &line, format!("{packet} goto {virtual_chain}"));
+            self.rule(&chain, &line, format!("{packet} goto {virtual_chain}"));
         }
         if settings.forward == Forward::FullNat {
             let line = "{ type nat hook postrouting priority srcnat; }";
@@ -185,6 +195,8 @@ impl Rules {
             // were accepted, it would get a conntrack entry without translation, and a UDP flow
             // would keep that entry.
             [] if pool.has_unknown => "drop".to_owned(),
+            // Clients must not reach the director's own services, such as ssh, instead.
+            [] if address.has_all_ports() => "drop".to_owned(),
             [] => return virtual_chain,
             [only] => format!("goto s_{}", server(only)),
             several => {
@@ -304,6 +316,26 @@ mod tests {
         let table = settings.table(&crate::core::Monitor::new(settings.timing));
         let rules = Rules::new(&settings, &table, FAMILIES[0]).unwrap();
         assert_eq!(rules.chains["v_udp_10.0.0.100_53"].1, ["drop"]);
+    }
+
+    #[test]
+    fn an_address_for_all_ports_keeps_the_port_and_yields_to_single_ports() {
+        let pairs = [("virtual", "10.0.0.100:0"), ("server", "10.0.0.1"), ("persistence", "60")];
+        let settings = Settings::parse(&pairs.map(|(n, v)| (n.into(), v.into())).into()).unwrap();
+        let build = |pool: Pool| {
+            Rules::new(&settings, &[(settings.virtuals[0], pool)].into(), FAMILIES[0]).unwrap()
+        };
+        let servers = [(ServerAddress { ip: [10, 0, 0, 1].into(), port: None }, 1)].into();
+        let script = build(Pool { servers, ..Pool::default() }).script("ip t", None);
+        for line in [
+            "add chain ip t prerouting_all_ports { type nat hook prerouting priority -99; }",
+            "add rule ip t prerouting_all_ports ip daddr 10.0.0.100 meta l4proto tcp goto v_tcp_10.0.0.100_0",
+            "add rule ip t s_tcp_10.0.0.100_0_to_10.0.0.1 meta l4proto tcp dnat to 10.0.0.1",
+            "add rule ip t postrouting ct status dnat ct original ip daddr 10.0.0.100 meta l4proto tcp masquerade",
+        ] {
+            assert!(script.lines().any(|made| made == line), "{line}\nis not in\n{script}");
+        }
+        assert_eq!(build(Pool::default()).chains["v_tcp_10.0.0.100_0"].1, ["drop"]);
     }
 
     #[test]
