@@ -49,6 +49,7 @@ impl Session {
         // Check that all nodes are reachable before changing any, because nodes with different
         // copies of corosync.conf are worse than no update.
         let peers = self.reachable(peers(&self.host().known_hosts()?, &nodes)?, offline)?;
+        self.warn_of_raised_token(&before, &after);
         if !self.plan_on_hosts(|| update_steps(&peers, &before, &after)) {
             self.update_conf(&peers, &mut after)?;
         }

@@ -22,6 +22,7 @@ mod lockspaces;
 mod nodes;
 mod progress;
 mod quorum_loss;
+mod raised_token;
 mod random;
 mod remote_nodes;
 mod requests;

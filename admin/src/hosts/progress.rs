@@ -148,6 +148,11 @@ pub enum HostProgress {
     /// A two-node cluster uses SBD without disks, so it survives the loss of one particular node
     /// but not of the other.
     SbdPairWithoutDisks,
+    /// The token is raised in a cluster with watchdogs alone, while these members run an earlier
+    /// version.
+    TokenRaisedDuringUpgrade {
+        nodes: Vec<String>,
+    },
     SendingSbdConf,
     EnablingSbd,
     DisablingSbd,
@@ -295,6 +300,13 @@ impl fmt::Display for HostProgress {
             Self::SbdPairWithoutDisks => write!(
                 f,
                 "Warning: {PAIR_LIMIT}. To survive the failure of either node, {PAIR_REMEDY}"
+            ),
+            Self::TokenRaisedDuringUpgrade { nodes } => write!(
+                f,
+                "Warning: the cluster relies on watchdogs alone, and an earlier version runs on {}. \
+                 With a raised token, the loss of a node can reset the surviving nodes; finish the \
+                 upgrade first, or set the former token again",
+                quoted(nodes)
             ),
             Self::Device(progress) => progress.fmt(f),
             Self::SendingSbdConf => f.write_str("Distributing SBD config..."),
