@@ -49,8 +49,6 @@ fn all_changes_of_one_call_are_applied_or_none() {
         ("-a -S 1<2 -v x", "not a valid attribute name", 64),
         ("-g -f -S expires -v soon", "must be a number of seconds", 64),
         ("-a -l", "--info cannot be combined with a change", 64),
-        ("-g -r -f", "--grant cannot be combined with --revoke", 64),
-        ("-a -s", "--standby cannot be combined with --activate", 64),
         ("-a -C", "--cleanup cannot be combined", 64),
         ("-a -S granted -v true", "please specify --force", 107),
         ("-a -D granted", "please specify --force", 107),
@@ -59,6 +57,13 @@ fn all_changes_of_one_call_are_applied_or_none() {
         assert!(output.contains(error) && output.ends_with(&format!("exit {code}\n")), "{output}");
         assert_eq!(home.document(), before, "{arguments}");
     }
+}
+
+#[test]
+fn the_last_of_two_opposite_options_counts() {
+    let home = TestDir::new();
+    assert_eq!(ticket(&home, "-t T -a -s") + &ticket(&home, "-t T -g -r -f"), "");
+    assert_eq!(ticket(&home, "-l"), "T\trevoked [standby]\n");
 }
 
 #[test]

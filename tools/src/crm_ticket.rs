@@ -269,17 +269,9 @@ fn revoke_warning(id: &str) -> String {
     )
 }
 
-/// Collects all changes of the command line into one edit.
+/// Collects all changes of the command line into one edit. The last value of an attribute counts.
 fn edit_of(options: &Options) -> Result<TicketEdit, ToolOutput> {
     let mut edit = TicketEdit::setting(required_ticket(options, ExitCode::Usage)?, &[]);
-    for (one, other) in [("grant", "revoke"), ("standby", "activate")] {
-        if options.has(one) && options.has(other) {
-            return Err(fail(
-                ExitCode::Usage,
-                format!("--{one} cannot be combined with --{other}"),
-            ));
-        }
-    }
     let no_value = |name| fail(ExitCode::Usage, format!("Must supply value with -v for -S {name}"));
     let no_name =
         |value| fail(ExitCode::Usage, format!("Must supply attribute name with -S for -v {value}"));
@@ -330,10 +322,11 @@ fn require_force(
         false => (warning(&edit.ticket), format!("{TOOL}: Ticket modification not allowed\n")),
     };
     // booth 1.0 tries a plain `--grant` at its start, and relies on the status of Pacemaker 2.
-    let code = match edit.cleanup || (options.has("grant") && !xml) {
-        true => ExitCode::InsufficientPriv,
-        false => ExitCode::Unsafe,
-    };
+    let code =
+        match edit.cleanup || (options.last_of(&["grant", "revoke"]) == Some("grant") && !xml) {
+            true => ExitCode::InsufficientPriv,
+            false => ExitCode::Unsafe,
+        };
     Err(ToolOutput { out, err, code: Some(code) })
 }
 
