@@ -236,11 +236,18 @@ fn failcount(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
     let Some(resource) = options.value("resource").filter(|r| !r.is_empty()) else {
         return Err(usage("resource name required", FAILCOUNT_USAGE));
     };
-    let interval = match options.value("interval") {
+    let mut warnings = String::new();
+    let interval = match options.value("interval").map(|text| (text, frame::milliseconds(text))) {
         None => None,
-        Some(text) => Some(frame::milliseconds(text).ok_or_else(|| {
-            usage(&format!("invalid interval `{text}`; write 10s or 500ms"), FAILCOUNT_USAGE)
-        })?),
+        Some((_, Some(interval))) => Some(interval),
+        Some((text, None)) => {
+            let error = format!("invalid interval `{text}`; write 10s or 500ms");
+            if command != "query" {
+                return Err(usage(&error, FAILCOUNT_USAGE));
+            }
+            warnings = format!("warning: {error}. The query uses 0\n");
+            None
+        }
     };
     let operation = options.value("operation");
     let fail = |error: &client::cib_source::SourceError| {
@@ -264,12 +271,6 @@ fn failcount(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
         return clear_failures(resource, &node, operation, interval);
     }
     let document = source.query().map_err(|error| fail(&error))?;
-    if super::attribute_selector::node_id(&document, &node).is_none() {
-        return Err(ToolOutput::fail(
-            ExitCode::NoSuch,
-            format!("crm_failcount: Could not map name={node} to a UUID"),
-        ));
-    }
     let counts: Vec<_> = status::failures::fail_counts(&document)
         .into_iter()
         .filter(|count| count.node == node && count.resource == resource)
@@ -279,12 +280,21 @@ fn failcount(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
     let total: Option<u64> = counts.iter().map(|count| count.count).sum();
     let total = total.and_then(|count| i64::try_from(count).ok());
     let total = total.map_or(model::Score::INFINITY, model::Score::new);
-    if options.has("quiet") {
-        return Ok(ToolOutput::text(format!("{total}\n")));
-    }
+    // As in Pacemaker, the query of an unknown node succeeds with an empty value.
+    let total = if super::attribute_selector::node_id(&document, &node).is_some() {
+        total.to_string()
+    } else {
+        warnings = format!("{warnings}crm_failcount: Could not map name={node} to a UUID\n");
+        String::new()
+    };
     let which =
         operation.map(|name| format!("#{name}_{}", interval.unwrap_or(0))).unwrap_or_default();
-    Ok(ToolOutput::text(format!("scope=status  name=fail-count-{resource}{which} value={total}\n")))
+    let out = if options.has("quiet") {
+        format!("{total}\n")
+    } else {
+        format!("scope=status  name=fail-count-{resource}{which} value={total}\n")
+    };
+    Ok(ToolOutput { out, err: warnings, code: None })
 }
 
 fn not_found(kind: &str, name: &str) -> ToolOutput {
