@@ -53,7 +53,9 @@ pub use report::attribute_names::AttributeNames;
 pub use report::fence_devices::{FenceDevice, read as fence_devices, unfencing_digests};
 pub use report::manual_control::ManualControl;
 pub use report::values::read as values;
-pub use report::{agent_parameters, check, explain, parameter_digests, relations, status};
+pub use report::{
+    agent_parameters, check, colocations, explain, parameter_digests, relations, status,
+};
 pub use state::properties::{ClusterOptions, cluster_options};
 
 use cib::Element;

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 use cib::Element;
+use pengine::colocations::{self, ColocatedPair};
 use pengine::status::LocationScore;
 
 use super::answer::ToolOutput;
@@ -55,8 +56,8 @@ enum Side {
     Dependent,
 }
 
-struct ConstraintPrinter<'a> {
-    document: &'a Element,
+struct ConstraintPrinter {
+    colocations: Vec<ColocatedPair>,
     /// The location constraints, evaluated at the current time.
     places: Vec<LocationScore>,
     recursive: bool,
@@ -64,24 +65,16 @@ struct ConstraintPrinter<'a> {
     xml: Element,
 }
 
-/// A colocation constraint and the resource at its other end.
-struct Colocation<'a> {
-    other: &'a str,
-    element: &'a Element,
-}
-
-impl<'a> ConstraintPrinter<'a> {
-    fn new(document: &'a Element, recursive: bool) -> Self {
+impl ConstraintPrinter {
+    fn new(document: &Element, recursive: bool) -> Self {
         let (now, options) = status::clock::scheduler();
-        let places = pengine::status::location_scores(document, now, &options);
-        Self { document, places, recursive, text: String::new(), xml: Element::new("constraints") }
-    }
-
-    fn all(&self, name: &'a str) -> impl Iterator<Item = &'a Element> + use<'a> {
-        self.document
-            .at(&["configuration", "constraints"])
-            .into_iter()
-            .flat_map(move |all| all.children_named(name))
+        Self {
+            colocations: colocations::read(document, now, &options),
+            places: pengine::status::location_scores(document, now, &options),
+            recursive,
+            text: String::new(),
+            xml: Element::new("constraints"),
+        }
     }
 
     fn locations(&mut self, id: &str, depth: usize) {
@@ -104,13 +97,12 @@ impl<'a> ConstraintPrinter<'a> {
         }
     }
 
-    fn pairs(&self, id: &str, side: Side) -> Vec<Colocation<'a>> {
-        let (own, other) =
-            if side == Side::With { ("with-rsc", "rsc") } else { ("rsc", "with-rsc") };
-        self.all("rsc_colocation")
-            .filter(|e| e.get(own) == Some(id))
-            .filter_map(|e| Some(Colocation { other: e.get(other)?, element: e }))
-            .collect()
+    fn pairs(&self, id: &str, side: Side) -> Vec<ColocatedPair> {
+        let is_own = |pair: &&ColocatedPair| match side {
+            Side::With => pair.primary == id,
+            Side::Dependent => pair.dependent == id,
+        };
+        self.colocations.iter().filter(is_own).cloned().collect()
     }
 
     fn colocated(&mut self, id: &str, side: Side, depth: usize, seen: &mut BTreeSet<String>) {
@@ -125,22 +117,20 @@ impl<'a> ConstraintPrinter<'a> {
             Side::Dependent => format!("Resources {id} is colocated with:"),
         };
         let _infallible = writeln!(self.text, "{indent}{bullet}{title}");
-        for Colocation { other, element } in pairs {
-            let name = element.id().unwrap_or_default();
-            let score = element.get("score").unwrap_or("INFINITY");
-            // Omit the role `Started`, because it is the default.
-            let with_role = element.get("with-rsc-role").filter(|role| *role != "Started");
+        for pair in pairs {
+            let other =
+                if side == Side::With { pair.dependent.as_str() } else { pair.primary.as_str() };
+            let (name, score, with_role) = (pair.id.as_str(), pair.score, pair.primary_role);
             let word = if side == Side::With { "needs" } else { "with" };
             let role = with_role.map(|role| format!(", {word} role={role}")).unwrap_or_default();
             let _infallible =
                 writeln!(self.text, "{indent}  * {other} (score={score}{role}, id={name})");
             let mut shown = Element::new("rsc_colocation").with("id", name);
-            for key in ["rsc", "with-rsc"] {
-                shown.set(key, element.get(key).unwrap_or_default());
-            }
-            shown.set("score", score);
-            shown.set("node-attribute", element.get("node-attribute").unwrap_or("#uname"));
-            if let Some(role) = element.get("rsc-role").filter(|role| *role != "Started") {
+            shown.set("rsc", pair.dependent.as_str());
+            shown.set("with-rsc", pair.primary.as_str());
+            shown.set("score", score.to_string());
+            shown.set("node-attribute", pair.node_attribute.as_str());
+            if let Some(role) = pair.dependent_role {
                 shown.set("rsc-role", role);
             }
             if let Some(role) = with_role {

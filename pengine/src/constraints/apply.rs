@@ -76,7 +76,7 @@ pub(crate) fn locations(unpacked: Unpacked) -> (Cluster, Vec<Location>) {
 }
 
 /// Returns `true` unless the constraint has `lifetime` rules and none of them is satisfied.
-fn in_effect(cluster: &Cluster, element: &Element) -> bool {
+pub(crate) fn in_effect(cluster: &Cluster, element: &Element) -> bool {
     element.child("lifetime").is_none_or(|lifetime| {
         crate::basics::rules::any_holds(lifetime, &cluster.context(), &mut None)
     })

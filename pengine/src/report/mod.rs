@@ -4,6 +4,7 @@
 pub mod agent_parameters;
 pub(crate) mod attribute_names;
 pub mod check;
+pub mod colocations;
 pub(crate) mod cycles;
 pub mod explain;
 mod explain_capacity;

@@ -341,14 +341,14 @@ pub struct LocationScore {
     pub score: Score,
 }
 
-/// Returns the scores of all location constraints at the time `now`, in reverse constraint order as
-/// in Pacemaker's output.
+/// Returns the scores of all location constraints at the time `now`, with constraints and nodes in
+/// reverse order as in Pacemaker's output.
 pub fn location_scores(input: &Element, now: WallTime, options: &Options) -> Vec<LocationScore> {
     let unpacked = crate::read::configuration::unpack(input, now, options);
     let (cluster, locations) = crate::constraints::apply::locations(unpacked);
     let mut location_scores = Vec::new();
     for Location { id, resource, nodes, .. } in locations.iter().rev() {
-        location_scores.extend(nodes.iter().map(|(node, score)| LocationScore {
+        location_scores.extend(nodes.iter().rev().map(|(node, score)| LocationScore {
             id: id.clone(),
             resource: cluster[*resource].id.clone(),
             node: cluster[*node].name.clone(),
