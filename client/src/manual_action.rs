@@ -180,7 +180,7 @@ pub fn run(
         return Err(RunError::Unsupported(agent));
     }
     // The agent needs an instance name even if there is no resource.
-    let instance = if resource.is_empty() { &agent.kind } else { &resource };
+    let instance = if resource.is_empty() { "test" } else { resource.as_str() };
     let Some(mut command) = agent_files::action(&agent, instance, action, &parameters) else {
         return Err(RunError::NotInstalled(agent));
     };

@@ -469,6 +469,12 @@ pub fn options(class: OptionClass) -> Vec<Parameter> {
     }
 }
 
+/// Returns the choices of a meta attribute or a fence device option in Pacemaker's order.
+pub fn resource_choices(name: &str) -> Vec<String> {
+    let rows = PRIMITIVE.iter().chain(FENCING).filter(|row| row.0 == name);
+    rows.flat_map(|row| row.3.split_terminator('|')).map(str::to_owned).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::options;

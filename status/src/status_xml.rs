@@ -26,6 +26,11 @@ pub fn inactive_resources(status: &Status, scope: Scope<'_>) -> Element {
     resources_of(status, idle, scope)
 }
 
+/// Returns the element of one resource or instance, with its children.
+pub fn instance(status: &Status, resource: &ResourceStatus) -> Option<Element> {
+    one(status, resource, Scope::default())
+}
+
 fn resources_of<'a>(
     status: &Status,
     shown: impl Iterator<Item = &'a ResourceStatus>,

@@ -8,7 +8,7 @@ use client::manual_action;
 
 use super::answer::ToolOutput;
 use super::frame;
-use super::options::{Spec, Takes};
+use super::options::{Options, Spec, Takes};
 use super::resource_call::{CommandOutput, Invocation, TOOL, fail, library_failure, live, session};
 use super::{
     list_options as lists, resource_agents, resource_by_hand, resource_digests, resource_history,
@@ -139,6 +139,11 @@ pub(crate) fn run(arguments: &[String]) -> ExitCode {
 fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
     let options = frame::options(TOOL, arguments, &SPECS, super::resource_usage::USAGE)?;
     let xml = frame::wants_xml(&options)?;
+    // These errors belong to the parsing of options, so they have no XML form.
+    resource_by_hand::option_pairs(&options)?;
+    if options.has("list-options") {
+        option_class(&options)?;
+    }
     let command = options.last_of(&COMMANDS).unwrap_or("list");
     let takes_pairs =
         matches!(command, "validate" | "digests") || manual_action::action(command).is_some();
@@ -199,20 +204,21 @@ fn dispatch(call: &mut Invocation, command: &str) -> Result<CommandOutput, ToolO
     }
 }
 
+fn option_class(options: &Options) -> Result<OptionClass, ToolOutput> {
+    match options.value("list-options").unwrap_or_default() {
+        "primitive" => Ok(OptionClass::Primitive),
+        "fencing" => Ok(OptionClass::Fencing),
+        kind => Err(fail(
+            ExitCode::Usage,
+            format!("Invalid --list-options value '{kind}'. Allowed values: fencing, primitive"),
+        )),
+    }
+}
+
 fn list_options(call: &Invocation) -> Result<CommandOutput, ToolOutput> {
-    let class = match call.options.value("list-options") {
-        Some("primitive") => OptionClass::Primitive,
-        Some("fencing") => OptionClass::Fencing,
-        other => {
-            let kind = other.unwrap_or_default();
-            let text = format!(
-                "Invalid --list-options value '{kind}'. Allowed values: fencing, primitive"
-            );
-            return Err(fail(ExitCode::Usage, text));
-        }
-    };
+    let class = option_class(&call.options)?;
     Ok(CommandOutput {
-        xml: vec![lists::xml(class)],
+        xml: vec![lists::resource_xml(class)],
         ..CommandOutput::text(lists::text(class, call.options.has("all")))
     })
 }

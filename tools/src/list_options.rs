@@ -29,7 +29,7 @@ fn title(class: OptionClass) -> Title {
             long: "Meta-attributes that primitive resources take",
         },
         OptionClass::Fencing => Title {
-            name: "fencing",
+            name: "fence-attributes",
             short: "Fencing resource common parameters",
             long: "Parameters that all fencing resources take, whatever their agent",
         },
@@ -85,6 +85,24 @@ pub(super) fn xml(class: OptionClass) -> Element {
         parameter(option)
             .with("advanced", flag(option.advanced))
             .with("generated", flag(option.generated))
+    });
+    agent(&title(class), parameters)
+}
+
+/// Returns the options of resources as [`xml`] does, with the set, types and order of Pacemaker.
+pub(super) fn resource_xml(class: OptionClass) -> Element {
+    let mut options = pcs::builtin::options(class);
+    options.retain(|option| option.name != model::remote_token::ATTRIBUTE);
+    let parameters = options.into_iter().map(|mut option| {
+        option.choices = pcs::builtin::resource_choices(&option.name);
+        // The OCF type `time` stands for two types of the API.
+        if option.kind == "time" {
+            let kind = if option.name.ends_with("_timeout") { "timeout" } else { "duration" };
+            kind.clone_into(&mut option.kind);
+        }
+        parameter(&option)
+            .with("advanced", u8::from(option.advanced).to_string())
+            .with("generated", u8::from(option.generated).to_string())
     });
     agent(&title(class), parameters)
 }

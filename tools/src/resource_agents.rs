@@ -51,7 +51,7 @@ pub(super) fn run(call: &Invocation, command: &str) -> Result<CommandOutput, Too
 /// systemd is available.
 fn standards() -> Vec<String> {
     let here = agent_files::standards();
-    let known = ["ocf", "lsb", "service", "systemd", "stonith"];
+    let known = ["ocf", "service", "lsb", "systemd", "stonith"];
     let has = |name: &str| here.iter().any(|one| one == name);
     let there = |name: &&str| has(name) || (*name == "service" && (has("lsb") || has("systemd")));
     known.into_iter().filter(there).map(str::to_owned).collect()

@@ -14,6 +14,7 @@ use client::manual_action::{self, ActionResult, RunError, RunOptions};
 
 use super::answer::ToolOutput;
 use super::frame::with_text;
+use super::options::Options;
 use super::resource_call::{CommandOutput, Invocation, TOOL, fail, operation_failed};
 
 /// Runs `--validate`, in which an agent checks a resource's parameters or those on the command
@@ -95,6 +96,18 @@ fn primitive(call: &mut Invocation, word: &str) -> Result<Element, ToolOutput> {
     ))
 }
 
+/// Returns the parameters that `--option` gives.
+pub(super) fn option_pairs(options: &Options) -> Result<Vec<(String, String)>, ToolOutput> {
+    let mut pairs = Vec::new();
+    for option in options.values("option") {
+        let Some((name, value)) = option.split_once('=') else {
+            return Err(fail(ExitCode::Usage, format!("--option={option} is not NAME=VALUE")));
+        };
+        pairs.push((name.to_owned(), value.to_owned()));
+    }
+    Ok(pairs)
+}
+
 fn run(
     call: &mut Invocation,
     element: &Element,
@@ -108,13 +121,7 @@ fn run(
         }
         None => effective::OPERATION_TIMEOUT,
     };
-    let mut instead = Vec::new();
-    for option in call.options.values("option") {
-        let Some((name, value)) = option.split_once('=') else {
-            return Err(fail(ExitCode::Usage, format!("--option={option} is not NAME=VALUE")));
-        };
-        instead.push((name.to_owned(), value.to_owned()));
-    }
+    let mut instead = option_pairs(&call.options)?;
     let words = call.overrides()?;
     let agent = AgentName::of(element);
     // Use the name from the command line, so that a clone is reported under its own name.

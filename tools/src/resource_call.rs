@@ -44,11 +44,15 @@ impl CommandOutput {
 pub(super) struct Invocation {
     pub(super) options: Options,
     source: Option<CibSource>,
+    /// The value of `--node`. After a query of the CIB, it has the CIB's spelling.
+    node: Option<String>,
 }
 
 impl Invocation {
     pub(super) fn new(options: Options) -> Self {
-        Self { options, source: None }
+        let given = options.value("node").or(options.value("host-uname"));
+        let node = given.filter(|name| !name.is_empty()).map(str::to_owned);
+        Self { options, source: None, node }
     }
 
     fn source(&mut self) -> Result<&mut CibSource, ToolOutput> {
@@ -61,7 +65,9 @@ impl Invocation {
 
     /// Queries the CIB.
     pub(super) fn document(&mut self) -> Result<Element, ToolOutput> {
-        self.source()?.query().map_err(|error| not_connected(&error))
+        let document = self.source()?.query().map_err(|error| not_connected(&error))?;
+        self.node = self.node.take().map(|given| node_name(&document, given));
+        Ok(document)
     }
 
     /// Returns `true` if the CIB source is the live cluster rather than a file.
@@ -146,8 +152,7 @@ impl Invocation {
 
     /// Returns the value of `--node`, if any.
     pub(super) fn node(&self) -> Option<&str> {
-        let given = self.options.value("node").or(self.options.value("host-uname"));
-        given.filter(|name| !name.is_empty())
+        self.node.as_deref()
     }
 
     /// Returns the value of `--timeout`, or `None` if it is absent or zero.
@@ -183,6 +188,16 @@ impl Invocation {
     pub(super) fn is_quiet(&self) -> bool {
         self.options.has("quiet")
     }
+}
+
+/// Returns the CIB's spelling of a node name, which the user may give in any case.
+fn node_name(document: &Element, given: String) -> String {
+    let known = status::nodes::known(document);
+    if known.iter().any(|node| node.name == given) {
+        return given;
+    }
+    let found = known.into_iter().find(|node| node.name.eq_ignore_ascii_case(&given));
+    found.map_or(given, |node| node.name)
 }
 
 fn not_found(id: &str, hint: &str) -> ToolOutput {

@@ -14,11 +14,12 @@ use super::resource_call::{CommandOutput, Invocation, fail, operation_failed};
 /// Shows the digests of a resource's parameters on a node.
 pub(super) fn run(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> {
     let id = call.resource()?.to_owned();
-    let Some(node) = call.node().map(str::to_owned) else {
+    if call.node().is_none() {
         return Err(fail(ExitCode::Usage, "Must supply a node name with -N"));
-    };
+    }
     let instead = call.overrides()?;
     let document = call.document()?;
+    let node = call.node().unwrap_or_default().to_owned();
     let element = call.element(&document)?;
     if element.name() != "primitive" {
         let kind = pcs::resource::kind(&element);

@@ -319,6 +319,10 @@ pub(super) fn fail_resource(call: &mut Invocation) -> Result<CommandOutput, Tool
     }
     // Without `--node`, use the resource's node if it runs on exactly one.
     let node = if node.is_empty() {
+        // A file does not show where the resource runs now.
+        if !call.is_live()? {
+            return Err(fail(ExitCode::Usage, "Must supply a node name with -N"));
+        }
         let status = call.seen(&document)?.status;
         match locations(&status, &id).as_slice() {
             [only] => only.node.to_owned(),

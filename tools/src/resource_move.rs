@@ -1,5 +1,6 @@
 //! The `crm_resource` commands that manage location constraints: `--move`, `--ban` and `--clear`.
 
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use cib::Element;
@@ -193,8 +194,11 @@ pub(super) fn ban(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> {
 
 /// Runs `--move`.
 pub(super) fn prefer(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> {
-    let Some(node) = call.node().map(str::to_owned) else { return ban(call) };
+    if call.node().is_none() {
+        return ban(call);
+    }
     let mut resource_state = resource_state(call)?;
+    let node = call.node().unwrap_or_default().to_owned();
     let mut output = CommandOutput::default();
     if resource_state.promoted && !resource_state.is_promotable {
         resource_state.promoted = false;
@@ -304,6 +308,18 @@ fn remove(call: &mut Invocation, id: &str) -> Result<(), ToolOutput> {
     })
 }
 
+/// Removes several constraints in one change.
+fn remove_together(call: &mut Invocation, ids: &[&str]) -> Result<(), ToolOutput> {
+    if let [only] = ids {
+        return remove(call, only);
+    }
+    let paths: Vec<String> = ids
+        .iter()
+        .map(|id| format!("/cib/configuration/constraints/rsc_location[@id='{id}']"))
+        .collect();
+    call.change(&Request::DeleteAll { target: Target::XPath(paths.join(" | ")), xml: None })
+}
+
 /// Runs `--clear`.
 pub(super) fn clear(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> {
     if call.options.has("expired") && !call.options.has("resource") {
@@ -325,32 +341,49 @@ pub(super) fn clear(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> 
     if call.options.has("expired") {
         let now = status::clock::now();
         ids.retain(|id| is_expired(&resource_state.document, id, &now));
+        return remove_each(call, &ids);
     }
-    remove_all(call, ids)
+    // The ban and the preference of a node end together, so that neither has an effect alone.
+    let mut by_node: BTreeMap<Option<&str>, Vec<&str>> = BTreeMap::new();
+    for id in &ids {
+        let found = constraints(&resource_state.document).find(|one| one.id() == Some(id.as_str()));
+        let of_node = node.as_deref().or_else(|| found.and_then(ban::node_of));
+        by_node.entry(of_node).or_default().push(id.as_str());
+    }
+    for together in by_node.values() {
+        remove_together(call, together)?;
+    }
+    Ok(removal_report(call, &ids))
 }
 
 /// Removes the expired `cli-` constraints of all resources, for `--node` or for all nodes.
 fn clear_expired(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> {
     let document = call.document()?;
     let now = status::clock::now();
-    let ids = constraints(&document)
+    let ids: Vec<String> = constraints(&document)
         .filter(|constraint| call.node().is_none_or(|node| ban::node_of(constraint) == Some(node)))
         .filter_map(Element::id)
         .filter(|id| id.starts_with("cli-") && is_expired(&document, id, &now))
         .map(str::to_owned)
         .collect();
-    remove_all(call, ids)
+    remove_each(call, &ids)
 }
 
-fn remove_all(call: &mut Invocation, ids: Vec<String>) -> Result<CommandOutput, ToolOutput> {
-    let mut text = String::new();
+fn remove_each(call: &mut Invocation, ids: &[String]) -> Result<CommandOutput, ToolOutput> {
     for id in ids {
-        remove(call, &id)?;
-        if !call.is_quiet() {
+        remove(call, id)?;
+    }
+    Ok(removal_report(call, ids))
+}
+
+fn removal_report(call: &Invocation, ids: &[String]) -> CommandOutput {
+    let mut text = String::new();
+    if !call.is_quiet() {
+        for id in ids {
             let _infallible = writeln!(text, "Removing constraint: {id}");
         }
     }
-    Ok(CommandOutput::text(text))
+    CommandOutput::text(text)
 }
 
 #[cfg(test)]

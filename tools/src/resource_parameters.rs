@@ -14,7 +14,8 @@ use status::effective::{effective, expanded};
 use super::answer::ToolOutput;
 use super::frame::with_text;
 use super::resource_call::{
-    CommandOutput, Invocation, fail, find, library_failure, operation_failed, session,
+    CommandOutput, Invocation, check_node_exists, fail, find, library_failure, operation_failed,
+    session,
 };
 use super::resource_queries::locations;
 use super::resource_relations;
@@ -200,6 +201,7 @@ fn change_element(
     if name == "id" {
         return Err(fail(ExitCode::Usage, "--element cannot change the id of a resource"));
     }
+    let is_unchanged = xml.get(name) == value;
     let text = if let Some(value) = value {
         xml.set(name, value);
         format!("Set attribute: name={name} value={value}\n")
@@ -207,7 +209,13 @@ fn change_element(
         xml.unset(name);
         format!("Deleted attribute: {name}\n")
     };
-    call.change(&Request::Replace { target: Target::Section("resources".to_owned()), xml })?;
+    // Pacemaker raises the epoch of a file even if the element stays the same.
+    let request = if is_unchanged && !call.is_live()? {
+        Request::Bump
+    } else {
+        Request::Replace { target: Target::Section("resources".to_owned()), xml }
+    };
+    call.change(&request)?;
     Ok(CommandOutput::text(if call.is_quiet() { String::new() } else { text }))
 }
 
@@ -323,23 +331,42 @@ pub(super) fn delete_resource(call: &mut Invocation) -> Result<CommandOutput, To
     Ok(CommandOutput::default())
 }
 
-/// Runs `--restart`, which stops a resource with its dependents and starts it again.
+/// Returns `true` if the resource is a bundle, a clone or a part of a clone.
+fn has_instances(document: &Element, element: &Element) -> bool {
+    let mut chain =
+        std::iter::successors(Some(element), |inner| pcs::resource::parent(document, inner.id()?));
+    element.name() == "bundle" || chain.any(pcs::resource::is_clone)
+}
+
+/// Runs `--restart`, which stops a resource with its dependents and starts it again. With `--node`,
+/// the instances on other nodes keep running.
 pub(super) fn restart(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> {
     let id = call.resource()?.to_owned();
     let limit = call.timeout()?.unwrap_or(DEFAULT_WAIT_TIMEOUT);
     let document = call.document()?;
-    let resource = call.element(&document)?.id().unwrap_or(&id).to_owned();
-    let not_active = format!("'{id}' is not running anywhere and so cannot be restarted");
-    if !call.is_live()? {
-        if locations(&call.seen(&document)?.status, &id).is_empty() {
+    let element = call.element(&document)?;
+    let resource = element.id().unwrap_or(&id).to_owned();
+    let node = call.node().map(str::to_owned);
+    let place = node.as_ref().map_or_else(|| "anywhere".to_owned(), |node| format!("on {node}"));
+    let not_active = format!("'{id}' is not running {place} and so cannot be restarted");
+    let is_live = call.is_live()?;
+    if node.is_some() || !is_live {
+        let status = call.seen(&document)?.status;
+        check_node_exists(&status, node.as_deref())?;
+        let places = locations(&status, &id);
+        if !places.iter().any(|place| node.as_deref().is_none_or(|node| node == place.node)) {
             return Err(operation_failed(ExitCode::NoSuch, &not_active));
         }
+    }
+    if !is_live {
         return Err(fail(ExitCode::Usage, "--restart needs the running cluster, not a file"));
     }
+    let node = node.filter(|_| has_instances(&document, &element));
+    let scope = if node.is_some() { RestartScope::Outermost } else { RestartScope::Parent };
     let timeout = Instant::now()
         .checked_add(limit)
         .map_or(RestartTimeout::PerStep(limit), RestartTimeout::Deadline);
-    let request = RestartRequest { resource, node: None, scope: RestartScope::Parent, timeout };
+    let request = RestartRequest { resource, node, scope, timeout };
     let Err(error) = session().restart_resource(&request) else {
         return Ok(CommandOutput::default());
     };
@@ -361,7 +388,15 @@ pub(super) fn restart(call: &mut Invocation) -> Result<CommandOutput, ToolOutput
 #[cfg(test)]
 mod tests {
     use super::super::testing::document;
-    use super::{effective, find, pair_id};
+    use super::{effective, find, has_instances, pair_id};
+
+    #[test]
+    fn only_clones_and_their_parts_can_restart_on_one_node() {
+        let document = document();
+        let found =
+            ["A", "G1", "P", "PP"].map(|id| has_instances(&document, find(&document, id).unwrap()));
+        assert_eq!(found, [false, false, true, true]);
+    }
 
     #[test]
     fn meta_attributes_have_defaults_and_others_do_not() {

@@ -1,6 +1,5 @@
 //! The `crm_resource` queries that list resources, locate them and explain why they are stopped.
 
-use std::borrow::Cow;
 use std::fmt::Write as _;
 
 use admin::explain::ExplainRequest;
@@ -199,12 +198,14 @@ pub(super) fn xml(call: &mut Invocation, is_expanded: bool) -> Result<CommandOut
     let element = call.element(&document)?;
     let id = element.id().unwrap_or_default().to_owned();
     let seen = call.seen(&document)?;
-    let shown = if is_expanded { expanded(&document, &element) } else { Cow::Borrowed(&element) };
+    let mut shown = if is_expanded { expanded(&document, &element).into_owned() } else { element };
     let mut text = String::new();
     let mut parts = Vec::new();
-    let found = find_instances(&seen.status.resources, &id);
-    // Show only the first instance, which is last in the list.
-    if let Some(resource) = found.last() {
+    let mut found = find_instances(&seen.status.resources, call.resource()?);
+    if found.is_empty() {
+        found = find_instances(&seen.status.resources, &id);
+    }
+    if let Some(resource) = found.into_iter().min_by_key(|one| instance_number(one)) {
         // For groups and anonymous clones, list only the active members.
         let active_only = matches!(
             resource.kind,
@@ -218,9 +219,13 @@ pub(super) fn xml(call: &mut Invocation, is_expanded: bool) -> Result<CommandOut
             let line = line.trim_start();
             let _infallible = writeln!(text, "{}", line.strip_prefix("* ").unwrap_or(line));
         }
-        let scope = Scope { resources: std::slice::from_ref(&id), ..Scope::default() };
-        let all = status_xml::resources(&seen.status, scope);
-        parts.extend(inside(&all, &id).or_else(|| inside(&all, &resource.id)).cloned());
+        parts.extend(status_xml::instance(&seen.status, resource));
+        if let Some(number) = instance_number(resource) {
+            shown.set("clone", number.to_string());
+            for member in shown.children_mut().filter(|child| child.name() == "primitive") {
+                member.set("clone", number.to_string());
+            }
+        }
     }
     text.push_str("Resource XML:\n");
     text.push_str(&shown.to_xml());
@@ -229,11 +234,9 @@ pub(super) fn xml(call: &mut Invocation, is_expanded: bool) -> Result<CommandOut
     Ok(CommandOutput { text, xml: vec![xml], ..CommandOutput::default() })
 }
 
-/// Searches the status XML recursively for the resource `id`. If there are several instances,
-/// returns the first.
-fn inside<'a>(all: &'a Element, id: &str) -> Option<&'a Element> {
-    let own = all.children().find(|one| one.id() == Some(id));
-    own.or_else(|| all.children().find_map(|one| inside(one, id)))
+/// Returns the number of a clone instance, or `None` if the resource is not cloned.
+fn instance_number(resource: &ResourceStatus) -> Option<u32> {
+    resource.id.rsplit_once(':')?.1.parse().ok()
 }
 
 /// Runs `--why`.

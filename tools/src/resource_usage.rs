@@ -38,7 +38,8 @@ Commands:
  -U, --clear                  Remove the constraints that --move and --ban made
  -D, --delete                 Delete a resource (needs -t)
  -F, --fail                   Have the cluster treat a resource as failed on a node
-     --restart                Stop a resource with what depends on it and start it again
+     --restart                Stop a resource with what depends on it and start it again; with
+                              --node, only the instance of a clone or bundle on that node
      --wait                   Wait until the cluster has nothing to do
      --force-check, --force-start, --force-stop, --force-promote, --force-demote
                               Have the agent do it on this node, whatever the cluster thinks;

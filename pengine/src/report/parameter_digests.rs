@@ -84,7 +84,7 @@ pub fn read(
         (task::MONITOR, 0) => Key::once(task::START),
         (task, interval_ms) => Key { task, interval_ms },
     };
-    let all = digest::parameters_of(
+    let mut all = digest::parameters_of(
         cluster,
         unpacked.book.operations_mut(),
         rsc,
@@ -92,7 +92,10 @@ pub fn read(
         key,
         overrides,
     );
-    let open = without_secrets(&all, entry, cluster[rsc].fence_device);
+    if interval_ms > 0 {
+        all.extend(overrides.iter().filter(|(name, _)| name == "CRM_meta_timeout").cloned());
+    }
+    let open = without_secrets(&all, entry, cluster[rsc].fence_device, input);
     let fixed = entry.filter(|entry| entry.xml.get("op-restart-digest").is_some());
     let fixed = fixed.map(|entry| needing_restart(&all, entry));
     Some(Digests {
@@ -177,12 +180,18 @@ fn only(parameters: &Pairs, keep: impl Fn(&str) -> bool) -> Pairs {
     kept.map(|(name, value)| (name.clone(), value.clone())).collect()
 }
 
-fn without_secrets(parameters: &Pairs, entry: Option<&Entry>, device: bool) -> Pairs {
+fn without_secrets(
+    parameters: &Pairs,
+    entry: Option<&Entry>,
+    device: bool,
+    cib: &Element,
+) -> Pairs {
     let secret = |name: &str| match entry {
         None => DEFAULT_SECRET_PARAMETERS.contains(&name),
         Some(entry) => {
             let list = entry.xml.get("op-secure-params").unwrap_or_default();
-            let feature_set = entry.xml.get("crm_feature_set").unwrap_or("0");
+            let feature_set = entry.xml.get("crm_feature_set");
+            let feature_set = feature_set.or(cib.get("crm_feature_set")).unwrap_or("0");
             let old = compare_versions(feature_set, SECURE_DIGESTS_OF_ALL).is_lt();
             list.split_whitespace().any(|word| word == name)
                 || (old && device && is_generic_fence_parameter(name))
