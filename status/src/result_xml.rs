@@ -3,8 +3,9 @@
 use cib::{Content, Element};
 use model::ExitCode;
 
-/// The `api-version` that tools report in their XML output.
-const API_VERSION: &str = "2.25";
+/// The `api-version` that tools report in their XML output. It is the version of the API schema of
+/// Pacemaker 3.0.0, which the output follows.
+const API_VERSION: &str = "2.38";
 
 /// Wraps `parts` and the tool's exit status in a `<pacemaker-result>` element.
 pub fn envelope(

@@ -45,6 +45,7 @@ const REWORDED: &[(&str, &str)] = &[
     ("status=\"Timed Out\"", "status=\"Timed out\""),
     ("status=\"NOT SUPPORTED\"", "status=\"Unsupported\""),
     ("60s-interval", "1m-interval"),
+    ("api-version=\"2.25\"", "api-version=\"2.38\""),
     ("<crm_mon version=\"2.1.5\">", "<crm_mon version=\"3.0.1\">"),
 ];
 

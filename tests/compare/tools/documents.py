@@ -15,7 +15,6 @@ IGNORED_VALUES = {
     ("*", "crm-debug-origin"),
     ("*", "feature_set"),
     ("cib", "num_updates"),
-    ("pacemaker-result", "api-version"),
     ("status", "message"),
     ("crm_mon", "version"),
     ("resource-agent", "version"),
