@@ -46,7 +46,7 @@ pub const EXITS: [(i32, &str, &str); 45] = [
     (190, "CRM_EX_DEGRADED", "Service is active but might fail soon"),
     (191, "CRM_EX_DEGRADED_PROMOTED", "Service is promoted but might fail soon"),
     (193, "CRM_EX_NONE", "No exit status available"),
-    (255, "CRM_EX_MAX", "Error occurred"),
+    (255, "CRM_EX_UNKNOWN", "Error occurred"),
 ];
 
 /// Returns the name and the meaning of an exit status.

@@ -131,10 +131,7 @@ fn describe(kind: Kind, with_name: bool, words: &[String]) -> Reply {
     let mut parts = Vec::new();
     let mut out = String::new();
     for word in words {
-        let Ok(number) = word.parse::<i32>() else {
-            let text = format!("crm_error: `{word}` is not a number");
-            return ToolOutput::fail(ExitCode::Usage, text).into();
-        };
+        let number = code_of(word);
         let (name, text) = look_up(kind, number);
         parts.push(element(number, with_name.then_some(name.as_str()), &text));
         let _infallible = match with_name {
@@ -143,6 +140,16 @@ fn describe(kind: Kind, with_name: bool, words: &[String]) -> Reply {
         };
     }
     Reply::new(out, parts)
+}
+
+/// The code that stands for a word without a number, as in Pacemaker.
+const INVALID_CODE: i32 = i32::MIN;
+
+/// Parses the integer at the start of `word`.
+fn code_of(word: &str) -> i32 {
+    let is_sign = |at: usize, letter: char| at == 0 && matches!(letter, '+' | '-');
+    let end = word.char_indices().find(|(at, c)| !c.is_ascii_digit() && !is_sign(*at, *c));
+    word[..end.map_or(word.len(), |(at, _)| at)].parse().unwrap_or(INVALID_CODE)
 }
 
 fn element(number: i32, name: Option<&str>, description: &str) -> Element {
@@ -162,7 +169,7 @@ pub(crate) fn text_of(error: &std::io::Error) -> String {
 fn system(number: i32) -> Option<(String, String)> {
     // Pacemaker omits these `errno` values or names them differently.
     const UNLISTED: [i32; 12] = [48, 50, 55, 59, 68, 69, 73, 109, 118, 119, 130, 131];
-    if UNLISTED.contains(&number) || number > 131 {
+    if UNLISTED.contains(&number) || !(1..=131).contains(&number) {
         return None;
     }
     let errno = Errno::from_raw(number);
@@ -188,7 +195,11 @@ fn look_up(kind: Kind, number: i32) -> (String, String) {
             in_table(&LEGACY, number).or_else(|| system(number))
         }
     };
-    found.unwrap_or_else(|| ("Unknown".to_owned(), format!("Unknown error {number}")))
+    found.unwrap_or_else(|| {
+        let is_generic = number == INVALID_CODE || (kind == Kind::Return && number < 0);
+        let text = if is_generic { "Error".to_owned() } else { format!("Unknown error {number}") };
+        ("Unknown".to_owned(), text)
+    })
 }
 
 fn list(kind: Kind, with_name: bool) -> Reply {
@@ -251,6 +262,10 @@ mod tests {
         assert_eq!(run_with(&["-r", "--", "-1004"]), "Already in requested state\n");
         assert_eq!(run_with(&["--", "-203"]), "Update does not conform to the configured schema\n");
         assert_eq!(run_with(&["1000"]), "Unknown error 1000\n");
+        assert_eq!(run_with(&["-n", "ENOENT"]), "Unknown - Error\n");
+        assert_eq!(run_with(&["2x"]), "No such file or directory\n");
+        assert_eq!(run_with(&["-rn", "--", "-5000"]), "Unknown - Error\n");
+        assert_eq!(run_with(&["-Xn", "255"]), "CRM_EX_UNKNOWN - Error occurred\n");
         assert!(run_with(&["-l", "-X"]).starts_with("    0: OK\n    1: Error occurred\n"));
         assert!(run_with(&["-l", "-r"]).starts_with("-1039: Compression/decompression error\n"));
     }
