@@ -271,11 +271,17 @@ fn parse_offset(text: &str) -> Option<i64> {
 impl Duration {
     /// Parses a duration such as `P1Y2M3DT4H5M6S` or `P2W`.
     pub fn parse(text: &str) -> Option<Self> {
-        Self::parse_signed(text).filter(|_| !text.contains('-'))
+        Self::parse_parts(text, true).filter(|_| !text.contains('-'))
     }
 
-    /// Like [`Self::parse`], but each number may be negative, as in `P1M-2D`.
-    pub fn parse_signed(text: &str) -> Option<Self> {
+    /// Like [`Self::parse`], but each number may be negative, as in `P1M-2D`. The `T` matters
+    /// only for `M`, so `P1H` is one hour.
+    pub fn parse_lenient(text: &str) -> Option<Self> {
+        Self::parse_parts(text, false)
+    }
+
+    /// Parses signed parts. If `is_strict` is `true`, each unit must be on its own side of the `T`.
+    fn parse_parts(text: &str, is_strict: bool) -> Option<Self> {
         let mut rest = text.trim().strip_prefix('P')?;
         let mut duration = Self::default();
         let mut in_time = false;
@@ -291,7 +297,9 @@ impl Duration {
             // Limit the number of digits so that the arithmetic cannot overflow.
             let count = sign * number(&rest[..digits], 1..=12)?;
             let unit = rest[digits..].chars().next()?;
-            match (unit, in_time) {
+            let is_time =
+                if is_strict || unit == 'M' { in_time } else { matches!(unit, 'H' | 'S') };
+            match (unit, is_time) {
                 ('Y', false) => duration.years = count,
                 ('M', false) => duration.months = count,
                 ('W', false) => duration.days += count * 7,

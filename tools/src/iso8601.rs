@@ -92,7 +92,7 @@ fn evaluate(options: &Options, now: Moment, reply: &mut Reply) -> Result<Option<
     }
     let mut end = None;
     if let Some(text) = options.value("duration") {
-        let duration = Duration::parse_signed(text)
+        let duration = Duration::parse_lenient(text)
             .ok_or_else(|| format!("Invalid duration specified: {text}"))?;
         let shown = duration.to_string();
         say("Duration", &shown, with_text("duration", &shown));
@@ -173,6 +173,8 @@ mod tests {
                 &["-d", "2024-03-01", "-D", "P-2D"],
                 "Date: 2024-03-01 00:00:00Z\nDuration: -2 days \nDuration ends at: 2024-02-28 00:00:00Z\n",
             ),
+            (&["-D", "P1H30M"], "Duration: 30 months 3600 seconds (1 hour)\n"),
+            (&["-D", "PT1D"], "Duration:  1 day \n"),
             (&["-D", "PT-90M"], "Duration: -5400 seconds (1 hour 30 minutes)\n"),
             (&["-d", "2020-002", "-W", "-O"], "Date: 2020-W01-4 00:00:00Z\n"),
             (&["-p", "P1M/2020-01-01"], "Period: 2019-12-01 00:00:00Z to 2020-01-01 00:00:00Z\n"),
