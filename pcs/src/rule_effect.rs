@@ -45,6 +45,23 @@ pub fn effect(rule: &RuleView, now: Moment) -> Result<Effect, UnknownEffect> {
     }
 }
 
+/// Like [`effect`], but also evaluates a date specification that has `years` and other fields. The
+/// first field that does not match decides, so a rule that is `After` may apply again later.
+///
+/// # Errors
+/// Returns an error if the rule has no single date expression, or one that recurs in every year.
+pub fn effect_by_fields(rule: &RuleView, now: Moment) -> Result<Effect, UnknownEffect> {
+    let mut dates = Vec::new();
+    collect_dates(rule, &mut dates);
+    let spec = dates.first().and_then(|date| date.date_spec.as_ref());
+    match (effect(rule, now), spec) {
+        (Err(UnknownEffect::Recurring), Some(spec)) => {
+            fields(spec, now).ok_or(UnknownEffect::Recurring)
+        }
+        (result, _) => result,
+    }
+}
+
 fn collect_dates<'a>(view: &'a RuleView, dates: &mut Vec<&'a RuleView>) {
     if view.kind == "DATE_EXPRESSION" {
         dates.push(view);
@@ -99,28 +116,81 @@ fn length(duration: &DatePart) -> Option<Duration> {
 /// Evaluates a date specification by its `years`, the only field that can expire. Returns `None` if
 /// the current year matches and there are other fields.
 fn years(spec: &DatePart, now: Moment) -> Option<Effect> {
-    let years = spec.option("years")?;
-    let year = now.civil().year;
-    let (first, last) = match years.split_once('-') {
+    let effect = position(spec.option("years")?, now.civil().year)?;
+    let has_others = spec.options.iter().any(|(key, _)| key != "years");
+    (effect != Effect::Within || !has_others).then_some(effect)
+}
+
+/// Evaluates the fields of a date specification in Pacemaker's order. Returns `None` if `years` is
+/// missing, or if a field is unknown or invalid.
+fn fields(spec: &DatePart, now: Moment) -> Option<Effect> {
+    let civil = now.civil();
+    let values = [
+        ("years", civil.year),
+        ("months", civil.month),
+        ("monthdays", civil.day),
+        ("hours", civil.hour),
+        ("minutes", civil.minute),
+        ("seconds", civil.second),
+        ("yeardays", civil.day_of_year),
+        ("weekyears", civil.week_year),
+        ("weeks", civil.week),
+        ("weekdays", civil.weekday),
+    ];
+    let is_known = |key: &str| values.iter().any(|(name, _)| *name == key);
+    if spec.option("years").is_none() || !spec.options.iter().all(|(key, _)| is_known(key)) {
+        return None;
+    }
+    for (name, value) in values {
+        let Some(range) = spec.option(name) else { continue };
+        let effect = position(range, value)?;
+        if effect != Effect::Within {
+            return Some(effect);
+        }
+    }
+    Some(Effect::Within)
+}
+
+/// Compares a value with a range such as `9`, `9-16` or `9-`.
+fn position(range: &str, value: i64) -> Option<Effect> {
+    let (first, last) = match range.split_once('-') {
         None => {
-            let only: i64 = years.parse().ok()?;
+            let only: i64 = range.parse().ok()?;
             (only, only)
         }
         Some((first, "")) => (first.parse().ok()?, i64::MAX),
         Some((first, last)) => (first.parse().ok()?, last.parse().ok()?),
     };
-    Some(match (year < first, year > last) {
+    Some(match (value < first, value > last) {
         (true, true) => Effect::Outside,
-        (true, _) => Effect::Before,
-        (_, true) => Effect::After,
-        _ if spec.options.iter().any(|(key, _)| key != "years") => return None,
-        _ => Effect::Within,
+        (true, false) => Effect::Before,
+        (false, true) => Effect::After,
+        (false, false) => Effect::Within,
     })
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{Effect, Moment, RuleView, UnknownEffect, effect};
+    use super::{Effect, Moment, RuleView, UnknownEffect, effect, effect_by_fields};
+
+    #[test]
+    fn the_first_field_that_does_not_match_decides() {
+        let rule = cib::parse(
+            "<rule id='r'><date_expression id='e' operation='date_spec'>\
+             <date_spec id='s' years='2024' weekdays='1-5' hours='9-16'/></date_expression></rule>",
+        );
+        let rule = RuleView::of(&rule.unwrap());
+        for (time, expected) in [
+            ("2024-03-04 10:00Z", Effect::Within),
+            ("2024-03-04 17:00Z", Effect::After),
+            ("2024-03-03 08:00Z", Effect::Before),
+            ("2024-03-03 10:00Z", Effect::After),
+        ] {
+            let now = Moment::parse(time, Moment::default()).unwrap();
+            assert_eq!(effect_by_fields(&rule, now), Ok(expected), "{time}");
+            assert_eq!(effect(&rule, now), Err(UnknownEffect::Recurring), "{time}");
+        }
+    }
 
     #[test]
     fn rules_are_before_within_or_after_their_time() {

@@ -130,7 +130,7 @@ fn has_date_spec(document: &Element, id: &str) -> bool {
 
 fn check(document: &Element, id: &str, now: Moment) -> Result<Effect, (ExitCode, String)> {
     let rule = find(document, id).ok_or_else(|| (ExitCode::NoSuch, "Rule not found".to_owned()))?;
-    rule_effect::effect(&RuleView::of(rule), now)
+    rule_effect::effect_by_fields(&RuleView::of(rule), now)
         .map_err(|unclear| (ExitCode::UnimplementFeature, unclear.to_string()))
 }
 
