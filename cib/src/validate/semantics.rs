@@ -118,7 +118,10 @@ impl<'a> SemanticChecker<'a> {
         let enabled = enabled.and_then(|(_, v)| read_boolean(v)).unwrap_or(true);
         let has_device =
             self.all_resources().any(|resource| resource.get("class") == Some("stonith"));
-        if !enabled || has_device {
+        // A watchdog counts as a fence device, as it does for the scheduler.
+        let has_watchdog =
+            self.option("have-watchdog").and_then(|(_, v)| read_boolean(v)).unwrap_or(false);
+        if !enabled || has_device || has_watchdog {
             return;
         }
         let at = self.configuration.child("resources").unwrap_or(self.configuration);
@@ -451,6 +454,7 @@ mod tests {
         let document = parse("<cib><configuration><resources/></configuration></cib>").unwrap();
         assert_eq!(sense(&document)[0].text, first);
         check(NO_FENCING, "", "", &[]);
+        check("<nvpair id='w' name='have-watchdog' value='true'/>", "", "", &[]);
         check("", "<primitive id=\"f\" class=\"stonith\" type=\"x\"/>", "", &[]);
     }
 
