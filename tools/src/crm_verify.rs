@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use cib::validate::{self, Level};
 use cib::{Element, upgrade};
-use model::ExitCode;
+use model::{ExitCode, Score};
 use status::facts;
 
 use client::cib_source::{self, CibSource};
@@ -54,12 +54,14 @@ fn answer(options: &Options) -> ToolOutput {
 }
 
 fn input(options: &Options) -> Result<Element, ToolOutput> {
-    if options.has("live-check") {
+    // Any other source takes precedence over `--live-check`.
+    let read = xml_input(options);
+    if read.is_none() && options.has("live-check") {
         return CibSource::open().and_then(|mut source| source.query()).map_err(|error| {
             ToolOutput::fail(error.code(), format!("{TOOL}: CIB query failed: {}", error.chain()))
         });
     }
-    let Some(read) = xml_input(options) else {
+    let Some(read) = read else {
         return Err(ToolOutput::fail(
             ExitCode::Error,
             "crm_verify: No configuration source specified.  Use --help for usage information.",
@@ -120,7 +122,11 @@ fn check_configuration(document: &Element, current: &Element, from: &str) -> (bo
     // Look for unclean nodes only if the CIB has a status section. Without one, as in input from
     // crmsh, the node states are unknown.
     let lost = if document.child("status").is_some() { unclean_nodes(current) } else { Vec::new() };
-    if !lost.is_empty() || document.get("validate-with") == Some("none") {
+    let invalid = invalid_meta_attributes(current);
+    if !lost.is_empty() || !invalid.is_empty() || document.get("validate-with") == Some("none") {
+        for text in invalid {
+            answer.err.push_str(&format!("{from}warning: {text}\n"));
+        }
         for node in lost {
             answer.err.push_str(&format!(
                 "{from}warning: node `{node}` is unclean: what runs there is not known, and it is to \
@@ -131,6 +137,40 @@ fn check_configuration(document: &Element, current: &Element, from: &str) -> (bo
         answer.code = Some(ExitCode::Config);
     }
     (true, answer)
+}
+
+/// Returns a warning for each meta-attribute whose value the scheduler replaces with the default.
+fn invalid_meta_attributes(document: &Element) -> Vec<String> {
+    let sections = ["resources", "rsc_defaults"].map(|name| document.at(&["configuration", name]));
+    let elements = sections.into_iter().flatten().flat_map(Element::descendants);
+    let sets = elements.filter(|element| element.name() == "meta_attributes");
+    let warning = |pair: &Element| {
+        let (id, name, value) = (pair.id()?, pair.get("name")?, pair.get("value")?);
+        let expected = unmet_expectation(name, value)?;
+        Some(format!(
+            "`{name}` in `{id}` is `{value}`, but must be {expected}; the default applies"
+        ))
+    };
+    sets.flat_map(Element::children).filter_map(warning).collect()
+}
+
+/// Describes the valid values of a meta-attribute, unless `value` is one of them.
+fn unmet_expectation(name: &str, value: &str) -> Option<String> {
+    let score = value.parse::<Score>().ok();
+    let one_of = |words: &[&str]| {
+        let is_valid = words.iter().any(|word| word.eq_ignore_ascii_case(value));
+        (!is_valid).then(|| format!("one of {}", words.join(", ")))
+    };
+    match name {
+        _ if value.eq_ignore_ascii_case("#default") => None,
+        "priority" | "resource-stickiness" => score.is_none().then(|| "a score".to_owned()),
+        "migration-threshold" => {
+            score.is_none_or(|score| score < Score::ZERO).then(|| "a score of 0 or more".to_owned())
+        }
+        "multiple-active" => one_of(&["stop_start", "stop_only", "stop_unexpected", "block"]),
+        "requires" => one_of(&["nothing", "quorum", "fencing", "unfencing"]),
+        _ => None,
+    }
 }
 
 /// Returns a warning for each resource that has reached its migration threshold on a node.
@@ -160,7 +200,7 @@ Usage:
 
 Check a cluster configuration: its syntax, and common mistakes in what it says. What is wrong is
 printed with its line. Exits 0 when the configuration can be used, 78 when it can't, has no schema,
-or leaves a node in doubt
+has an invalid meta-attribute, or leaves a node in doubt
 
 Data sources:
   -L, --live-check        Check the configuration used by the running cluster (or CIB_file)
@@ -208,6 +248,39 @@ mod tests {
             output.err
         );
         assert_eq!((run_with(text).err.as_str(), output.code), ("", None));
+    }
+
+    #[test]
+    fn an_invalid_meta_attribute_fails_the_check() {
+        for (name, valid, invalid) in [
+            ("resource-stickiness", "-5", "high"),
+            ("priority", "#default", "x"),
+            ("migration-threshold", "INFINITY", "-1"),
+            ("multiple-active", "block", "x"),
+            ("requires", "quorum", "x"),
+        ] {
+            let with = |value: &str| {
+                run_with(&format!(
+                    "<cib validate-with='pacemaker-3.9' epoch='1' num_updates='0' admin_epoch='0'>\
+                     <configuration><crm_config/><nodes/><resources>\
+                     <primitive id='f' class='stonith' type='fence_x'><meta_attributes id='m'>\
+                     <nvpair id='n' name='{name}' value='{value}'/></meta_attributes></primitive>\
+                     </resources><constraints/></configuration></cib>"
+                ))
+            };
+            assert_eq!(with(valid).code, None, "{name}");
+            let output = with(invalid);
+            assert_eq!(output.code, Some(ExitCode::Config), "{name}");
+            let start = format!("warning: `{name}` in `n` is `{invalid}`, but must be ");
+            assert!(output.err.starts_with(&start), "{}", output.err);
+        }
+    }
+
+    #[test]
+    fn given_xml_takes_precedence_over_the_cluster() {
+        let words = ["-X", "<resources/>", "-L"].map(str::to_owned);
+        let output = answer(&Options::parse(&words, &SPECS).unwrap());
+        assert!(output.err.contains("can only check complete configurations"), "{}", output.err);
     }
 
     #[test]
