@@ -99,3 +99,22 @@ fn a_probe_that_finds_the_software_missing_is_no_failed_action() {
     let failed: Vec<_> = actions.iter().filter_map(|action| action["resource"].as_str()).collect();
     assert_eq!(failed, ["vip", "site", "db"]);
 }
+
+#[test]
+fn crm_mon_selects_the_first_instance_of_a_unique_clone() {
+    let home = with_cib(include_str!("../compare/tools/cibs/mon-shop.xml"));
+    let xml = home.tool("crm_mon --resource=worker --output-as=xml", &[]);
+    assert!(xml.contains("<resource id=\"worker:0\""), "{xml}");
+    assert!(!xml.contains("<resource id=\"worker:1\""), "{xml}");
+}
+
+#[test]
+fn crm_mon_refuses_a_wrong_level_or_output_file_without_xml() {
+    let home = with_cib(RUNNING);
+    assert_eq!(
+        home.tool("crm_mon -m 4 --output-as=xml", &[]),
+        "crm_mon: --fence-history: `4` is no level; use 0 to 3\nexit 64\n"
+    );
+    let output = home.tool("crm_mon --output-as=xml --output-to=missing/state.xml", &[]);
+    assert!(output.ends_with("exit 1\n"), "{output}");
+}

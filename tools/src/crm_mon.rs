@@ -9,7 +9,7 @@ use admin::status::StatusRequest;
 use admin::{Host, Session, Source};
 use cib::Element;
 use model::ExitCode;
-use pengine::status::NodeStatus;
+use pengine::status::{NodeStatus, ResourceKind};
 use status::facts;
 use status::monitor_html;
 use status::monitor_text::{self, DisplayOptions, Part};
@@ -26,7 +26,9 @@ use super::answer::ToolOutput;
 use super::external_agent::ExternalAgent;
 use super::frame;
 use super::monitor_keys;
-use super::monitor_options::{FENCINGS, OutputFormat, SPECS, TOOL, USAGE, fail, form, wanted};
+use super::monitor_options::{
+    FENCINGS, OutputFormat, SPECS, TOOL, USAGE, check_fence_history, fail, form, wanted,
+};
 use super::options::{Options, Takes};
 
 /// Runs `crm_mon`.
@@ -46,6 +48,7 @@ const DEFAULT_INTERVAL_MS: u64 = 5_000;
 
 fn begin(options: &Options, arguments: &[String]) -> Result<ExitCode, ToolOutput> {
     let form = form(options)?;
+    check_fence_history(options)?;
     let agent = options.value("external-agent").map(|program| ExternalAgent {
         program: program.to_owned(),
         recipient: options.value("external-recipient").unwrap_or_default().to_owned(),
@@ -82,7 +85,9 @@ fn begin(options: &Options, arguments: &[String]) -> Result<ExitCode, ToolOutput
         let answer = show(options, arguments, form, &wanted)?;
         return match target {
             None => Ok(answer.print()),
-            Some(file) => store(file, &answer.out).map(|()| ExitCode::Ok),
+            Some(file) => store(file, &answer.out)
+                .map(|()| ExitCode::Ok)
+                .map_err(|output| ToolOutput { code: Some(ExitCode::Error), ..output }),
         };
     }
     refresh_loop(options, arguments, form, &wanted, target, Duration::from_millis(interval))
@@ -284,6 +289,7 @@ fn show(
         wanted.descriptions = Some(facts::descriptions(&cib));
     }
     wanted.resources = wanted.resources.iter().flat_map(|name| expand_tag(&cib, name)).collect();
+    wanted.resources = wanted.resources.iter().map(|name| first_instance(&seen, name)).collect();
     wanted.nodes = wanted.nodes.iter().flat_map(|name| expand_node(&cib, &seen, name)).collect();
     let wanted = &wanted;
     Ok(match form {
@@ -309,6 +315,15 @@ fn show(
             ToolOutput::text(monitor_html::page(&cib, &seen, wanted, html_frame(options)))
         }
     })
+}
+
+/// Returns the first instance if `name` is the resource in a unique clone, and otherwise `name`.
+fn first_instance(seen: &ClusterSnapshot, name: &str) -> String {
+    let tops = seen.status.resources.iter();
+    let clones = tops.filter(|top| matches!(top.kind, ResourceKind::Clone { unique: true, .. }));
+    let first =
+        clones.filter_map(|top| top.children.first()).find(|one| one.configured_id() == name);
+    first.map_or(name, |one| one.id.as_str()).to_owned()
 }
 
 /// Expands a `--node` argument to node names. A tag refers to nodes by their IDs.

@@ -160,6 +160,17 @@ fn parts_of(word: &str, form: OutputFormat) -> Option<Vec<Part>> {
     })
 }
 
+/// Checks the levels of `--fence-history`.
+pub(super) fn check_fence_history(options: &Options) -> Result<(), ToolOutput> {
+    match options.values("fence-history").find(|level| !matches!(*level, "0" | "1" | "2" | "3")) {
+        Some(level) => Err(fail(
+            ExitCode::Usage,
+            format!("--fence-history: `{level}` is no level; use 0 to 3"),
+        )),
+        None => Ok(()),
+    }
+}
+
 pub(super) fn wanted(options: &Options) -> Result<DisplayOptions, ToolOutput> {
     let form = form(options)?;
     let mut parts = default_parts(form);
@@ -201,11 +212,7 @@ pub(super) fn wanted(options: &Options) -> Result<DisplayOptions, ToolOutput> {
                     parts.remove(&Part::Fencings);
                     parts.extend([Part::FailedFencings, Part::PendingFencings]);
                 }
-                "2" | "3" => parts.extend(FENCINGS),
-                other => {
-                    let text = format!("--fence-history: `{other}` is no level; use 0 to 3");
-                    return Err(fail(ExitCode::Usage, text));
-                }
+                _ => parts.extend(FENCINGS),
             },
             "show-node-attributes" => parts.extend([Part::Attributes]),
             "quiet" => {
