@@ -324,8 +324,7 @@ fn record(history: histories::History<'_>, action: &GraphAction, result: &Operat
         (false, 0) => vec![last],
         (false, _) => vec![operation_key.clone()],
     };
-    let key =
-        format!("{}:-1:{}:xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx", action.id.0, action.target_rc());
+    let key = format!("{call_id}:-1:{}:xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx", action.target_rc());
     let mut values = vec![
         ("operation_key", operation_key),
         ("operation", task.to_owned()),

@@ -468,3 +468,42 @@ fn a_colocation_of_two_tags_is_reported_as_ignored() {
         "{output}"
     );
 }
+
+#[test]
+fn a_simulated_result_has_its_call_id_in_the_transition_key() {
+    let text = stored("-i a_monitor_10000@alder=1");
+    let results: Vec<&str> = text.lines().filter(|line| line.contains("<lrm_rsc_op ")).collect();
+    assert!(!results.is_empty(), "{text}");
+    for result in results {
+        let (_, rest) = result.split_once(" call-id=\"").expect("a call ID");
+        let (call, _) = rest.split_once('"').expect("a quote");
+        assert!(result.contains(&format!("transition-key=\"{call}:-1:")), "{result}");
+    }
+}
+
+#[test]
+fn a_remote_node_without_a_node_entry_can_be_lost() {
+    let far = r#"<primitive id="far" class="ocf" provider="pacemaker" type="remote"/>"#;
+    let home = TestDir::new();
+    home.set_cib(&STOPPED.replace(SINGLE, far));
+    home.tool("crm_simulate -x cib.xml -f far -I in.xml", &[]);
+    let text = home.read("in.xml");
+    assert!(text.contains(r#"<node_state id="far" uname="far" in_ccm="false""#), "{text}");
+    assert!(!text.contains(r#"<node id="far""#), "{text}");
+}
+
+#[test]
+fn the_status_is_shown_even_if_a_graph_cannot_be_written() {
+    for option in ["-G", "-D"] {
+        let words = format!("-R --output-as=xml {option} missing/graph");
+        let text = output_from(&words, "</cluster_status>");
+        assert!(text.contains(r#"<status code="74""#) && !text.contains("<actions"), "{text}");
+    }
+}
+
+#[test]
+fn a_missing_profile_directory_is_a_warning() {
+    let text = stopped().tool("crm_simulate -P missing", &[]);
+    assert!(text.starts_with("warning: failed to read `missing`: "), "{text}");
+    assert!(!text.contains("exit "), "{text}");
+}

@@ -119,16 +119,19 @@ pub(crate) fn run(arguments: &[String]) -> ExitCode {
     }
     match answer(&options, arguments) {
         Ok(answer) => answer.print(),
-        Err((code, text)) => {
+        Err(failure) => {
             let xml = options.value("output-as") == Some("xml");
-            let output = ToolOutput::fail(code, format!("crm_simulate: {text}"));
-            frame::failed("crm_simulate", arguments, xml, output).print()
+            frame::failed("crm_simulate", arguments, xml, failed(failure)).print()
         }
     }
 }
 
 /// An exit status and an error message.
 pub(crate) type Failure = (ExitCode, String);
+
+fn failed((code, text): Failure) -> ToolOutput {
+    ToolOutput::fail(code, format!("crm_simulate: {text}"))
+}
 
 /// Reads the input CIB from a file or stdin, or else from the default CIB source.
 fn input(options: &Options) -> Result<Element, Failure> {
@@ -261,7 +264,14 @@ fn answer(options: &Options, arguments: &[String]) -> Result<ToolOutput, Failure
     let (now, scheduler) = scheduler(options)?;
     let mut output = SimulationOutput::new(format);
     if let Some(directory) = options.value("profile") {
-        let timings = simulate_profile::timings(directory, options, now, &scheduler)?;
+        let paths = match simulate_profile::documents(directory) {
+            Ok(paths) => paths,
+            Err(error) => {
+                let warning = format!("warning: failed to read `{directory}`: {error}\n");
+                return finish(output, ToolOutput::default(), &warning, options, arguments);
+            }
+        };
+        let timings = simulate_profile::timings(directory, paths, options, now, &scheduler)?;
         output.text = simulate_profile::text(&timings);
         output.parts.push(simulate_profile::xml(&timings));
         return finish(output, ToolOutput::default(), "", options, arguments);
@@ -333,8 +343,10 @@ fn answer(options: &Options, arguments: &[String]) -> Result<ToolOutput, Failure
         output.text.push('\n');
     }
     let mut code = None;
-    let mut plan =
-        ManuallyDrop::new(plan(&document, now, &scheduler, options, simulate, &mut output)?);
+    let mut plan = match plan(&document, now, &scheduler, options, simulate, &mut output) {
+        Ok(plan) => ManuallyDrop::new(plan),
+        Err(failure) => return finish(output, failed(failure), &warnings, options, arguments),
+    };
     let (scores, utilization) = (options.has("show-scores"), options.has("show-utilization"));
     if scores || utilization {
         let lines = listing(&plan);
@@ -355,15 +367,17 @@ fn answer(options: &Options, arguments: &[String]) -> Result<ToolOutput, Failure
             out.push('\n');
         }
     }
+    if let Some(path) = options.value("save-dotfile")
+        && let Err(failure) = output.store(path, &plan.dot)
+    {
+        return finish(output, failed(graph_not_written(failure)), &warnings, options, arguments);
+    }
     output.parts.push(simulate_xml::actions(&plan.report.actions));
     if !quiet {
         output.text.push_str("Transition Summary:\n");
         for action in &plan.report.actions {
             output.text.push_str(&format!("  * {}\n", action.line));
         }
-    }
-    if let Some(path) = options.value("save-dotfile") {
-        output.store(path, &plan.dot).map_err(graph_not_written)?;
     }
     if let Some(tree) = plan.graph.take() {
         let graph = TransitionGraph::from_xml(&tree)

@@ -199,15 +199,17 @@ fn is_node(document: &Element, name: &str) -> bool {
 }
 
 fn change_node(document: &mut Element, name: &str, change: NodeChange) -> Result<(), Failure> {
+    let exists = is_node(document, name);
     let nodes = document.child_or_insert("configuration").child_or_insert("nodes");
     let known = nodes.children().find(|node| node.get("uname") == Some(name));
     let id = known.and_then(Element::id).map(str::to_owned);
     if id.is_none() {
-        // An unknown node can be brought up, but not taken down.
-        if !matches!(change, NodeChange::Up) {
+        // An unknown node can be brought up, but not taken down. A remote node needs no entry.
+        if matches!(change, NodeChange::Up) {
+            nodes.push(Element::new("node").with("id", name).with("uname", name));
+        } else if !exists {
             return Err((ExitCode::NoSuch, format!("there is no node `{name}`")));
         }
-        nodes.push(Element::new("node").with("id", name).with("uname", name));
     }
     let state = simulation::node_state(document, name, id.as_deref());
     match change {

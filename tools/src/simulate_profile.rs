@@ -18,9 +18,10 @@ pub(crate) struct Timing {
     took: Duration,
 }
 
-/// Schedules each CIB in a directory `--repeat` times and returns the timings.
+/// Schedules each of the CIBs `paths` in a directory `--repeat` times and returns the timings.
 pub(crate) fn timings(
     directory: &str,
+    paths: Vec<PathBuf>,
     options: &Options,
     now: WallTime,
     scheduler: &pengine::Options,
@@ -33,7 +34,7 @@ pub(crate) fn timings(
         })?,
     };
     let mut timings = Vec::new();
-    for path in documents(directory)? {
+    for path in paths {
         let read = cib_source::read(&path).map_err(|error| (error.code(), error.chain()))?;
         let document = upgrade_input(read, &path.to_string_lossy())?;
         // Clear `is_last`, which lets the scheduler skip freeing its memory. Otherwise every
@@ -52,9 +53,8 @@ pub(crate) fn timings(
 }
 
 /// Returns the XML files in a directory, in reverse name order.
-fn documents(directory: &str) -> Result<Vec<PathBuf>, Failure> {
-    let entries = std::fs::read_dir(directory)
-        .map_err(|error| (ExitCode::NoInput, format!("failed to read `{directory}`: {error}")))?;
+pub(crate) fn documents(directory: &str) -> std::io::Result<Vec<PathBuf>> {
+    let entries = std::fs::read_dir(directory)?;
     let is_document = |path: &PathBuf| {
         let hidden = path.file_name().is_some_and(|name| name.as_encoded_bytes()[0] == b'.');
         path.extension() == Some(OsStr::new("xml")) && !hidden && Path::is_file(path)
