@@ -12,6 +12,7 @@ use crate::edit::{self, EditError, Request};
 use crate::patch;
 use crate::path::Path;
 use crate::tree::{Content, Element};
+use crate::versions::{self, Version};
 use crate::xpath::Query;
 
 /// An access level. Later variants override earlier ones.
@@ -152,7 +153,7 @@ impl Permissions {
             .map_err(|error| self.hidden_conflict(old, request, &error).unwrap_or(error))?;
         self.check(old, &new)?;
         if let Self::Listed { user, rules } = self
-            && sets_version(old, request)
+            && (sets_version(old, request) || skips_epochs(old, &new))
             && grant_at(&[], &marks(old, rules)) != Some(Grant::Write)
         {
             return Err(EditError {
@@ -333,13 +334,23 @@ fn may_add(element: &Element, place: &[usize], marks: &Grants) -> bool {
 fn sets_version(old: &Element, request: &Request) -> bool {
     let Request::Modify { xml, .. } = request else { return matches!(request, Request::Bump) };
     let differs = |name: &str| xml.get(name).is_some_and(|value| old.get(name) != Some(value));
-    xml.name() == "cib" && crate::Version::ATTRIBUTES.into_iter().any(differs)
+    xml.name() == "cib" && Version::ATTRIBUTES.into_iter().any(differs)
+}
+
+/// Returns `true` if `new` has a higher epoch or `admin_epoch` than its changes alone would give it.
+/// Such a CIB would supersede later configurations.
+fn skips_epochs(old: &Element, new: &Element) -> bool {
+    let mut regular = new.clone();
+    Version::of(old).write(&mut regular);
+    versions::bump(old, &mut regular);
+    let (regular, given) = (Version::of(&regular), Version::of(new));
+    (given.admin_epoch, given.epoch) > (regular.admin_epoch, regular.epoch)
 }
 
 /// Returns `true` if a change affects only the version attributes, which requires no permission.
 fn only_versions(change: &Element) -> bool {
     change.children_named("change-list").flat_map(Element::children).all(|attribute| {
-        attribute.get("name").is_some_and(|name| crate::Version::ATTRIBUTES.contains(&name))
+        attribute.get("name").is_some_and(|name| Version::ATTRIBUTES.contains(&name))
     })
 }
 
@@ -444,6 +455,27 @@ mod tests {
         assert_eq!(add("id='m'", ""), denied);
         assert_eq!(modify("<cib admin_epoch='7'/>"), denied);
         assert_eq!(apply(&Request::Bump), denied);
+    }
+
+    #[test]
+    fn a_replacement_or_a_patch_cannot_raise_the_epoch_without_permission() {
+        let old = document();
+        let epochs = |user: &str, kind: &str, key: &str, value: &str| {
+            let mut new = old.clone().with(key, value);
+            new.find_id_mut("A").unwrap().set("type", kind);
+            let patch = Request::Patch(crate::patch::diff_unversioned(&old, &new));
+            [patch, Request::Replace { target: Target::Document, xml: new }].map(|request| {
+                let result = of(user, "").apply(&old, &request);
+                result.map(|new| crate::Version::of(&new).epoch).map_err(|error| error.code)
+            })
+        };
+        let denied = Err(ExitCode::InsufficientPriv);
+        assert_eq!(epochs("reader", "D", "epoch", "6"), [denied, denied]);
+        assert_eq!(epochs("reader", "D", "admin_epoch", "1"), [denied, denied]);
+        assert_eq!(epochs("owner", "S", "epoch", "80"), [denied, denied]);
+        assert_eq!(epochs("owner", "S", "epoch", "6"), [Ok(6), denied]);
+        assert_eq!(epochs("owner", "S", "epoch", "5"), [Ok(6), Ok(6)]);
+        assert_eq!(epochs("root", "S", "epoch", "80"), [Ok(80), Ok(81)]);
     }
 
     #[test]
