@@ -142,6 +142,9 @@ pub fn apply(old: &Element, request: &Request) -> Result<Element, EditError> {
                 Version::of(&new).next_epoch().write(&mut new);
             }
         }
+        Request::Modify { .. } | Request::Replace { .. } if changes_only_root(old, &new) => {
+            Version::of(old).next_update().write(&mut new);
+        }
         Request::Create { .. }
         | Request::Modify { .. }
         | Request::Replace { .. }
@@ -162,6 +165,16 @@ fn upgrade_if_needed(old: &Element, new: &Element) -> Option<Element> {
     let upgraded = upgrade::to_fit(new).ok()??;
     let feature = |document| upgrade::newest_feature(document).map(|feature| feature.schema);
     (feature(old) != feature(new)).then_some(upgraded)
+}
+
+/// Returns `true` if a setting of `<cib>`, such as the schema, has changed, but neither the epochs nor
+/// the configuration section. A file keeps its epoch then. A cluster raises the epoch when it stores
+/// the change.
+fn changes_only_root(old: &Element, new: &Element) -> bool {
+    let (before, after) = (Version::of(old), Version::of(new));
+    (before.admin_epoch, before.epoch) == (after.admin_epoch, after.epoch)
+        && old.child("configuration") == new.child("configuration")
+        && versions::change_scope(old, new) == ChangeScope::Configuration
 }
 
 fn new_version_given(old: &Element, new: &Element) -> bool {
@@ -204,15 +217,19 @@ fn change(old: &Element, request: &Request) -> Result<Element, EditError> {
         }
         Request::Replace { target, xml } => replace(&mut new, target, part(target, xml)?)?,
         Request::Delete { target, xml } => {
-            if let Some(place) = matches(&new, target, xml.as_ref())?.into_iter().next() {
-                remove(&mut new, &place)?;
+            for pattern in patterns(target, xml.as_ref())? {
+                if let Some(place) = matches(&new, target, pattern)?.into_iter().next() {
+                    remove(&mut new, &place)?;
+                }
             }
         }
         Request::DeleteAll { target, xml } => {
-            let mut places = matches(&new, target, xml.as_ref())?;
+            let mut places = BTreeSet::new();
+            for pattern in patterns(target, xml.as_ref())? {
+                places.extend(matches(&new, target, pattern)?);
+            }
             // Delete in reverse document order, so that the positions of the remaining matches stay
             // valid.
-            places.sort();
             for place in places.iter().rev() {
                 remove(&mut new, place)?;
             }
@@ -497,9 +514,32 @@ fn replace(document: &mut Element, target: &Target, xml: &Element) -> Result<(),
             _ => format!("there is no {} to replace", describe(xml)),
         })
     })?;
+    // Pacemaker appends the replacement of an XPath match to the parent.
+    if matches!(target, Target::XPath(_))
+        && UNORDERED.contains(&xml.name())
+        && let Some((_, parent)) = place.split_last()
+    {
+        remove(document, &place)?;
+        at_place(document, parent)?.push(xml.clone());
+        return Ok(());
+    }
     *at_place(document, &place)? = xml.clone();
     Ok(())
 }
+
+/// The elements that an administrator does not put in order, unlike the members of a group.
+const UNORDERED: [&str; 10] = [
+    "rsc_location",
+    "rsc_colocation",
+    "rsc_order",
+    "rsc_ticket",
+    "op",
+    "fencing-level",
+    "tag",
+    "alert",
+    "acl_role",
+    "acl_target",
+];
 
 /// Finds the element with the name and ID of `xml`. If `xml` has no ID, only the name must match.
 fn locate(
@@ -592,6 +632,18 @@ fn only_match(document: &Element, text: &str) -> Result<Vec<usize>, EditError> {
 fn at_place<'a>(document: &'a mut Element, place: &[usize]) -> Result<&'a mut Element, EditError> {
     xpath::at_mut(document, place)
         .ok_or_else(|| EditError::no_such("what the request names is gone"))
+}
+
+/// Returns the descriptions of the elements to delete. If `xml` is the target section, each of its
+/// children describes an element.
+fn patterns<'a>(
+    target: &Target,
+    xml: Option<&'a Element>,
+) -> Result<Vec<Option<&'a Element>>, EditError> {
+    let Some(xml) = xml else { return Ok(vec![None]) };
+    let xml = part(target, xml)?;
+    let is_whole_section = matches!(target, Target::Section(name) if name == xml.name());
+    Ok(if is_whole_section { xml.children().map(Some).collect() } else { vec![Some(xml)] })
 }
 
 /// Returns the position of each element that matches a delete request, as a list of child indices

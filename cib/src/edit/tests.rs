@@ -236,6 +236,38 @@ fn delete_removes_the_first_match_and_succeeds_without_a_match() {
 }
 
 #[test]
+fn a_section_in_a_delete_request_lists_the_elements_to_delete() {
+    let listed =
+        "<resources><primitive id=\"A\"/><primitive id=\"X\"/><primitive id=\"P\"/></resources>";
+    let gone = "delete /resources/group[@id='g']/primitive[@id='A']; \
+                delete /resources/primitive[@id='P']";
+    for text in [listed.to_owned(), format!("<cib><configuration>{listed}</configuration></cib>")] {
+        let (target, xml) = (at("resources"), Some(xml(&text)));
+        check(&Request::Delete { target: target.clone(), xml: xml.clone() }, Ok((gone, "0.6.0")));
+        check(&Request::DeleteAll { target, xml }, Ok((gone, "0.6.0")));
+    }
+}
+
+#[test]
+fn the_replacement_of_an_xpath_match_moves_to_the_end_unless_its_position_counts() {
+    let mut old = base();
+    old.find_id_mut("P").unwrap().child_or_insert("operations").push(xml("<op id=\"last\"/>"));
+    let ids = |path: &str, text: &str, parent: &str| {
+        let new = apply(&old, &Request::Replace { target: at(path), xml: xml(text) }).unwrap();
+        let parent = new.descendants().find(|element| element.name() == parent).unwrap();
+        parent.children().filter_map(Element::id).collect::<Vec<_>>().join(" ")
+    };
+    assert_eq!(ids("//op", "<op id=\"new\"/>", "operations"), "last new");
+    assert_eq!(ids("//primitive", "<primitive id=\"new\"/>", "group"), "new B");
+}
+
+#[test]
+fn a_setting_of_the_root_keeps_the_epoch() {
+    let xml = xml("<cib remote-tls-port=\"1234\"/>");
+    check(&Request::Modify { target: at(""), xml, allow_create: false }, Ok(("", "0.5.4")));
+}
+
+#[test]
 fn erase_bump_and_patch_raise_the_version() {
     let erased = apply(&base(), &Request::Erase).unwrap();
     assert_eq!(Version::of(&erased).to_string(), "1.6.0");
