@@ -223,7 +223,9 @@ fn marks(document: &Element, rules: &[(Grant, Query)]) -> Grants {
         // If an XPath query is too expensive to evaluate, a read or write rule grants nothing, and
         // a deny rule applies to the whole CIB.
         let places: Vec<Vec<usize>> = match query.select(document) {
-            Ok(found) => found.into_iter().map(|found| found.place).collect(),
+            Ok(found) => {
+                found.into_iter().filter(|one| !one.is_comment).map(|one| one.place).collect()
+            }
             Err(_) if *grant == Grant::Deny => vec![Vec::new()],
             Err(_) => Vec::new(),
         };

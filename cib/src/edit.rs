@@ -610,8 +610,19 @@ fn search(
     false
 }
 
-fn first_match(document: &Element, text: &str) -> Result<Vec<usize>, EditError> {
+/// Returns the elements that an XPath selects for a change. A comment is refused, because the change
+/// would apply to its parent.
+fn select<'a>(document: &'a Element, text: &str) -> Result<Vec<xpath::Match<'a>>, EditError> {
     let found = xpath::select(document, text)?;
+    if found.iter().any(|one| one.is_comment) {
+        let message = format!("the XPath {text} finds a comment; replace its parent to change it");
+        return Err(EditError::no_such(message));
+    }
+    Ok(found)
+}
+
+fn first_match(document: &Element, text: &str) -> Result<Vec<usize>, EditError> {
+    let found = select(document, text)?;
     found
         .into_iter()
         .next()
@@ -621,7 +632,7 @@ fn first_match(document: &Element, text: &str) -> Result<Vec<usize>, EditError> 
 
 /// Like [`first_match`], but fails if the XPath matches more than one element.
 fn only_match(document: &Element, text: &str) -> Result<Vec<usize>, EditError> {
-    match xpath::select(document, text)?.len() {
+    match select(document, text)?.len() {
         0 | 1 => first_match(document, text),
         many => Err(EditError::no_such(format!(
             "the XPath {text} finds {many} elements; give the `id` of the one to change"
@@ -660,7 +671,7 @@ fn matches(
         })
     };
     match (target, xml) {
-        (Target::XPath(text), _) => Ok(xpath::select(document, text)?
+        (Target::XPath(text), _) => Ok(select(document, text)?
             .into_iter()
             .filter(|found| fits(found.element))
             .map(|found| found.place)

@@ -30,6 +30,8 @@ pub struct Match<'a> {
     pub element: &'a Element,
     /// The child indices that lead from the root to the element. The list is empty for the root.
     pub place: Vec<usize>,
+    /// `true` if only a comment was selected. `element` is then the comment's parent.
+    pub is_comment: bool,
     chain: Vec<&'a Element>,
 }
 
@@ -87,7 +89,8 @@ impl Query {
             .filter_map(|node| {
                 let element = node.chain.last().copied()?;
                 let place = node.place.get(1..)?.to_vec();
-                Some(Match { element, place, chain: node.chain })
+                let is_comment = node.attribute.is_some_and(|(name, _)| name.is_empty());
+                Some(Match { element, place, is_comment, chain: node.chain })
             })
             .filter(|found| seen.insert(found.place.clone()))
             .collect();
@@ -119,6 +122,7 @@ struct Node<'a> {
     chain: Vec<&'a Element>,
     /// The index of each element of `chain` in its parent's content. The root has index 0.
     place: Vec<usize>,
+    /// The name and value of an attribute of the last element. A comment has the empty name.
     attribute: Option<(&'a str, &'a str)>,
 }
 
@@ -186,9 +190,8 @@ impl<'a> NodeSet<'a> {
     }
 
     fn drop_duplicates(&mut self) {
-        let name = |node: &Node<'a>| node.attribute.map(|(name, _)| name);
-        self.nodes.sort_by(|a, b| (&a.place, name(a)).cmp(&(&b.place, name(b))));
-        self.nodes.dedup_by(|a, b| a.place == b.place && name(a) == name(b));
+        self.nodes.sort_by(|a, b| (&a.place, a.attribute).cmp(&(&b.place, b.attribute)));
+        self.nodes.dedup_by(|a, b| a.place == b.place && a.attribute == b.attribute);
         self.distinct = self.nodes.len();
     }
 
@@ -387,6 +390,15 @@ impl<'a> Eval<'a> {
                     }
                 }
             }
+            Axis::Comment => {
+                let element = from.chain.last().copied().filter(|_| from.attribute.is_none());
+                for content in element.into_iter().flat_map(Element::content) {
+                    self.visit()?;
+                    if let Content::Comment(text) = content {
+                        out.push(Node { attribute: Some(("", &**text)), ..from.clone() });
+                    }
+                }
+            }
             Axis::SelfNode => out.extend(Some(from.clone()).filter(fits)),
             Axis::Parent => out.extend(from.parent().filter(fits)),
             Axis::Ancestor => {
@@ -526,6 +538,18 @@ mod tests {
 
     use super::{Node, NodeSet, Query, XPathError, at_mut, select};
     use crate::{Element, parse};
+
+    #[test]
+    fn a_comment_selects_its_parent() {
+        let document = document();
+        let found = |text: &str| {
+            let all = select(&document, text).unwrap();
+            all.iter().map(|one| (one.element.id(), one.is_comment)).collect::<Vec<_>>()
+        };
+        assert_eq!(found("//comment()"), [(Some("g"), true)]);
+        assert_eq!(found("//*[comment()[contains(., 'c')]]"), [(Some("g"), false)]);
+        assert!(found("//comment()[contains(., 'x')]").is_empty());
+    }
 
     fn document() -> Element {
         parse(

@@ -66,6 +66,8 @@ pub(super) enum Axis {
     FollowingSibling,
     PrecedingSibling,
     Attribute,
+    /// `child::comment()`.
+    Comment,
 }
 
 /// The maximum nesting depth of brackets and parentheses. Real queries use about three levels.
@@ -237,7 +239,10 @@ impl<'a> Parser<'a> {
         let rest = self.rest();
         let length = rest.find(|c| !is_name(c)).unwrap_or(rest.len());
         let (name, after) = rest.split_at(length);
-        if name.is_empty() || name == "node" || !after.trim_start().starts_with('(') {
+        if name.is_empty()
+            || matches!(name, "node" | "comment")
+            || !after.trim_start().starts_with('(')
+        {
             return Ok(None);
         }
         let Some((_, function, least, most)) = FUNCTIONS.iter().find(|(n, ..)| *n == name) else {
@@ -302,6 +307,8 @@ impl<'a> Parser<'a> {
             plain(Axis::Parent)
         } else if self.take(".") {
             plain(Axis::SelfNode)
+        } else if self.take("comment()") {
+            plain(Axis::Comment)
         } else {
             let axis = if self.take("@") {
                 Axis::Attribute

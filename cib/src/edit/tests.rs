@@ -223,6 +223,9 @@ fn delete_removes_the_first_match_and_succeeds_without_a_match() {
     check(&Request::Delete { target: at("//nope"), xml: None }, Ok(("", "0.5.3")));
     check(&Request::Delete { target: at("//nope["), xml: None }, Err(ExitCode::NoSuch));
     check(&Request::Delete { target: at("resources"), xml: None }, Err(ExitCode::Usage));
+    let commented = xml("<cib><configuration><tags><!-- c --></tags></configuration></cib>");
+    let comments = Request::Delete { target: at("//comment()"), xml: None };
+    assert_eq!(apply(&commented, &comments).unwrap_err().code, ExitCode::NoSuch);
     check(&Request::Delete { target: at("/cib/"), xml: None }, Err(ExitCode::NoSuch));
     check(
         &Request::DeleteAll { target: at("//primitive | //op"), xml: None },
