@@ -15,10 +15,11 @@ pub fn envelope(
     code: ExitCode,
     errors: &str,
 ) -> Element {
-    let words: Vec<String> = arguments.iter().map(String::as_str).map(quoted).collect();
+    let mut words = vec![tool.to_owned()];
+    words.extend(arguments.iter().map(String::as_str).map(quoted));
     let mut result = Element::new("pacemaker-result")
         .with("api-version", API_VERSION)
-        .with("request", format!("{tool} {}", words.join(" ")).trim_end());
+        .with("request", words.join(" "));
     for part in parts {
         result.push(part);
     }

@@ -157,8 +157,7 @@ impl AttributeSelector {
                 || matches!(c, '-' | '_' | '.')
                 || (c == ':' && self.section == Section::Status)
         };
-        let id = format!("{set}-{name}").replace('#', ".");
-        id.chars().map(|c| if is_allowed(c) { c } else { '_' }).collect()
+        format!("{set}-{name}").chars().map(|c| if is_allowed(c) { c } else { '.' }).collect()
     }
 
     /// Builds the XML for a new attribute, wrapped in its set and the set's parents. Returns `None`
@@ -166,7 +165,17 @@ impl AttributeSelector {
     pub(super) fn new_pair(&self, document: &Element, value: &str) -> Option<Element> {
         let name = self.name.as_deref()?;
         let set_id = self.set.clone().unwrap_or_else(|| self.default_set_id());
-        let id = self.id.clone().unwrap_or_else(|| self.pair_id(&set_id, name));
+        let id = self.id.clone().unwrap_or_else(|| {
+            // Names such as `a/b` and `a.b` give the same id, and must not overwrite each other.
+            let mut id = self.pair_id(&set_id, name);
+            let is_taken = |id: &str| {
+                document.find_id(id).is_some_and(|other| other.get("name") != Some(name))
+            };
+            while is_taken(&id) {
+                id.push_str("-1");
+            }
+            id
+        });
         let pair = Element::new("nvpair").with("id", id).with("name", name).with("value", value);
         let set = Element::new(self.section.set_kind()).with("id", set_id).with_child(pair);
         let node = self.node.as_deref();
@@ -221,19 +230,26 @@ mod tests {
         };
         assert_eq!(
             made(Section::Options, None),
-            r#"<crm_config><cluster_property_set id="cib-bootstrap-options"><nvpair id="cib-bootstrap-options-x_y" name="x y" value="1"/></cluster_property_set></crm_config>"#
+            r#"<crm_config><cluster_property_set id="cib-bootstrap-options"><nvpair id="cib-bootstrap-options-x.y" name="x y" value="1"/></cluster_property_set></crm_config>"#
         );
         assert_eq!(
             made(Section::Utilization, Some("2")),
-            r#"<node id="2"><utilization id="nodes-2-utilization"><nvpair id="nodes-2-utilization-x_y" name="x y" value="1"/></utilization></node>"#
+            r#"<node id="2"><utilization id="nodes-2-utilization"><nvpair id="nodes-2-utilization-x.y" name="x y" value="1"/></utilization></node>"#
         );
         assert_eq!(
             made(Section::Status, Some("2")),
-            r#"<node_state id="2"><transient_attributes id="2"><instance_attributes id="status-2"><nvpair id="status-2-x_y" name="x y" value="1"/></instance_attributes></transient_attributes></node_state>"#
+            r#"<node_state id="2"><transient_attributes id="2"><instance_attributes id="status-2"><nvpair id="status-2-x.y" name="x y" value="1"/></instance_attributes></transient_attributes></node_state>"#
         );
         assert_eq!(place(Section::Status, None, "").pair_id("s", "a:1#b"), "s-a:1.b");
-        assert_eq!(place(Section::Nodes, None, "").pair_id("s", "a:1#b"), "s-a_1.b");
+        assert_eq!(place(Section::Nodes, None, "").pair_id("s", "a:1#b"), "s-a.1.b");
         assert!(place(Section::Status, Some("9"), "a").new_pair(&document, "1").is_none());
+    }
+
+    #[test]
+    fn a_new_attribute_does_not_take_the_id_of_another() {
+        let document = cib::parse("<cib><nvpair id='cib-bootstrap-options-a.b' name='a.b'/></cib>");
+        let made = place(Section::Options, None, "a/b").new_pair(&document.unwrap(), "1").unwrap();
+        assert!(made.find_id("cib-bootstrap-options-a.b-1").is_some());
     }
 
     #[test]

@@ -233,8 +233,45 @@ fn change(options: &Options, request: &Request) -> ToolOutput {
     };
     match changed {
         Ok(()) => ToolOutput::default().warn_of(ignored),
-        Err(error) => failed(&error, Some(request)),
+        Err(error) => {
+            let mut output = failed(&error, Some(request));
+            if let (ExitCode::Exists, Request::Create { target, xml }) = (error.code(), request) {
+                let document = source.query_as(user(options).as_deref()).ok();
+                let existing = document.and_then(|document| first_existing(&document, target, xml));
+                output.out = failed_creation(existing.unwrap_or(xml)).to_xml();
+            }
+            output
+        }
     }
+}
+
+/// If `xml` is a section or a whole CIB, returns the first of the section's children that `document`
+/// already has.
+fn first_existing<'a>(
+    document: &Element,
+    target: &Target,
+    xml: &'a Element,
+) -> Option<&'a Element> {
+    let given = match target {
+        Target::Section(name) if xml.name() == "cib" => edit::section(xml, name)?,
+        Target::Section(_) | Target::Document | Target::XPath(_) => xml,
+    };
+    let section = edit::section(document, given.name())?;
+    given.children().find(|new| {
+        section.children_named(new.name()).any(|old| new.id().is_none() || old.id() == new.id())
+    })
+}
+
+/// Returns the report on an element that cannot be created because it exists.
+fn failed_creation(xml: &Element) -> Element {
+    let mut update = Element::new("failed_update");
+    if let Some(id) = xml.id() {
+        update.set("id", id);
+    }
+    update.set("object-type", xml.name());
+    update.set("operation", "cib_create");
+    update.set("reason", error_text(ExitCode::Exists));
+    Element::new("failed").with_child(update.with_child(xml.clone()))
 }
 
 fn not_connected(error: &SourceError) -> ToolOutput {
@@ -277,19 +314,7 @@ fn failed(error: &SourceError, request: Option<&Request>) -> ToolOutput {
         }
         (_, code) => (code, error_text(code)),
     };
-    let mut answer = ToolOutput::fail(code, format!("Call failed: {reason} ({})", error.chain()));
-    if let (ExitCode::Exists, Some(Request::Create { xml, .. })) = (code, request) {
-        let mut update = Element::new("failed_update");
-        if let Some(id) = xml.id() {
-            update.set("id", id);
-        }
-        update.set("object-type", xml.name());
-        update.set("operation", "cib_create");
-        update.set("reason", reason);
-        update.push(xml.clone());
-        answer.out = Element::new("failed").with_child(update).to_xml();
-    }
-    answer
+    ToolOutput::fail(code, format!("Call failed: {reason} ({})", error.chain()))
 }
 
 fn query(options: &Options) -> ToolOutput {
@@ -493,6 +518,25 @@ mod tests {
         assert!(run_with(&["--empty=pacemaker-3.0"]).out.contains("\"pacemaker-3.0\""));
         assert!(run_with(&["--empty"]).out.contains(upgrade::CURRENT));
         assert!(run_with(&["--empty", "pacemaker-3.0"]).out.contains("\"pacemaker-3.0\""));
+    }
+
+    #[test]
+    fn a_failed_creation_names_the_element_that_exists() {
+        let whole = |resources: &str| {
+            cib::parse(&format!(
+                "<cib><configuration><resources>{resources}</resources></configuration></cib>"
+            ))
+            .unwrap()
+        };
+        let document = whole("<group id='old'/>");
+        let given = whole("<group id='new'/><group id='old'/>");
+        let target = cib::edit::Target::Section("resources".to_owned());
+        for xml in [&given, given.at(&["configuration", "resources"]).unwrap()] {
+            let report =
+                super::failed_creation(super::first_existing(&document, &target, xml).unwrap());
+            let update = report.child("failed_update").unwrap();
+            assert_eq!((update.id(), update.get("object-type")), (Some("old"), Some("group")));
+        }
     }
 
     #[test]

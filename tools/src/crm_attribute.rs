@@ -85,6 +85,10 @@ fn with_promotion(arguments: &[String]) -> Vec<String> {
 
 pub(super) fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
     let options = frame::options(TOOL, &with_promotion(arguments), &SPECS, USAGE)?;
+    // An invalid value is an error in the command line, which is never reported as XML.
+    if options.value("wait") != Some("cluster") {
+        attrd_updater::check_wait(TOOL, &options)?;
+    }
     if options.value("output-as") == Some("none") {
         let output = execute(&options, arguments, false)?;
         return Ok(ToolOutput { out: String::new(), ..output });
@@ -189,6 +193,15 @@ fn node_name(options: &Options, live: bool) -> Result<String, ToolOutput> {
         .unwrap_or_default())
 }
 
+/// Returns `true` if the CIB can be read and lacks the target node.
+fn is_node_unknown(options: &Options) -> bool {
+    let Ok(mut source) = CibSource::open() else { return false };
+    let (Ok(name), Ok(document)) = (node_name(options, source.is_live()), source.query()) else {
+        return false;
+    };
+    super::attribute_selector::find_node(&document, &name).is_none()
+}
+
 fn execute(options: &Options, arguments: &[String], xml: bool) -> Result<ToolOutput, ToolOutput> {
     if let Some(kind) = options.value("list-options") {
         if kind != "cluster" {
@@ -202,10 +215,14 @@ fn execute(options: &Options, arguments: &[String], xml: bool) -> Result<ToolOut
         });
     }
     // A file has no other nodes to wait for.
-    if options.value("wait") != Some("cluster") || !matches!(CibSource::offline(), Ok(Some(_))) {
+    if options.value("wait") == Some("cluster") && !matches!(CibSource::offline(), Ok(Some(_))) {
         attrd_updater::check_wait(TOOL, options)?;
     }
-    let section = section(options)?;
+    // Pacemaker looks for the node first, so an unknown node decides the exit status.
+    let section = section(options).map_err(|error| {
+        let code = if is_node_unknown(options) { Some(ExitCode::NoSuch) } else { error.code };
+        ToolOutput { code, ..error }
+    })?;
     let verb = verb(options);
     let pattern = pattern(options, &verb)?;
     let name = name(options)?;
@@ -591,6 +608,13 @@ mod tests {
         }
         let bad = section(&options(&["-l", "long", "-n", "a"])).unwrap_err();
         assert_eq!(bad.code, Some(ExitCode::Protocol));
+    }
+
+    #[test]
+    fn an_invalid_wait_is_not_reported_as_xml() {
+        let words = ["--output-as=xml", "--wait=always"].map(str::to_owned);
+        let output = super::answer(&words).unwrap_err();
+        assert_eq!((output.out.as_str(), output.code), ("", Some(ExitCode::Usage)));
     }
 
     #[test]
