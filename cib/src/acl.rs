@@ -149,19 +149,28 @@ impl Permissions {
     /// # Errors
     /// Returns an error if [`edit::apply`] fails or the request makes a forbidden change.
     pub fn apply(&self, old: &Element, request: &Request) -> Result<Element, EditError> {
-        let new = edit::apply(old, request)
+        let mut new = edit::apply(old, request)
             .map_err(|error| self.hidden_conflict(old, request, &error).unwrap_or(error))?;
         self.check(old, &new)?;
-        if let Self::Listed { user, rules } = self
-            && (sets_version(old, request) || skips_epochs(old, &new))
-            && grant_at(&[], &marks(old, rules)) != Some(Grant::Write)
+        let Self::Listed { user, rules } = self else { return Ok(new) };
+        let regular = regular_version(old, &new);
+        let given = Version::of(&new);
+        // A CIB that skips epochs would supersede later configurations.
+        let skips_epochs = (given.admin_epoch, given.epoch) > (regular.admin_epoch, regular.epoch);
+        if !(skips_epochs || sets_version(old, request))
+            || grant_at(&[], &marks(old, rules)) == Some(Grant::Write)
         {
-            return Err(EditError {
-                code: ExitCode::InsufficientPriv,
-                message: format!("the access lists do not let user `{user}` set the CIB's version"),
-            });
+            return Ok(new);
         }
-        Ok(new)
+        // The patch of `pcs cluster cib-push diff-against=` has the epoch of the edited file.
+        if matches!(request, Request::Patch(patchset) if patchset.child("version").is_none()) {
+            regular.write(&mut new);
+            return Ok(new);
+        }
+        Err(EditError {
+            code: ExitCode::InsufficientPriv,
+            message: format!("the access lists do not let user `{user}` set the CIB's version"),
+        })
     }
 
     /// Returns a "permission denied" error if a request fails on the whole CIB but would succeed on
@@ -339,14 +348,12 @@ fn sets_version(old: &Element, request: &Request) -> bool {
     xml.name() == "cib" && Version::ATTRIBUTES.into_iter().any(differs)
 }
 
-/// Returns `true` if `new` has a higher epoch or `admin_epoch` than its changes alone would give it.
-/// Such a CIB would supersede later configurations.
-fn skips_epochs(old: &Element, new: &Element) -> bool {
+/// Returns the version that the changes from `old` to `new` give if they do not set one.
+fn regular_version(old: &Element, new: &Element) -> Version {
     let mut regular = new.clone();
     Version::of(old).write(&mut regular);
     versions::bump(old, &mut regular);
-    let (regular, given) = (Version::of(&regular), Version::of(new));
-    (given.admin_epoch, given.epoch) > (regular.admin_epoch, regular.epoch)
+    Version::of(&regular)
 }
 
 /// Returns `true` if a change affects only the version attributes, which requires no permission.
@@ -465,19 +472,22 @@ mod tests {
         let epochs = |user: &str, kind: &str, key: &str, value: &str| {
             let mut new = old.clone().with(key, value);
             new.find_id_mut("A").unwrap().set("type", kind);
-            let patch = Request::Patch(crate::patch::diff_unversioned(&old, &new));
-            [patch, Request::Replace { target: Target::Document, xml: new }].map(|request| {
-                let result = of(user, "").apply(&old, &request);
-                result.map(|new| crate::Version::of(&new).epoch).map_err(|error| error.code)
-            })
+            let patch = Request::Patch(crate::patch::diff(&old, &new));
+            let unversioned = Request::Patch(crate::patch::diff_unversioned(&old, &new));
+            [unversioned, patch, Request::Replace { target: Target::Document, xml: new }].map(
+                |request| {
+                    let result = of(user, "").apply(&old, &request);
+                    result.map(|new| crate::Version::of(&new).epoch).map_err(|error| error.code)
+                },
+            )
         };
         let denied = Err(ExitCode::InsufficientPriv);
-        assert_eq!(epochs("reader", "D", "epoch", "6"), [denied, denied]);
-        assert_eq!(epochs("reader", "D", "admin_epoch", "1"), [denied, denied]);
-        assert_eq!(epochs("owner", "S", "epoch", "80"), [denied, denied]);
-        assert_eq!(epochs("owner", "S", "epoch", "6"), [Ok(6), denied]);
-        assert_eq!(epochs("owner", "S", "epoch", "5"), [Ok(6), Ok(6)]);
-        assert_eq!(epochs("root", "S", "epoch", "80"), [Ok(80), Ok(81)]);
+        assert_eq!(epochs("reader", "D", "epoch", "6"), [Ok(5), denied, denied]);
+        assert_eq!(epochs("reader", "D", "admin_epoch", "1"), [Ok(5), denied, denied]);
+        assert_eq!(epochs("owner", "S", "epoch", "80"), [Ok(6), denied, denied]);
+        assert_eq!(epochs("owner", "S", "epoch", "6"), [Ok(6), Ok(6), denied]);
+        assert_eq!(epochs("owner", "S", "epoch", "5"), [Ok(6), Ok(6), Ok(6)]);
+        assert_eq!(epochs("root", "S", "epoch", "80"), [Ok(80), Ok(80), Ok(81)]);
     }
 
     #[test]
