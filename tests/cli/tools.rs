@@ -118,12 +118,6 @@ fn an_unknown_node_decides_the_exit_status_before_an_unknown_section() {
 }
 
 #[test]
-fn an_empty_last_argument_leaves_its_space_in_the_request() {
-    let text = running().tool("crm_attribute --output-as=xml -n a -v ''", &[]);
-    assert!(text.contains("request=\"crm_attribute --output-as=xml -n a -v \""), "{text}");
-}
-
-#[test]
 fn an_agent_sets_its_promotion_score_and_asks_for_it() {
     let home = running();
     let agent = [("OCF_RESOURCE_INSTANCE", "PP"), ("OCF_RESKEY_CRM_meta_on_node", "ser2")];

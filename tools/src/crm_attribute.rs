@@ -618,6 +618,12 @@ mod tests {
     }
 
     #[test]
+    fn an_empty_last_argument_leaves_its_space_in_the_request() {
+        let output = super::frame::xml(super::TOOL, &["-v", ""].map(str::to_owned), Vec::new());
+        assert!(output.out.contains("request=\"crm_attribute -v \""), "{}", output.out);
+    }
+
+    #[test]
     fn promotion_scores_are_named_after_their_resource() {
         for words in
             [&["-p", "db", "-G"][..], &["--promotion=db"], &["--promotion", "db"], &["-pdb"]]
