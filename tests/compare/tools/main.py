@@ -12,7 +12,12 @@ Each line of calls/TOOL.txt is one of these:
     COMMAND ## REASON    a call that differs on purpose
 
 The comparison fails on a difference without a reason, on a reason without a difference, and if more than 2 % of the calls differ.
-The last rule applies only to a run of all lists.
+The last rule applies only to a run of all lists on files.
+
+With --live, the calls of each list in live/calls run one after the other in a new cluster of two nodes, which has the
+configuration live/cib.xml. A line `@ NODE` selects the node for the following calls. Text on stdout is compared too,
+except for case, spacing and the order of lines. --keep leaves a transcript of each side.
+In place of the CIB, each call's changes are compared: those of the configuration, attributes, operation results and fencings.
 """
 
 import argparse
@@ -24,9 +29,11 @@ import sys
 import tempfile
 from collections import Counter
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import calls
+import clusters
 import documents
 import sides
 from calls import Call
@@ -35,20 +42,22 @@ from sides import Outcome
 DIFFERING_PERCENT_MAX = 2
 SHOWN_DIFFERENCES_MAX = 4
 SHOWN_WIDTH_MAX = 240
-ASPECTS = ["exit code", "CIB", "XML", "schema"]
+ASPECTS = ["exit code", "CIB", "XML", "schema", "text"]
 
 
 def arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="run", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("program", type=Path, help="the systole program")
     parser.add_argument("root", type=Path, help="the directory of the Debian 13 system")
-    parser.add_argument("tools", nargs="*", metavar="tool", help=f"one of {', '.join(calls.tools())}; the default is all")
+    parser.add_argument("tools", nargs="*", metavar="tool", help="the name of a list of calls; the default is all")
+    parser.add_argument("--live", action="store_true", help="compare the calls that need a running cluster")
     parser.add_argument("--keep", action="store_true", help="keep the files and the output of each call")
-    given = parser.parse_args()
-    if unknown := set(given.tools) - set(calls.tools()):
+    given = parser.parse_intermixed_args()
+    given.lists = calls.LIVE if given.live else calls.ON_FILES
+    if unknown := set(given.tools) - set(calls.tools(given.lists)):
         parser.error(f"there is no list of calls for {', '.join(sorted(unknown))}")
-    if not (given.root / "usr/sbin/cibadmin").exists():
-        parser.error(f"{given.root} has no tools of Pacemaker; make it with .ci/debian13")
+    if not (given.root / "usr/sbin" / (needed := "pacemakerd" if given.live else "cibadmin")).exists():
+        parser.error(f"{given.root} has no {needed}; make it anew with .ci/debian13")
     if os.geteuid() != 0:
         parser.error("the comparison needs root")
     return given
@@ -67,7 +76,18 @@ def run_both(selected: list[Call], program: Path, root: Path, work: Path) -> dic
     return {call: (sides.outcome(call, ours), sides.outcome(call, theirs)) for call in selected}
 
 
-def differences(ours: Outcome, theirs: Outcome, invalid: set[str]) -> Iterator[tuple[str, str]]:
+def run_both_live(selected: list[Call], program: Path, root: Path, work: Path) -> dict[Call, tuple[Outcome, Outcome]]:
+    outcomes = {}
+    for tool, group in itertools.groupby(selected, lambda call: call.tool):
+        listed = list(group)
+        with ThreadPoolExecutor() as pool:
+            ours = pool.submit(clusters.run, listed, program, root, work / "ours" / tool)
+            theirs = pool.submit(clusters.run, listed, None, root, work / "theirs" / tool)
+            outcomes.update(zip(listed, zip(ours.result(), theirs.result())))
+    return outcomes
+
+
+def differences(ours: Outcome, theirs: Outcome, invalid: set[str], is_live: bool) -> Iterator[tuple[str, str]]:
     """Yields the aspect and the description of each difference. Our side comes first."""
     comparison = documents.Comparison(ours.began - theirs.ended - 1, ours.ended - theirs.began + 1)
     if ours.code != theirs.code:
@@ -76,10 +96,14 @@ def differences(ours: Outcome, theirs: Outcome, invalid: set[str]) -> Iterator[t
         yield "CIB", f"files {sorted(ours.cibs)}, not {sorted(theirs.cibs)}"
     for name in sorted(ours.cibs.keys() & theirs.cibs.keys()):
         yield from (("CIB", f"{name}: {text}") for text in comparison.texts(ours.cibs[name], theirs.cibs[name]))
+    for change in sorted(ours.changes ^ theirs.changes):
+        yield "CIB", f"{'only' if change in ours.changes else 'not'} here: {change}"
+    if ours.text != theirs.text:
+        yield "text", f"{ours.text!r}, not {theirs.text!r}"
     if len(ours.xml) != len(theirs.xml):
         yield "XML", f"{len(ours.xml)} documents, not {len(theirs.xml)}"
     for pair in zip(ours.xml, theirs.xml):
-        yield from (("XML", text) for text in comparison.texts(*pair))
+        yield from (("XML", text) for text in comparison.texts(*(map(clusters.constant, pair) if is_live else pair)))
     if not invalid.isdisjoint(ours.xml) and invalid.isdisjoint(theirs.xml):
         yield "schema", "the API schema refuses the output"
 
@@ -105,18 +129,18 @@ def report(found: dict[Call, list[tuple[str, str]]], is_complete: bool) -> bool:
     for tool, row in counts.items():
         print(f"{tool:16}" + "".join(f"{row[column]:>11}" for column in columns))
     percent = 100 * total["differing"] / total["calls"]
-    print(f"\n{percent:.1f} % of the calls differ; the limit for all lists together is {DIFFERING_PERCENT_MAX} %")
+    print(f"\n{percent:.1f} % of the calls differ; the limit for all lists on files is {DIFFERING_PERCENT_MAX} %")
     return total["wrong"] == 0 and (percent <= DIFFERING_PERCENT_MAX or not is_complete)
 
 
 def main() -> int:
     given = arguments()
-    tools = sorted(set(given.tools)) or calls.tools()
-    selected = [call for tool in tools for call in calls.read(tool)]
+    tools = sorted(set(given.tools)) or calls.tools(given.lists)
+    selected = [call for tool in tools for call in calls.read(given.lists, tool)]
     root = given.root.resolve()
     work = Path(tempfile.mkdtemp(prefix="systole-tools-", dir="/tmp"))
     try:
-        outcomes = run_both(selected, given.program.resolve(), root, work)
+        outcomes = (run_both_live if given.live else run_both)(selected, given.program.resolve(), root, work)
         outputs = {text for outcome in itertools.chain(*outcomes.values()) for text in outcome.xml}
         invalid = sides.invalid({text for text in outputs if text.startswith("<pacemaker-result")}, root, work)
     finally:
@@ -124,8 +148,8 @@ def main() -> int:
             print(f"the files are in {work}")
         else:
             shutil.rmtree(work)
-    found = {call: list(differences(*pair, invalid)) for call, pair in outcomes.items()}
-    return 0 if report(found, tools == calls.tools()) else 1
+    found = {call: list(differences(*pair, invalid, given.live)) for call, pair in outcomes.items()}
+    return 0 if report(found, not given.live and tools == calls.tools(given.lists)) else 1
 
 
 if __name__ == "__main__":

@@ -35,6 +35,9 @@ class Outcome:
     xml: list[str]
     began: float
     ended: float
+    # Only for a call in a running cluster: the output unless it is XML, and the changes of the cluster's state.
+    text: str = ""
+    changes: frozenset[str] = frozenset()
 
 
 def start(enter: str, root: Path, work: Path, script: Path) -> subprocess.Popen[bytes]:
