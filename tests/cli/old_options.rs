@@ -48,6 +48,7 @@ fn legacy_options_are_accepted_before_the_cluster_connection_fails() {
         "attrd_updater -S status -n disk -v 5",
         "attrd_updater --section status -W local -n disk -v 5",
         "attrd_updater -P disk -D",
+        "attrd_updater -n disk -Q --wait=cluster",
         "crmadmin -D --text-fancy",
     ] {
         let output = home.tool(line, &nowhere);

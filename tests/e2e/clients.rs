@@ -57,7 +57,13 @@ const STATUS_SECTION: &[Step] = &[
     succeeds(0, "cibadmin -M -X '<nvpair id=\"status-2-rack\" value=\"5\"/>'", &[])
         .then(1, "attrd_updater -Q -N ser2 -n rack", &["value=\"5\""])
         .then(0, "cibadmin -Q -o status", &["name=\"rack\" value=\"5\""]),
-    succeeds(0, "crm_attribute -N ser2 -l forever -n rack -v 1", &[]),
+    succeeds(0, "attrd_updater -n hidden -p -U 1 --output-as=xml", &["<status code=\"0\""]),
+    succeeds(0, "crm_attribute -l reboot -P '^hid' -v 2", &[]).then(
+        0,
+        "attrd_updater -Q -n hidden",
+        &["value=\"2\""],
+    ),
+    succeeds(0, "crm_attribute -N ser2 -l forever -n rack -v 1 --wait=cluster", &[]),
     succeeds(0, "cibadmin --delete-all --force --xpath \"//nvpair[@name='rack']\"", &[])
         .then_absent(1, "attrd_updater -Q -N ser2 -n rack", "value=\"5\"")
         .then_absent(1, "cibadmin -Q", "name=\"rack\""),

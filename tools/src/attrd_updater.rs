@@ -10,7 +10,7 @@ use wire::tools::{AttributeReply, AttributeRequest};
 use client::live::{Live, LiveError};
 
 use super::answer::ToolOutput;
-use super::frame;
+use super::frame::{self, Reply};
 use super::options::{Options, Spec, Takes};
 
 const TOOL: &str = "attrd_updater";
@@ -50,10 +50,10 @@ pub(crate) fn run(arguments: &[String]) -> ExitCode {
 fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
     let options = frame::options(TOOL, arguments, &SPECS, USAGE)?;
     let xml = frame::wants_xml(&options)?;
-    execute(&options, arguments, xml).map_err(|answer| frame::failed(TOOL, arguments, xml, answer))
+    Ok(execute(&options).unwrap_or_else(Reply::from).render(TOOL, arguments, xml))
 }
 
-fn execute(options: &Options, arguments: &[String], xml: bool) -> Result<ToolOutput, ToolOutput> {
+fn execute(options: &Options) -> Result<Reply, ToolOutput> {
     let operation = options.last_of(&[
         "update",
         "value",
@@ -64,12 +64,15 @@ fn execute(options: &Options, arguments: &[String], xml: bool) -> Result<ToolOut
         "refresh",
     ]);
     if operation == Some("refresh") {
-        // Only check the connection. A refresh has nothing to do, because every node always holds
-        // all values.
+        // Only check the connection. Every node always holds all values, and a dampened value
+        // reaches the CIB when its delay ends.
         Live::connect(TOOL).map_err(|error| unreachable(&error))?;
-        return Ok(ToolOutput::default());
+        return Ok(Reply::default());
     }
     check_wait(TOOL, options)?;
+    if operation.is_some_and(|verb| verb != "query") {
+        refuse_cluster_wait(TOOL, options)?;
+    }
     if options.has("utilization") {
         return Err(ToolOutput::fail(
             ExitCode::UnimplementFeature,
@@ -87,37 +90,41 @@ fn execute(options: &Options, arguments: &[String], xml: bool) -> Result<ToolOut
     if name.is_empty() {
         return Err(ToolOutput::fail(
             ExitCode::Usage,
-            "attrd_updater: Command requires --name argument",
+            "attrd_updater: Command requires --name, or --pattern with a change",
         ));
     }
     let mut live = Live::connect(TOOL).map_err(|error| unreachable(&error))?;
     let request = request(options, operation, name)?;
     if request.verb == Verb::Query as i32 && !request.sets_dampening {
         let reply = live.attributes(request).map_err(|error| unreachable(&error))?;
-        return values(name, &reply, xml, arguments);
+        return values(name, &reply);
     }
-    change(TOOL, &mut live, request).map(|()| ToolOutput::default())
+    change(TOOL, &mut live, request).map(|()| Reply::default())
 }
 
-/// Validates `--wait`. Only `no` and `local` are supported, because a change is acknowledged once
-/// the local node has it.
+/// Validates the value of `--wait`.
 pub(crate) fn check_wait(tool: &str, options: &Options) -> Result<(), ToolOutput> {
-    let why = match options.value("wait") {
-        None | Some("no" | "local") => return Ok(()),
-        Some("cluster") => {
-            "no tool can wait yet until all nodes have a change; use local".to_owned()
-        }
-        Some(other) => format!("`{other}` is nothing to wait for; use no or local"),
-    };
-    Err(ToolOutput::fail(ExitCode::Usage, format!("{tool}: {why}")))
+    match options.value("wait") {
+        None | Some("no" | "local" | "cluster") => Ok(()),
+        Some(other) => Err(ToolOutput::fail(
+            ExitCode::Usage,
+            format!("{tool}: invalid value `{other}` of --wait; use no, local or cluster"),
+        )),
+    }
+}
+
+/// Refuses `--wait=cluster` for a change of a transient attribute, because only the local node
+/// acknowledges such a change.
+pub(crate) fn refuse_cluster_wait(tool: &str, options: &Options) -> Result<(), ToolOutput> {
+    if options.value("wait") != Some("cluster") {
+        return Ok(());
+    }
+    let text = "cannot wait until all nodes have a transient attribute; use --wait=local";
+    Err(ToolOutput::fail(ExitCode::Usage, format!("{tool}: {text}")))
 }
 
 /// Updates or deletes all attributes of a node whose names match `pattern`.
-fn change_matching(
-    options: &Options,
-    operation: &str,
-    pattern: &str,
-) -> Result<ToolOutput, ToolOutput> {
+fn change_matching(options: &Options, operation: &str, pattern: &str) -> Result<Reply, ToolOutput> {
     let names = regex::Regex::new(pattern).map_err(|error| {
         ToolOutput::fail(
             ExitCode::Usage,
@@ -125,12 +132,27 @@ fn change_matching(
         )
     })?;
     let mut live = Live::connect(TOOL).map_err(|error| unreachable(&error))?;
-    let all = request(options, Some("query"), "")?;
-    let all = live.attributes(all).map_err(|error| unreachable(&error))?;
-    for value in all.values.iter().filter(|value| names.is_match(&value.name)) {
-        change(TOOL, &mut live, request(options, Some(operation), &value.name)?)?;
+    let found = matching_names(&mut live, &node_of(options), &names);
+    for name in found.map_err(|error| unreachable(&error))? {
+        change(TOOL, &mut live, request(options, Some(operation), &name)?)?;
     }
-    Ok(ToolOutput::default())
+    Ok(Reply::default())
+}
+
+/// Returns the names of a node's attributes that match `pattern`. These include private attributes
+/// and dampened ones, which are not in the CIB.
+pub(crate) fn matching_names(
+    live: &mut Live,
+    node: &str,
+    pattern: &regex::Regex,
+) -> Result<Vec<String>, LiveError> {
+    let request = AttributeRequest {
+        verb: Verb::Query as i32,
+        node: node.to_owned(),
+        ..AttributeRequest::default()
+    };
+    let names = live.attributes(request)?.values.into_iter().map(|value| value.name);
+    Ok(names.filter(|name| pattern.is_match(name)).collect())
 }
 
 /// Returns the target node: `--node`, or else the node of the calling resource agent. An empty
@@ -222,12 +244,7 @@ fn unreachable(error: &LiveError) -> ToolOutput {
     ToolOutput::fail(error.code(), format!("{TOOL}: Could not connect to attrd: {error}"))
 }
 
-fn values(
-    name: &str,
-    reply: &AttributeReply,
-    xml: bool,
-    arguments: &[String],
-) -> Result<ToolOutput, ToolOutput> {
+fn values(name: &str, reply: &AttributeReply) -> Result<Reply, ToolOutput> {
     let code = ExitCode::from_code(reply.code);
     if code != ExitCode::Ok || reply.values.is_empty() {
         let why =
@@ -235,23 +252,21 @@ fn values(
         let code = if code == ExitCode::Ok { ExitCode::NoSuch } else { code };
         return Err(ToolOutput::fail(code, format!("Could not query value of {name}: {why}")));
     }
-    if xml {
-        let parts = reply.values.iter().map(|value| {
-            Element::new("attribute")
-                .with("name", value.name.as_str())
-                .with("value", value.value.as_str())
-                .with("host", value.node.as_str())
-        });
-        return Ok(frame::xml(TOOL, arguments, parts.collect()));
-    }
-    Ok(ToolOutput::text(reply.values.iter().fold(String::new(), |mut out, value| {
+    let parts = reply.values.iter().map(|value| {
+        Element::new("attribute")
+            .with("name", value.name.as_str())
+            .with("value", value.value.as_str())
+            .with("host", value.node.as_str())
+    });
+    let text = reply.values.iter().fold(String::new(), |mut out, value| {
         let _infallible = writeln!(
             out,
             "name=\"{}\" host=\"{}\" value=\"{}\"",
             value.name, value.node, value.value
         );
         out
-    })))
+    });
+    Ok(Reply::new(text, parts.collect()))
 }
 
 const USAGE: &str = "\
@@ -277,7 +292,7 @@ Options:
      --output-as=FORMAT   text or xml
  -h, --help               This text
  -$, --version            Version information
- -W, --wait=UNTIL         no or local: a change is always answered when this node has it
+ -W, --wait=UNTIL         no or local: a change always returns when this node has it
  -l, --lifetime=SECTION, -S, --section=SECTION, -q, --quiet, -V, --verbose
                           Accepted
 ";
@@ -303,10 +318,10 @@ mod tests {
             values: vec![Value { node: "ser1".into(), name: "x".into(), value: "v 1".into() }],
             ..AttributeReply::default()
         };
-        let answer = values("x", &reply, false, &[]).unwrap();
+        let answer = values("x", &reply).unwrap().output;
         assert_eq!(answer.out, "name=\"x\" host=\"ser1\" value=\"v 1\"\n");
         let none = AttributeReply { code: ExitCode::NoSuch.code(), ..AttributeReply::default() };
-        let answer = values("x", &none, false, &[]).unwrap_err();
+        let answer = values("x", &none).unwrap_err();
         assert_eq!(answer.code, Some(ExitCode::NoSuch));
         assert_eq!(answer.err, "Could not query value of x: attribute does not exist\n");
     }
@@ -326,6 +341,13 @@ mod tests {
 
     #[test]
     fn a_name_is_needed() {
-        assert_eq!(answer(&["-Q".to_owned()]).unwrap_err().code, Some(ExitCode::Usage));
+        assert_eq!(answer(&["-Q".to_owned()]).unwrap().code, Some(ExitCode::Usage));
+    }
+
+    #[test]
+    fn a_change_cannot_wait_for_the_cluster() {
+        let output = answer(&["-na", "-U1", "--wait=cluster"].map(str::to_owned)).unwrap();
+        assert_eq!(output.code, Some(ExitCode::Usage));
+        assert!(output.err.contains("use --wait=local"), "{}", output.err);
     }
 }

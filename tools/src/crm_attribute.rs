@@ -86,9 +86,7 @@ fn with_promotion(arguments: &[String]) -> Vec<String> {
 pub(super) fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
     let options = frame::options(TOOL, &with_promotion(arguments), &SPECS, USAGE)?;
     // An invalid value is an error in the command line, which is never reported as XML.
-    if options.value("wait") != Some("cluster") {
-        attrd_updater::check_wait(TOOL, &options)?;
-    }
+    attrd_updater::check_wait(TOOL, &options)?;
     if options.value("output-as") == Some("none") {
         let output = execute(&options, arguments, false)?;
         return Ok(ToolOutput { out: String::new(), ..output });
@@ -214,10 +212,6 @@ fn execute(options: &Options, arguments: &[String], xml: bool) -> Result<ToolOut
             ToolOutput::text(list_options::text(OptionClass::Cluster, options.has("all")))
         });
     }
-    // A file has no other nodes to wait for.
-    if options.value("wait") == Some("cluster") && !matches!(CibSource::offline(), Ok(Some(_))) {
-        attrd_updater::check_wait(TOOL, options)?;
-    }
     // Pacemaker looks for the node first, so an unknown node decides the exit status.
     let section = section(options).map_err(|error| {
         let code = if is_node_unknown(options) { Some(ExitCode::NoSuch) } else { error.code };
@@ -260,8 +254,11 @@ fn execute(options: &Options, arguments: &[String], xml: bool) -> Result<ToolOut
             query_transient(options, &selector, &document, &node, arguments, xml)
         }
         (Command::Query, None) => query(options, &selector, &document, arguments, xml),
-        (verb, Some(node)) => change_transient(&selector, &document, &node, &verb)
-            .map(|output| done(output, arguments, xml)),
+        (verb, Some(node)) => {
+            attrd_updater::refuse_cluster_wait(TOOL, options)?;
+            change_transient(&selector, &document, &node, &verb)
+                .map(|output| done(output, arguments, xml))
+        }
         (Command::Update(value), None) => {
             let name = selector.name.as_deref().filter(|_| !section.is_per_node());
             let ignored = name.and_then(|name| cib::ignored::IgnoredOption::of(name, &value));
@@ -416,6 +413,11 @@ fn change_transient(
     let mut live = Live::connect(TOOL)
         .map_err(|error| fail(error.code(), format!("Could not connect to the CIB: {error}")))?;
     let names: Vec<String> = match (&selector.pattern, &selector.name) {
+        (Some(pattern), _) if selector.id.is_none() && selector.set.is_none() => {
+            attrd_updater::matching_names(&mut live, node, pattern).map_err(|error| {
+                fail(error.code(), format!("Could not connect to the CIB: {error}"))
+            })?
+        }
         (Some(_), _) => selector
             .find(document)
             .into_iter()
@@ -563,7 +565,7 @@ Which attribute:
 Options:
  -d, --default=VALUE      Show this where there is none
  -q, --quiet              Show the value only
- -W, --wait=UNTIL         no or local: a change is always answered when this node has it
+ -W, --wait=UNTIL         no or local: a change always returns when this node has it
      --output-as=FORMAT   text, xml or none
  -h, --help               This text
  -$, --version            Version information
