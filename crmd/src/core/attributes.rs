@@ -351,18 +351,18 @@ fn report_change(slot: &mut Slot, out: &mut Vec<Effect>) {
 }
 
 /// Returns the value that a request sets. `value++` and `value+=N` add to the old value, saturating
-/// at ±1,000,000 (`INFINITY`).
+/// at ±1,000,000 (`INFINITY`). An `N` that is no score counts as 0.
 pub fn evaluate(request: &str, old: Option<&str>) -> String {
-    let step = match request.strip_prefix("value") {
-        Some("++") => Some(1),
-        Some(rest) => rest.strip_prefix("+=").and_then(|n| n.trim().parse::<i64>().ok()),
+    let step: Option<model::Score> = match request.strip_prefix("value") {
+        Some("++") => Some(model::Score::new(1)),
+        Some(rest) => rest.strip_prefix("+=").map(|n| n.trim().parse().unwrap_or_default()),
         None => None,
     };
     let Some(step) = step else {
         return request.to_owned();
     };
     let old: model::Score = old.and_then(|old| old.parse().ok()).unwrap_or_default();
-    (old + model::Score::new(step)).to_string()
+    (old + step).to_string()
 }
 
 #[cfg(test)]

@@ -141,6 +141,9 @@ fn values_count_up_to_infinity() {
         ("value+=10", Some("-3"), "7"),
         ("value++", Some("INFINITY"), "INFINITY"),
         ("value++", Some("999999"), "INFINITY"),
+        ("value+=INFINITY", Some("4"), "INFINITY"),
+        ("value+=-INFINITY", None, "-INFINITY"),
+        ("value+=x", Some("4"), "4"),
         ("value", Some("4"), "value"),
         ("12", Some("4"), "12"),
     ] {
