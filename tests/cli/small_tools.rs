@@ -16,6 +16,7 @@ fn results_and_errors_have_an_xml_form() {
         ("crm_shadow -D try -f", "unset CIB_shadow</instruction>"),
         ("crm_error -l -X", r#"<result-code code="105" description="No such object"/>"#),
         ("crm_rule -c", r#"<status code="64" "#),
+        ("crm_node", r#"<status code="64" "#),
         ("crmadmin", r#"<status code="64" "#),
         ("crmadmin --version", r#"<version program="Pacemaker" version="3.0.1" "#),
         ("pacemakerd -F", r#" feature_set="3.20.5">"#),

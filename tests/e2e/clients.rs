@@ -67,6 +67,12 @@ const STATUS_SECTION: &[Step] = &[
     succeeds(0, "cibadmin --delete-all --force --xpath \"//nvpair[@name='rack']\"", &[])
         .then_absent(1, "attrd_updater -Q -N ser2 -n rack", "value=\"5\"")
         .then_absent(1, "cibadmin -Q", "name=\"rack\""),
+    succeeds(0, "cibadmin -C -o nodes -X '<node id=\"8\" uname=\"former\"/>'", &[]),
+    succeeds(0, "crm_node -R 8 --force --output-as=xml", &["<status code=\"0\""]).then_absent(
+        0,
+        "cibadmin -Q -o nodes",
+        "former",
+    ),
     succeeds(0, "pcs cluster stop ser3", &[]).then(
         0,
         "cibadmin -Q | grep '<node_state .*ser3'",

@@ -11,10 +11,13 @@ use status::live::{LiveInfo, LiveNode};
 use client::live::{Live, LiveError};
 
 use super::answer::ToolOutput;
-use super::frame;
+use super::frame::{self, Reply};
 use super::options::{Options, Spec, Takes};
 
 const TOOL: &str = "crm_node";
+
+/// The node ID that stands for the local node.
+const LOCAL_ID: u32 = 0;
 
 const SPECS: [Spec; 15] = [
     ('h', "help", Takes::Nothing),
@@ -44,6 +47,14 @@ pub(crate) fn run(arguments: &[String]) -> ExitCode {
 
 fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
     let options = frame::options(TOOL, arguments, &SPECS, USAGE)?;
+    let xml = frame::wants_xml(&options)?;
+    execute(&options, xml.then_some(arguments))
+        .map_err(|answer| frame::failed(TOOL, arguments, xml, answer))
+}
+
+/// Runs the command. If `xml` is `Some`, the output is XML and includes that slice as the command
+/// line.
+fn execute(options: &Options, xml: Option<&[String]>) -> Result<ToolOutput, ToolOutput> {
     let Some(command) = options.last_of(&COMMANDS) else {
         return Err(ToolOutput {
             err: USAGE.to_owned(),
@@ -51,21 +62,20 @@ fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
             ..ToolOutput::default()
         });
     };
-    let xml = frame::wants_xml(&options)?;
-    let output = match command {
-        // Use the node name that is passed to resource agents in the environment, if set. This
-        // avoids connecting to the daemon.
-        "name" => match std::env::var("OCF_RESKEY_CRM_meta_on_node") {
-            Ok(name) if !name.is_empty() && !xml => Ok(ToolOutput::text(format!("{name}\n"))),
-            _ => info().and_then(|info| describe(command, "", &info, xml.then_some(arguments))),
-        },
-        "remove" => remove(&options),
+    // Use the node name that is passed to resource agents in the environment, if set. This avoids
+    // connecting to the daemon.
+    let agents_node = std::env::var("OCF_RESKEY_CRM_meta_on_node").unwrap_or_default();
+    let reply = match command {
+        "name" if !agents_node.is_empty() => {
+            Reply::new(format!("{agents_node}\n"), vec![node_info(LOCAL_ID, &agents_node)])
+        }
+        "remove" => Reply::from(remove(options)?),
         _ => {
             let id = options.value("name-for-id").unwrap_or_default();
-            info().and_then(|info| describe(command, id, &info, xml.then_some(arguments)))
+            return describe(command, id, &info()?, xml);
         }
     };
-    output.map_err(|answer| frame::failed(TOOL, arguments, xml, answer))
+    Ok(reply.render(TOOL, xml.unwrap_or_default(), xml.is_some()))
 }
 
 fn info() -> Result<LiveInfo, ToolOutput> {
@@ -98,41 +108,44 @@ fn describe(
             format!("{}\n", names.join(" "))
         }
         "list" => list(&info.nodes),
-        _ => match info.nodes.iter().find(|node| node.id.to_string() == id) {
-            Some(node) => format!("{}\n", node.name),
-            None => return Err(no_node(id)),
-        },
+        _ => format!("{}\n", node_with_id(id, info)?.1),
     }))
 }
 
-fn no_node(id: &str) -> ToolOutput {
-    ToolOutput::fail(
-        ExitCode::NoHost,
-        format!("error: this cluster has no node with id {id}; crm_node -l lists them"),
-    )
+/// Returns the ID and the name of the node that `--name-for-id` selects.
+fn node_with_id<'a>(id: &str, info: &'a LiveInfo) -> Result<(u32, &'a str), ToolOutput> {
+    let number = id.parse::<u32>().ok();
+    if number == Some(LOCAL_ID) {
+        return Ok((info.local_id, info.local_node.as_str()));
+    }
+    let node = info.nodes.iter().find(|node| Some(node.id) == number);
+    node.map(|node| (node.id, node.name.as_str())).ok_or_else(|| {
+        ToolOutput::fail(
+            ExitCode::NoHost,
+            format!("error: this cluster has no node with id {id}; crm_node -l lists them"),
+        )
+    })
+}
+
+fn node_info(id: u32, name: &str) -> Element {
+    Element::new("node-info").with("nodeid", id.to_string()).with("uname", name)
 }
 
 /// Returns the result of a node query as XML in Pacemaker's `crm_node` schema.
 fn element(command: &str, id: &str, info: &LiveInfo) -> Result<Element, ToolOutput> {
-    let one = |id: u32, name: &str| {
-        Element::new("node-info").with("nodeid", id.to_string()).with("uname", name)
-    };
     Ok(match command {
         "quorum" => Element::new("cluster-info").with("quorum", info.quorate.to_string()),
-        "cluster-id" | "name" => one(info.local_id, &info.local_node),
+        "cluster-id" | "name" => node_info(info.local_id, &info.local_node),
         "name-for-id" => {
-            let node = info.nodes.iter().find(|node| node.id.to_string() == id);
-            node.map(|node| one(node.id, &node.name)).ok_or_else(|| no_node(id))?
+            let (id, name) = node_with_id(id, info)?;
+            node_info(id, name)
         }
         _ => {
             let mut nodes = Element::new("nodes");
             for node in info.nodes.iter().filter(|node| command == "list" || node.member) {
                 let element =
                     Element::new("node").with("id", node.id.to_string()).with("name", &*node.name);
-                nodes.push(match command {
-                    "list" => element.with("state", state(node)),
-                    _ => element,
-                });
+                nodes.push(element.with("state", state(node)));
             }
             nodes
         }
@@ -150,8 +163,8 @@ fn list(nodes: &[LiveNode]) -> String {
     })
 }
 
-/// Removes a node's remaining entries from the CIB. Rejects a node that is active or still in
-/// `corosync.conf`, because it would reappear.
+/// Removes the remaining entries of a node, given by name or ID, from the CIB. Rejects a node that
+/// is active or still in `corosync.conf`, because it would reappear.
 fn remove(options: &Options) -> Result<ToolOutput, ToolOutput> {
     let name = options.value("remove").unwrap_or_default();
     if !options.has("force") {
@@ -162,7 +175,9 @@ fn remove(options: &Options) -> Result<ToolOutput, ToolOutput> {
         ));
     }
     let info = info()?;
-    if let Some(node) = info.nodes.iter().find(|node| node.name == name) {
+    let id = name.parse::<u32>().ok();
+    if let Some(node) = info.nodes.iter().find(|node| node.name == name || Some(node.id) == id) {
+        let name = &node.name;
         let why = if node.member { "is active" } else { "is still in corosync.conf" };
         return Err(ToolOutput::fail(
             ExitCode::Unsafe,
@@ -173,10 +188,11 @@ fn remove(options: &Options) -> Result<ToolOutput, ToolOutput> {
         ));
     }
     let mut live = Live::connect("crm_node").map_err(not_connected)?;
+    let key = if id.is_some() { "id" } else { "uname" };
     for (section, element) in [("nodes", "node"), ("status", "node_state")] {
         let request = Request::DeleteAll {
             target: Target::Section(section.to_owned()),
-            xml: Some(Element::new(element).with("uname", name)),
+            xml: Some(Element::new(element).with(key, name)),
         };
         client::cib_source::Cluster::change(&mut live, &request).map_err(|error| {
             ToolOutput::fail(
@@ -199,7 +215,7 @@ Commands:
  -p, --partition        Display the members of this partition
  -q, --quorum           Display a 1 if our partition has quorum, 0 if not
  -N, --name-for-id=ID   Display the name used by the cluster for the node with this id
- -R, --remove=NAME      Remove what is left of a node that is no longer in corosync.conf (needs -f)
+ -R, --remove=NAME|ID   Remove what is left of a node that is no longer in corosync.conf (needs -f)
 
 Options:
  -h, --help             This text
@@ -245,6 +261,7 @@ mod tests {
             assert_eq!(describe(command, "", &info(), None).unwrap().out, text);
         }
         assert_eq!(describe("name-for-id", "3", &info(), None).unwrap().out, "ser3\n");
+        assert_eq!(describe("name-for-id", "0", &info(), None).unwrap().out, "ser1\n");
         let unknown = describe("name-for-id", "4", &info(), None).unwrap_err();
         assert_eq!(unknown.code, Some(ExitCode::NoHost));
     }
@@ -255,7 +272,7 @@ mod tests {
             ("quorum", "<cluster-info quorum=\"true\"/>"),
             ("name", "<node-info nodeid=\"1\" uname=\"ser1\"/>"),
             ("list", "<node id=\"2\" name=\"ser2\" state=\"lost\"/>"),
-            ("partition", "<node id=\"3\" name=\"ser3\"/>"),
+            ("partition", "<node id=\"3\" name=\"ser3\" state=\"member\"/>"),
         ] {
             let output = describe(command, "", &info(), Some(&[])).unwrap().out;
             assert!(output.contains(text), "{output}");

@@ -104,7 +104,10 @@ fn daemon(options: &Options, info: &LiveInfo) -> CommandOutput {
     } else {
         format!("Status of pacemakerd: '{line}'\n")
     };
-    let xml = Element::new("pacemakerd").with("sys_from", "pacemakerd").with("state", state);
+    let xml = Element::new("pacemakerd")
+        .with("sys_from", "pacemakerd")
+        .with("state", state)
+        .with("last_updated", ::status::clock::now());
     CommandOutput { text, xml: vec![xml] }
 }
 
@@ -239,7 +242,7 @@ mod tests {
     use status::live::LiveInfo;
 
     use super::super::options::Options;
-    use super::{SPECS, answer, controller, dc};
+    use super::{SPECS, answer, controller, daemon, dc};
 
     #[test]
     fn the_dc_is_printed_in_the_format_that_scripts_expect() {
@@ -255,6 +258,12 @@ mod tests {
         info.dc = None;
         let none = dc(&options(&["-D"]), &info).err().and_then(|answer| answer.code);
         assert_eq!(none, Some(ExitCode::NoDc));
+    }
+
+    #[test]
+    fn the_state_of_the_daemon_has_a_time_in_xml() {
+        let output = daemon(&Options::default(), &LiveInfo::default());
+        assert!(output.xml[0].get("last_updated").is_some_and(|time| time.ends_with('Z')));
     }
 
     #[test]
