@@ -7,6 +7,7 @@ use cib::Element;
 use exec::secrets::Secrets;
 use model::ExitCode;
 use pcs::agent::AgentName;
+use pcs::metadata::Validation;
 use pengine::FenceDevice;
 use status::fencings::{self, Fencing, Outcome};
 use stonithd::agent;
@@ -18,7 +19,7 @@ use client::cib_source::CibSource;
 use client::live::{Live, LiveError};
 
 use super::answer::ToolOutput;
-use super::frame::{self, with_text};
+use super::frame::{self, Reply, with_text};
 use super::options::{Options, Spec, Takes};
 
 const TOOL: &str = "stonith_admin";
@@ -93,20 +94,14 @@ fn fail(code: ExitCode, text: impl std::fmt::Display) -> ToolOutput {
     ToolOutput::fail(code, format!("{TOOL}: {text}"))
 }
 
-/// A command's output, as text and as XML.
-struct CommandOutput {
-    text: String,
-    xml: Vec<Element>,
-}
-
 fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
     let options = frame::options(TOOL, arguments, &SPECS, USAGE)?;
     let xml = frame::wants_xml(&options)?;
-    let output = execute(&options).map_err(|answer| frame::failed(TOOL, arguments, xml, answer))?;
-    Ok(if xml { frame::xml(TOOL, arguments, output.xml) } else { ToolOutput::text(output.text) })
+    let reply = execute(&options).map_err(|answer| frame::failed(TOOL, arguments, xml, answer))?;
+    Ok(reply.render(TOOL, arguments, xml))
 }
 
-fn execute(options: &Options) -> Result<CommandOutput, ToolOutput> {
+fn execute(options: &Options) -> Result<Reply, ToolOutput> {
     let Some(command) = options.last_of(&COMMANDS) else {
         return Err(ToolOutput {
             err: USAGE.to_owned(),
@@ -115,12 +110,10 @@ fn execute(options: &Options) -> Result<CommandOutput, ToolOutput> {
         });
     };
     match command {
-        "list-installed" => {
-            Ok(list_output("agents", "fence devices", &agent_files::agents("stonith")))
-        }
+        "list-installed" => Ok(list_output(AGENTS, &agent_files::agents("stonith"))),
         "metadata" => metadata(options),
         "validate" => validate(options),
-        "list-registered" => Ok(list_output("devices", "fence devices", &devices()?)),
+        "list-registered" => Ok(list_output(DEVICES, &devices()?)),
         "register" | "deregister" | "register-level" | "deregister-level" => Err(fail(
             ExitCode::UnimplementFeature,
             "devices and levels are registered by configuring them; use `pcs stonith create`, \
@@ -134,7 +127,7 @@ fn execute(options: &Options) -> Result<CommandOutput, ToolOutput> {
         "confirm" => {
             let target = options.value("confirm").unwrap_or_default().to_owned();
             match frame::session(TOOL).check_confirmation(&target) {
-                Ok(()) => act(Kind::ConfirmOff(ConfirmOff { target })),
+                Ok(()) => act(options, Kind::ConfirmOff(ConfirmOff { target })),
                 Err(admin::Error::NotRunning { .. }) => Err(no_fencer(&LiveError::NotRunning)),
                 Err(error) => Err(fail(error.exit_code(), error.to_string())),
             }
@@ -156,18 +149,21 @@ fn time(options: &Options, option: &str) -> Result<Option<u64>, ToolOutput> {
     }
 }
 
-fn fence(options: &Options, option: &str, action: &str) -> Result<CommandOutput, ToolOutput> {
+fn fence(options: &Options, option: &str, action: &str) -> Result<Reply, ToolOutput> {
     // A delay of -1 also disables the devices' own delays.
     let without_delay = options.value("delay").is_some_and(|text| text.trim() == "-1");
     let delay_ms = if without_delay { None } else { Some(time(options, "delay")?.unwrap_or(0)) };
     let target = options.value(option).unwrap_or_default().to_owned();
-    act(Kind::Fence(Fence {
-        target,
-        action: action.to_owned(),
-        timeout_ms: time(options, "timeout")?.unwrap_or(0),
-        delay_ms,
-        tolerance_ms: time(options, "tolerance")?.unwrap_or(0),
-    }))
+    act(
+        options,
+        Kind::Fence(Fence {
+            target,
+            action: action.to_owned(),
+            timeout_ms: time(options, "timeout")?.unwrap_or(0),
+            delay_ms,
+            tolerance_ms: time(options, "tolerance")?.unwrap_or(0),
+        }),
+    )
 }
 
 fn live() -> Result<Live, ToolOutput> {
@@ -178,25 +174,28 @@ fn no_fencer(error: &LiveError) -> ToolOutput {
     fail(error.code(), format!("Could not connect to fencer: {error}"))
 }
 
-fn act(kind: Kind) -> Result<CommandOutput, ToolOutput> {
-    let outcome = live()?.act(kind).map_err(|error| fail(error.code(), error.to_string()))?;
+/// Returns the client's name for the fencing history, which includes `--tag`.
+fn client_name(options: &Options) -> String {
+    options.value("tag").map_or_else(|| TOOL.to_owned(), |tag| format!("{TOOL}.{tag}"))
+}
+
+fn act(options: &Options, kind: Kind) -> Result<Reply, ToolOutput> {
+    let mut live = Live::connect(&client_name(options)).map_err(|error| no_fencer(&error))?;
+    let outcome = live.act(kind).map_err(|error| fail(error.code(), error.to_string()))?;
     match ExitCode::from_code(outcome.code) {
-        ExitCode::Ok => Ok(CommandOutput { text: String::new(), xml: Vec::new() }),
+        ExitCode::Ok => Ok(Reply::default()),
         code => Err(fail(code, outcome.message)),
     }
 }
 
 /// Shows or clears the fencing history of one node, or of all nodes (`*`).
-fn history(options: &Options) -> Result<CommandOutput, ToolOutput> {
+fn history(options: &Options) -> Result<Reply, ToolOutput> {
     let node = options.value("history").filter(|name| !matches!(*name, "" | "*"));
     if options.has("cleanup") {
         let target = node.unwrap_or_default().to_owned();
-        act(Kind::ForgetFencings(ForgetFencings { target }))?;
+        act(options, Kind::ForgetFencings(ForgetFencings { target }))?;
         let whose = node.map(|name| format!(" for node {name}")).unwrap_or_default();
-        return Ok(CommandOutput {
-            text: format!("cleaning up fencing-history{whose}\n"),
-            xml: Vec::new(),
-        });
+        return Ok(Reply::new(format!("cleaning up fencing-history{whose}\n"), Vec::new()));
     }
     let info = live()?.info().map_err(|error| fail(error.code(), error.to_string()))?;
     let mut all = info.fencings;
@@ -204,7 +203,7 @@ fn history(options: &Options) -> Result<CommandOutput, ToolOutput> {
     let done = fencings::with_outcome(&all, Outcome::Done);
     if options.has("quiet") {
         let newest = done.first().and_then(|fencing| fencing.ended).unwrap_or(0);
-        return Ok(CommandOutput { text: format!("{newest}\n"), xml: Vec::new() });
+        return Ok(Reply::new(format!("{newest}\n"), vec![history_element(&all)]));
     }
     let shown: Vec<String> = if options.has("verbose") {
         let pending = fencings::with_outcome(&all, Outcome::Pending);
@@ -220,10 +219,14 @@ fn history(options: &Options) -> Result<CommandOutput, ToolOutput> {
     let mut text: String = shown.iter().map(|line| format!("{line}\n")).collect();
     let events = if shown.len() == 1 { "event" } else { "events" };
     let _infallible = writeln!(text, "\n{} {events} found", shown.len());
-    Ok(CommandOutput { text, xml: vec![fencings::xml(&all)] })
+    Ok(Reply::new(text, vec![history_element(&all)]))
 }
 
-fn last(node: &str) -> Result<CommandOutput, ToolOutput> {
+fn history_element(all: &[Fencing]) -> Element {
+    list_element("fencing history", fencings::xml(all).children().cloned().collect())
+}
+
+fn last(node: &str) -> Result<Reply, ToolOutput> {
     let info = live()?.info().map_err(|error| fail(error.code(), error.to_string()))?;
     let by_id = info.nodes.iter().find(|known| known.id.to_string() == node);
     let name = by_id.map_or(node, |known| known.name.as_str());
@@ -232,16 +235,16 @@ fn last(node: &str) -> Result<CommandOutput, ToolOutput> {
     };
     let own = info.fencings.iter().filter(was_off).filter(|fencing| fencing.target == name);
     let ended = own.filter_map(|fencing| fencing.ended).max();
-    let mut xml = Element::new("last-fenced").with("target", name);
-    let text = match ended {
-        Some(at) => {
-            let when = status::summary_text::time(at);
-            xml.set("when", &when);
-            format!("Node {name} last fenced at: {when}\n")
-        }
-        None => format!("Node {name} has never been fenced\n"),
+    Ok(last_output(name, ended))
+}
+
+/// Formats the time of a node's last fencing. The XML has no element if there was none.
+fn last_output(name: &str, ended: Option<i64>) -> Reply {
+    let Some(when) = ended.map(status::summary_text::time) else {
+        return Reply::new(format!("Node {name} has never been fenced\n"), Vec::new());
     };
-    Ok(CommandOutput { text, xml: vec![xml] })
+    let xml = Element::new("last-fenced").with("target", name).with("when", &when);
+    Reply::new(format!("Node {name} last fenced at: {when}\n"), vec![xml])
 }
 
 /// Runs a future to completion on a new single-threaded runtime.
@@ -273,7 +276,7 @@ fn device(id: &str) -> Result<FenceDevice, ToolOutput> {
 }
 
 /// Lists the devices that can fence a node.
-fn devices_for(node: &str) -> Result<CommandOutput, ToolOutput> {
+fn devices_for(node: &str) -> Result<Reply, ToolOutput> {
     let (mut names, mut failures) = (Vec::new(), Vec::new());
     let secrets = secrets();
     for device in configured_devices()? {
@@ -286,17 +289,15 @@ fn devices_for(node: &str) -> Result<CommandOutput, ToolOutput> {
     if names.is_empty() && !failures.is_empty() {
         return Err(fail(ExitCode::Error, failures.join("; ")));
     }
-    Ok(list_output("devices", "fence devices", &names))
+    Ok(list_output(DEVICES, &names))
 }
 
 /// Lists the nodes that a device can fence.
-fn targets(id: &str) -> Result<CommandOutput, ToolOutput> {
+fn targets(id: &str) -> Result<Reply, ToolOutput> {
     let device = device(id)?;
     match wait(coverage::targets(&device, &secrets()))? {
-        Ok(Targets::Listed(names)) => Ok(list_output("targets", "targets", &names)),
-        Ok(Targets::All) => {
-            Ok(CommandOutput { text: format!("{id} can fence every node\n"), xml: Vec::new() })
-        }
+        Ok(Targets::Listed(names)) => Ok(list_output(TARGETS, &names)),
+        Ok(Targets::All) => Ok(Reply::new(format!("{id} can fence every node\n"), Vec::new())),
         Ok(Targets::Unlisted) => Err(fail(
             ExitCode::Error,
             format!("{id} has no list of its targets; `{TOOL} --list NODE` asks for one of them"),
@@ -306,28 +307,52 @@ fn targets(id: &str) -> Result<CommandOutput, ToolOutput> {
 }
 
 /// Runs a fence device's monitor action.
-fn query(id: &str) -> Result<CommandOutput, ToolOutput> {
+fn query(id: &str) -> Result<Reply, ToolOutput> {
     let device = device(id)?;
     match wait(agent::monitor(&device, &secrets()))? {
-        Ok(_) => Ok(CommandOutput { text: String::new(), xml: Vec::new() }),
+        Ok(_) => Ok(Reply::default()),
         Err(why) => Err(fail(ExitCode::Error, format!("{id}: {why}"))),
     }
 }
 
-fn list_output(list: &str, what: &str, names: &[String]) -> CommandOutput {
-    let mut element =
-        Element::new("list").with("name", list).with("count", names.len().to_string());
-    let mut text = String::new();
+/// The words and XML names of a list.
+#[derive(Clone, Copy)]
+struct ListKind {
+    /// The `name` of the `<list>`.
+    name: &'static str,
+    /// The `name` of each `<item>`.
+    item: Option<&'static str>,
+    /// The entries' noun in the text.
+    plural: &'static str,
+}
+
+const DEVICES: ListKind =
+    ListKind { name: "registered fence devices", item: Some("device"), plural: "fence devices" };
+const AGENTS: ListKind = ListKind { name: "installed fence devices", ..DEVICES };
+const TARGETS: ListKind = ListKind { name: "fence targets", item: None, plural: "targets" };
+
+fn list_element(name: &str, entries: Vec<Element>) -> Element {
+    let list = Element::new("list").with("name", name).with("count", entries.len().to_string());
+    entries.into_iter().fold(list, Element::with_child)
+}
+
+fn list_output(kind: ListKind, names: &[String]) -> Reply {
+    let (mut text, mut items) = (String::new(), Vec::new());
     for name in names {
-        element.push(with_text("item", name));
+        let mut item = with_text("item", name);
+        if let Some(label) = kind.item {
+            item.set("name", label);
+        }
+        items.push(item);
         let _infallible = writeln!(text, "{name}");
     }
+    let plural = kind.plural;
     let _infallible = match names.len() {
-        0 => writeln!(text, "No {what} found"),
-        1 => writeln!(text, "1 {} found", what.trim_end_matches('s')),
-        count => writeln!(text, "{count} {what} found"),
+        0 => writeln!(text, "No {plural} found"),
+        1 => writeln!(text, "1 {} found", plural.trim_end_matches('s')),
+        count => writeln!(text, "{count} {plural} found"),
     };
-    CommandOutput { text, xml: vec![element] }
+    Reply::new(text, vec![list_element(kind.name, items)])
 }
 
 /// Returns the ids of the configured fence devices.
@@ -353,32 +378,45 @@ fn named_agent(options: &Options) -> Result<AgentName, ToolOutput> {
     }
 }
 
-fn metadata(options: &Options) -> Result<CommandOutput, ToolOutput> {
+fn metadata(options: &Options) -> Result<Reply, ToolOutput> {
     let name = named_agent(options)?;
     let text = agent_files::metadata(&name).map_err(|why| {
         ToolOutput::fail(ExitCode::NoSuch, format!("Can't get fence agent meta-data: {why}"))
     })?;
-    let mut wrapper = Element::new("metadata").with("agent", name.kind.as_str());
-    if let Ok(parsed) = cib::parse(&text) {
-        wrapper.push(parsed);
-    }
+    // Embed the agent's metadata as text, because it is a separate XML document.
+    let xml = vec![with_text("metadata", &text)];
     let text = if text.ends_with('\n') { text } else { format!("{text}\n") };
-    Ok(CommandOutput { text, xml: vec![wrapper] })
+    Ok(Reply::new(text, xml))
 }
 
-fn validate(options: &Options) -> Result<CommandOutput, ToolOutput> {
-    let name = named_agent(options)?;
+/// Returns the parameters of `--option` and `--env-option`. `variable` reads the environment.
+fn parameters(
+    options: &Options,
+    variable: impl Fn(&str) -> Option<String>,
+) -> Result<Vec<(String, String)>, ToolOutput> {
     let mut parameters = Vec::new();
-    for (option, value) in options.all().filter(|(option, _)| *option == "option") {
-        let text = value.unwrap_or_default();
+    for name in options.values("env-option") {
+        let key = format!("OCF_RESKEY_{name}");
+        let value = variable(&key).ok_or_else(|| {
+            fail(ExitCode::Usage, format!("`--env-option {name}` needs the variable {key}"))
+        })?;
+        parameters.push((name.to_owned(), value));
+    }
+    for text in options.values("option") {
         let Some((key, value)) = text.split_once('=') else {
             return Err(fail(
                 ExitCode::Usage,
-                format!("`--{option} {text}` is no parameter; write NAME=VALUE"),
+                format!("`--option {text}` is no parameter; write NAME=VALUE"),
             ));
         };
         parameters.push((key.to_owned(), value.to_owned()));
     }
+    Ok(parameters)
+}
+
+fn validate(options: &Options) -> Result<Reply, ToolOutput> {
+    let name = named_agent(options)?;
+    let parameters = parameters(options, |key| std::env::var(key).ok())?;
     let kind = &name.kind;
     agent_files::metadata(&name)
         .map_err(|why| fail(ExitCode::NoSuch, format!("there is no fence agent {kind}: {why}")))?;
@@ -388,15 +426,29 @@ fn validate(options: &Options) -> Result<CommandOutput, ToolOutput> {
             format!("the fence agent {kind} could not check its parameters"),
         ));
     };
-    if result.valid {
-        let xml = Element::new("validate").with("agent", kind.as_str()).with("valid", "true");
-        return Ok(CommandOutput {
-            text: format!("Validation of {kind} succeeded\n"),
-            xml: vec![xml],
-        });
+    Ok(validation_output(kind, options.value("device"), &result))
+}
+
+/// Formats the result of a validation. The original pcs reads the agent's messages from the XML.
+fn validation_output(agent: &str, device: Option<&str>, result: &Validation) -> Reply {
+    /// Pacemaker's return code for an unspecific error, `pcmk_rc_error`.
+    const FAILED: &str = "-1001";
+    let mut command = Element::new("command").with("code", if result.valid { "0" } else { FAILED });
+    if !result.output.is_empty() {
+        command.push(with_text("output", &result.output.join("\n")).with("source", "stderr"));
     }
-    let reasons = result.output.join("; ");
-    Err(ToolOutput::fail(ExitCode::Error, format!("Validation of {kind} failed: {reasons}")))
+    let mut xml =
+        Element::new("validate").with("agent", agent).with("valid", result.valid.to_string());
+    if let Some(device) = device {
+        xml.set("device", device);
+    }
+    let output = if result.valid {
+        ToolOutput::text(format!("Validation of {agent} succeeded\n"))
+    } else {
+        let reasons = result.output.join("; ");
+        ToolOutput::fail(ExitCode::Error, format!("Validation of {agent} failed: {reasons}"))
+    };
+    Reply { output, parts: vec![xml.with_child(command)] }
 }
 
 const USAGE: &str = "\
@@ -410,6 +462,7 @@ Fencing:
  -C, --confirm=HOST       Say that a node is off; only when you have made sure of it
  -t, --timeout=TIME       How long a device may take (stonith-timeout)
  -y, --delay=TIME         On top of the devices' own delays; -1 for no delay at all
+ -T, --tag=TAG            Add this word to the client's name in the history
      --tolerance=TIME     Do nothing if the same was done no longer than this ago
 
 Questions:
@@ -427,6 +480,7 @@ Agents:
  -K, --validate           Have an agent check parameters (needs -a; see -o)
  -a, --agent=AGENT        The agent
  -o, --option=NAME=VALUE  A parameter (may be given several times)
+ -e, --env-option=NAME    A parameter whose value is in the variable OCF_RESKEY_NAME
 
      --output-as=FORMAT   text or xml
  -?, --help               This text
@@ -439,7 +493,57 @@ Devices are configured with `pcs stonith`.
 mod tests {
     use model::ExitCode;
 
-    use super::{answer, list_output};
+    use super::{
+        AGENTS, DEVICES, Fencing, Options, SPECS, Validation, answer, client_name, history_element,
+        last_output, list_output, parameters, validation_output,
+    };
+
+    fn options(line: &str) -> Options {
+        Options::parse(&line.split(' ').map(str::to_owned).collect::<Vec<_>>(), &SPECS).unwrap()
+    }
+
+    #[test]
+    fn parameters_come_from_options_and_from_the_environment() {
+        let variable = |key: &str| (key == "OCF_RESKEY_login").then(|| "admin".to_owned());
+        let found = parameters(&options("-e login -o ip=a=b"), variable).unwrap();
+        let expected = [("login", "admin"), ("ip", "a=b")];
+        assert_eq!(found, expected.map(|(name, value)| (name.to_owned(), value.to_owned())));
+        let refused = parameters(&options("-e password"), variable).unwrap_err();
+        assert_eq!(refused.code, Some(ExitCode::Usage));
+    }
+
+    #[test]
+    fn the_tag_is_part_of_the_client_name() {
+        assert_eq!(client_name(&options("-F ser2 --tag drbd")), "stonith_admin.drbd");
+        assert_eq!(client_name(&options("-F ser2")), "stonith_admin");
+    }
+
+    #[test]
+    fn a_failed_validation_has_the_messages_of_the_agent_in_xml() {
+        let result =
+            Validation { valid: false, is_installed: true, output: vec!["wrong login".to_owned()] };
+        let reply = validation_output("fence_a", Some("power"), &result);
+        assert_eq!(reply.output.code, Some(ExitCode::Error));
+        assert_eq!(
+            reply.parts[0].to_xml_compact(),
+            "<validate agent=\"fence_a\" valid=\"false\" device=\"power\"><command code=\"-1001\">\
+             <output source=\"stderr\">wrong login</output></command></validate>"
+        );
+    }
+
+    #[test]
+    fn xml_has_the_elements_of_the_schema() {
+        assert_eq!(
+            list_output(DEVICES, &["power".to_owned()]).parts[0].to_xml_compact(),
+            "<list name=\"registered fence devices\" count=\"1\">\
+             <item name=\"device\">power</item></list>"
+        );
+        let history = history_element(&[Fencing::default()]);
+        assert_eq!((history.name(), history.get("count")), ("list", Some("1")));
+        assert!(history.child("fence_event").is_some());
+        assert!(last_output("ser2", None).parts.is_empty());
+        assert!(last_output("ser2", Some(100)).parts[0].get("when").is_some());
+    }
 
     #[test]
     fn invalid_times_are_refused_before_fencing() {
@@ -454,9 +558,9 @@ mod tests {
     fn lists_end_with_a_count() {
         let names = ["fence_a".to_owned(), "fence_b".to_owned()];
         assert_eq!(
-            list_output("agents", "fence devices", &names).text,
+            list_output(AGENTS, &names).output.out,
             "fence_a\nfence_b\n2 fence devices found\n"
         );
-        assert_eq!(list_output("agents", "fence devices", &[]).text, "No fence devices found\n");
+        assert_eq!(list_output(AGENTS, &[]).output.out, "No fence devices found\n");
     }
 }
