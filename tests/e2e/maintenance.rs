@@ -219,6 +219,9 @@ fn by_hand(world: &mut World) -> TestResult {
     world.expect_output(0, "pcs resource debug-stop D", &["returned 0 (ok)"])?;
     world.expect_failure(0, "pcs resource debug-monitor D", &["not running"])?;
     world.expect_failure(0, "pcs resource restart D", &["not running on any node"])?;
+    world.expect_output(0, "crm_resource --cleanup -r D", &["'D' should remain stopped"])?;
+    world.expect_output(0, "crm_resource -C -r D --output-as=xml", &["<check id=\"D\""])?;
+    world.run_ok(0, "crm_resource --cleanup -r D --quiet | wc -c | grep -x 0")?;
     world.run_ok(0, "pcs resource enable D --wait")?;
     let home = world.wait_started(0, "D")?;
     world.wait_started_on(1 - home, "D", home)?;

@@ -15,7 +15,7 @@ use super::frame;
 use super::resource_call::{
     CommandOutput, Invocation, check_node_exists, fail, find, live, no_controller,
 };
-use super::resource_queries::{locations, primitives};
+use super::resource_queries::{check, locations, primitives};
 
 /// Runs `--list-operations`, which covers only nodes that are online or wait to be fenced, or
 /// `--list-all-operations` if `all` is `true`.
@@ -276,7 +276,16 @@ pub(super) fn clean_up(
     for (resource, node) in targets.iter().filter(|_| whole.is_some()) {
         let _infallible = writeln!(text, "Cleaned up {resource} on {node}");
     }
-    Ok(CommandOutput::text(text))
+    let mut xml = Vec::new();
+    // A cleanup does not start a resource that is disabled or unmanaged, so name these settings.
+    if let Some(id) = whole.as_ref().and_then(Element::id) {
+        let status = facts::seen(&document).status;
+        xml.push(check(&document, &status, id, node.as_deref(), &mut text));
+    }
+    if call.is_quiet() {
+        text.clear();
+    }
+    Ok(CommandOutput { text, xml, ..CommandOutput::default() })
 }
 
 fn check_node(document: &Element, node: Option<&str>) -> Result<(), ToolOutput> {

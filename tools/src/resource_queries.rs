@@ -342,6 +342,18 @@ fn explain(
     let host = node.map(|node| format!(" on host {node}")).unwrap_or_default();
     let not = if here { "" } else { "not " };
     let _infallible = writeln!(text, "Resource {id} is {not}running{host}");
+    check(document, status, id, node, text)
+}
+
+/// Appends the settings that keep a resource from running to `text`, and returns them as a `check`
+/// element.
+pub(super) fn check(
+    document: &Element,
+    status: &Status,
+    id: &str,
+    node: Option<&str>,
+    text: &mut String,
+) -> Element {
     let mut top = id.split(':').next().unwrap_or_default();
     while let Some(parent) = pcs::resource::parent(document, top).and_then(Element::id) {
         top = parent;
