@@ -112,6 +112,8 @@ codes! {
         NotInstalled = 5 => "Not installed",
         NotConfigured = 6 => "Not configured",
         NotRunning = 7 => "Not running",
+        Promoted = 8 => "Promoted",
+        FailedPromoted = 9 => "Failed in promoted role",
         Usage = 64 => "Incorrect usage",
         DataErr = 65 => "Invalid data given",
         NoInput = 66 => "Input file not available",
@@ -143,5 +145,7 @@ codes! {
         Unsatisfied = 113 => "Requested conditions were not met",
         NoDc = 114 => "DC is not yet elected",
         Timeout = 124 => "Timeout occurred",
+        Degraded = 190 => "Service is active but might fail soon",
+        DegradedPromoted = 191 => "Service is promoted but might fail soon",
     } else Error
 }

@@ -226,3 +226,15 @@ fn result(done: &ActionResult) -> Vec<Element> {
     }
     parts
 }
+
+#[cfg(test)]
+mod tests {
+    use model::ExitCode;
+
+    #[test]
+    fn each_result_of_a_monitor_is_an_exit_status() {
+        for code in (0..=9).chain([190, 191]) {
+            assert_eq!(ExitCode::from_code(code).code(), code);
+        }
+    }
+}
