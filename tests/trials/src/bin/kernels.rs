@@ -16,7 +16,12 @@ use trials::kernels::{
 #[command(name = "kernels")]
 enum Command {
     /// Download a small Debian for the hosts (1.5 GB, some minutes)
-    Make { directory: PathBuf },
+    Make {
+        directory: PathBuf,
+        /// The suite of Debian. A system of `trixie` has no servers except NFS
+        #[arg(long, default_value = "bookworm", value_parser = ["bookworm", "trixie"])]
+        suite: String,
+    },
     /// Add Debian's newest kernel to that system, for `shared-storage --new-kernel`
     NewKernel {
         /// The directory that `make` was given
@@ -112,9 +117,8 @@ fn system(path: &str) -> Result<PathBuf, String> {
 
 fn main() -> ExitCode {
     match Command::parse() {
-        Command::Make { directory } => {
-            make_system(&directory).map_or_else(|text| report_error(&text), |()| ExitCode::SUCCESS)
-        }
+        Command::Make { directory, suite } => make_system(&directory, &suite)
+            .map_or_else(|text| report_error(&text), |()| ExitCode::SUCCESS),
         Command::NewKernel { directory, suite } => fetch_new_kernel(&directory, &suite)
             .map_or_else(|text| report_error(&text), |()| ExitCode::SUCCESS),
         Command::Story(test) => run_in_lab(&own_arguments(), true, || run(test).map(|()| true)),

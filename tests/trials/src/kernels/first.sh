@@ -12,11 +12,13 @@ mkdir -p /mnt/upper /mnt/work /mnt/root
 mount -t overlay -o lowerdir=/,upperdir=/mnt/upper,workdir=/mnt/work system /mnt/root
 root=/mnt/root
 mkdir -p $root/lab
-mount -t hostfs -o "$shared" none $root/lab
+# hostfs takes a bare path only through the old system call, which mount no longer prefers in Debian 13.
+share() { LIBMOUNT_FORCE_MOUNT2=always mount -t hostfs -o "$1" none "$2"; }
+share "$shared" $root/lab
 # the lab's power switch, where it has one, and the fence agent that uses it
 power=$(word power)
 mkdir -p "$root$power"
-if mount -t hostfs -o "$power" none "$root$power" 2>/dev/null; then
+if share "$power" "$root$power" 2>/dev/null; then
     ln -sf "$power/agent/upper/fence_lab" $root/usr/sbin/
 fi
 ip link set lo up

@@ -1,18 +1,40 @@
 #!/bin/sh
-# make-system.sh DIRECTORY: downloads a small Debian with systemd for hosts that have kernels of their own, 1.5 GB.
+# make-system.sh DIRECTORY SUITE: downloads a small Debian with systemd for hosts that have kernels of their own, 1.5 GB.
 # All hosts share it and write to disks of their own.
 set -eu
-system=$1
+system=$(realpath -m "$1") suite=$2
 mirror=$(sed -n 's/^URIs: *//p' /etc/apt/sources.list.d/*.sources 2>/dev/null | head -n 1)
-debootstrap --variant=minbase \
-    --include=systemd,systemd-sysv,dbus,iproute2,iputils-ping,kmod,procps,util-linux,resource-agents,curl,nftables,python3,drbd-utils,postgresql-15,apache2,haproxy,nfs-kernel-server,keepalived,tgt,libiscsi-bin,corosync-qnetd,udev \
-    bookworm "$system" ${mirror:+"$mirror"}
+export DEBIAN_FRONTEND=noninteractive LC_ALL=C
+
+# Runs a command in a root file system. Its mounts and processes end with it.
+inside() {
+    root=$1
+    shift
+    unshare --mount --pid --fork --kill-child --mount-proc="$root/proc" chroot "$root" "$@"
+}
+add() {
+    root=$1
+    shift
+    inside "$root" apt-get install -y --no-install-recommends "$@"
+}
+
+mkdir -p "$system/etc/dpkg/dpkg.cfg.d"
+echo force-unsafe-io >"$system/etc/dpkg/dpkg.cfg.d/unsafe-io"
+debootstrap --variant=minbase "$suite" "$system" ${mirror:+"$mirror"}
+printf '#!/bin/sh\nexit 101\n' >"$system/usr/sbin/policy-rc.d"
+chmod +x "$system/usr/sbin/policy-rc.d"
+inside "$system" apt-get update
+add "$system" systemd systemd-sysv dbus iproute2 iputils-ping kmod procps resource-agents curl nftables python3 udev \
+    e2fsprogs drbd-utils nfs-common nfs-kernel-server
+# The trials that need these run only on Debian 12.
+if [ "$suite" = bookworm ]; then
+    add "$system" postgresql-15 apache2 haproxy keepalived tgt libiscsi-bin corosync-qnetd
+fi
 # The hosts have no network. They install from this directory what the manual names and the package recommends.
 packages=/var/local/packages
 mkdir -p "$system$packages/partial"
-chroot "$system" apt-get update
-chroot "$system" apt-get install -y --download-only --no-install-recommends -o Dir::Cache::archives=$packages \
-    gfs2-utils lvm2 lvm2-lockd mdadm ocfs2-tools psmisc libcmap4 libdlm3 pacemaker-common pacemaker-resource-agents
+add "$system" --download-only -o Dir::Cache::archives=$packages gfs2-utils lvm2 lvm2-lockd mdadm ocfs2-tools psmisc \
+    libcmap4 libdlm3 libnss3-tools openssh-client pacemaker-common pacemaker-resource-agents
 (
     cd "$system$packages"
     rm -r partial lock
@@ -59,15 +81,21 @@ for entry in "$system"/*; do
     *) cp -a "$entry" "$original" ;;
     esac
 done
-printf '#!/bin/sh\nexit 101\n' >"$original/usr/sbin/policy-rc.d"
-chmod +x "$original/usr/sbin/policy-rc.d"
-DEBIAN_FRONTEND=noninteractive chroot "$original" apt-get install -y --no-install-recommends \
-    corosync dlm-controld pacemaker pacemaker-cli-utils pcs
+add "$original" corosync crmsh dlm-controld pacemaker pacemaker-cli-utils pcs
+# An administrator gets these only because other packages need or recommend them, so `apt autoremove` may take them.
+inside "$original" apt-mark auto corosync pacemaker-cli-utils resource-agents
+if [ "$suite" = bookworm ]; then
+    add "$original" --mark-auto fence-agents
+else
+    # Since Debian 13, each fence agent has a package, and all of them need several hundred others.
+    add "$original" fence-agents-ipmilan
+    add "$original" --mark-auto python3-pacemaker
+fi
 for unit in corosync.service dlm.service pacemaker.service pcsd.service pcsd-ruby.service; do
     rm -f "$original"/etc/systemd/system/*.wants/"$unit"
 done
-rm "$original/usr/sbin/policy-rc.d"
 for root in "$system" "$original"; do
+    rm "$root/usr/sbin/policy-rc.d" "$root/etc/dpkg/dpkg.cfg.d/unsafe-io"
     # new-kernel.sh reads the mirror from the former list.
     mv "$root/etc/apt/sources.list" "$root/etc/apt/sources.list.save"
     echo "deb [trusted=yes] file:$packages ./" >"$root/etc/apt/sources.list"

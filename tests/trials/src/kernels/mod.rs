@@ -88,16 +88,17 @@ pub fn missing(system: &Path) -> Option<String> {
     })
 }
 
-/// Downloads a minimal Debian system that all hosts share.
+/// Downloads a minimal system of a suite of Debian, which all hosts share.
 ///
 /// # Errors
 /// Returns an error if `debootstrap` is missing or the download fails.
-pub fn make_system(system: &Path) -> Result<(), String> {
+pub fn make_system(system: &Path, suite: &str) -> Result<(), String> {
     if find_program("debootstrap").is_none() {
         return Err("`debootstrap` is not installed; on Debian: apt-get install debootstrap".into());
     }
     let script = include_str!("make-system.sh");
-    let made = Command::new("sh").args(["-c", script, "make-system.sh"]).arg(system).status();
+    let made =
+        Command::new("sh").args(["-c", script, "make-system.sh"]).arg(system).arg(suite).status();
     match made {
         Ok(status) if status.success() => Ok(()),
         Ok(status) => Err(format!("no system was made in {}: {status}", system.display())),
