@@ -7,8 +7,8 @@ use clap::{Args, Parser, Subcommand};
 use lab::LabError;
 use lab::console::{own_arguments, report_error, run_in_lab};
 use trials::kernels::{
-    balancer, fetch_new_kernel, imported_servers, keepalived, make_system, missing, package, power,
-    quorum_device, remote_upgrade, services, shared, sites, storage, watchdog,
+    balancer, fetch_new_kernel, imported_servers, keepalived, make_system, missing, move_over,
+    package, power, quorum_device, remote_upgrade, services, shared, sites, storage, watchdog,
 };
 
 /// Tries on hosts with kernels of their own what namespaces cannot show. Needs root.
@@ -43,6 +43,13 @@ enum KernelTest {
     ImportedServers(Hosts),
     /// The cost of a request and the loss of a server, beside keepalived
     Keepalived(Hosts),
+    /// NFS on DRBD under Pacemaker, the move by docs/moving.md, crmsh and a restored backup
+    MoveOver {
+        #[command(flatten)]
+        hosts: Hosts,
+        #[command(flatten)]
+        options: move_over::Options,
+    },
     /// A cluster by docs/install.md, an upgrade, a loss of power, removal
     Package {
         #[command(flatten)]
@@ -132,6 +139,9 @@ fn run(test: KernelTest) -> Result<(), LabError> {
             imported_servers::run_test(&hosts.directory, &hosts.package)
         }
         KernelTest::Keepalived(hosts) => keepalived::run_test(&hosts.directory, &hosts.package),
+        KernelTest::MoveOver { hosts, options } => {
+            move_over::run_test(&hosts.directory, &hosts.package, &options)
+        }
         KernelTest::Package { hosts, next } => package::run_test(
             &hosts.directory,
             &hosts.package,

@@ -8,6 +8,7 @@
 pub mod balancer;
 pub mod imported_servers;
 pub mod keepalived;
+pub mod move_over;
 pub mod package;
 pub mod power;
 pub mod quorum_device;
