@@ -22,6 +22,7 @@ mod step;
 mod text;
 
 pub use file::{Format, Source, matches_pattern};
+pub use keepalived::ScriptPath;
 pub use limits::{BYTES_MAX, FILES_MAX};
 pub use plan::{Facts, Plan, PlannedStep};
 pub use remark::{Remark, RemarkKind, SourceLocation, remarks_text};
@@ -32,7 +33,7 @@ pub use step::{
 
 use std::collections::BTreeSet;
 
-use file::{File, resolve_relative};
+use file::{File, base_name, resolve_relative};
 use text::Line;
 
 /// The well-known configuration file names to look for in a directory.
@@ -51,15 +52,9 @@ fn lines_within_limits(source: &Source) -> Option<Vec<Line>> {
     limits::check_nesting(&lines, &mut 0).ok().map(|()| lines)
 }
 
-/// Returns `true` if a file starts with `#!` and is text within the input limits.
-pub fn is_script(source: &Source) -> bool {
-    source.bytes.starts_with(b"#!")
-        && limits::check_text(&text::decode(&source.bytes).0, &mut { limits::LINES_MAX }).is_ok()
-}
-
 /// Returns the paths of the scripts that a keepalived file refers to. The import needs their text
 /// to find out whether they depend on keepalived.
-pub fn scripts_of(source: &Source) -> Vec<String> {
+pub fn scripts_of(source: &Source) -> Vec<ScriptPath> {
     let lines = lines_within_limits(source).unwrap_or_default();
     match Format::of(&source.name, &lines) {
         Some(Format::Keepalived) => keepalived::scripts_named(&lines),
@@ -110,6 +105,13 @@ fn read_files(sources: &[Source], plan: &mut Plan) -> Result<Vec<File>, (SourceL
     let all: Vec<_> =
         all.map(|(source, lines)| (source, Format::of(&source.name, &lines), lines)).collect();
     let keepalived = all.iter().filter(|(_, format, _)| *format == Some(Format::Keepalived));
+    // A script needs no `#!`, so only the line that runs it tells its format.
+    let programs: BTreeSet<String> = keepalived
+        .clone()
+        .flat_map(|(_, _, lines)| keepalived::scripts_named(lines))
+        .filter(|script| script.is_program)
+        .map(|script| base_name(&script.path).to_owned())
+        .collect();
     let includes: BTreeSet<String> = keepalived
         .flat_map(|(source, _, lines)| {
             keepalived::includes(lines).map(|written| resolve_relative(&source.name, written))
@@ -118,7 +120,9 @@ fn read_files(sources: &[Source], plan: &mut Plan) -> Result<Vec<File>, (SourceL
     let (mut files, mut depth, mut seen) = (Vec::new(), 0, BTreeSet::new());
     for (source, format, lines) in all {
         let place = SourceLocation { file: source.name.clone(), line: 0 };
-        if lines.iter().all(|line| line.text.trim().is_empty()) {
+        let is_program = programs.contains(base_name(&source.name));
+        let format = if is_program { Some(Format::Script) } else { format };
+        if !is_program && lines.iter().all(|line| line.text.trim().is_empty()) {
             plan.remark(RemarkKind::NotUnderstood, &place, "is empty");
             continue;
         }

@@ -122,18 +122,18 @@ impl ImportInput {
         let base_name = |path: &str| Path::new(path).file_name().map(ToOwned::to_owned);
         let mut names: BTreeSet<_> =
             self.sources.iter().map(|source| base_name(&source.name)).collect();
-        let paths: BTreeSet<String> = self.sources.iter().flat_map(import::scripts_of).collect();
-        for name in paths {
+        let scripts: BTreeSet<_> = self.sources.iter().flat_map(import::scripts_of).collect();
+        for script in scripts {
+            let name = script.path.clone();
             let is_new = !names.contains(&base_name(&name)) && Path::new(&name).is_file();
             let Some(bytes) =
                 is_new.then(|| File::open(&name).and_then(read_limited).ok()).flatten()
             else {
                 continue;
             };
-            let script = Source { name, node: None, bytes };
-            if import::is_script(&script) {
-                names.insert(base_name(&script.name));
-                self.push(script)?;
+            if script.is_script(&bytes) {
+                names.insert(base_name(&name));
+                self.push(Source { name, node: None, bytes })?;
             }
         }
         Ok(())

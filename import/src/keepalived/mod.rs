@@ -31,6 +31,7 @@ use blocks::{Entry, Origin};
 use definitions::Definition;
 use groups::Group;
 use instances::{Instance, SyncGroup};
+pub use scripts::ScriptPath;
 pub(crate) use scripts::named as scripts_named;
 use tracking::Subject;
 

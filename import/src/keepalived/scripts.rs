@@ -7,16 +7,37 @@ use std::collections::BTreeMap;
 
 use super::definitions::Definition;
 use crate::file::{File, Format, base_name};
+use crate::limits::{LINES_MAX, check_text};
 use crate::plan::Plan;
 use crate::remark::{RemarkKind, SourceLocation};
 use crate::step::has_secret;
-use crate::text::{Line, without_comment};
+use crate::text::{Line, decode, without_comment};
 
 /// The words that can stand before the program of a shell command.
 const PREFIXES: [&str; 9] = ["if", "then", "else", "do", "{", "sudo", "sh", "bash", "-c"];
 
 /// The programs whose arguments are only a message.
 const PRINTERS: [&str; 3] = ["echo", "printf", "logger"];
+
+/// The programs that find a process by a part of its name.
+const MATCHERS: [&str; 2] = ["pgrep", "pkill"];
+
+/// An absolute path in the command of a tracking script.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ScriptPath {
+    pub path: String,
+    /// `true` if the command runs this file, `false` if it is an argument.
+    pub is_program: bool,
+}
+
+impl ScriptPath {
+    /// Returns `true` if the file with this content is a script within the input limits. An
+    /// argument may be data, so it must start with `#!`.
+    pub fn is_script(&self, bytes: &[u8]) -> bool {
+        let text = decode(bytes).0;
+        (self.is_program || text.starts_with("#!")) && check_text(&text, &mut { LINES_MAX }).is_ok()
+    }
+}
 
 /// The scripts among the imported files.
 #[derive(Debug)]
@@ -62,15 +83,17 @@ impl<'a> Scripts<'a> {
 }
 
 /// Returns the absolute paths in the `script` lines.
-pub(crate) fn named(lines: &[Line]) -> Vec<String> {
-    let mut paths: Vec<String> = lines
-        .iter()
-        .filter(|line| line.text.trim_start().starts_with("script"))
-        .flat_map(|line| line.text.split(|c: char| c.is_whitespace() || matches!(c, '"' | '\'')))
-        .filter(|word| word.starts_with('/'))
-        .map(str::to_owned)
-        .collect();
-    paths.dedup();
+pub(crate) fn named(lines: &[Line]) -> Vec<ScriptPath> {
+    let mut paths = Vec::new();
+    for text in lines.iter().filter_map(|line| line.text.trim_start().strip_prefix("script")) {
+        for command in commands(&text.replace(['"', '\''], " ")) {
+            let program = program(&command);
+            let words = command.split_whitespace().filter(|word| word.starts_with('/'));
+            paths.extend(
+                words.map(|word| ScriptPath { path: word.to_owned(), is_program: word == program }),
+            );
+        }
+    }
     paths
 }
 
@@ -83,6 +106,30 @@ fn is_custom_script(program: &str) -> bool {
 /// Returns the program of one shell command.
 fn program(command: &str) -> &str {
     command.split_whitespace().find(|word| !PREFIXES.contains(&base_name(word))).unwrap_or_default()
+}
+
+/// Splits a line of shell code into its commands. A command substitution is a command of its own,
+/// and is left out of the command around it.
+fn commands(code: &str) -> Vec<String> {
+    let (mut all, mut current) = (Vec::new(), String::new());
+    // The interrupted commands, each with the character that ends the interruption.
+    let mut outer: Vec<(char, String)> = Vec::new();
+    for c in code.chars() {
+        if let Some((_, resumed)) = outer.pop_if(|(end, _)| *end == c) {
+            all.push(std::mem::replace(&mut current, resumed));
+        } else if c == '`' {
+            outer.push(('`', std::mem::take(&mut current)));
+        } else if c == '(' && current.ends_with('$') {
+            outer.push((')', std::mem::take(&mut current)));
+        } else if matches!(c, ';' | '|' | '&') {
+            all.push(std::mem::take(&mut current));
+        } else {
+            current.push(c);
+        }
+    }
+    all.push(current);
+    all.extend(outer.into_iter().map(|(_, command)| command));
+    all
 }
 
 /// Splits shell code into names and paths.
@@ -98,10 +145,14 @@ fn names_keepalived(line: &str) -> bool {
     let code = if is_comment { before } else { line };
     // Remove brackets, because `grep [k]eepalived` is a common way to find the process.
     let code = code.replace(['[', ']'], "");
-    code.split([';', '|', '&'])
-        .filter(|command| !PRINTERS.contains(&base_name(program(command))))
-        .flat_map(words)
-        .any(is_keepalived)
+    commands(&code).iter().any(|command| {
+        let program = base_name(program(command));
+        let is_pattern = |word: &str| {
+            MATCHERS.contains(&program) && word.len() >= 4 && "keepalived".contains(word)
+        };
+        !PRINTERS.contains(&program)
+            && words(command).any(|word| is_keepalived(word) || is_pattern(word))
+    })
 }
 
 /// Returns `true` if a word is keepalived's program, unit, init script or PID file. Its directories
@@ -130,6 +181,9 @@ mod tests {
             "kill $(cat /var/run/keepalived.pid)",
             "ps ax | grep [k]eepalived | awk '{print $1}' | xargs kill",
             "UNIT=\"keepalived\"",
+            "pidof nginx || /usr/bin/pkill -f keepalive",
+            "echo \"$(systemctl stop keepalived)\"",
+            "logger `date` `service keepalived stop`",
             "/bin/sh -c 'pidof keepalived'",
         ] {
             assert!(names_keepalived(line), "{line}");
@@ -142,6 +196,7 @@ mod tests {
             "pidof nginx || systemctl restart nginx",
             "# systemctl stop keepalived",
             "exit 1 # tells keepalived",
+            "curl --keepalive -H 'Connection: keepalive' localhost || pkill nginx",
             "if true; then /usr/bin/logger -t keepalived down; fi",
             "echo \"$(date) keepalived gives up\" >> /var/log/keepalived.log",
             "cd /etc/keepalived && test ! -e /etc/keepalived/down",

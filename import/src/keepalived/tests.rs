@@ -51,6 +51,30 @@ fn a_script_stays_the_check_and_must_not_depend_on_keepalived() {
 }
 
 #[test]
+fn a_script_needs_no_interpreter_line_but_an_argument_does() {
+    let more = "virtual_ipaddress {;192.0.2.50;};track_script {;watch;}";
+    let watch = "vrrp_script watch {;script \"/bin/sh /opt/watch /opt/data\";};";
+    let file = format!("{watch}{}", instance("DB", "eth0", 7, more)).replace(';', "\n");
+    let source = |name: &str, text: &str| Source {
+        name: name.to_owned(),
+        node: None,
+        bytes: text.as_bytes().to_vec(),
+    };
+    let (configuration, stop) = (source("keepalived.conf", &file), "pkill keepalived\n");
+    let scripts = |text: &str| -> Vec<String> {
+        let all = crate::scripts_of(&configuration).into_iter();
+        all.filter(|script| script.is_script(text.as_bytes())).map(|script| script.path).collect()
+    };
+    assert_eq!(scripts(stop), ["/opt/watch"]);
+    assert_eq!(scripts("\u{feff}#!/bin/sh\n"), ["/bin/sh", "/opt/watch", "/opt/data"]);
+    assert_eq!(scripts("\x7fELF\0"), [""; 0]);
+
+    let sources = [configuration.clone(), source("/opt/watch", stop)];
+    let remarks = crate::import(&sources, &Facts::default()).remarks_text();
+    assert!(remarks.contains("/opt/watch:1: 'watch' names keepalived"), "{remarks}");
+}
+
+#[test]
 fn an_instance_without_an_address_runs_its_notify_scripts() {
     let more = "notify_master /usr/local/bin/claim;track_script {;watch;}";
     let file = |interface| format!("{WATCH}{}", instance("cloud", interface, 7, more));
