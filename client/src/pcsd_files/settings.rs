@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use model::Paths;
 use pcs::cluster::known_hosts::DEFAULT_PORT;
+use pcs::cluster::tokens::Lifetime;
 
 use super::finding::{Consequence, Finding, Place, read_text};
 
@@ -15,6 +16,7 @@ pub const SESSION_LIFETIME_DEFAULT: Duration = Duration::from_secs(3600);
 
 const PORT: &str = "a port from 1 to 65535";
 const SECONDS: &str = "a positive number of seconds";
+const LIFETIME: &str = "a positive duration such as 3600, 12h or P30D";
 
 const FIXED_TLS: &str = "it always uses TLS 1.2 or 1.3 with forward secrecy and AEAD ciphers";
 const NO_PROXY: &str = "hosts always connect to each other directly";
@@ -121,8 +123,8 @@ fn parse(path: &Path, text: &str) -> (PcsdSettings, Vec<Finding>) {
             .number::<u64>("PCSD_SESSION_LIFETIME", SECONDS, Consequence::SettingIgnored)
             .map_or(SESSION_LIFETIME_DEFAULT, Duration::from_secs),
         token_lifetime: file
-            .number::<u64>("PCSD_TOKEN_LIFETIME", SECONDS, Consequence::NoStart)
-            .map(Duration::from_secs),
+            .number::<Lifetime>("PCSD_TOKEN_LIFETIME", LIFETIME, Consequence::NoStart)
+            .map(|Lifetime(seconds)| Duration::from_secs(seconds)),
     };
     for (name, reason) in UNSUPPORTED {
         file.report_if_set(name, reason);

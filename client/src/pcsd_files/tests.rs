@@ -58,7 +58,7 @@ fn the_check_predicts_the_start_and_changes_nothing() {
 #[test]
 fn the_last_assignment_counts_and_a_comment_may_have_any_encoding() {
     let text = b"# caf\xe9\nPCSD_PORT=x\nPCSD_PORT=\"3000\" # as before\nPCSD_BIND_ADDR=a\n\
-                 PCSD_BIND_ADDR='n1, ::1'\nPCSD_TOKEN_LIFETIME=60\nPCSD_SSL_CIPHERS=\n\
+                 PCSD_BIND_ADDR='n1, ::1'\nPCSD_TOKEN_LIFETIME=1m\nPCSD_SSL_CIPHERS=\n\
                  PCSD_SSL_CERT_SYNC_ENABLED=false";
     let (settings, consequences) = settings_of(text);
     assert!(consequences.is_empty());
@@ -77,7 +77,7 @@ fn only_a_setting_that_the_original_lacks_prevents_the_start() {
         ("PCSD_SESSION_LIFETIME=0", Consequence::SettingIgnored),
         ("PCSD_PORT=0", Consequence::SettingIgnored),
         ("PCSD_METRICS_PORT=0", Consequence::NoStart),
-        ("PCSD_TOKEN_LIFETIME=1h", Consequence::NoStart),
+        ("PCSD_TOKEN_LIFETIME=30d", Consequence::NoStart),
     ] {
         assert_eq!(settings_of(line.as_bytes()), (defaults.clone(), vec![consequence]), "{line}");
     }

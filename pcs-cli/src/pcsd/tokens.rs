@@ -1,8 +1,7 @@
 //! `pcs pcsd tokens`, `token-lifetime` and `deauth`, which manage the tokens of the local pcsd.
 
-use model::Interval;
 use pcs::cluster::protocol::Request;
-use pcs::cluster::tokens::{TokenChange, TokenInfo, TokenSelection};
+use pcs::cluster::tokens::{Lifetime, TokenChange, TokenInfo, TokenSelection};
 use status::time::Time;
 
 use crate::context::{Cli, Context, Failure, fail};
@@ -52,10 +51,10 @@ pub(super) fn set_lifetime(context: &mut Context, words: &[String]) -> Cli {
         }
         _ => return Err(Failure::Usage { area: "pcsd", command: "token-lifetime" }),
     };
-    let seconds = match lifetime.parse::<Interval>() {
-        Ok(Interval(ms)) if Interval::is_exact(lifetime) => Some(ms.div_ceil(1000)),
-        _ if lifetime == "never" => None,
-        _ => {
+    let seconds = match lifetime.parse() {
+        Ok(Lifetime(seconds)) => Some(seconds),
+        Err(_) if lifetime == "never" => None,
+        Err(_) => {
             return fail(format!(
                 "'{lifetime}' is not a valid lifetime, use a duration such as 12h or P30D, or never"
             ));
@@ -80,7 +79,10 @@ pub(super) fn deauth(context: &mut Context, words: &[String]) -> Cli {
     let fields = vec![("data_json", hosts::json(&words)?)];
     let dropped = hosts::local(Request::DropTokens, fields, hosts::LOCAL_TIMEOUT)?;
     if !words.is_empty() && dropped.trim().parse() != Ok(words.len()) {
-        return fail("Not all of these tokens were given out by this host's pcsd");
+        return fail(format!(
+            "Not all of these tokens were given out by this host's pcsd. Tokens revoked: {}",
+            dropped.trim()
+        ));
     }
     Ok(())
 }

@@ -123,7 +123,7 @@ pub(crate) const COMMANDS: &[Row] = &[
     ("pcsd", "sync-certificates", "[--skip-offline]", "Give all nodes this host's certificate"),
     ("pcsd", "tokens", "[-u <user>] [--output-format=json|text]", "List the tokens that this host has issued, without their secrets"),
     ("pcsd", "token-lifetime", "<duration>|never (<token id>... | -u <user>)", "Set the remaining lifetime of tokens of this host"),
-    ("pcsd", "deauth", "[<token>... | -u <user>]", "Revoke these tokens of this host, those of a user, or all"),
+    ("pcsd", "deauth", "[<token or ID>... | -u <user>]", "Revoke these tokens of this host, those of a user, or all"),
     ("pcsd", "accept_token", "<file>", "Take a token that somebody else made"),
     ("pcsd", "passwd", "[hacluster] [-p <password>]", "Set the password of the cluster's user on this host"),
 ];

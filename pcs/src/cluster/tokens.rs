@@ -1,5 +1,8 @@
 //! The requests and responses that list and limit the tokens of a host.
 
+use std::str::FromStr;
+
+use model::interval::{Interval, NotAnInterval};
 use serde::{Deserialize, Serialize};
 use status::time::Time;
 
@@ -13,6 +16,22 @@ pub struct TokenInfo {
     pub creation_time: Option<Time>,
     /// The end of the token's lifetime, or `None` if it has no end.
     pub expiry_time: Option<Time>,
+}
+
+/// The lifetime of a token, in seconds.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Lifetime(pub u64);
+
+impl FromStr for Lifetime {
+    type Err = NotAnInterval;
+
+    /// Parses a duration such as `3600`, `12h` or `P30D`. All of the text must be understood.
+    fn from_str(text: &str) -> Result<Self, NotAnInterval> {
+        if !Interval::is_exact(text) {
+            return Err(NotAnInterval(text.to_owned()));
+        }
+        text.parse().map(|Interval(ms)| Self(ms.div_ceil(1000)))
+    }
 }
 
 /// A set of tokens.

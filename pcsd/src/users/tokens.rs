@@ -145,12 +145,15 @@ impl Tokens {
         self.save(&entries)
     }
 
-    /// Revokes the given tokens, or all tokens if the list is empty. Returns the number revoked.
+    /// Revokes the tokens that are given by their text or ID, or all tokens if the list is empty.
+    /// Returns the number revoked.
     pub(crate) fn revoke(&mut self, tokens: &[String]) -> Result<usize, TokensError> {
         let hashes: Vec<String> = tokens.iter().map(|token| hash(token)).collect();
         let mut entries = self.entries()?;
         let before = entries.len();
-        entries.retain(|entry| !tokens.is_empty() && !hashes.contains(&entry.hash()));
+        let is_given =
+            |entry: &Entry| hashes.contains(&entry.hash()) || tokens.contains(&entry.id());
+        entries.retain(|entry| !tokens.is_empty() && !is_given(entry));
         self.save(&entries)?;
         Ok(before - entries.len())
     }
@@ -314,6 +317,10 @@ mod tests {
         assert_eq!(user_of(&tokens, &one), "");
         assert_eq!(user_of(&tokens, &two), "hacluster");
         assert_eq!(user_of(&tokens, "given elsewhere"), "hacluster");
+        let listed = tokens.issue("ops", 0, None).unwrap();
+        let id = tokens.list(0).unwrap().pop().unwrap().id;
+        assert_eq!(tokens.revoke(&[id]).unwrap(), 1);
+        assert_eq!(user_of(&tokens, &listed), "");
         assert_eq!(tokens.revoke(&[]).unwrap(), 2);
         assert_eq!(user_of(&Tokens::open(&path).unwrap(), &two), "");
     }
