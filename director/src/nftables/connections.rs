@@ -1,8 +1,9 @@
 //! Counts a director's conntrack entries, and deletes those of removed servers.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::net::{IpAddr, SocketAddr};
+use std::process::Command;
 
 use exec::netlink::{Protocol, Socket};
 use netlink_packet_core::{DefaultNla, NLM_F_ACK, NLM_F_DUMP};
@@ -14,6 +15,8 @@ use netlink_packet_netfilter::{
     NetfilterHeader, NetfilterMessage, NetfilterMessageInner, NetfilterProtoFamily,
 };
 
+use super::listing::chains;
+use super::rules::virtual_chain;
 use crate::core::{ServerAddress, Settings, VirtualAddress, protocol_number};
 
 /// The conntrack state of an established TCP connection.
@@ -79,11 +82,20 @@ fn place(settings: &Settings, to: SocketAddr, server: SocketAddr) -> ServerAddre
 /// mark are identified by their real server.
 fn director_connections(settings: &Settings) -> io::Result<Vec<Connection>> {
     let protocol = protocol_number(settings.protocol);
+    // A director for a single port of the same address may use the same servers.
+    let has_all_ports = settings.virtuals.iter().any(VirtualAddress::has_all_ports);
+    let listed = if has_all_ports { list_chains()? } else { String::new() };
+    let chains: BTreeSet<&str> = chains(&listed).iter().map(|chain| chain.name).collect();
+    let has_own_director = |to: SocketAddr| {
+        chains.contains(virtual_chain(settings, &VirtualAddress::Socket(to)).as_str())
+    };
     let is_ours = |connection: &Connection| {
         connection.protocol == protocol
             && settings.virtuals.iter().any(|address| match address {
                 VirtualAddress::Socket(own) if address.has_all_ports() => {
-                    own.ip() == connection.to.ip() && own.ip() != connection.server.ip()
+                    own.ip() == connection.to.ip()
+                        && own.ip() != connection.server.ip()
+                        && !has_own_director(connection.to)
                 }
                 VirtualAddress::Socket(own) => *own == connection.to,
                 VirtualAddress::Mark(_) => {
@@ -100,6 +112,16 @@ fn director_connections(settings: &Settings) -> io::Result<Vec<Connection>> {
         }
     }
     Ok(all)
+}
+
+/// Returns the output of `nft list chains`.
+fn list_chains() -> io::Result<String> {
+    let output =
+        Command::new("nft").args(["list", "chains"]).env("PATH", super::path()).output()?;
+    if !output.status.success() {
+        return Err(io::Error::other("`nft list chains` has failed"));
+    }
+    Ok(String::from_utf8_lossy(&output.stdout).into_owned())
 }
 
 fn request(family: NetfilterProtoFamily, message: ConntrackMessage) -> NetfilterMessage {

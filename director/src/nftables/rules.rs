@@ -64,6 +64,11 @@ pub(crate) fn sanitize_name(text: &str) -> String {
     text.chars().map(|c| if c.is_ascii_alphanumeric() || c == '.' { c } else { '_' }).collect()
 }
 
+/// Returns the name of the chain that selects a server for a virtual address.
+pub(super) fn virtual_chain(settings: &Settings, address: &VirtualAddress) -> String {
+    sanitize_name(&format!("v_{}_{address}", settings.protocol))
+}
+
 impl Rules {
     /// Builds the rules for an address family. Returns `None` if no virtual server uses that
     /// family.
@@ -99,7 +104,6 @@ impl Rules {
     fn add(&mut self, settings: &Settings, address: &VirtualAddress, pool: &Pool, family: Family) {
         let word = family.word;
         let protocol = settings.protocol;
-        let name = sanitize_name(&format!("{protocol}_{address}"));
         let (packet, connection) = match address {
             VirtualAddress::Socket(to) if address.has_all_ports() => {
                 let packet = format!("{word} daddr {} meta l4proto {protocol}", to.ip());
@@ -119,7 +123,7 @@ impl Rules {
                 (marked.clone(), marked)
             }
         };
-        let virtual_chain = format!("v_{name}");
+        let virtual_chain = virtual_chain(settings, address);
         for (hook, priority) in [("prerouting", "dstnat"), ("output", "-100")] {
             // The rules for all ports come later than those of any director for a single port.
             let (chain, priority) = if address.has_all_ports() {
@@ -154,7 +158,7 @@ impl Rules {
     ) -> String {
         let Family { word, is_ipv4 } = family;
         let name = sanitize_name(&format!("{}_{address}", settings.protocol));
-        let virtual_chain = format!("v_{name}");
+        let virtual_chain = virtual_chain(settings, address);
         self.chains.insert(virtual_chain.clone(), (String::new(), Vec::new()));
         let client = match settings.granularity.filter(|mask| mask.is_ipv4() == is_ipv4) {
             Some(mask) => format!("{word} saddr & {mask}"),
