@@ -153,24 +153,22 @@ impl Permissions {
             .map_err(|error| self.hidden_conflict(old, request, &error).unwrap_or(error))?;
         self.check(old, &new)?;
         let Self::Listed { user, rules } = self else { return Ok(new) };
-        let regular = regular_version(old, &new);
-        let given = Version::of(&new);
-        // A CIB that skips epochs would supersede later configurations.
-        let skips_epochs = (given.admin_epoch, given.epoch) > (regular.admin_epoch, regular.epoch);
-        if !(skips_epochs || sets_version(old, request))
-            || grant_at(&[], &marks(old, rules)) == Some(Grant::Write)
-        {
+        if grant_at(&[], &marks(old, rules)) == Some(Grant::Write) {
             return Ok(new);
         }
-        // The patch of `pcs cluster cib-push diff-against=` has the epoch of the edited file.
-        if matches!(request, Request::Patch(patchset) if patchset.child("version").is_none()) {
+        if sets_version(old, request) {
+            return Err(EditError {
+                code: ExitCode::InsufficientPriv,
+                message: format!("the access lists do not let user `{user}` set the CIB's version"),
+            });
+        }
+        // A replacement or a patch has the epoch of an edited file. A CIB that skipped epochs would
+        // supersede later configurations.
+        let (given, regular) = (Version::of(&new), regular_version(old, &new));
+        if (given.admin_epoch, given.epoch) > (regular.admin_epoch, regular.epoch) {
             regular.write(&mut new);
-            return Ok(new);
         }
-        Err(EditError {
-            code: ExitCode::InsufficientPriv,
-            message: format!("the access lists do not let user `{user}` set the CIB's version"),
-        })
+        Ok(new)
     }
 
     /// Returns a "permission denied" error if a request fails on the whole CIB but would succeed on
@@ -481,12 +479,11 @@ mod tests {
                 },
             )
         };
-        let denied = Err(ExitCode::InsufficientPriv);
-        assert_eq!(epochs("reader", "D", "epoch", "6"), [Ok(5), denied, denied]);
-        assert_eq!(epochs("reader", "D", "admin_epoch", "1"), [Ok(5), denied, denied]);
-        assert_eq!(epochs("owner", "S", "epoch", "80"), [Ok(6), denied, denied]);
-        assert_eq!(epochs("owner", "S", "epoch", "6"), [Ok(6), Ok(6), denied]);
-        assert_eq!(epochs("owner", "S", "epoch", "5"), [Ok(6), Ok(6), Ok(6)]);
+        assert_eq!(epochs("reader", "D", "epoch", "6"), [Ok(5); 3]);
+        assert_eq!(epochs("reader", "D", "admin_epoch", "1"), [Ok(5); 3]);
+        for epoch in ["5", "6", "80"] {
+            assert_eq!(epochs("owner", "S", "epoch", epoch), [Ok(6); 3], "{epoch}");
+        }
         assert_eq!(epochs("root", "S", "epoch", "80"), [Ok(80), Ok(80), Ok(81)]);
     }
 

@@ -514,32 +514,9 @@ fn replace(document: &mut Element, target: &Target, xml: &Element) -> Result<(),
             _ => format!("there is no {} to replace", describe(xml)),
         })
     })?;
-    // Pacemaker appends the replacement of an XPath match to the parent.
-    if matches!(target, Target::XPath(_))
-        && UNORDERED.contains(&xml.name())
-        && let Some((_, parent)) = place.split_last()
-    {
-        remove(document, &place)?;
-        at_place(document, parent)?.push(xml.clone());
-        return Ok(());
-    }
     *at_place(document, &place)? = xml.clone();
     Ok(())
 }
-
-/// The elements that an administrator does not put in order, unlike the members of a group.
-const UNORDERED: [&str; 10] = [
-    "rsc_location",
-    "rsc_colocation",
-    "rsc_order",
-    "rsc_ticket",
-    "op",
-    "fencing-level",
-    "tag",
-    "alert",
-    "acl_role",
-    "acl_target",
-];
 
 /// Finds the element with the name and ID of `xml`. If `xml` has no ID, only the name must match.
 fn locate(
@@ -654,7 +631,18 @@ fn patterns<'a>(
     let Some(xml) = xml else { return Ok(vec![None]) };
     let xml = part(target, xml)?;
     let is_whole_section = matches!(target, Target::Section(name) if name == xml.name());
-    Ok(if is_whole_section { xml.children().map(Some).collect() } else { vec![Some(xml)] })
+    if !is_whole_section {
+        return Ok(vec![Some(xml)]);
+    }
+    // The content of a description is ignored, so such a one would delete more than it lists.
+    if let Some(list) = xml.children().find(|e| e.id().is_none() && e.children().next().is_some()) {
+        let name = list.name();
+        let message = format!(
+            "<{name}> has content but no id; to delete that content, use the scope `{name}`"
+        );
+        return Err(EditError::new(ExitCode::Usage, message));
+    }
+    Ok(xml.children().map(Some).collect())
 }
 
 /// Returns the position of each element that matches a delete request, as a list of child indices

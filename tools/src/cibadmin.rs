@@ -451,7 +451,8 @@ Commands:
  -P, --patch              Supply an update in the form of an XML diff (see crm_diff)
  -R, --replace            Recursively replace an object in the CIB
  -D, --delete             Delete the first object that matches, such as
-                          <op id=\"rsc1_op1\" name=\"monitor\"/>; name and all attributes must match
+                          <op id=\"rsc1_op1\" name=\"monitor\"/>; name and all attributes must match.
+                          If the XML is the section of --scope, delete each object that it lists
  -d, --delete-all         Delete all objects that match (needs --force)
  -a, --empty [SCHEMA]     Output an empty CIB
  -5, --md5-sum            Calculate the on-disk CIB digest

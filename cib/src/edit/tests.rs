@@ -249,10 +249,13 @@ fn a_section_in_a_delete_request_lists_the_elements_to_delete() {
         check(&Request::Delete { target: target.clone(), xml: xml.clone() }, Ok((gone, "0.6.0")));
         check(&Request::DeleteAll { target, xml }, Ok((gone, "0.6.0")));
     }
+    let xml = Some(xml(&format!("<configuration>{listed}</configuration>")));
+    let refused = apply(&base(), &Request::Delete { target: at("configuration"), xml });
+    assert_eq!(refused.unwrap_err().code, ExitCode::Usage);
 }
 
 #[test]
-fn the_replacement_of_an_xpath_match_moves_to_the_end_unless_its_position_counts() {
+fn the_replacement_of_an_xpath_match_keeps_its_position() {
     let mut old = base();
     old.find_id_mut("P").unwrap().child_or_insert("operations").push(xml("<op id=\"last\"/>"));
     let ids = |path: &str, text: &str, parent: &str| {
@@ -260,7 +263,7 @@ fn the_replacement_of_an_xpath_match_moves_to_the_end_unless_its_position_counts
         let parent = new.descendants().find(|element| element.name() == parent).unwrap();
         parent.children().filter_map(Element::id).collect::<Vec<_>>().join(" ")
     };
-    assert_eq!(ids("//op", "<op id=\"new\"/>", "operations"), "last new");
+    assert_eq!(ids("//op", "<op id=\"new\"/>", "operations"), "new last");
     assert_eq!(ids("//primitive", "<primitive id=\"new\"/>", "group"), "new B");
 }
 
