@@ -64,7 +64,8 @@ impl Unpacked {
             rsc.managed = false;
             rsc.maintenance = true;
         }
-        rsc.multiple_active = match text("multiple-active") {
+        rsc.multiple_active = match text("multiple-active").map(str::to_ascii_lowercase).as_deref()
+        {
             Some("stop_only") => MultipleActive::StopOnly,
             Some("block") => MultipleActive::Block,
             Some("stop_unexpected") => MultipleActive::StopUnexpected,

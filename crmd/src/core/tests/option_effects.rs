@@ -81,6 +81,7 @@ const EFFECTS: &[(&str, Place, &str, Story, &str)] = &[
     ("maintenance=true", Meta, "", Quiet, "-start a"),
     ("migration-threshold=1", Meta, "", MonitorFails, "+start a ser1"),
     ("multiple-active=block", Meta, "", RunsTwice, "-stop a"),
+    ("multiple-active=Block", Meta, "", RunsTwice, "-stop a"),
     ("priority=1", Meta, "priority-fencing-delay=7s", TwoAreLost, "+fence 2 delay=7000"),
     ("remote-addr=192.0.2.1", Meta, GUEST, Quiet, "+start guest addr=192.0.2.1"),
     ("remote-allow-migrate=false", Meta, "remote-node=guest allow-migrate=true", MOVES, "-migrate_to guest"),
