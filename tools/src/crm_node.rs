@@ -8,6 +8,7 @@ use cib::edit::{Request, Target};
 use model::ExitCode;
 use status::live::{LiveInfo, LiveNode};
 
+use client::cib_source::{Cluster, SourceError};
 use client::live::{Live, LiveError};
 
 use super::answer::ToolOutput;
@@ -188,18 +189,23 @@ fn remove(options: &Options) -> Result<ToolOutput, ToolOutput> {
         ));
     }
     let mut live = Live::connect("crm_node").map_err(not_connected)?;
-    let key = if id.is_some() { "id" } else { "uname" };
+    let failure = |error: SourceError| {
+        let text = format!("error: Could not remove node {name}: {}", error.chain());
+        ToolOutput::fail(error.code(), text)
+    };
+    // A number is an ID, unless a node has it as its name.
+    let document = Cluster::query(&mut live, None).map_err(failure)?;
+    let is_name = document.descendants().any(|element| element.get("uname") == Some(name));
+    let (key, value) = match id.filter(|_| !is_name) {
+        Some(id) => ("id", id.to_string()),
+        None => ("uname", name.to_owned()),
+    };
     for (section, element) in [("nodes", "node"), ("status", "node_state")] {
         let request = Request::DeleteAll {
             target: Target::Section(section.to_owned()),
-            xml: Some(Element::new(element).with(key, name)),
+            xml: Some(Element::new(element).with(key, value.as_str())),
         };
-        client::cib_source::Cluster::change(&mut live, &request).map_err(|error| {
-            ToolOutput::fail(
-                error.code(),
-                format!("error: Could not remove node {name}: {}", error.chain()),
-            )
-        })?;
+        Cluster::change(&mut live, &request).map_err(failure)?;
     }
     Ok(ToolOutput::default())
 }

@@ -270,7 +270,8 @@ pub(super) fn clean_up(
     act(kind)?;
     let mut text = String::new();
     if whole.is_none() {
-        let on = node.map_or_else(|| "all nodes".to_owned(), |node| format!("node {node}"));
+        let on =
+            node.as_ref().map_or_else(|| "all nodes".to_owned(), |node| format!("node {node}"));
         let _infallible = writeln!(text, "Cleaned up all resources on {on}");
     }
     for (resource, node) in targets.iter().filter(|_| whole.is_some()) {

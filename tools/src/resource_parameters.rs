@@ -209,13 +209,11 @@ fn change_element(
         xml.unset(name);
         format!("Deleted attribute: {name}\n")
     };
-    // Pacemaker raises the epoch of a file even if the element stays the same.
-    let request = if is_unchanged && !call.is_live()? {
-        Request::Bump
-    } else {
-        Request::Replace { target: Target::Section("resources".to_owned()), xml }
-    };
-    call.change(&request)?;
+    // Pacemaker raises the epoch of a file even if the element stays the same. A restricted user
+    // may not.
+    if !(is_unchanged && !call.is_live()? && call.change(&Request::Bump).is_ok()) {
+        call.change(&Request::Replace { target: Target::Section("resources".to_owned()), xml })?;
+    }
     Ok(CommandOutput::text(if call.is_quiet() { String::new() } else { text }))
 }
 
@@ -331,11 +329,31 @@ pub(super) fn delete_resource(call: &mut Invocation) -> Result<CommandOutput, To
     Ok(CommandOutput::default())
 }
 
-/// Returns `true` if the resource is a bundle, a clone or a part of a clone.
-fn has_instances(document: &Element, element: &Element) -> bool {
-    let mut chain =
-        std::iter::successors(Some(element), |inner| pcs::resource::parent(document, inner.id()?));
-    element.name() == "bundle" || chain.any(pcs::resource::is_clone)
+/// Returns the clone or bundle that is the resource or contains it.
+fn replicated<'a>(document: &'a Element, element: &'a Element) -> Option<&'a Element> {
+    std::iter::successors(Some(element), |inner| pcs::resource::parent(document, inner.id()?))
+        .find(|outer| outer.name() == "bundle" || pcs::resource::is_clone(outer))
+}
+
+/// Returns the node to which a restart is limited. A resource without instances needs no limit.
+///
+/// Only a whole instance can be stopped on one node, so a part of an instance is refused.
+fn restart_node(
+    document: &Element,
+    element: &Element,
+    node: Option<String>,
+) -> Result<Option<String>, ToolOutput> {
+    let (Some(node), Some(whole)) = (node, replicated(document, element)) else { return Ok(None) };
+    let is_instance =
+        pcs::resource::is_clone(whole) && whole.children().any(|c| c.id() == element.id());
+    if is_instance || whole.id() == element.id() {
+        return Ok(Some(node));
+    }
+    let [part, whole] = [element, whole].map(|one| one.id().unwrap_or_default());
+    let text = format!(
+        "'{part}' cannot restart on only one node. Omit --node, or restart '{whole}' on the host"
+    );
+    Err(fail(ExitCode::Usage, text))
 }
 
 /// Runs `--restart`, which stops a resource with its dependents and starts it again. With `--node`,
@@ -361,8 +379,7 @@ pub(super) fn restart(call: &mut Invocation) -> Result<CommandOutput, ToolOutput
     if !is_live {
         return Err(fail(ExitCode::Usage, "--restart needs the running cluster, not a file"));
     }
-    let node = node.filter(|_| has_instances(&document, &element));
-    let scope = if node.is_some() { RestartScope::Outermost } else { RestartScope::Parent };
+    let (node, scope) = (restart_node(&document, &element, node)?, RestartScope::Parent);
     let timeout = Instant::now()
         .checked_add(limit)
         .map_or(RestartTimeout::PerStep(limit), RestartTimeout::Deadline);
@@ -388,14 +405,26 @@ pub(super) fn restart(call: &mut Invocation) -> Result<CommandOutput, ToolOutput
 #[cfg(test)]
 mod tests {
     use super::super::testing::document;
-    use super::{effective, find, has_instances, pair_id};
+    use super::{effective, find, pair_id, restart_node};
 
     #[test]
-    fn only_clones_and_their_parts_can_restart_on_one_node() {
-        let document = document();
-        let found =
-            ["A", "G1", "P", "PP"].map(|id| has_instances(&document, find(&document, id).unwrap()));
-        assert_eq!(found, [false, false, true, true]);
+    fn only_a_whole_instance_restarts_on_one_node() {
+        let mut document = document();
+        let more = [
+            "<clone id='C'><group id='CG'><primitive id='CG1'/></group></clone>",
+            "<bundle id='box'><primitive id='inner'/></bundle>",
+        ];
+        let resources = document.child_or_insert("configuration").child_or_insert("resources");
+        for text in more {
+            resources.push(cib::parse(text).unwrap());
+        }
+        let limit = |id: &str| {
+            let node = restart_node(&document, find(&document, id).unwrap(), Some("ser1".into()));
+            node.ok().map(|node| node.is_some())
+        };
+        assert_eq!(["A", "G1"].map(limit), [Some(false); 2]);
+        assert_eq!(["P", "PP", "CG", "box"].map(limit), [Some(true); 4]);
+        assert_eq!(["CG1", "inner"].map(limit), [None; 2]);
     }
 
     #[test]
