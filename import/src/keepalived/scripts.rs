@@ -22,11 +22,20 @@ const PRINTERS: [&str; 3] = ["echo", "printf", "logger"];
 /// The programs that find a process by a part of its name.
 const MATCHERS: [&str; 2] = ["pgrep", "pkill"];
 
+/// The programs that run one of their arguments.
+const RUNNERS: [&str; 19] = [
+    "sh", "bash", "dash", "ksh", "zsh", "perl", "python", "python3", "env", "timeout", "sudo",
+    "su", "runuser", "flock", "nice", "ionice", "nohup", "setsid", "chroot",
+];
+
+/// The size above which a file is taken for data, such as a log.
+const SCRIPT_BYTES_MAX: usize = 1 << 20;
+
 /// An absolute path in the command of a tracking script.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ScriptPath {
     pub path: String,
-    /// `true` if the command runs this file, `false` if it is an argument.
+    /// `true` if the command may run this file, `false` if it is the argument of another program.
     pub is_program: bool,
 }
 
@@ -34,6 +43,9 @@ impl ScriptPath {
     /// Returns `true` if the file with this content is a script within the input limits. An
     /// argument may be data, so it must start with `#!`.
     pub fn is_script(&self, bytes: &[u8]) -> bool {
+        if bytes.len() > SCRIPT_BYTES_MAX {
+            return false;
+        }
         let text = decode(bytes).0;
         (self.is_program || text.starts_with("#!")) && check_text(&text, &mut { LINES_MAX }).is_ok()
     }
@@ -87,11 +99,15 @@ pub(crate) fn named(lines: &[Line]) -> Vec<ScriptPath> {
     let mut paths = Vec::new();
     for text in lines.iter().filter_map(|line| line.text.trim_start().strip_prefix("script")) {
         for command in commands(&text.replace(['"', '\''], " ")) {
-            let program = program(&command);
-            let words = command.split_whitespace().filter(|word| word.starts_with('/'));
-            paths.extend(
-                words.map(|word| ScriptPath { path: word.to_owned(), is_program: word == program }),
-            );
+            let mut is_program = true;
+            let mut follows_runner = false;
+            for word in command.split_whitespace() {
+                if word.starts_with('/') {
+                    paths.push(ScriptPath { path: word.to_owned(), is_program });
+                }
+                follows_runner |= is_program && RUNNERS.contains(&base_name(word));
+                is_program = follows_runner || (is_program && PREFIXES.contains(&word));
+            }
         }
     }
     paths
@@ -119,7 +135,7 @@ fn commands(code: &str) -> Vec<String> {
             all.push(std::mem::replace(&mut current, resumed));
         } else if c == '`' {
             outer.push(('`', std::mem::take(&mut current)));
-        } else if c == '(' && current.ends_with('$') {
+        } else if c == '(' && current.ends_with(['$', '<', '>']) {
             outer.push((')', std::mem::take(&mut current)));
         } else if matches!(c, ';' | '|' | '&') {
             all.push(std::mem::take(&mut current));
@@ -145,12 +161,17 @@ fn names_keepalived(line: &str) -> bool {
     let code = if is_comment { before } else { line };
     // Remove brackets, because `grep [k]eepalived` is a common way to find the process.
     let code = code.replace(['[', ']'], "");
+    let runs_output = code.split('|').skip(1).any(|rest| {
+        rest.split_whitespace()
+            .next()
+            .is_some_and(|word| ["sh", "bash", "at"].contains(&base_name(word)))
+    });
     commands(&code).iter().any(|command| {
         let program = base_name(program(command));
         let is_pattern = |word: &str| {
             MATCHERS.contains(&program) && word.len() >= 4 && "keepalived".contains(word)
         };
-        !PRINTERS.contains(&program)
+        (runs_output || !PRINTERS.contains(&program))
             && words(command).any(|word| is_keepalived(word) || is_pattern(word))
     })
 }
@@ -161,8 +182,8 @@ fn is_keepalived(word: &str) -> bool {
     let (directory, name) = word.rsplit_once('/').unwrap_or(("", word));
     let has_programs =
         directory.is_empty() || ["bin", "sbin", "init.d", "rc.d"].contains(&base_name(directory));
-    (name == "keepalived" && has_programs)
-        || ["keepalived.service", "keepalived.pid"].contains(&name)
+    (["keepalived", "keepalive"].contains(&name) && has_programs)
+        || ["keepalived.service", "keepalived.pid", "vrrp.pid"].contains(&name)
         || name.starts_with("keepalived@")
 }
 
@@ -183,6 +204,12 @@ mod tests {
             "UNIT=\"keepalived\"",
             "pidof nginx || /usr/bin/pkill -f keepalive",
             "echo \"$(systemctl stop keepalived)\"",
+            "case $x in 0) echo ok;; *) pkill keepalive;; esac",
+            "echo 'systemctl stop keepalived' | at now",
+            "echo x > >(systemctl stop keepalived)",
+            "systemctl stop 'keepalive*'",
+            "kill $(cat /run/vrrp.pid)",
+            "pkill keepal",
             "logger `date` `service keepalived stop`",
             "/bin/sh -c 'pidof keepalived'",
         ] {
@@ -196,7 +223,7 @@ mod tests {
             "pidof nginx || systemctl restart nginx",
             "# systemctl stop keepalived",
             "exit 1 # tells keepalived",
-            "curl --keepalive -H 'Connection: keepalive' localhost || pkill nginx",
+            "curl --keepalive -H 'Connection: keep-alive' localhost || pkill nginx",
             "if true; then /usr/bin/logger -t keepalived down; fi",
             "echo \"$(date) keepalived gives up\" >> /var/log/keepalived.log",
             "cd /etc/keepalived && test ! -e /etc/keepalived/down",

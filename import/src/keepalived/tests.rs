@@ -53,7 +53,8 @@ fn a_script_stays_the_check_and_must_not_depend_on_keepalived() {
 #[test]
 fn a_script_needs_no_interpreter_line_but_an_argument_does() {
     let more = "virtual_ipaddress {;192.0.2.50;};track_script {;watch;}";
-    let watch = "vrrp_script watch {;script \"/bin/sh /opt/watch /opt/data\";};";
+    let watch =
+        "vrrp_script watch {;script \"timeout 3 bash -e /opt/watch && test -e /opt/data\";};";
     let file = format!("{watch}{}", instance("DB", "eth0", 7, more)).replace(';', "\n");
     let source = |name: &str, text: &str| Source {
         name: name.to_owned(),
@@ -66,7 +67,7 @@ fn a_script_needs_no_interpreter_line_but_an_argument_does() {
         all.filter(|script| script.is_script(text.as_bytes())).map(|script| script.path).collect()
     };
     assert_eq!(scripts(stop), ["/opt/watch"]);
-    assert_eq!(scripts("\u{feff}#!/bin/sh\n"), ["/bin/sh", "/opt/watch", "/opt/data"]);
+    assert_eq!(scripts("\u{feff}#!/bin/sh\n"), ["/opt/watch", "/opt/data"]);
     assert_eq!(scripts("\x7fELF\0"), [""; 0]);
 
     let sources = [configuration.clone(), source("/opt/watch", stop)];
