@@ -74,8 +74,11 @@ pub(super) fn restore(document: &mut Element, seed: &Element) {
     }
     let Some(configuration) = seed.child("configuration") else { return };
     *document.child_or_insert("configuration") = configuration.clone();
-    if let Some(schema) = seed.get("validate-with") {
-        document.set("validate-with", schema);
+    // Pacemaker 2 refuses a newer schema or feature set, which would close the way back.
+    for name in ["validate-with", "crm_feature_set"] {
+        if let Some(value) = seed.get(name) {
+            document.set(name, value);
+        }
     }
 }
 
@@ -193,7 +196,7 @@ mod tests {
     #[test]
     fn a_restore_replaces_only_an_unmodified_document() {
         let seed = cib::parse(
-            r#"<cib epoch="7" admin_epoch="0" num_updates="0" validate-with="pacemaker-3.9"><configuration><resources><primitive id="A"/></resources></configuration></cib>"#,
+            r#"<cib epoch="7" admin_epoch="0" num_updates="0" validate-with="pacemaker-3.9" crm_feature_set="3.16.1"><configuration><resources><primitive id="A"/></resources></configuration></cib>"#,
         )
         .unwrap();
         let mut document = crate::core::store::empty_document();
@@ -201,6 +204,7 @@ mod tests {
         assert!(document.find_id("A").is_some());
         assert_eq!(document.get("epoch"), Some("0"), "versions are the log's");
         assert_eq!(document.get("validate-with"), Some("pacemaker-3.9"));
+        assert_eq!(document.get("crm_feature_set"), Some("3.16.1"));
         let mut changed = crate::core::store::empty_document();
         changed.set("epoch", "1");
         restore(&mut changed, &seed);
