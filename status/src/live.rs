@@ -98,6 +98,11 @@ pub struct LiveInfo {
 }
 
 impl LiveInfo {
+    /// Returns `true` if the node has no log yet, so that its CIB may be only a placeholder.
+    pub fn awaits_configuration(&self) -> bool {
+        self.log.obstacle_kind == Some(ObstacleKind::NotCreated)
+    }
+
     /// Returns the feature levels of the cluster, or `None` if the daemon does not send them.
     pub fn levels(&self) -> Option<Levels> {
         let level = |node: &LiveNode| NodeLevel {

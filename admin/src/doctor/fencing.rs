@@ -34,6 +34,9 @@ pub(super) fn check(facts: &Facts) -> Vec<Problem> {
             problem.with_remedy(Remedy::run("Run it as root", ["pcs", "cluster", "doctor"])),
         ];
     }
+    if facts.info.awaits_configuration() {
+        return Vec::new();
+    }
     let forecasts = Forecasts::new(&facts.cib, &facts.status, &facts.fencing);
     let mut problems = Vec::from_iter(switched_off(facts));
     let is_in_use = problems.is_empty();

@@ -104,6 +104,13 @@ pub enum HostsError {
     Requests(Vec<HostFailure>),
     #[error("{}", self.messages().join("\n"))]
     NotJoined(Vec<LateNode>),
+    /// These nodes were started, but still have Pacemaker instead of Systole.
+    #[error(
+        "Pacemaker is still installed on {}, and cannot join Systole. There, run 'systemctl stop \
+         pacemaker corosync' and install Systole. Then repeat this command",
+        .0.join(", ")
+    )]
+    NotMoved(Vec<String>),
     /// The cluster setup failed after it had changed some hosts.
     #[error("{}", self.messages().join("\n"))]
     SetupIncomplete { cause: Box<HostsError>, is_forced: bool },

@@ -2,7 +2,8 @@
 
 use std::time::{Duration, Instant};
 
-use pcs::cluster::protocol::{JoinState, Request};
+use client::peers::send_request;
+use pcs::cluster::protocol::{HostState, JoinState, Request};
 use tokio::task::JoinSet;
 
 use super::requests::{join_state, names};
@@ -51,25 +52,34 @@ impl Session {
     ) -> Result<Vec<JoinedNode>, HostsError> {
         let Some(timeout) = timeout else { return Ok(Vec::new()) };
         self.notify(HostProgress::AwaitingJoin { hosts: names(peers) });
-        let (mut joined, mut late) = (Vec::new(), Vec::new());
+        let is_member = self.host().corosync_conf().is_ok();
+        let (mut joined, mut late, mut unmoved) = (Vec::new(), Vec::new(), Vec::new());
         run(async {
             let mut polls = JoinSet::new();
             for peer in peers.iter().cloned() {
                 polls.spawn(async move {
+                    if is_member && has_pacemaker(&peer).await {
+                        return Err(peer.name);
+                    }
                     let name = Some(peer.name.clone());
-                    poll(name, timeout, || join_state(&peer, LOCAL_TIMEOUT)).await
+                    Ok(poll(name, timeout, || join_state(&peer, LOCAL_TIMEOUT)).await)
                 });
             }
             while let Some(Ok(outcome)) = polls.join_next().await {
                 match outcome {
-                    Ok(node) => {
+                    Ok(Ok(node)) => {
                         self.report_join(&node);
                         joined.push(node);
                     }
-                    Err(node) => late.push(node),
+                    Ok(Err(node)) => late.push(node),
+                    Err(name) => unmoved.push(name),
                 }
             }
         })?;
+        if !unmoved.is_empty() {
+            unmoved.sort();
+            return Err(HostsError::NotMoved(unmoved));
+        }
         if late.is_empty() { Ok(joined) } else { Err(HostsError::NotJoined(late)) }
     }
 
@@ -77,6 +87,13 @@ impl Session {
         let JoinedNode { name: host, waiting_for } = node.clone();
         self.notify(HostProgress::Joined { host, waiting_for });
     }
+}
+
+/// Returns `true` if the host is known to have Pacemaker, which can never join Systole.
+async fn has_pacemaker(peer: &RemoteHost) -> bool {
+    let response = send_request(peer, Request::CheckHost, &Fields::new(), LOCAL_TIMEOUT).await;
+    let state = response.ok().and_then(|one| serde_json::from_str::<HostState>(&one.body).ok());
+    state.is_some_and(|state| state.has_pacemaker())
 }
 
 /// Polls the state of a node until the node is online.

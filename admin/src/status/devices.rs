@@ -4,6 +4,7 @@
 use cib::Element;
 use pcs::nvset::{self, SetView};
 use pcs::resource::{is_stonith, primitives};
+use status::live::LiveInfo;
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 
 use super::value::ClusterState;
@@ -106,8 +107,9 @@ pub(crate) fn device_warnings(cib: &Element, checks_hosts: bool) -> Vec<String> 
 
 /// Returns a problem if fencing is enabled and nothing can fence.
 pub(super) fn missing(state: &ClusterState) -> Option<Problem> {
-    let is_missing =
-        state.snapshot.summary.fencing && !pcs::resource::config::can_fence(&state.cib);
+    let is_missing = !state.live.as_ref().is_some_and(LiveInfo::awaits_configuration)
+        && state.snapshot.summary.fencing
+        && !pcs::resource::config::can_fence(&state.cib);
     is_missing.then(|| {
         Problem::new(ProblemKind::NoFenceDevice, Severity::Critical, Subject::Cluster, NO_DEVICES)
             .with_remedy(Remedy::run(

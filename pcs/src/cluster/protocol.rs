@@ -190,6 +190,15 @@ pub struct HostState {
     pub cluster_configuration_exists: bool,
 }
 
+impl HostState {
+    /// Returns `true` if the host has the original Pacemaker and corosync. Systole reports one
+    /// version for both.
+    pub fn has_pacemaker(&self) -> bool {
+        let version = |name: &str| self.services.get(name)?.version.as_deref();
+        version("pacemaker").zip(version("corosync")).is_some_and(|(one, other)| one != other)
+    }
+}
+
 /// The response to [`Request::Status`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HostStatus {
@@ -685,6 +694,22 @@ mod tests {
             assert_eq!(Request::named(request.name()), Some(*request));
         }
         assert_eq!(Request::named("cluster_explode"), None);
+    }
+
+    #[test]
+    fn a_host_has_pacemaker_if_corosync_has_another_version() {
+        let has_pacemaker = |pacemaker: Option<&str>, corosync: &str| {
+            let service = |(name, version): (&str, Option<&str>)| {
+                let version = version.map(str::to_owned);
+                (name.to_owned(), ServiceState { version, ..ServiceState::default() })
+            };
+            let services = [("pacemaker", pacemaker), ("corosync", Some(corosync))].map(service);
+            HostState { services: services.into(), cluster_configuration_exists: true }
+                .has_pacemaker()
+        };
+        assert!(has_pacemaker(Some("2.1.5"), "3.1.7"));
+        assert!(!has_pacemaker(Some("0.1.0"), "0.1.0"));
+        assert!(!has_pacemaker(None, "3.1.7"));
     }
 
     #[test]

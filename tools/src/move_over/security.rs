@@ -26,6 +26,10 @@ pub(super) fn fips(paths: &Paths) -> Option<Finding> {
 /// Warns if SELinux is enabled without Systole's module. `modules` returns the output of
 /// `semodule --list-modules`, or `None` if that fails.
 pub(super) fn selinux(paths: &Paths, modules: impl FnOnce() -> Option<String>) -> Option<Finding> {
+    // A kernel has these files even if no policy is installed.
+    if !paths.at("/etc/selinux/config").exists() {
+        return None;
+    }
     let mode = if flag(paths, "/sys/fs/selinux/enforce")? { "enforcing" } else { "permissive" };
     let Some(modules) = modules() else {
         return Some(Finding::warning(
@@ -68,6 +72,9 @@ mod tests {
     fn selinux_is_reported_with_its_mode_until_the_module_is_loaded() {
         for (value, mode) in [("0", "permissive"), ("1", "enforcing")] {
             let (_root, paths) = host("/sys/fs/selinux/enforce", value);
+            assert_eq!(selinux(&paths, || None), None);
+            std::fs::create_dir_all(paths.at("/etc/selinux")).unwrap();
+            std::fs::write(paths.at("/etc/selinux/config"), "").unwrap();
             let text = |modules: Option<&str>| {
                 selinux(&paths, || modules.map(str::to_owned)).map(|finding| finding.text)
             };

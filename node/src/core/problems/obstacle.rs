@@ -19,8 +19,9 @@ impl NodeCore {
             CommitBlocker::NotCreated { waiting_for } => (
                 ObstacleKind::NotCreated,
                 format!(
-                    "this node has no log yet, because it is new, wiped or restored: waiting for \
-                     {}; start the cluster there",
+                    "this node has no log yet, because it is new, wiped, restored or moved from \
+                     Pacemaker, so its configuration may look empty: waiting for {}; start the \
+                     cluster there",
                     self.names(&waiting_for)
                 ),
             ),

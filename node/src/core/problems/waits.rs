@@ -4,6 +4,7 @@ use crmd::core::Now;
 use crmd::core::interface::{Fault, FencingProgress, UnknownContents};
 use crmd::core::options::Options;
 use crmd::core::waiting::Waiting;
+use membership::raft::CommitBlocker;
 use model::NodeName;
 use status::live::Wait;
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
@@ -27,10 +28,12 @@ impl NodeCore {
             let options = Options::read(&self.configuration(), now.wall);
             options.fencing && !options.can_fence
         };
+        // Any other configuration is unknown until the log exists.
+        let has_log =
+            || !matches!(self.consensus.obstacle(), Some(CommitBlocker::NotCreated { .. }));
         let holds = |waiting: &Waiting| {
             !matches!(waiting, Waiting::NoFenceDevice)
-                || !self.has_unwritten_seed()
-                || lacks_device()
+                || if self.has_unwritten_seed() { lacks_device() } else { has_log() }
         };
         self.controller.waiting(now).into_iter().filter(holds).map(with_start).collect()
     }
