@@ -12,11 +12,11 @@ location note-on-ser1 note inf: ser1
 commit
 END";
 
-/// A script that renames the file of `note` in an editor.
+/// A script that renames the file of `note` in an editor, for which crmsh needs a terminal.
 const EDIT: &str = r#"
 printf '%s\n' '#!/bin/sh' 'sed -i s/note-first/note-second/ "$1"' > editor
 chmod +x editor
-EDITOR=/root/editor crm configure edit"#;
+EDITOR=/root/editor script --quiet --return --command 'crm configure edit' /dev/null"#;
 
 const LIST_NOTES: &str = "crm_resource --wait\nls /run/note-*";
 
