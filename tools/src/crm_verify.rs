@@ -4,6 +4,7 @@ use std::borrow::Cow;
 
 use cib::validate::{self, Level};
 use cib::{Element, upgrade};
+use model::calendar::Moment;
 use model::{ExitCode, Score};
 use status::facts;
 
@@ -122,7 +123,7 @@ fn check_configuration(document: &Element, current: &Element, from: &str) -> (bo
     // Look for unclean nodes only if the CIB has a status section. Without one, as in input from
     // crmsh, the node states are unknown.
     let lost = if document.child("status").is_some() { unclean_nodes(current) } else { Vec::new() };
-    let invalid = invalid_meta_attributes(current);
+    let invalid = [invalid_meta_attributes(current), invalid_dates(current)].concat();
     if !lost.is_empty() || !invalid.is_empty() || document.get("validate-with") == Some("none") {
         for text in invalid {
             answer.err.push_str(&format!("{from}warning: {text}\n"));
@@ -152,6 +153,18 @@ fn invalid_meta_attributes(document: &Element) -> Vec<String> {
         ))
     };
     sets.flat_map(Element::children).filter_map(warning).collect()
+}
+
+/// Returns a warning for each date of a rule that the scheduler ignores.
+fn invalid_dates(document: &Element) -> Vec<String> {
+    let expressions = document.descendants().filter(|element| element.name() == "date_expression");
+    let warning = |expression: &Element, name: &str| {
+        let (id, value) = (expression.id()?, expression.get(name)?);
+        Moment::parse(value, Moment::default()).is_none().then(|| {
+            format!("`{name}` in `{id}` is `{value}`, but must be a date such as 2024-12-20; it is ignored")
+        })
+    };
+    expressions.flat_map(|one| ["start", "end"].map(|name| warning(one, name))).flatten().collect()
 }
 
 /// Describes the valid values of a meta-attribute, unless `value` is one of them.
@@ -274,6 +287,15 @@ mod tests {
             let start = format!("warning: `{name}` in `n` is `{invalid}`, but must be ");
             assert!(output.err.starts_with(&start), "{}", output.err);
         }
+    }
+
+    #[test]
+    fn an_invalid_date_is_reported() {
+        let rule =
+            "<rule><date_expression id='d' start='20.12.2024' end='2025-01-01 12:00'/></rule>";
+        let warnings = super::invalid_dates(&cib::parse(rule).unwrap());
+        assert_eq!(warnings.len(), 1, "{warnings:?}");
+        assert!(warnings[0].starts_with("`start` in `d` is `20.12.2024`"), "{warnings:?}");
     }
 
     #[test]

@@ -367,16 +367,13 @@ pub(super) fn restart(call: &mut Invocation) -> Result<CommandOutput, ToolOutput
     let node = call.node().map(str::to_owned);
     let place = node.as_ref().map_or_else(|| "anywhere".to_owned(), |node| format!("on {node}"));
     let not_active = format!("'{id}' is not running {place} and so cannot be restarted");
-    let is_live = call.is_live()?;
-    if node.is_some() || !is_live {
-        let status = call.seen(&document)?.status;
-        check_node_exists(&status, node.as_deref())?;
-        let places = locations(&status, &id);
-        if !places.iter().any(|place| node.as_deref().is_none_or(|node| node == place.node)) {
-            return Err(operation_failed(ExitCode::NoSuch, &not_active));
-        }
+    let status = call.seen(&document)?.status;
+    check_node_exists(&status, node.as_deref())?;
+    let is_chosen = |place: &str| node.as_deref().is_none_or(|node| node == place);
+    if !locations(&status, &id).iter().any(|place| is_chosen(place.node)) {
+        return Err(operation_failed(ExitCode::NoSuch, &not_active));
     }
-    if !is_live {
+    if !call.is_live()? {
         return Err(fail(ExitCode::Usage, "--restart needs the running cluster, not a file"));
     }
     let (node, scope) = (restart_node(&document, &element, node)?, RestartScope::Parent);
