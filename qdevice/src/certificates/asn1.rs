@@ -5,7 +5,7 @@
 
 use yasna::{ASN1Result, BERMode, BERReader};
 
-use super::Defect;
+use super::error::Defect;
 
 /// The bit of an identifier that marks an element which contains other elements.
 const CONSTRUCTED: u8 = 0x20;

@@ -5,6 +5,7 @@
 //! block, and `db` is the directory of the database.
 
 mod asn1;
+mod error;
 mod export;
 mod pkcs12;
 mod tools;
@@ -22,6 +23,8 @@ use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::{self, PemObject as _};
 use rustls::sign::CertifiedKey;
 
+use self::error::NODE_NICKNAME;
+pub use self::error::{CertificateError, Defect};
 use self::export::Export;
 pub use self::tools::check_tools;
 use self::tools::{PASSWORD_FILE, Tool};
@@ -29,7 +32,6 @@ pub(crate) use self::x509::Summary;
 
 /// The nicknames that corosync-qdevice uses.
 const CA_NICKNAME: &str = "QNet CA";
-const NODE_NICKNAME: &str = "Cluster Cert";
 
 /// The file in which corosync-qdevice-net-certutil keeps the certificate with its key.
 pub const PKCS12_FILE: &str = "qdevice-net-node.p12";
@@ -37,45 +39,6 @@ pub const PKCS12_FILE: &str = "qdevice-net-node.p12";
 /// The files that hold the certificates and the keys, in the current and the old format.
 const CERTIFICATE_FILES: [&str; 2] = ["cert9.db", "cert8.db"];
 const KEY_FILES: [&str; 2] = ["key4.db", "key3.db"];
-
-/// An error of an operation on the database.
-#[derive(Debug, thiserror::Error)]
-pub enum CertificateError {
-    #[error("{tool} is not installed; install the package libnss3-tools or nss-tools")]
-    ToolMissing { tool: &'static str },
-    #[error("{tool} failed on {}: {message}", db.display())]
-    Tool { tool: &'static str, db: PathBuf, message: String },
-    #[error("{} has no certificate database", db.display())]
-    NotInitialized { db: PathBuf },
-    #[error("{} has no trusted CA certificate", db.display())]
-    NoAuthority { db: PathBuf },
-    #[error("{} has no certificate '{NODE_NICKNAME}' with its key", db.display())]
-    NoIdentity { db: PathBuf },
-    #[error("{what} is not valid, because {defect}")]
-    Invalid { what: &'static str, defect: Defect },
-    #[error("{}: {error}", path.display())]
-    Io { path: PathBuf, error: io::Error },
-}
-
-/// The reason why a certificate or a key cannot be used.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Defect {
-    #[error("its PEM is incomplete or damaged")]
-    Pem,
-    #[error("it is truncated, damaged, or neither PEM nor DER")]
-    Length,
-    #[error("it does not have the expected structure")]
-    Structure,
-    #[error("no key belongs to the certificate")]
-    NoKey,
-    #[error("the certificate is no well-formed X.509 version 3")]
-    UnsupportedCertificate,
-    #[error(
-        "the key is none of RSA with 2048, 3072 or 4096 bits, ECDSA with P-256 or P-384, and \
-         Ed25519"
-    )]
-    UnsupportedKey,
-}
 
 fn at(path: &Path) -> impl Fn(io::Error) -> CertificateError {
     move |error| CertificateError::Io { path: path.to_owned(), error }

@@ -11,7 +11,8 @@ use cbc::cipher::{BlockModeDecrypt as _, KeyIvInit as _};
 use ring::pbkdf2;
 use yasna::{ASN1Error, ASN1ErrorKind, ASN1Result, BERMode, BERReader, BERReaderSeq, Tag};
 
-use super::{Defect, asn1};
+use super::asn1;
+use super::error::Defect;
 
 /// The password of the export. It protects nothing, but NSS versions encode an empty password in
 /// different ways.

@@ -4,7 +4,7 @@ use std::io;
 use std::path::Path;
 use std::process::{Command, Output, Stdio};
 
-use super::CertificateError;
+use super::error::CertificateError;
 
 /// The file with the password of the database. The password is usually empty.
 pub(super) const PASSWORD_FILE: &str = "pwdfile.txt";

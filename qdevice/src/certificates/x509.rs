@@ -3,7 +3,8 @@
 use model::WallTime;
 use yasna::{ASN1Error, ASN1ErrorKind, ASN1Result, BERMode, BERReader, Tag};
 
-use super::{Defect, asn1};
+use super::asn1;
+use super::error::Defect;
 
 const COMMON_NAME: &[u64] = &[2, 5, 4, 3];
 
