@@ -89,8 +89,8 @@ use libtest_mimic::{Arguments, Completion, Failed, Trial};
 use scenario::Scenario;
 
 /// The time after which a test is considered hung. `ROUND_TIME_MAX` is added for each
-/// crash-and-reboot round.
-const TEST_TIME_MAX: Duration = Duration::from_secs(420);
+/// crash-and-reboot round. The tools of NSS alone need minutes in one scenario on a slow machine.
+const TEST_TIME_MAX: Duration = Duration::from_secs(900);
 const ROUND_TIME_MAX: Duration = Duration::from_secs(20);
 
 /// The replacement of `TEST_TIME_MAX` for a scenario that makes some hundred screenshots, or injects
