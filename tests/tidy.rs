@@ -399,20 +399,25 @@ fn cores_do_no_io() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
-/// The folders of the node daemon that get facts and return effects, and never see `NodeCore`.
-const OWNERS_IN_NODE: &[&str] =
-    &["node/src/core/lockspaces", "node/src/core/remotes", "node/src/core/tickets"];
+/// The folders that get facts and return effects, each with the type and the module that route its
+/// events.
+const INNER_STATE_MACHINES: &[(&str, [&str; 2])] = &[
+    ("crmd/src/core/remotes", ["Controller", "controller::"]),
+    ("node/src/core/lockspaces", ["NodeCore", "node_core"]),
+    ("node/src/core/remotes", ["NodeCore", "node_core"]),
+    ("node/src/core/tickets", ["NodeCore", "node_core"]),
+];
 
 #[test]
-fn the_state_machines_in_the_node_daemon_do_not_name_node_core() {
+fn inner_state_machines_do_not_name_their_router() {
     let mut wrong = Vec::new();
-    for folder in OWNERS_IN_NODE {
+    for (folder, router) in INNER_STATE_MACHINES {
         let files = rust_files(&root().join(folder));
         assert!(files.len() > 3, "only {} files found in {folder}", files.len());
         for path in files.iter().filter(|path| !is_test_file(path)) {
             // `code_lines` would end at the declaration of a test module.
             for (number, line) in fs::read_to_string(path).unwrap().lines().enumerate() {
-                if line.contains("NodeCore") || line.contains("node_core") {
+                if router.iter().any(|name| line.contains(name)) {
                     wrong.push(format!("{}:{}", relative_path(path), number + 1));
                 }
             }

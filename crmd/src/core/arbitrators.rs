@@ -18,19 +18,7 @@ use super::status::{self, Presence, StatusChange};
 impl Controller {
     /// Returns `true` if corosync.conf makes `node` an arbitrator, and no resource may run there.
     pub fn is_arbitrator(&self, node: NodeId) -> bool {
-        let runs_nothing = |record: &NodeRecord| match record.state {
-            RecordState::Clean => record.left_running.is_empty(),
-            // A node that was fenced from its storage may return with its resources.
-            RecordState::Fenced => !self.nodes.view().has_boot(node, record.boot),
-            RecordState::Active | RecordState::Condemned => false,
-        };
-        self.nodes.lists_as_arbitrator(node)
-            && self
-                .records
-                .proposed(node)
-                .or_else(|| self.records.get(node))
-                .is_none_or(runs_nothing)
-            && !self.may_run_anything(node)
+        self.cluster().is_arbitrator(node)
     }
 
     /// Records that a member runs nothing, if it is an arbitrator or has become one by a reboot.
@@ -49,7 +37,7 @@ impl Controller {
                 && self.members.get(node).is_some_and(MemberState::has_joined)
                 && self.records.get(node).is_some_and(|record| record.boot != boot)
                 && self.records.proposed(node).is_none_or(|record| record.boot != boot)
-                && !self.may_run_anything(node)
+                && !self.cluster().may_run_anything(node)
         };
         if !self.is_arbitrator(node) && !has_rebooted() {
             return false;

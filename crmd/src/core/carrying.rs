@@ -7,15 +7,16 @@ use pengine::status::Status;
 
 use super::controller::Controller;
 use super::graph::{ActionId, ActionKind, GraphAction};
+use super::histories::newest;
 use super::in_flight::{OperationKey, executing_node};
 use super::interface::{Duty, Effect, Now};
 use super::journal::{CONTINUED, JournalEvent};
 use super::left_running::base_id;
 use super::limits::Load;
 use super::planning::describe;
+use super::remotes;
 use super::remotes::premature_stops;
 use super::runner::{ActionState, Progress, Runner, StartOutcome};
-use super::scheduler_input::newest;
 use super::state::{MemberState, Urgency};
 use super::task::Task;
 use super::transitions::{Terms, Transition};
@@ -50,16 +51,18 @@ impl Controller {
         load: &mut Load,
         out: &mut Vec<Effect>,
     ) {
-        let mut held = self.held_for_remotes(now, runner.graph());
-        held.extend(self.starts_held_for_guests(runner));
-        held.extend(self.held_for_replicas(runner.graph()));
+        let mut held = self.facts().held_for_remotes(now, runner.graph());
+        held.extend(self.facts().starts_held_for_guests(runner));
+        held.extend(self.facts().held_for_replicas(runner.graph()));
         held.extend(premature_stops(runner.graph(), &held));
-        held.extend(self.list_starts(now, runner, out));
-        held.extend(self.held_for_routers(runner.graph()));
-        held.extend(self.held_for_connection_probes(runner.graph()));
-        held.extend(self.held_for_guests(runner));
+        held.extend(
+            self.apply_remote_rule(now, out, |facts, requests| facts.list_starts(runner, requests)),
+        );
+        held.extend(self.facts().held_for_routers(runner.graph()));
+        held.extend(self.facts().held_for_connection_probes(runner.graph()));
+        held.extend(self.facts().held_for_guests(runner));
         held.extend(self.held_for_unfencings(runner));
-        let final_stops = self.final_stops(runner.graph());
+        let final_stops = self.facts().final_stops(runner.graph());
         let is_held = |this: &mut Self, action: &GraphAction, out: &mut Vec<Effect>| {
             let closes = final_stops.iter().find(|(stop, _)| *stop == action.id);
             held.contains(&action.id)
@@ -134,8 +137,8 @@ impl Controller {
         }
         if failed == 0 && runner.aborted().is_none() && self.is_idle() {
             self.members.note_probed(&self.members.with_new_executor());
-            self.note_probed_remotes();
-            self.update_inventories(now, out);
+            self.remotes.note_completed_plan(&self.members);
+            self.notify_remotes(now, remotes::Event::UpdateInventories, out);
         }
         // The scheduler resolves a cycle only in a plan without a fencing.
         let fences_member = |action: &GraphAction| {
@@ -182,7 +185,7 @@ impl Controller {
     ) -> StartOutcome {
         match (action.kind, &action.task) {
             (ActionKind::Pseudo, _) => {
-                self.apply_pseudo_action(now, action, out);
+                self.notify_remotes(now, remotes::Event::PseudoAction(action), out);
                 StartOutcome::Done
             }
             (ActionKind::Resource, _) if self.is_joining(action) => StartOutcome::NotYet,
@@ -244,7 +247,7 @@ impl Controller {
         // `no-quorum-policy=ignore` applies. A start must first be recorded in the replicated log,
         // which only the DC can write.
         let starts = !key.is_cancellation && key.operation.may_activate();
-        let unrecorded = self.ignores_missing_quorum();
+        let unrecorded = self.cluster().ignores_missing_quorum();
         if self.duty() == Duty::Coordinator && starts && !unrecorded {
             return StartOutcome::Failed;
         }
@@ -263,12 +266,16 @@ impl Controller {
             monitor.action = Some(terms.refer_to(action));
             return StartOutcome::InFlight;
         }
-        let is_endangered = |node: NodeId| self.could_be_active_on(node, base_id(&resource.id));
+        let is_endangered =
+            |node: NodeId| self.facts().could_be_active_on(node, base_id(&resource.id));
         if starts && resource.class != "stonith" && self.unknown_members().any(is_endangered) {
             return StartOutcome::NotYet;
         }
         // A new connection displaces that of the other partition, which would then fence the remote node.
-        if starts && self.remotes.id(base_id(&resource.id)).is_some() && self.has_unfenced_rival() {
+        if starts
+            && self.remotes.id(base_id(&resource.id)).is_some()
+            && self.cluster().has_unfenced_rival()
+        {
             return StartOutcome::NotYet;
         }
         // If fencing is disabled, delay starts for a while as long as some nodes have not joined.
@@ -303,14 +310,16 @@ impl Controller {
         // The first half of a migration already activates the resource on its target.
         let target = action.migration().filter(|_| key.is(&AgentAction::MigrateTo) && !unrecorded);
         if target
-            .and_then(|(_, name)| self.member_named(name).or_else(|| self.remotes.id(name)))
-            .is_some_and(|node| !self.may_start(node))
+            .and_then(|(_, name)| {
+                self.cluster().member_named(name).or_else(|| self.remotes.id(name))
+            })
+            .is_some_and(|node| !self.cluster().may_start(node))
         {
             return StartOutcome::NotYet;
         }
         // A start is held until the replicated log records that the node may run resources. Without
         // quorum and with `no-quorum-policy=ignore`, the log cannot be written.
-        let is_held = starts && !unrecorded && !self.may_start(key.node);
+        let is_held = starts && !unrecorded && !self.cluster().may_start(key.node);
         self.request(now, terms, action, key, is_held, out);
         StartOutcome::InFlight
     }
@@ -319,7 +328,7 @@ impl Controller {
     /// action whose work an earlier transition has just done.
     fn is_needless(&self, terms: &Terms, action: &GraphAction, key: &OperationKey) -> bool {
         let follows = |done: &AgentAction| {
-            let history = self.resource_history(key.node, &key.resource);
+            let history = self.cluster().resource_history(key.node, &key.resource);
             history.and_then(|all| newest(all, |_| true)).is_some_and(|last| {
                 last.get("operation") == Some(done.name()) && last.get("rc-code") == Some("0")
             })
@@ -331,28 +340,6 @@ impl Controller {
     /// Returns `true` if a non-recurring operation is in flight for the resource on the node.
     pub(super) fn is_busy(&self, node: NodeId, resource: &ResourceId) -> bool {
         self.in_flight.of(node, resource).any(|(key, _)| key.runs_once())
-    }
-
-    /// Returns `true` if this partition still has to fence an absent node that may be serving, because
-    /// quorum is ignored or a storage device ends no boot.
-    pub(super) fn has_unfenced_rival(&self) -> bool {
-        let is_unfenced = |node: &NodeId| {
-            let is_lost = self
-                .section
-                .state_of(*node)
-                .is_some_and(|one| one.get("expected") == Some("member"));
-            !self.nodes.view().members.contains_key(node)
-                && (is_lost
-                    || self.doubts.unproven().contains(node)
-                    || self.fencings.is_awaited(*node))
-        };
-        let is_doubted = |node: &NodeId| {
-            self.doubts.unproven().contains(node) && !self.nodes.view().members.contains_key(node)
-        };
-        let options = self.config.options();
-        options.fencing
-            && ((self.ignores_missing_quorum() && self.nodes.nodelist().keys().any(is_unfenced))
-                || (options.unfencing && self.nodes.nodelist().keys().any(is_doubted)))
     }
 }
 

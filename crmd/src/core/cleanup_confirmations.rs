@@ -41,7 +41,10 @@ impl Controller {
     /// Returns `true` if a node's history has a failure of a resource, or may bring one.
     fn may_keep_failure(&self, node: NodeId, resource: &ResourceId) -> bool {
         self.members.get(node).is_some_and(MemberState::awaits_history)
-            || self.last_failure(node, resource).is_some_and(|entry| !is_good_probe(entry))
+            || self
+                .cluster()
+                .last_failure(node, resource)
+                .is_some_and(|entry| !is_good_probe(entry))
     }
 
     fn request_confirmation(&mut self, request: u64, node: NodeId, out: &mut Vec<Effect>) {

@@ -7,16 +7,18 @@ use model::{AgentAction, ExecutorCommand, NodeId, ResourceId};
 
 use super::controller::Controller;
 use super::graph::GraphAction;
+use super::histories::is_active;
 use super::interface::{Cleanup, Effect, Now};
 use super::journal::base_id;
+use super::remotes::Remote;
 use super::runner::StartOutcome;
-use super::scheduler_input::is_active;
 use super::shutdown_locks::is_locked;
-use super::state::{Remote, Urgency};
+use super::state::Urgency;
 use super::status::{self, StatusChange};
 use super::transitions::Busy;
 
-use super::failures::{is_good_probe, last_failure_in, resource_on_node};
+use super::failures::{is_good_probe, resource_on_node};
+use super::histories::last_failure_in;
 
 impl Controller {
     /// Clears failures and history at a user's request. The affected resources are probed again.
@@ -39,14 +41,18 @@ impl Controller {
             self.clear_counts(node, &resource, cleanup.operation.as_ref(), out);
             if self.carries_remote_node(node, &resource) {
                 // Without this history, the scheduler would fence the remote node as lost.
-                if self.last_failure(node, &resource).is_some_and(|entry| !is_good_probe(entry)) {
+                if self
+                    .cluster()
+                    .last_failure(node, &resource)
+                    .is_some_and(|entry| !is_good_probe(entry))
+                {
                     self.forget_last_failure(node, &resource, out);
                 }
                 self.journal_cleared(now, node, resource.clone(), by, out);
             } else if self.would_hide(&busy, node, &resource)
                 || (self.members.is_responsive(node)
                     && self.has_running_migration(now, &resource)
-                    && !self.is_migrating(node, &resource))
+                    && !self.cluster().is_migrating(node, &resource))
             {
                 if failed {
                     self.forget_last_failure(node, &resource, out);
@@ -55,7 +61,7 @@ impl Controller {
                 if !self.config.relations().set_of(base_id(resource.as_str())).is_empty() {
                     self.postponed_cleanups.postpone(node, resource.clone(), by);
                 }
-            } else if !self.hides_resources(node) {
+            } else if !self.facts().hides_resources(node) {
                 self.forget_history(now, node, &resource, by, out);
             }
             cleared.insert((node, resource));
@@ -190,14 +196,15 @@ impl Controller {
         }
         // The resource of a surplus replica is an orphan with the same ID as those in the others.
         let runs_in_guest =
-            self.is_guest(node) && is_active(self.status(), node, resource.as_str());
-        let history = self.resource_history(node, &resource).zip(action.resource.as_ref());
+            self.facts().is_guest(node) && is_active(self.status(), node, resource.as_str());
+        let history =
+            self.cluster().resource_history(node, &resource).zip(action.resource.as_ref());
         let has_new_agent = history.is_some_and(|(old, new)| {
             ["class", "provider", "type"].map(|name| old.get(name))
                 != [Some(new.class.as_str()), new.provider.as_deref(), Some(new.kind.as_str())]
         });
         let is_deleted = !runs_in_guest
-            && !self.is_last_trace(&resource)
+            && !self.facts().is_last_trace(&resource)
             && self.forget_history(now, node, &resource, "plan", out);
         if is_deleted && has_new_agent {
             // The new agent may find the resource active, so the start is left to a plan with probes.
@@ -222,7 +229,7 @@ impl Controller {
         by: &'static str,
         out: &mut Vec<Effect>,
     ) -> bool {
-        let has_lock = self.resource_history(node, resource).is_some_and(is_locked);
+        let has_lock = self.cluster().resource_history(node, resource).is_some_and(is_locked);
         if self.shows_left_running(node) && !has_lock {
             return false; // no probe can follow while the node is away
         }
@@ -234,7 +241,8 @@ impl Controller {
             self.postponed_cleanups.postpone(node, resource.clone(), by);
             return false;
         }
-        self.keep_cleared_history(node, resource);
+        let (remotes, cluster) = self.remotes_and_cluster();
+        remotes.keep_cleared_history(cluster, node, resource);
         self.abandon_migration(node, resource);
         let target = self.migration_target(node, resource);
         self.emit(StatusChange::ForgetResource { node, resource: resource.clone() }, out);

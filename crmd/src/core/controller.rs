@@ -11,18 +11,20 @@ use cib::Element;
 use model::{Authority, ExecutorCommand, ExecutorReport, Member, Monotonic, NodeId, NodeName};
 
 use super::attributes::{Changed, SetAttribute};
+use super::cluster::Cluster;
+use super::cluster::Treatment;
 use super::entry::{NodeRecord, RecordState};
 use super::in_flight::Operations;
 use super::interface::{Duty, Effect, Event, Identity, Now, RequiredEntry};
 use super::journal::{CONFIGURATION_CHANGED, JournalEntry, JournalEvent};
+use super::remotes::{self, Facts, Remotes};
 use super::state::{
     CleanupRequests, Configuration, Doubts, Fencings, LockHolders, Mandate, Members, Migrations,
-    NodeAttributes, Nodes, Planning, PostponedCleanups, Quarantines, Records, Remotes, Reunion,
-    SHUTDOWN, StatusSection, Tickets, Urgency, Watchdogs,
+    NodeAttributes, Nodes, Planning, PostponedCleanups, Quarantines, Records, Reunion, SHUTDOWN,
+    StatusSection, Tickets, Urgency, Watchdogs,
 };
 use super::status::{StatusChange, StatusUpdate};
 use super::transitions::Transitions;
-use super::unresponsive::Treatment;
 use super::waiting::{self, Waiting};
 
 /// The state machine that joins nodes, requests scheduler runs and executes the resulting
@@ -51,6 +53,30 @@ pub struct Controller {
     pub(super) fencings: Fencings,
     pub(super) quarantines: Quarantines,
     pub(super) reunion: Reunion,
+}
+
+/// Builds a [`Cluster`]. Unlike a method, a macro leaves the remote nodes free to be borrowed mutably.
+macro_rules! cluster {
+    ($controller:ident) => {
+        Cluster {
+            identity: &$controller.identity,
+            mandate: &$controller.mandate,
+            nodes: &$controller.nodes,
+            watchdogs: &$controller.watchdogs,
+            lock_holders: &$controller.lock_holders,
+            doubts: &$controller.doubts,
+            config: &$controller.config,
+            records: &$controller.records,
+            tickets: &$controller.tickets,
+            attributes: &$controller.attributes,
+            section: &$controller.section,
+            members: &$controller.members,
+            planning: &$controller.planning,
+            transitions: &$controller.transitions,
+            in_flight: &$controller.in_flight,
+            fencings: &$controller.fencings,
+        }
+    };
 }
 
 impl Controller {
@@ -82,6 +108,20 @@ impl Controller {
         }
     }
 
+    pub(super) fn cluster(&self) -> Cluster<'_> {
+        cluster!(self)
+    }
+
+    /// Returns the state that the remote nodes' queries need.
+    pub(super) fn facts(&self) -> Facts<'_> {
+        Facts::new(cluster!(self), &self.remotes)
+    }
+
+    /// Returns the state machine of the remote nodes, and the state that its transitions read.
+    pub(super) fn remotes_and_cluster(&mut self) -> (&mut Remotes, Cluster<'_>) {
+        (&mut self.remotes, cluster!(self))
+    }
+
     /// Processes one event and appends the resulting effects to `out`.
     pub fn handle(&mut self, now: Now, event: Event, out: &mut Vec<Effect>) {
         let changes_remotes =
@@ -92,12 +132,16 @@ impl Controller {
         match event {
             Event::RemoteLinks { router, links } => self.remotes.note_links(router, links),
             Event::Surveyed { node, reached, missed } => {
-                self.surveyed(now, node, reached, &missed, out);
+                let survey = remotes::Survey { node, reached, missed };
+                self.notify_remotes(now, remotes::Event::Surveyed(survey), out);
             }
             Event::Nodelist(nodelist) => self.nodes.set_nodelist(nodelist),
             // Wait for the node list that belongs to these arbitrators.
             Event::Arbitrators(nodes) => return self.nodes.set_arbitrators(nodes),
-            Event::View(view) => self.cluster_view_changed(now, view, out),
+            Event::View(view) => {
+                self.nodes.set_cluster_view(view);
+                self.notify_remotes(now, remotes::Event::NewMembers, out);
+            }
             Event::Config(config) => self.config_changed(now, config),
             Event::Tickets(tickets) => self.tickets_changed(now, tickets),
             Event::NodeRecords(records) => self.records_changed(now, records, out),
@@ -118,7 +162,7 @@ impl Controller {
             Event::Executor { node, report } => self.handle_executor_report(now, node, report, out),
             Event::Reconnected { node } => {
                 self.reconnected(now, node, out);
-                self.router_reconnected(now, node, out);
+                self.notify_remotes(now, remotes::Event::RouterReconnected(node), out);
             }
             Event::ServedAlone { node } => self.served_alone(node),
             Event::Unresponsive { node, fault } => self.unresponsive(now, node, fault, out),
@@ -156,11 +200,11 @@ impl Controller {
             Event::Tick => self.ask_again_for_status(now, out),
         }
         if changes_remotes {
-            self.update_remotes(now, out);
-            self.update_inventories(now, out);
+            self.notify_remotes(now, remotes::Event::Changed, out);
+            self.notify_remotes(now, remotes::Event::UpdateInventories, out);
         }
         if !is_result && self.decides() {
-            self.watch_remotes(now, out);
+            self.notify_remotes(now, remotes::Event::Watch, out);
         }
         self.proceed(now, out);
         self.advance_cleanup_requests(now, out);
@@ -213,7 +257,7 @@ impl Controller {
 
     /// Returns the `<status>` element, which is replicated to all members.
     pub fn status(&self) -> &Arc<Element> {
-        self.section.element()
+        self.cluster().status()
     }
 
     /// Returns the whole status section as an update, for a member that has joined or missed an
@@ -229,17 +273,13 @@ impl Controller {
 
     /// Returns this node's current role.
     pub fn duty(&self) -> Duty {
-        self.mandate.duty()
+        self.cluster().duty()
     }
 
     /// Returns `true` if no scheduler run, transition, operation or fencing is in progress or
     /// pending, and no watchdog is about to allow resources to start.
     pub fn is_idle(&self) -> bool {
-        self.transitions.is_idle()
-            && (!self.watchdogs.expects_own() || self.has_watchdog_property())
-            && self.in_flight.is_empty()
-            && self.fencings.is_idle()
-            && self.planning.is_idle()
+        self.cluster().is_idle()
     }
 
     /// Returns the conditions that the cluster is waiting for, and current problems. A node that
@@ -281,24 +321,24 @@ impl Controller {
         for (node, member) in self.members.all() {
             if member.is_silent() {
                 let name = self.name(node);
-                list.push(match (self.treatment(node, member), member.fault()) {
+                list.push(match (self.cluster().treatment(node, member), member.fault()) {
                     (Treatment::Ignore, _) => Waiting::NotJoined { node: name },
                     (_, Some(fault)) => Waiting::Unresponsive { node: name, fault },
                     (_, None) => Waiting::Silent { node: name },
                 });
-            } else if self.is_quarantined(node) && self.lock_holders.contains(node) {
+            } else if self.cluster().is_quarantined(node) && self.lock_holders.contains(node) {
                 list.push(Waiting::StillHere { node: self.name(node) });
-            } else if self.is_quarantined(node) {
+            } else if self.cluster().is_quarantined(node) {
                 list.push(Waiting::Quarantine {
                     node: self.name(node),
                     is_doubt: self.may_have_storage(node),
                 });
             } else if self.duty() == Duty::Dc
-                && !self.is_being_fenced(node)
+                && !self.cluster().is_being_fenced(node)
                 && !self.members.is_leaving(node)
                 && !member.is_dismissed()
                 && !self.is_arbitrator(node)
-                && !self.may_start(node)
+                && !self.cluster().may_start(node)
             {
                 let record = self.records.get(node);
                 let is_off = record.is_some_and(|record| {
@@ -321,7 +361,7 @@ impl Controller {
         // attention and some displays show only one entry.
         let leaving = stuck.into_iter().chain(others);
         list.extend(leaving.map(|(node, stuck)| Waiting::Leaving { node, stuck }));
-        list.extend(self.remote_waits(now));
+        list.extend(self.facts().remote_waits(now));
         list.extend(self.awaited_fencings(now));
         list.extend(self.long_operations(now));
         list
@@ -340,18 +380,8 @@ impl Controller {
         self.attributes.names(node).filter_map(resource).collect()
     }
 
-    /// Returns `true` if this node controls its partition, as DC or in place of one, and the quorum
-    /// state allows it to act.
     pub(super) fn decides(&self) -> bool {
-        self.mandate.allows(self.nodes.view().quorate)
-    }
-
-    /// Returns `true` if this node controls a partition without quorum under
-    /// `no-quorum-policy=ignore`. Such a partition starts resources without first recording that in
-    /// the replicated log.
-    pub(super) fn ignores_missing_quorum(&self) -> bool {
-        let ignores = self.config.options().ignores_quorum();
-        self.duty() == Duty::Coordinator && !self.nodes.view().quorate && ignores
+        self.cluster().decides()
     }
 
     /// Applies a change to the status section and broadcasts it.
@@ -372,7 +402,7 @@ impl Controller {
             out.push(Effect::WantSnapshot);
         }
         if self.remotes.forget_fenced_links() {
-            self.update_remotes(now, out);
+            self.notify_remotes(now, remotes::Event::Changed, out);
         }
     }
 
@@ -421,21 +451,11 @@ impl Controller {
 
     /// Returns the IDs and names of the cluster nodes in the status section.
     pub fn status_nodes(&self) -> impl Iterator<Item = (NodeId, &str)> {
-        let states = self.status().children().filter(|state| state.get("remote_node").is_none());
-        states.filter_map(|state| Some((NodeId(state.id()?.parse().ok()?), state.get("uname")?)))
+        self.cluster().status_nodes()
     }
 
-    /// Returns a node's name from the membership view, `corosync.conf`, the configuration or the
-    /// status section, in that order. Falls back to the node ID.
     pub(super) fn name(&self, node: NodeId) -> NodeName {
-        let member = self.nodes.view().members.get(&node).map(|member| &member.name);
-        member
-            .or_else(|| self.nodes.nodelist().get(&node))
-            .or_else(|| self.remote_name(node))
-            .or_else(|| self.config.options().nodes.get(&node))
-            .cloned()
-            .or_else(|| self.seen_nodes().find(|seen| seen.0 == node).map(|(_, name)| name.into()))
-            .unwrap_or_else(|| node.to_string().into())
+        self.facts().name(node)
     }
 
     /// Sets a transient attribute in the status section immediately, and forwards it to the
@@ -506,11 +526,6 @@ impl Controller {
         }
     }
 
-    pub(super) fn has_watchdog_property(&self) -> bool {
-        let property = self.config.options().properties.get("have-watchdog");
-        property.is_some_and(|value| model::is_true(value))
-    }
-
     /// Asks for missing cluster properties and node entries to be added to the CIB. The request is
     /// made once per configuration and retried after a delay.
     fn request_config_updates(&mut self, now: Now, out: &mut Vec<Effect>) {
@@ -520,7 +535,7 @@ impl Controller {
         let options = self.config.options();
         // An arbitrator needs no watchdog, so it judges by those of the other nodes.
         let has_watchdog = match self.is_arbitrator(self.identity.me) {
-            true => self.watchdogs.has_reports() || self.has_watchdog_property(),
+            true => self.watchdogs.has_reports() || self.cluster().has_watchdog_property(),
             false => self.watchdogs.reported_by(self.identity.me).is_some(),
         };
         let have_watchdog = match (has_watchdog, self.watchdogs.expects_own()) {
@@ -588,15 +603,6 @@ impl Controller {
 
     fn repeat_proposals(&mut self, now: Now, out: &mut Vec<Effect>) {
         out.extend(self.records.take_due(now.monotonic).into_iter().map(Effect::Record));
-    }
-
-    /// Returns `true` if resources may be started or promoted on a node. The replicated log must
-    /// list its current boot as active, with no change of that state pending and no fencing in
-    /// progress.
-    pub(super) fn may_start(&self, node: NodeId) -> bool {
-        let member = self.nodes.view().members.get(&node);
-        member.is_some_and(|member| self.records.may_start(node, member.boot))
-            && !self.is_being_fenced(node)
     }
 }
 

@@ -2,64 +2,31 @@
 
 use cib::Element;
 use model::{
-    AgentAction, AgentSpec, BootId, ExecStatus, ExecutorCommand, NodeId, OcfCode, OpRecord,
-    OperationName, ResourceId,
+    AgentAction, BootId, ExecutorCommand, NodeId, OcfCode, OpRecord, OperationName, ResourceId,
 };
 
 use super::controller::Controller;
 use super::graph::GraphAction;
+use super::histories::is_active;
 use super::history;
 use super::in_flight::executing_node;
 use super::interface::{Effect, Now};
 use super::journal::JournalEvent;
 use super::remotes::FailureWeight;
 use super::runner::StartOutcome;
-use super::scheduler_input::is_active;
 use super::shutdown_locks::is_locked;
 use super::state::Urgency;
-use super::status::{self, StatusChange};
+use super::status::StatusChange;
 
 /// The maximum time between two failures of an operation for them to count as a repeated failure,
 /// in seconds.
 const REPEATED_FAILURE_SECS: i64 = 2;
 
 impl Controller {
-    /// Returns a resource's history on a node.
-    pub(super) fn resource_history(&self, node: NodeId, resource: &ResourceId) -> Option<&Element> {
-        status::history_of(self.section.state_of(node)?, resource.as_str())
-    }
-
-    /// Returns a call ID higher than any in the resource's history on the node, for a result that
-    /// the controller generates.
-    pub(super) fn next_call_id(&self, node: NodeId, resource: &ResourceId) -> i64 {
-        let entries = self.resource_history(node, resource).into_iter().flat_map(Element::children);
-        let calls = entries.filter_map(|entry| entry.get("call-id")?.parse::<i64>().ok());
-        calls.fold(0, i64::max) + 1
-    }
-
-    /// Makes a failure that the controller generates the newest entry of its history.
-    ///
-    /// The next call ID may be that of the stop, which could then pass for the older entry. With
-    /// equal call IDs, the scheduler compares the times.
-    pub(super) fn date_after_history(&self, node: NodeId, record: &mut OpRecord) {
-        let history = self.resource_history(node, &record.resource);
-        let highest = |name: &str| {
-            let entries = history.into_iter().flat_map(Element::children);
-            entries.filter_map(|entry| entry.get(name)?.parse::<i64>().ok()).max().unwrap_or(0)
-        };
-        let after = model::WallTime::from_secs(highest("last-rc-change").saturating_add(1));
-        record.call_id = highest("call-id");
-        record.last_rc_change = record.last_rc_change.max(after);
-    }
-
-    pub(super) fn last_failure(&self, node: NodeId, resource: &ResourceId) -> Option<&Element> {
-        last_failure_in(self.resource_history(node, resource)?)
-    }
-
     /// Returns `true` if this exact failure is in the status section and has therefore been
     /// counted.
     pub(super) fn was_counted(&self, node: NodeId, record: &OpRecord) -> bool {
-        self.last_failure(node, &record.resource).is_some_and(|entry| {
+        self.cluster().last_failure(node, &record.resource).is_some_and(|entry| {
             entry.get("transition-magic") == Some(&record.transition_magic())
                 && entry.get("call-id") == Some(&record.call_id.to_string())
                 && entry.get("last-rc-change") == Some(&record.last_rc_change.secs().to_string())
@@ -76,7 +43,7 @@ impl Controller {
 
     /// Returns `true` if the resource's last recorded failure belongs to this recurring operation.
     pub(super) fn had_failed(&self, node: NodeId, record: &OpRecord) -> bool {
-        self.last_failure(node, &record.resource).is_some_and(|entry| {
+        self.cluster().last_failure(node, &record.resource).is_some_and(|entry| {
             entry.get("transition-key") == Some(&record.transition_key)
                 && entry.get("call-id") == Some(&record.call_id.to_string())
         })
@@ -113,7 +80,10 @@ impl Controller {
         if !history::counts_as_failure(record) {
             return;
         }
-        let fatal = match self.classify_connection_failure(now, node, record, out) {
+        let weight = self.ask_remotes(now, out, |remotes, cluster, requests| {
+            remotes.classify_connection_failure(now, cluster, node, record, requests)
+        });
+        let fatal = match weight {
             FailureWeight::Forgotten => return,
             FailureWeight::Ordinary => self.is_fatal(record),
             FailureWeight::Fatal => true,
@@ -157,7 +127,7 @@ impl Controller {
         out: &mut Vec<Effect>,
     ) -> StartOutcome {
         let Some((node, resource)) = resource_on_node(action) else { return StartOutcome::Failed };
-        if self.is_last_trace(&resource) {
+        if self.facts().is_last_trace(&resource) {
             return StartOutcome::Done;
         }
         self.clear_counts(node, &resource, None, out);
@@ -176,7 +146,7 @@ impl Controller {
         resource: &ResourceId,
         out: &mut Vec<Effect>,
     ) {
-        let Some(entry) = self.last_failure(node, resource) else { return };
+        let Some(entry) = self.cluster().last_failure(node, resource) else { return };
         let interval = entry.get("interval").and_then(|n| n.parse().ok()).unwrap_or(0);
         let action = entry.get("operation").unwrap_or_default();
         let operation = OperationName::new(action, interval);
@@ -193,17 +163,6 @@ impl Controller {
         }
     }
 
-    /// Returns `true` if `node` is the source or the target of a resource's unfinished live
-    /// migration.
-    pub(super) fn is_migrating(&self, node: NodeId, resource: &ResourceId) -> bool {
-        let history = self.resource_history(node, resource);
-        history.into_iter().flat_map(Element::children).any(|entry| match entry.get("operation") {
-            Some("migrate_to" | "migrate_from") if entry.get("op-status") == Some("-1") => true,
-            Some("migrate_to") => entry.get("rc-code") == Some("0"),
-            _ => false,
-        })
-    }
-
     /// Returns `true` if a resource is active or migrating on `node` as the connection or the
     /// container of a connected remote node, or as the container of a surplus replica.
     pub(super) fn carries_remote_node(&self, node: NodeId, resource: &ResourceId) -> bool {
@@ -212,9 +171,9 @@ impl Controller {
                 && (remote.name().as_str() == resource.as_str()
                     || remote.container() == Some(resource))
         });
-        (is_carried || self.contains_surplus_replica(resource))
+        (is_carried || self.facts().contains_surplus_replica(resource))
             && (is_active(self.status(), node, resource.as_str())
-                || self.is_migrating(node, resource))
+                || self.cluster().is_migrating(node, resource))
     }
 
     pub(super) fn clear_counts(
@@ -236,12 +195,15 @@ impl Controller {
         for name in names {
             self.set_attribute(node, &name, None, out);
         }
-        self.unmark_unreached(node, resource, out);
+        if let Some(mark) = self.facts().outdated_mark(node, resource) {
+            self.set_attribute(node, &mark, None, out);
+        }
     }
 
     /// Releases the shutdown locks of a node whose shutdown has ended with a fencing.
     pub(super) fn release_shutdown_locks(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
-        let locked = self.histories_on(node).filter(|one| is_locked(one)).filter_map(Element::id);
+        let locked =
+            self.cluster().histories_on(node).filter(|one| is_locked(one)).filter_map(Element::id);
         for resource in locked.map(ResourceId::from).collect::<Vec<_>>() {
             self.emit(StatusChange::ForgetResource { node, resource }, out);
             self.want_plan(now, Urgency::Now, format!("{} is confirmed off", self.name(node)));
@@ -276,52 +238,9 @@ impl Controller {
         if !self.decides() {
             return;
         }
-        if let Some(record) = self.reported_failure(now, node, resource) {
+        if let Some(record) = self.cluster().reported_failure(now, node, resource) {
             self.operation_ended(now, node, &record, out);
         }
-    }
-
-    /// Builds the record of a failure that no operation has found. Returns `None` if the resource
-    /// has no history on the node.
-    pub(super) fn reported_failure(
-        &self,
-        now: Now,
-        node: NodeId,
-        resource: &ResourceId,
-    ) -> Option<OpRecord> {
-        let history = self.resource_history(node, resource)?;
-        let text = |name: &str| history.get(name).unwrap_or_default().to_owned();
-        // Reuse the existing digest, or the scheduler would assume that the resource's definition
-        // has changed.
-        let op_digest = history.children().find_map(|entry| entry.get("op-digest"));
-        let op_digest = op_digest.unwrap_or_default().to_owned();
-        Some(OpRecord {
-            resource: resource.clone(),
-            agent: AgentSpec {
-                class: text("class"),
-                provider: history.get("provider").map(str::to_owned),
-                kind: text("type"),
-            },
-            action: AgentAction::ReportedFailure,
-            interval_ms: 0,
-            call_id: self.next_call_id(node, resource),
-            rc: OcfCode::UnknownError.code(),
-            status: ExecStatus::Done,
-            exit_reason: "Simulated failure".to_owned(),
-            transition_key: format!(
-                "0:{}:0:{}",
-                self.planning.last_transition(),
-                self.identity.uuid
-            ),
-            last_rc_change: now.wall,
-            exec_time_ms: 0,
-            queue_time_ms: 0,
-            op_digest,
-            restart: None,
-            secure: None,
-            origin: "controld_fail_resource".to_owned(),
-            request: Default::default(),
-        })
     }
 }
 
@@ -329,12 +248,6 @@ impl Controller {
 pub(super) fn resource_on_node(action: &GraphAction) -> Option<(NodeId, ResourceId)> {
     let resource = ResourceId::from(action.resource.as_ref()?.id.as_str());
     Some((executing_node(action)?, resource))
-}
-
-/// Returns the entry of a resource's last failure.
-pub(super) fn last_failure_in(history: &Element) -> Option<&Element> {
-    let id = format!("{}_last_failure_0", history.id().unwrap_or_default());
-    history.children().find(|entry| entry.id() == Some(&id))
 }
 
 /// Returns `true` for a probe that found its resource active. Such a probe is stored as a failure,

@@ -14,6 +14,7 @@ use super::graph::{ActionId, ActionKind, ActionRef, GraphAction, TransitionGraph
 use super::in_flight::executing_node;
 use super::interface::{Duty, Effect, Now};
 use super::journal::JournalEvent;
+use super::remotes;
 use super::runner::{Runner, StartOutcome};
 use super::state::{MemberState, PendingFencing, TERMINATE, Urgency};
 use super::status::{Presence, StatusChange};
@@ -56,7 +57,9 @@ impl Controller {
         let Some(node) = executing_node(action) else { return StartOutcome::Failed };
         let verb = action.meta("stonith_action").unwrap_or("reboot").to_owned();
         if verb != "on"
-            && let Some(outcome) = self.skip_remote_fencing(now, node, out)
+            && let Some(outcome) = self.apply_remote_rule(now, out, |facts, requests| {
+                facts.skip_remote_fencing(node, requests)
+            })
         {
             return outcome;
         }
@@ -171,7 +174,7 @@ impl Controller {
         let member = self.members.get(node).filter(|_| Safeguard::UnfenceAfterStop.is_enabled())?;
         if member.is_joining() {
             Some(StartOutcome::NotYet)
-        } else if self.is_quarantined(node) {
+        } else if self.cluster().is_quarantined(node) {
             // The node has returned from fencing without a reboot and may still run resources.
             // Report the unfencing as done without running it, so that the probes ordered after it
             // can run.
@@ -208,7 +211,7 @@ impl Controller {
         let surrenders = self.doubts.unproven().contains(&node)
             && self.attributes.get(node, TERMINATE).is_some();
         let has_served = self.members.get(node).is_some_and(|one| one.has_joined())
-            && self.may_run_anything(node);
+            && self.cluster().may_run_anything(node);
         !surrenders
             && !has_served
             && self.records.get(node).is_some_and(|record| record.boot != member.boot)
@@ -219,8 +222,7 @@ impl Controller {
     /// A boot that the replicated log does not list counts too, because a node of a two-node
     /// cluster may have run resources on its own.
     pub fn boot_to_fence(&self, node: NodeId) -> BootId {
-        // Nothing was ever started on a node that was never seen, so any boot ID works.
-        self.records.latest_boot(node).unwrap_or(BootId(0))
+        self.cluster().boot_to_fence(node)
     }
 
     /// Handles a successful fencing. `asked` is the boot ID that the fencing targeted, or `None` if
@@ -278,7 +280,7 @@ impl Controller {
         let node = member.id;
         let is_held = |earlier: &&NodeRecord| {
             let is_empty = match self.members.get(node).is_some_and(MemberState::has_joined) {
-                true => !self.has_active_history(node),
+                true => !self.cluster().has_active_history(node),
                 false => {
                     self.records.was_recorded_before(earlier, member.boot)
                         && !self.doubts.unproven().contains(&node)
@@ -338,13 +340,13 @@ impl Controller {
         let is_here = self.nodes.view().members.contains_key(&node);
         if !is_here && !self.config.options().unfencing {
             // A device that only cuts off storage leaves the guests running.
-            self.end_guests_of(now, node, out);
+            self.notify_remotes(now, remotes::Event::HostFenced(node), out);
         }
         self.fail_migrations_from(now, node, out);
         if self.remotes.contains(node)
             && (!is_here || self.nodes.view().has_boot(node, record.boot))
         {
-            self.mark_remote_off(now, node, out);
+            self.notify_remotes(now, remotes::Event::Off(node), out);
         } else if !is_here {
             self.mark_down(node, out);
         }
@@ -365,7 +367,7 @@ impl Controller {
         let former = self.doubts.replace_unproven(nodes);
         for node in &former - self.doubts.unproven() {
             if self.fencings.is_awaited(node)
-                && self.is_empty(node)
+                && self.facts().is_empty(node)
                 && !self.nodes.view().members.contains_key(&node)
             {
                 self.emit(
@@ -469,7 +471,7 @@ impl Controller {
                 out,
             );
         }
-        self.search_again(node);
+        self.remotes.retry_if_untried(node);
         let attempts = self.config.options().fencing_attempts;
         self.fencings.fail(now.monotonic, node, !ends_boot, reason, attempts);
         self.fail_action(under_way.and_then(|under_way| under_way.action));
@@ -511,7 +513,7 @@ impl Controller {
         awaited
             .map(|(node, mut progress)| {
                 progress.delays_all =
-                    self.unknown_contents(node).filter(|_| !progress.is_unfencing);
+                    self.facts().unknown_contents(node).filter(|_| !progress.is_unfencing);
                 Waiting::Fencing { node: self.name(node), progress }
             })
             .collect()

@@ -106,8 +106,8 @@ impl Controller {
         };
         let is_unprobed = |LeftRunning { resource, .. }: &&LeftRunning| {
             self.shows_left_running(node)
-                || self.contains_surplus_replica(resource)
-                || (self.resource_history(node, resource).is_none()
+                || self.facts().contains_surplus_replica(resource)
+                || (self.cluster().resource_history(node, resource).is_none()
                     && is_configured(resource.as_str()))
         };
         record.into_iter().flat_map(|r| &r.left_running).filter(is_unprobed).cloned().collect()
@@ -119,7 +119,9 @@ impl Controller {
         let pruned: Vec<NodeRecord> = self
             .records
             .all()
-            .filter(|record| !record.left_running.is_empty() && self.may_start(record.node))
+            .filter(|record| {
+                !record.left_running.is_empty() && self.cluster().may_start(record.node)
+            })
             .map(|record| NodeRecord {
                 left_running: self.unprobed(record.node, record.boot),
                 ..record.clone()
@@ -149,14 +151,6 @@ impl Controller {
         self.section.state_of(node).is_some_and(pengine::lists_left_running)
     }
 
-    /// Returns `true` if a node that is away has left `resource` running.
-    pub(super) fn is_left_running(&self, resource: &model::ResourceId) -> bool {
-        self.records.all().any(|record| {
-            !self.nodes.view().members.contains_key(&record.node)
-                && record.left_running.iter().any(|one| one.resource == *resource)
-        })
-    }
-
     /// Adds to a reported history the containers that were left running and cannot be probed.
     pub(super) fn with_left_containers(
         &self,
@@ -167,7 +161,7 @@ impl Controller {
         let is_missing = |left: &&LeftRunning| {
             let is_result =
                 |one: &OpRecord| one.resource == left.resource && one.status != ExecStatus::Pending;
-            self.contains_surplus_replica(&left.resource) && !reported.iter().any(is_result)
+            self.facts().contains_surplus_replica(&left.resource) && !reported.iter().any(is_result)
         };
         let left = self.unprobed(node, boot);
         let probes = left.iter().filter(is_missing).map(|left| self.as_probe(left));

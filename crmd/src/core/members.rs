@@ -3,7 +3,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cib::Element;
 use model::{
     BootId, ExecutorCommand, ExecutorId, Generation, Member, Monotonic, NodeId, NodeName, OpRecord,
     Term, View, WallTime,
@@ -14,6 +13,7 @@ use super::controller::Controller;
 use super::entry::{NodeRecord, RecordState};
 use super::interface::{Duty, Effect, Now};
 use super::journal::JournalEvent;
+use super::remotes;
 use super::state::{Fencings, MemberState, Migrations, Quarantines, Reunion, SHUTDOWN, Urgency};
 use super::status::{self, Presence, StatusChange};
 use super::transitions::Transitions;
@@ -32,7 +32,7 @@ impl Controller {
         let quorate = self.nodes.view().quorate;
         self.step_down();
         let same_term = self.mandate.begin(now.monotonic, duty, (generation, term), quorate);
-        if self.ignores_missing_quorum() {
+        if self.cluster().ignores_missing_quorum() {
             // Under any other policy, the executors refuse a delayed start for lack of quorum.
             self.mandate.outrank_earlier_views(self.nodes.view().number);
         }
@@ -42,7 +42,8 @@ impl Controller {
             self.records.forget_proposed();
         }
         self.section.begin_sequence(now, self.identity.me);
-        let had_resources = self.nodes.view().members.keys().any(|node| self.may_start(*node));
+        let had_resources =
+            self.nodes.view().members.keys().any(|node| self.cluster().may_start(*node));
         self.planning.note_resources(had_resources);
         // Add the takeover to the journal, except on the survivor of a two-node cluster. That node
         // has quorum, but becomes the DC only after its peer is fenced.
@@ -55,7 +56,7 @@ impl Controller {
         for member in members {
             self.ask_to_join(now, &member, out);
         }
-        self.update_remote_states(now, out);
+        self.notify_remotes(now, remotes::Event::ShowStates, out);
         self.rebuild_status(now, out);
         let recorded: Vec<NodeId> = self.records.all().map(|record| record.node).collect();
         for node in recorded {
@@ -251,7 +252,7 @@ impl Controller {
     fn lose(&mut self, now: Now, member: &Member, out: &mut Vec<Effect>) {
         let node = member.id;
         if self.remotes.contains(node) && !self.nodes.view().members.contains_key(&node) {
-            return self.lose_route(now, member, out);
+            return self.notify_remotes(now, remotes::Event::Disconnected(member), out);
         }
         let was_never_active =
             self.end_held_boot(now, member, out) || self.was_never_active(member);
@@ -339,7 +340,7 @@ impl Controller {
         }
         let since = self.ask_to_join(now, member, out);
         let (name, presence) = (member.name.clone(), Presence::Pending(since));
-        if !self.history_may_be_valid(node, presence) && self.history_of(node).is_some() {
+        if !self.history_may_be_valid(node, presence) && self.cluster().history_of(node).is_some() {
             self.fail_migrations_from(now, node, out);
             self.emit(StatusChange::ForgetHistory { node }, out);
         }
@@ -439,7 +440,7 @@ impl Controller {
     /// (`dc-deadtime`). Returns `None` if there is no need to wait, for example because planning
     /// has begun or members may already run resources.
     pub(super) fn first_plan_at(&self) -> Option<Monotonic> {
-        let starts = self.duty() == Duty::Dc || self.ignores_missing_quorum();
+        let starts = self.duty() == Duty::Dc || self.cluster().ignores_missing_quorum();
         let waits = starts && !self.planning.has_begun() && self.not_joined().next().is_some();
         waits.then(|| self.mandate.since() + self.config.options().dc_deadtime_ms)
     }
@@ -485,22 +486,24 @@ impl Controller {
         let first = member.record_join_response(executor, asked_at);
         let presence = Presence::Member(member.since());
         self.quarantined_node_joined(node);
-        self.remote_joined(node);
+        self.remotes.note_joined(node);
         let was_active =
             self.records.get(node).is_some_and(|one| one.may_run() && one.boot == boot);
         // A new executor knows no earlier migration, even if another partition has probed there.
         let is_new = |state| !status::is_reported_by(state, boot, executor);
         let has_forgotten = records.is_empty()
-            || (self.history_of(node).is_some() && self.section.state_of(node).is_some_and(is_new));
+            || (self.cluster().history_of(node).is_some()
+                && self.section.state_of(node).is_some_and(is_new));
         if has_forgotten && self.records.get(node).is_some_and(NodeRecord::may_run) {
             self.fail_migrations_from(now, node, out);
         }
         if has_forgotten && was_active {
-            self.keep_forgotten_histories(node);
+            let (remotes, cluster) = self.remotes_and_cluster();
+            remotes.keep_forgotten_histories(cluster, node);
         }
         self.migrations.note_history(node);
         let name = self.name(node);
-        let before = self.history_of(node);
+        let before = self.cluster().history_of(node);
         let failures = self.uncounted_failures(node, boot, &records);
         self.journal_unplanned_stops(now, node, &records, out);
         if first {
@@ -512,7 +515,7 @@ impl Controller {
         if first {
             self.doubt_unrecorded_cut(node);
         }
-        if first && self.is_cut_off(node) {
+        if first && self.cluster().is_cut_off(node) {
             self.fail_migrations_from(now, node, out);
         }
         self.propose_active(now, node, boot, first, out);
@@ -530,9 +533,11 @@ impl Controller {
             self.count_failure(now, node, &record, out);
         }
         let has_changed = adopted > 0
-            || !status::same_history(before.as_deref(), self.history_of(node).as_deref());
+            || !status::same_history(before.as_deref(), self.cluster().history_of(node).as_deref());
         if first || has_changed {
-            self.note_unprobed(node, was_active);
+            if was_active {
+                self.remotes.note_unprobed(node);
+            }
             // Discard any plan that is being computed, because it could start or promote a resource
             // that is active on this node.
             self.planning.discard_pending_plan();
@@ -597,7 +602,8 @@ impl Controller {
         {
             let record = NodeRecord::new(node, boot, RecordState::Active);
             let left_running = self.unprobed(node, boot);
-            let doubt = self.has_unknown_boot(node, boot).then_some("it may have used this boot");
+            let doubt =
+                self.facts().has_unknown_boot(node, boot).then_some("it may have used this boot");
             let proof = doubt.unwrap_or_default().to_owned();
             self.propose(now, NodeRecord { watchdog, left_running, proof, ..record }, out);
         }
@@ -620,27 +626,7 @@ impl Controller {
     /// A previous DC may have started or promoted anything there. Each such member either responds
     /// or is fenced as unresponsive. Without fencing, the wait ends at that deadline.
     pub fn unknown_members(&self) -> impl Iterator<Item = NodeId> {
-        let is_unknown = |(node, member): &(NodeId, &MemberState)| {
-            let record = self.records.get(*node);
-            let is_awaited = !member.has_reported() && member.fault().is_none();
-            (self.config.options().fencing || is_awaited)
-                && !member.has_joined()
-                && (self.doubts.unproven().contains(node)
-                    || record.is_some_and(|r| r.may_run() && r.boot == member.boot()))
-        };
-        self.members.all().filter(is_unknown).map(|(node, _)| node)
-    }
-
-    /// Returns a node's `<lrm>` element from the status section.
-    pub(super) fn history_of(&self, node: NodeId) -> Option<std::sync::Arc<Element>> {
-        let state = self.section.state_of(node)?;
-        state.shared_children().find(|child| child.name() == "lrm").cloned()
-    }
-
-    /// Returns the `<lrm_resource>` elements of a node.
-    pub(super) fn histories_on(&self, node: NodeId) -> impl Iterator<Item = &Element> {
-        let all = self.section.state_of(node).and_then(|state| state.at(&["lrm", "lrm_resources"]));
-        all.into_iter().flat_map(Element::children)
+        self.cluster().unknown_members()
     }
 
     /// Reacts to newly committed node records, the entries of the replicated log that say whether

@@ -17,11 +17,11 @@ use model::{AgentAction, NodeId, ResourceId};
 use super::controller::Controller;
 use super::entry::{NodeRecord, RecordState};
 use super::graph::{ActionId, TransitionGraph};
+use super::histories::{is_active, may_be_active, newest};
 use super::history::{call_id, is_last_failure, is_pending, is_probe_entry};
 use super::in_flight::{OperationKey, executing_node};
 use super::interface::{Effect, Now};
 use super::journal::base_id;
-use super::scheduler_input::{is_active, may_be_active, newest};
 use super::state::Urgency;
 use super::status;
 use super::transitions::Occupant;
@@ -32,15 +32,19 @@ const SEARCH_MS: u64 = 600_000;
 impl Controller {
     /// Returns the entry of `migrate_to` if that is the last operation of a resource on `source`.
     fn departure_entry(&self, source: NodeId, resource: &ResourceId) -> Option<&Element> {
-        let mut entries = self.resource_history(source, resource)?.children();
+        let mut entries = self.cluster().resource_history(source, resource)?.children();
         entries.find(|one| one.get("operation") == Some("migrate_to") && !is_last_failure(one))
     }
 
     /// Returns the source and the target of an unfinished migration. That of a connection moves
     /// nothing, so it does not count.
     fn departure(&self, source: NodeId, resource: &ResourceId) -> Option<(&str, &str)> {
-        let stop =
-            || self.resource_history(source, resource)?.children().find(|one| is_early_stop(one));
+        let stop = || {
+            self.cluster()
+                .resource_history(source, resource)?
+                .children()
+                .find(|one| is_early_stop(one))
+        };
         ends(self.departure_entry(source, resource).or_else(stop)?)
             .filter(|_| self.remotes.any_id(resource.as_str()).is_none())
     }
@@ -52,13 +56,13 @@ impl Controller {
         let listed =
             self.nodes.nodelist().iter().find(|(_, one)| one.as_str().eq_ignore_ascii_case(name));
         let target = listed.map(|(node, _)| *node).or_else(|| self.remotes.any_id(name))?;
-        (!self.config.options().fencing || !self.is_empty(target)).then_some(target)
+        (!self.config.options().fencing || !self.facts().is_empty(target)).then_some(target)
     }
 
     /// Returns `true` if an unfinished migration may have brought a resource to an absent node.
     pub fn is_absent_target(&self, node: NodeId) -> bool {
         self.nodes.nodelist().keys().chain(self.nodes.view().members.keys()).any(|source| {
-            let mut resources = self.histories_on(*source).filter_map(Element::id);
+            let mut resources = self.cluster().histories_on(*source).filter_map(Element::id);
             resources.any(|id| self.absent_target(*source, &id.into()) == Some(node))
         })
     }
@@ -90,7 +94,7 @@ impl Controller {
     }
 
     fn responds(&self, name: &str) -> bool {
-        self.member_named(name).is_some_and(|node| self.members.is_responsive(node))
+        self.cluster().member_named(name).is_some_and(|node| self.members.is_responsive(node))
     }
 
     /// Makes the status section show all targets of unfinished migrations to the next plan.
@@ -119,7 +123,7 @@ impl Controller {
     /// Returns `true` if a partition without quorum may be the target of a migration that it has
     /// never heard of. The former DC may have begun one after its last message had arrived.
     pub(super) fn may_miss_arrival(&self, now: Now) -> bool {
-        self.stops_for_quorum()
+        self.cluster().stops_for_quorum()
             && now.monotonic.since(self.mandate.since()) < SEARCH_MS
             && !self.hidden_nodes().is_empty()
             && self.migratable().iter().any(|id| self.remotes.any_id(id).is_none())
@@ -162,7 +166,8 @@ impl Controller {
         for resource in self.migratable().into_iter().map(ResourceId::from) {
             // A failed probe does not show where the resource is.
             let has_failed_probe = |node: NodeId| {
-                let last = self.resource_history(node, &resource).and_then(last_one_time_result);
+                let last =
+                    self.cluster().resource_history(node, &resource).and_then(last_one_time_result);
                 last.is_some_and(|last| {
                     is_probe_entry(last) && !matches!(last.get("rc-code"), Some("0" | "7" | "8"))
                 })
@@ -195,7 +200,8 @@ impl Controller {
             Some(_) | None => is_probe_entry(last),
         };
         for (node, resource) in self.migrations.unverified() {
-            let last = self.resource_history(node, resource).and_then(last_one_time_result);
+            let last =
+                self.cluster().resource_history(node, resource).and_then(last_one_time_result);
             let awaits_fencing =
                 self.config.options().fencing && self.absent_target(node, resource).is_some();
             if last.is_some_and(is_inactive)
@@ -209,12 +215,13 @@ impl Controller {
 
     /// Returns `true` if the history on a node shows a resource as active or failed.
     fn needs_stop(&self, node: NodeId, resource: &ResourceId) -> bool {
-        self.resource_history(node, resource).is_some_and(|history| {
+        self.cluster().resource_history(node, resource).is_some_and(|history| {
             let is_open = |failure: &Element| {
                 failure.get("operation") == Some(AgentAction::ReportedFailure.name())
                     && history.children().all(|one| call_id(one) <= call_id(failure))
             };
-            may_be_active(history) || self.last_failure(node, resource).is_some_and(is_open)
+            may_be_active(history)
+                || self.cluster().last_failure(node, resource).is_some_and(is_open)
         })
     }
 
@@ -229,7 +236,7 @@ impl Controller {
             self.nodes.view().members.keys().filter(|node| self.members.is_responsive(**node));
         let abandoned = sources.flat_map(|source| {
             let histories =
-                self.histories_on(*source).filter(|all| all.children().any(has_returned));
+                self.cluster().histories_on(*source).filter(|all| all.children().any(has_returned));
             histories.filter_map(|all| Some((*source, ResourceId::from(all.id()?))))
         });
         for (source, resource) in abandoned.collect::<Vec<_>>() {
@@ -243,10 +250,11 @@ impl Controller {
         let has_arrived = |OperationKey { node, resource, .. }: OperationKey| {
             let entry =
                 self.departure_entry(node, &resource).filter(|one| one.get("rc-code") == Some("0"));
-            let target = entry.and_then(ends).and_then(|(_, target)| self.member_named(target));
+            let target =
+                entry.and_then(ends).and_then(|(_, target)| self.cluster().member_named(target));
             let is_on_target = |target| is_active(self.status(), target, resource.as_str());
             self.members.is_responsive(node)
-                && (target.is_some_and(is_on_target) || self.is_superseded(node, &resource))
+                && (target.is_some_and(is_on_target) || self.facts().is_superseded(node, &resource))
         };
         let stops = graph.actions.values().filter(|action| action.runs(&AgentAction::Stop));
         stops
@@ -257,7 +265,7 @@ impl Controller {
 
     /// Returns the member to which a resource may have migrated from `source`.
     pub(super) fn migration_target(&self, source: NodeId, resource: &ResourceId) -> Option<NodeId> {
-        self.member_named(self.departure(source, resource)?.1)
+        self.cluster().member_named(self.departure(source, resource)?.1)
     }
 
     /// Returns `true` if a resource may have arrived on `node` without an entry in its history.
@@ -273,7 +281,9 @@ impl Controller {
         let pending = self.section.pending_by_node().take_while(move |_| can_fence);
         pending
             .filter(|(_, one)| one.action == AgentAction::MigrateTo.name())
-            .filter(|(node, _)| !self.members.is_responsive(*node) && !self.is_cut_off(*node))
+            .filter(|(node, _)| {
+                !self.members.is_responsive(*node) && !self.cluster().is_cut_off(*node)
+            })
             .filter(|(_, one)| !self.is_related_to_lost_ticket(&one.resource))
             .filter_map(|(node, one)| {
                 let migration = Some(self.departure(node, &one.resource)?);
@@ -307,10 +317,10 @@ impl Controller {
 
     fn fail_known_targets(&mut self, now: Now, source: NodeId, out: &mut Vec<Effect>) {
         let departs = |history: &&Element| history.children().any(|entry| ends(entry).is_some());
-        let resources = self.histories_on(source).filter(departs).filter_map(Element::id);
+        let resources = self.cluster().histories_on(source).filter(departs).filter_map(Element::id);
         for resource in resources.map(ResourceId::from).collect::<Vec<_>>() {
             let Some(target) = self.migration_target(source, &resource) else { continue };
-            let entries = self.resource_history(target, &resource).into_iter();
+            let entries = self.cluster().resource_history(target, &resource).into_iter();
             // A pending stop settles nothing, because it may still be withdrawn.
             let settles = |one: &Element| is_pending(one) && one.get("operation") != Some("stop");
             if entries.flat_map(Element::children).any(settles)
@@ -352,7 +362,7 @@ impl Controller {
                 && !self.transitions.was_migrating(resource.as_str())
                 && !planned.contains(&(target, resource.clone()))
                 && self.members.is_responsive(target)
-                && !self.is_cut_off(target)
+                && !self.cluster().is_cut_off(target)
             {
                 let reason = format!("the migration of {resource} cannot be completed");
                 self.fail_on_target(now, target, resource, reason, out);
@@ -380,7 +390,7 @@ impl Controller {
         reason: String,
         out: &mut Vec<Effect>,
     ) {
-        let Some(mut record) = self.reported_failure(now, target, resource) else {
+        let Some(mut record) = self.cluster().reported_failure(now, target, resource) else {
             // An absent target may bring an outdated history when it joins, so probe it then.
             if !self.members.is_responsive(target) {
                 self.postponed_cleanups.postpone(target, resource.clone(), "plan");
@@ -390,7 +400,7 @@ impl Controller {
         record.exit_reason.clone_from(&reason);
         // A probe would take a partly received machine for a running one.
         self.postponed_cleanups.cancel(target, resource);
-        self.date_after_history(target, &mut record);
+        self.cluster().date_after_history(target, &mut record);
         self.emit_operation(target, record, out);
         self.want_plan(now, Urgency::Now, reason);
     }
@@ -432,7 +442,7 @@ impl Controller {
             .members
             .keys()
             .chain(self.nodes.nodelist().keys())
-            .any(|node| self.is_migrating(*node, resource))
+            .any(|node| self.cluster().is_migrating(*node, resource))
             && (self.expects_arrival()
                 || !self.planning.is_idle()
                 || self.transitions.is_awaited(id)

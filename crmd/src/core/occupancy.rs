@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 
 use cib::Element;
-use model::{AgentAction, NodeId};
+use model::AgentAction;
 
 use super::controller::Controller;
 use super::graph::{ActionId, GraphAction, TransitionGraph};
+use super::histories::may_be_active;
 use super::in_flight::{InFlight, OperationKey};
 use super::interface::Now;
 use super::journal::base_id;
-use super::scheduler_input::may_be_active;
 use super::state::{MemberState, QuarantineStage};
 use super::transitions::{Busy, Occupant, PlanFacts, RemoteNode};
 use super::waiting::{LONG_OPERATION_MS, Waiting};
@@ -29,7 +29,7 @@ impl Controller {
     ) -> impl Iterator<Item = (&OperationKey, &InFlight)> {
         self.in_flight.iter().filter(move |(key, one)| {
             let is_silent = self.members.get(key.node).is_none_or(MemberState::is_silent);
-            let is_fenced = self.is_cut_off(key.node)
+            let is_fenced = self.cluster().is_cut_off(key.node)
                 || self.quarantines.stage(key.node) == Some(&QuarantineStage::Stopping);
             // The first run of a monitor may be hours away.
             let is_due = key.runs_once() || one.begins_at <= now.monotonic;
@@ -58,7 +58,7 @@ impl Controller {
     /// Returns the resources that a new plan would have to leave alone.
     pub(super) fn busy(&self, now: Now) -> Busy {
         let occupants: Vec<_> = self.occupants(now).collect();
-        Busy::new(self.config.relations(), &occupants, |name| self.member_named(name))
+        Busy::new(self.config.relations(), &occupants, |name| self.cluster().member_named(name))
     }
 
     /// Divides the resources between the transitions in progress and the next plan.
@@ -70,11 +70,6 @@ impl Controller {
         let running: BTreeSet<_> =
             self.running_operations(now).filter_map(|(_, one)| one.action).collect();
         self.transitions.hand_over(busy, &running, self.identity.me);
-    }
-
-    pub(super) fn member_named(&self, name: &str) -> Option<NodeId> {
-        let mut members = self.nodes.view().members.values();
-        members.find(|one| one.name.as_str().eq_ignore_ascii_case(name)).map(|one| one.id)
     }
 
     pub(super) fn plan_facts(&self, graph: &TransitionGraph) -> PlanFacts {
@@ -90,14 +85,15 @@ impl Controller {
         self.remotes
             .listed()
             .map(|(node, remote)| {
-                let active = self.histories_on(node).filter(|history| may_be_active(history));
+                let active =
+                    self.cluster().histories_on(node).filter(|history| may_be_active(history));
                 RemoteNode {
                     node,
                     connection: remote.name().to_string(),
                     container: remote.container().map(ToString::to_string),
                     is_connected: self.nodes.view().members.contains_key(&node),
-                    is_lost: self.hides_resources(node),
-                    is_booting: self.is_booting(node),
+                    is_lost: self.facts().hides_resources(node),
+                    is_booting: self.facts().is_booting(node),
                     resources: active
                         .filter_map(Element::id)
                         .map(|id| base_id(id).to_owned())

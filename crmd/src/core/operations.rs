@@ -13,7 +13,9 @@ use super::history;
 use super::in_flight::{InFlight, OperationKey, Withdrawal, pending_record};
 use super::interface::{Effect, Now};
 use super::journal::base_id;
-use super::state::{MemberState, Remote, Urgency};
+use super::remotes;
+use super::remotes::Remote;
+use super::state::{MemberState, Urgency};
 use super::status::StatusChange;
 use super::transitions::Terms;
 
@@ -43,7 +45,7 @@ impl Controller {
         }
         let delay_ms = action.meta("start_delay").and_then(|ms| ms.parse().ok()).unwrap_or(0);
         if key.is(&AgentAction::Start) {
-            self.container_starts(now, &key.resource, out);
+            self.notify_remotes(now, remotes::Event::Starting(&key.resource), out);
         }
         let mut parameters = action.attributes.clone();
         parameters
@@ -130,7 +132,7 @@ impl Controller {
             key.operation.action,
             AgentAction::Stop | AgentAction::Demote | AgentAction::Notify
         );
-        let history = self.resource_history(key.node, &key.resource).filter(|_| ends)?;
+        let history = self.cluster().resource_history(key.node, &key.resource).filter(|_| ends)?;
         let get = |name| history.get(name).map(str::to_owned);
         Some(AgentSpec { class: get("class")?, provider: get("provider"), kind: get("type")? })
     }
@@ -158,6 +160,7 @@ impl Controller {
         out: &mut Vec<Effect>,
     ) {
         let entries = self
+            .cluster()
             .resource_history(node, &withdrawn.resource)
             .into_iter()
             .flat_map(Element::children);
@@ -331,7 +334,7 @@ impl Controller {
     /// Sends the starts and promotions that were held back until the replicated log recorded that
     /// `node` may run resources.
     pub(super) fn send_held(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
-        if !self.may_start(node) {
+        if !self.cluster().may_start(node) {
             return;
         }
         let held: Vec<OperationKey> = self
@@ -424,7 +427,7 @@ impl Controller {
         let ends_second_copy = || {
             key.is(&AgentAction::Stop)
                 && self.is_active_elsewhere(key.node, id)
-                && !self.is_migrating(key.node, &key.resource)
+                && !self.cluster().is_migrating(key.node, &key.resource)
                 && self.clone_of(id).is_none()
         };
         let must_run = has_begun(record)

@@ -27,6 +27,7 @@ use super::entry::NodeRecord;
 use super::graph::{ActionKind, GraphAction, TransitionGraph};
 use super::interface::{Effect, Now, Severity};
 use super::journal::{CONTINUED, JournalEvent, PlannedAction};
+use super::remotes;
 use super::runner::{ActionState, Runner};
 use super::state::Urgency;
 use super::task::Task;
@@ -127,7 +128,7 @@ impl Controller {
         document.retain_children(|child| child.name() != "status");
         self.name_members(&mut document);
         self.name_removed(&mut document);
-        self.let_connections_migrate(&mut document);
+        self.facts().let_connections_migrate(&mut document);
         document.push(self.status_for_planning());
         self.add_tickets(&mut document);
         document.set("have-quorum", if self.nodes.view().quorate { "1" } else { "0" });
@@ -208,35 +209,38 @@ impl Controller {
                 return;
             }
         };
-        self.identify_remotes(&mut graph);
+        self.facts().identify_remotes(&mut graph);
         if self.planning.is_asked(plan) {
             self.fail_overlooked_targets(now, &graph, out);
         }
         let Some(asked) = self.planning.take_asked(plan) else { return };
-        self.free_connections(&mut graph);
+        self.facts().free_connections(&mut graph);
         self.order_serial_fencings(&mut graph);
-        self.spare_own_remotes(&mut graph);
-        self.keep_failed_links(&mut graph);
-        self.order_guest_ends(&mut graph);
-        self.probe_connections_first(&mut graph);
-        self.reconnect_replicas_first(&mut graph);
+        self.facts().spare_own_remotes(&mut graph);
+        self.facts().keep_failed_links(&mut graph);
+        self.facts().order_guest_ends(&mut graph);
+        self.facts().probe_connections_first(&mut graph);
+        self.facts().reconnect_replicas_first(&mut graph);
         self.stop_targets_first(&mut graph);
-        self.drop_needless_probes(&mut graph);
-        self.free_from_fencings(&mut graph);
-        self.postpone_stops(&mut graph);
+        self.facts().drop_needless_probes(&mut graph);
+        self.facts().free_from_fencings(&mut graph);
+        self.facts().postpone_stops(&mut graph);
         let (document, wall) = (Arc::clone(&asked.document), asked.wall);
         out.push(Effect::SaveInput { plan, severity, document, now: wall });
         self.planning.succeeded(now.monotonic, &asked);
         let is_void = asked.is_void(now.monotonic);
+        let (remotes, cluster) = self.remotes_and_cluster();
         if is_void {
-            self.hide_cleared_histories();
+            remotes.hide_cleared();
         }
-        if is_void || self.needs_cleared_histories(&graph) || self.give_up_stopping_replicas(&graph)
+        if is_void
+            || remotes.needs_cleared_histories(cluster, &graph)
+            || remotes.give_up_stopping_replicas(cluster, &graph)
         {
             self.planning.want_again(self.plan_due_time(now, 0), asked);
             return;
         }
-        self.note_unclean_remotes(&graph);
+        remotes.note_new_plan(cluster, &graph);
         self.planning.recheck(self.recheck_time(now, &graph), &asked);
         self.forget_needless_fencings(&graph, out);
         self.note_ticket_fencings(&asked.document, &graph, out);
@@ -248,7 +252,7 @@ impl Controller {
         if asked.reasons != [CONTINUED] || !actions.is_empty() {
             Self::journal(now, JournalEvent::Plan { plan, reasons: asked.reasons, actions }, out);
         }
-        self.update_inventories(now, out);
+        self.notify_remotes(now, remotes::Event::UpdateInventories, out);
         for reason in asked.later_changes {
             // Start executing this plan, then request a new plan for each event that arrived while
             // this one was being computed.

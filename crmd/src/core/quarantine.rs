@@ -20,33 +20,18 @@
 
 use std::collections::BTreeSet;
 
-use model::{ExecutorCommand, NodeId, ResourceId, Safeguard};
+use model::{ExecutorCommand, NodeId, ResourceId};
 
 use super::controller::Controller;
 use super::entry::{NodeRecord, RecordState};
 use super::graph::TransitionGraph;
+use super::histories;
 use super::in_flight::OperationKey;
 use super::interface::{Duty, Effect, Now};
-use super::scheduler_input;
+use super::remotes;
 use super::state::{MemberState, QuarantineStage as Stage, Urgency};
 
 impl Controller {
-    /// Returns `true` if a member has returned from fencing without a reboot and is waiting to be
-    /// unfenced.
-    pub(super) fn is_quarantined(&self, node: NodeId) -> bool {
-        let is_fenced = |record: &NodeRecord| {
-            let was_cut_off = match record.state {
-                RecordState::Fenced => !record.stays,
-                RecordState::Active | RecordState::Clean => record.may_be_cut_off(),
-                RecordState::Condemned => false,
-            };
-            was_cut_off && self.nodes.view().has_boot(node, record.boot)
-        };
-        self.config.options().unfencing
-            && Safeguard::UnfenceAfterStop.is_enabled()
-            && self.records.get(node).into_iter().chain(self.records.proposed(node)).any(is_fenced)
-    }
-
     /// Returns `true` if the scheduler must see a quarantined member with its history. Otherwise it
     /// sees the member as down.
     pub(super) fn is_quarantined_in_standby(&self, node: NodeId) -> bool {
@@ -56,7 +41,7 @@ impl Controller {
 
     /// Returns `true` if a member is quarantined, or will be when a plan unfences it.
     pub(super) fn is_in_or_before_quarantine(&self, node: NodeId) -> bool {
-        self.is_quarantined(node) || self.is_suspect(node)
+        self.cluster().is_quarantined(node) || self.is_suspect(node)
     }
 
     /// Returns `true` if a plan would quarantine a member. The mark of its unfencing can arrive after
@@ -70,16 +55,17 @@ impl Controller {
         let proposed = self.records.proposed(node);
         proposed.into_iter().chain(self.records.get(node)).any(NodeRecord::may_be_cut_off)
             && proposed.is_none_or(|one| one.state != RecordState::Fenced)
-            && !self.is_cut_off(node)
+            && !self.cluster().is_cut_off(node)
     }
 
     /// Returns `true` if a member must not be unfenced yet. It may be running resources that are
     /// also active elsewhere, and unfencing would give them access to the storage.
     pub fn must_stay_cut_off(&self, node: NodeId) -> bool {
-        let is_cut_off = self.config.options().unfencing && self.is_cut_off(node);
-        let may_write = || self.may_run_anything(node) || self.lock_holders.contains(node);
+        let is_cut_off = self.config.options().unfencing && self.cluster().is_cut_off(node);
+        let may_write =
+            || self.cluster().may_run_anything(node) || self.lock_holders.contains(node);
         let may_be_cut_off = is_cut_off || self.is_suspect(node);
-        self.is_quarantined(node) || (may_be_cut_off && may_write())
+        self.cluster().is_quarantined(node) || (may_be_cut_off && may_write())
     }
 
     /// Returns the record of a member that needs an unfencing although it may run resources.
@@ -115,7 +101,8 @@ impl Controller {
         let is_suspect = self.record_without_unfencing(node).is_some_and(|record| {
             record.left_running.is_empty() || self.config.options().ignores_quorum()
         });
-        let is_suspect = is_suspect && self.duty() == Duty::Dc && !self.is_quarantined(node);
+        let is_suspect =
+            is_suspect && self.duty() == Duty::Dc && !self.cluster().is_quarantined(node);
         self.quarantines.set_suspect(node, is_suspect);
         let record = self.record_without_unfencing(node);
         let has_resources = record.is_some_and(|record| !record.left_running.is_empty());
@@ -133,7 +120,8 @@ impl Controller {
     fn may_rival_absent_node(&self, node: NodeId) -> bool {
         let has_left_resources = self.record_without_unfencing(node).is_some_and(|record| {
             !record.left_running.is_empty()
-                || (self.quarantines.joined_with_resources(node) && self.may_run_anything(node))
+                || (self.quarantines.joined_with_resources(node)
+                    && self.cluster().may_run_anything(node))
         });
         let is_absent = |other: &NodeId| {
             !self.nodes.view().members.contains_key(other) && !self.is_arbitrator(*other)
@@ -156,7 +144,7 @@ impl Controller {
             && !self.keeps_former_access(node);
         let is_doubted = !is_cut
             && (self.quarantines.take_suspect(node) || is_rival)
-            && !self.is_quarantined(node)
+            && !self.cluster().is_quarantined(node)
             && self.doubt_access(now, node, out);
         if is_doubted {
             let reason = format!("{} may have been cut off", self.name(node));
@@ -165,45 +153,34 @@ impl Controller {
         is_doubted
     }
 
-    /// Returns `true` if any resource may be active on a node. A resource counts as inactive only
-    /// if its last operation shows that it is stopped.
-    pub(super) fn may_run_anything(&self, node: NodeId) -> bool {
-        let activates =
-            self.in_flight.iter().any(|(key, _)| key.node == node && key.operation.may_activate());
-        activates || self.has_active_history(node)
-    }
-
     /// Returns `true` if anything but a fence device may be active on a node.
     pub fn may_use_storage(&self, node: NodeId) -> bool {
-        let mut histories = self.histories_on(node);
-        histories
-            .any(|one| one.get("class") != Some("stonith") && scheduler_input::shows_activity(one))
-    }
-
-    /// Returns `true` if the last operation of any resource on a node does not show it as stopped.
-    pub(super) fn has_active_history(&self, node: NodeId) -> bool {
-        self.history_of(node).is_some_and(|history| scheduler_input::may_be_active(&history))
+        let mut histories = self.cluster().histories_on(node);
+        histories.any(|one| one.get("class") != Some("stonith") && histories::shows_activity(one))
     }
 
     /// Advances the readmission of each node that was fenced from its storage and has returned
     /// without a reboot. Its resources are stopped, then probed, and then it may be unfenced.
     pub(super) fn advance_quarantines(&mut self, now: Now, out: &mut Vec<Effect>) {
         let is_dc = self.duty() == Duty::Dc;
-        if !is_dc && !self.stops_for_quorum() {
+        if !is_dc && !self.cluster().stops_for_quorum() {
             return;
         }
-        let over = self.quarantines.nodes().filter(|node| is_dc && !self.is_quarantined(*node));
+        let over =
+            self.quarantines.nodes().filter(|node| is_dc && !self.cluster().is_quarantined(*node));
         for node in over.collect::<Vec<_>>() {
             self.quarantines.remove(node);
             self.admit(now, node, out);
             self.want_plan(now, Urgency::Now, format!("{} may be unfenced", self.name(node)));
         }
         let joined = self.members.all().filter(|(_, member)| member.has_joined());
-        let waiting: Vec<NodeId> =
-            joined.map(|(node, _)| node).filter(|node| self.is_quarantined(*node)).collect();
+        let waiting: Vec<NodeId> = joined
+            .map(|(node, _)| node)
+            .filter(|node| self.cluster().is_quarantined(*node))
+            .collect();
         for node in waiting {
             // A partition without quorum only stops the resources, which its plans do not see.
-            if is_dc || self.may_run_anything(node) {
+            if is_dc || self.cluster().may_run_anything(node) {
                 self.advance_quarantine(now, node, out);
             }
         }
@@ -211,7 +188,7 @@ impl Controller {
 
     fn advance_quarantine(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
         let name = self.name(node);
-        match (self.quarantines.stage(node), self.may_run_anything(node)) {
+        match (self.quarantines.stage(node), self.cluster().may_run_anything(node)) {
             (Some(Stage::Stopping), true) | (Some(Stage::Released), _) => {}
             (None | Some(Stage::Probing { .. }), true) if self.may_have_storage(node) => {}
             (None | Some(Stage::Probing { .. }), true) => {
@@ -234,7 +211,7 @@ impl Controller {
                 self.reconnected(now, node, out);
                 // A migration leaves no history on its target before the second half.
                 for resource in self.migratable().into_iter().map(ResourceId::from) {
-                    if self.resource_history(node, &resource).is_some() {
+                    if self.cluster().resource_history(node, &resource).is_some() {
                         self.forget_history(now, node, &resource, "plan", out);
                     }
                 }
@@ -255,7 +232,7 @@ impl Controller {
                 }
             }
             (Some(Stage::Probing { unknown: Some(unknown) }), false) => {
-                let is_known = |id: &String| scheduler_input::has_history(self.status(), node, id);
+                let is_known = |id: &String| histories::has_history(self.status(), node, id);
                 let is_idle = !self.in_flight.iter().any(|(key, _)| key.node == node)
                     && !self.postponed_cleanups.nodes().any(|other| other == node)
                     // A record that is still on its way would begin the quarantine again.
@@ -288,7 +265,7 @@ impl Controller {
                 let planned = planned.filter(|key| key.node == node);
                 let unknown: BTreeSet<String> =
                     planned.map(|key| key.resource.to_string()).collect();
-                let unknown = Some(unknown).filter(|_| !self.omits_probes(node, graph));
+                let unknown = Some(unknown).filter(|_| !self.facts().omits_probes(node, graph));
                 self.quarantines.set(node, Stage::Probing { unknown });
             }
         }
@@ -303,8 +280,11 @@ impl Controller {
         out: &mut Vec<Effect>,
     ) {
         let former = self.doubts.replace_being_fenced(nodes);
-        if former.iter().any(|node| self.remotes.contains(*node) && !self.is_being_fenced(*node)) {
-            self.update_remotes(now, out);
+        if former
+            .iter()
+            .any(|node| self.remotes.contains(*node) && !self.cluster().is_being_fenced(*node))
+        {
+            self.notify_remotes(now, remotes::Event::Changed, out);
         }
         for node in former {
             if self.decides() && !self.doubts.is_being_fenced(node) {
@@ -319,11 +299,8 @@ impl Controller {
     /// known to be stopped.
     pub(super) fn awaits_admission(&self, node: NodeId) -> bool {
         let is_released = self.quarantines.stage(node) == Some(&Stage::Released);
-        self.is_being_fenced(node) || (self.is_quarantined(node) && !is_released)
-    }
-
-    pub(super) fn is_being_fenced(&self, node: NodeId) -> bool {
-        self.doubts.is_being_fenced(node) && Safeguard::HoldWhileFencing.is_enabled()
+        self.cluster().is_being_fenced(node)
+            || (self.cluster().is_quarantined(node) && !is_released)
     }
 
     /// Proposes to the replicated log that resources may run on a member, provided that it has

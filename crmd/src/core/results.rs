@@ -84,7 +84,7 @@ impl Controller {
         let sent = self.in_flight.get(&OperationKey::of_record(node, record));
         if let Some(sent) = sent.filter(|one| one.transition_key == record.transition_key) {
             record.request = sent.details.clone();
-        } else if let Some(history) = self.resource_history(node, &record.resource) {
+        } else if let Some(history) = self.cluster().resource_history(node, &record.resource) {
             let own = history
                 .children()
                 .filter(|one| one.get("transition-key") == Some(&record.transition_key));
@@ -111,6 +111,7 @@ impl Controller {
             return; // told again
         }
         let was_deleted = self
+            .cluster()
             .resource_history(node, &record.resource)
             .is_none_or(|all| all.children().all(history::is_pending));
         if was_deleted
@@ -134,6 +135,7 @@ impl Controller {
         let ends_monitor = key.is(&AgentAction::Start)
             && self.remotes.id(record.resource.as_str()).is_some()
             && self
+                .cluster()
                 .resource_history(node, &record.resource)
                 .is_some_and(|all| all.children().any(is_recurring));
         if record.name().cancels_recurring() {
@@ -242,7 +244,10 @@ impl Controller {
         }
         // A demotion replaces the entry that shows the scheduler that a failure was recovered.
         let revives_failure = record.action == AgentAction::Demote
-            && self.last_failure(key.node, &record.resource).is_some_and(|one| !is_good_probe(one));
+            && self
+                .cluster()
+                .last_failure(key.node, &record.resource)
+                .is_some_and(|one| !is_good_probe(one));
         if was_tracked && (!is_expected || revives_failure) {
             self.transitions.note_stray_result(base_id(record.resource.as_str()));
         } else if !was_tracked && matches!(record.action, AgentAction::Stop | AgentAction::Demote) {
@@ -299,7 +304,9 @@ impl Controller {
     /// Returns `true` if this exact result is already in the status section.
     fn is_recorded(&self, node: NodeId, record: &OpRecord) -> bool {
         let ids = history::entry_ids(record);
-        let Some(history) = self.resource_history(node, &record.resource) else { return false };
+        let Some(history) = self.cluster().resource_history(node, &record.resource) else {
+            return false;
+        };
         history.children().any(|entry| {
             entry.id().is_some_and(|id| ids.iter().any(|own| own == id))
                 && entry.get("transition-magic") == Some(&record.transition_magic())

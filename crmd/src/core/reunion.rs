@@ -52,7 +52,7 @@ impl Controller {
     /// Returns the resources that may run only once but are active on both `node` and another
     /// member, grouped by that other member. If `node` is lost, its last known state is used.
     pub fn duplicates_of(&self, node: NodeId) -> BTreeMap<NodeId, Vec<ResourceId>> {
-        let own = activities(self.history_of(node).as_deref());
+        let own = activities(self.cluster().history_of(node).as_deref());
         let mut found: BTreeMap<NodeId, Vec<ResourceId>> = BTreeMap::new();
         if own.is_empty() {
             return found;
@@ -67,7 +67,7 @@ impl Controller {
             .flat_map(|top| top.descendants().filter_map(move |part| Some((part.id()?, top))))
             .collect();
         for member in self.nodes.view().members.keys().filter(|member| **member != node) {
-            for (resource, activity) in activities(self.history_of(*member).as_deref()) {
+            for (resource, activity) in activities(self.cluster().history_of(*member).as_deref()) {
                 let Some(copy) = own.get(&resource) else { continue };
                 let are_promoted = copy.is_promoted && activity.is_promoted;
                 if !may_run_twice(clones.get(resource.as_str()).copied(), are_promoted) {
@@ -111,7 +111,7 @@ impl Controller {
         let me = self.identity.me;
         let mut copies = Copies::new();
         for (side, node) in [me, other].into_iter().enumerate() {
-            for (resource, activity) in activities(self.history_of(node).as_deref()) {
+            for (resource, activity) in activities(self.cluster().history_of(node).as_deref()) {
                 copies.entry(resource).or_default()[side] = Some(activity);
             }
         }

@@ -20,10 +20,10 @@ use serde::{Deserialize, Serialize};
 
 use super::controller::Controller;
 use super::graph::{ActionKind, GraphAction, TransitionGraph};
+use super::histories::{has_history, history, newest, show_success, shows_activity};
 use super::in_flight::executing_node;
 use super::interface::{Duty, Effect};
 use super::journal::base_id;
-use super::scheduler_input::{has_history, history, newest, show_success, shows_activity};
 use super::status::state_of;
 use super::tickets::LostGrant;
 
@@ -103,10 +103,12 @@ impl Controller {
             let is_known = is_member(node) && !is_silent && has_history(section, node, id);
             let is_spared = is_known && !fenced.contains(&node);
             let mark = self.current_mark(value, resources.get(base_id(id)));
-            let kept = mark.filter(|_| !is_spared && !self.is_empty(node));
+            let kept = mark.filter(|_| !is_spared && !self.facts().is_empty(node));
             changes.insert((node, id.to_owned()), kept.map(|mark| TicketMark { mandate, ..mark }));
         }
-        for &node in fenced.iter().filter(|node| is_member(**node) && !self.is_empty(**node)) {
+        for &node in
+            fenced.iter().filter(|node| is_member(**node) && !self.facts().is_empty(**node))
+        {
             for one in histories(section, node).filter(|one| shows_activity(one)) {
                 if let Some(id) = one.id()
                     && let Some(grants) = resources.get(base_id(id))
@@ -138,7 +140,8 @@ impl Controller {
             let is_released =
                 last.is_some_and(|one| matches!(one.get("operation"), Some("stop" | "demote")));
             // An active resource on a node that has been fenced would cause a second fencing.
-            let is_unfenced = self.nodes.view().members.contains_key(&node) && !self.is_empty(node);
+            let is_unfenced =
+                self.nodes.view().members.contains_key(&node) && !self.facts().is_empty(node);
             if is_released && is_unfenced {
                 show_success(Arc::make_mut(section), node, id, &mark.action, &self.identity.uuid);
             }

@@ -7,22 +7,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cib::Element;
-use model::ticket::{LAST_GRANTED, TicketAttributes};
+use model::ticket::LAST_GRANTED;
 use model::{Monotonic, NodeId};
 use pengine::relations::constrained_by;
 use serde::{Deserialize, Serialize};
 
 use super::controller::Controller;
+use super::histories::shows_activity;
 use super::interface::{Duty, Now};
 use super::journal::base_id;
-use super::scheduler_input::{may_be_active, shows_activity};
 use super::state::Urgency;
-
-/// Returns the state of `ticket` in a `<tickets>` element, which is empty for an unknown ticket.
-fn state_of(tickets: Option<&Element>, ticket: &str) -> TicketAttributes {
-    let state = tickets.and_then(|all| all.children().find(|state| state.id() == Some(ticket)));
-    state.map(cib::tickets::attributes).unwrap_or_default()
-}
+use super::ticket_constraints::{has_policy, is_about_promotion, lost_constraints, state_of};
 
 /// The resources that a ticket which is not granted keeps from their role.
 #[derive(Debug, Default)]
@@ -37,59 +32,6 @@ pub(super) struct LostGrant {
     ticket: String,
     /// The value of [`LAST_GRANTED`], which a ticket without a state lacks.
     last_granted: Option<String>,
-}
-
-fn has_policy(constraint: &Element, policy: &str) -> bool {
-    constraint.get("loss-policy").is_some_and(|own| own.eq_ignore_ascii_case(policy))
-}
-
-/// Returns the constraints whose ticket is not granted, unless they leave their resources alone.
-fn lost_constraints<'a>(
-    cib: &'a Element,
-    tickets: Option<&Element>,
-) -> impl Iterator<Item = &'a Element> {
-    let constraints = cib.at(&["configuration", "constraints"]).into_iter();
-    constraints.flat_map(|all| all.children_named("rsc_ticket")).filter(move |one| {
-        !has_policy(one, "freeze")
-            && one.get("ticket").is_some_and(|ticket| !state_of(tickets, ticket).is_granted())
-    })
-}
-
-/// Returns `true` if a ticket constraint applies only to the promoted role.
-fn is_about_promotion(constraint: &Element) -> bool {
-    let is_promoted = |role: Option<&str>| {
-        role.is_some_and(|role| {
-            ["promoted", "master"].iter().any(|one| role.eq_ignore_ascii_case(one))
-        })
-    };
-    match constraint.get("rsc") {
-        Some(_) => is_promoted(constraint.get("rsc-role")),
-        None => constraint.children().all(|set| is_promoted(set.get("role"))),
-    }
-}
-
-/// Returns `true` if a ticket that is not granted requires the stop of a resource that may be active
-/// according to one of the `<lrm>` elements.
-fn needs_stop(cib: &Element, tickets: Option<&Element>, histories: &[Arc<Element>]) -> bool {
-    let mut dependents = lost_constraints(cib, tickets)
-        .flat_map(Element::descendants)
-        .filter_map(|one| if one.name() == "resource_ref" { one.id() } else { one.get("rsc") });
-    let resources = cib.at(&["configuration", "resources"]);
-    dependents.any(|id| {
-        // The members of a tag, a template or a bundle are not looked up, and count as active.
-        let resource = resources.and_then(|all| all.find_id(id));
-        let resource = resource.filter(|one| !matches!(one.name(), "template" | "bundle"));
-        resource.is_none_or(|resource| histories.iter().any(|lrm| may_run(resource, lrm)))
-    })
-}
-
-/// Returns `true` if an instance or a member of `resource` may be active according to `lrm`.
-fn may_run(resource: &Element, lrm: &Element) -> bool {
-    let is_part = |history: &&Element| {
-        let id = history.id().and_then(|id| id.split(':').next());
-        history.name() == "lrm_resource" && id.is_some_and(|id| resource.find_id(id).is_some())
-    };
-    lrm.descendants().filter(is_part).any(may_be_active)
 }
 
 impl Controller {
@@ -128,16 +70,8 @@ impl Controller {
     /// Returns the resources that the history of a node does not show as stopped, without their
     /// instance numbers.
     pub fn unstopped_on(&self, node: NodeId) -> impl Iterator<Item = &str> {
-        let active = self.histories_on(node).filter(|history| shows_activity(history));
+        let active = self.cluster().histories_on(node).filter(|history| shows_activity(history));
         active.filter_map(Element::id).map(base_id)
-    }
-
-    /// Returns `true` if a resource in this partition must stop because its ticket is not granted.
-    pub(super) fn has_lost_ticket(&self) -> bool {
-        let histories: Vec<Arc<Element>> =
-            self.nodes.view().members.keys().filter_map(|node| self.history_of(*node)).collect();
-        let document = self.config.document();
-        document.is_some_and(|document| needs_stop(document, self.tickets.states(), &histories))
     }
 
     pub(super) fn ticket_losses(&self) -> TicketLosses {
@@ -194,6 +128,7 @@ impl Controller {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::core::ticket_constraints::needs_stop;
 
     #[test]
     fn only_an_active_resource_without_its_ticket_needs_a_stop() {

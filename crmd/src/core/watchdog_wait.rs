@@ -39,7 +39,7 @@ impl Controller {
     /// Returns the watchdog that a member has reported since its daemon last started.
     pub(super) fn watchdog_of(&self, node: NodeId) -> Option<Watchdog> {
         if self.remotes.contains(node) {
-            return self.remote_watchdog(node);
+            return self.facts().remote_watchdog(node);
         }
         let member = self.nodes.view().members.get(&node)?;
         let is_current_incarnation = |watchdog: &Watchdog| watchdog.life == member.incarnation;
@@ -56,8 +56,8 @@ impl Controller {
         has_joined: bool,
     ) -> bool {
         let is_empty = self.records.get(node).is_none_or(|one| one.boot != boot || !one.may_run());
-        let is_expected = self.has_watchdog_property()
-            && (!self.remotes.contains(node) || self.wants_watchdog(node));
+        let is_expected = self.cluster().has_watchdog_property()
+            && (!self.remotes.contains(node) || self.facts().wants_watchdog(node));
         if !is_empty || !is_expected || self.watchdog_of(node).is_some() {
             return false;
         }

@@ -224,8 +224,8 @@ fn allowed_by_remotes_ms(core: &NodeCore) -> impl Iterator<Item = u64> {
         // Round up, or an odd `remote-token` would make the result shorter than the token for good.
         let tokens_ms = 2 * report::allowed_token_ms(watchdog_ms, rest_ms.saturating_add(1));
         let name = record.name.as_ref()?;
-        let link = core.remotes.working_link(name)?;
-        let remote_ms = core.policy.remote_tokens.get(name).filter(|_| !link.ignores_remote_token);
+        let is_honored = core.remotes.honors_remote_token(name)?;
+        let remote_ms = core.policy.remote_tokens.get(name).filter(|_| is_honored);
         Some((tokens_ms / 4).min(tokens_ms.saturating_sub(remote_ms.unwrap_or(0)) / 3))
     })
 }

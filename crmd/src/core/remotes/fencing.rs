@@ -7,24 +7,90 @@ use cib::Element;
 use cib::move_over::Mark;
 use model::{AgentAction, BootId, NodeId, ResourceId};
 
-use crate::core::controller::Controller;
+use super::facts::Facts;
+use super::interface::{Event, Request, Step};
+use super::state::{Remote, Remotes, Route};
+use crate::core::cluster::Cluster;
 use crate::core::entry::{NodeRecord, RecordState};
 use crate::core::graph::{ActionId, GraphAction, TransitionGraph};
+use crate::core::histories::{has_history, history_mut, is_active};
 use crate::core::in_flight::{OperationKey, executing_node};
-use crate::core::interface::{Duty, Effect, Now};
+use crate::core::interface::{Duty, Now};
 use crate::core::runner::{ActionState, Runner, StartOutcome};
-use crate::core::scheduler_input::{has_history, history_mut, is_active};
-use crate::core::state::{Remote, Route, Urgency};
+use crate::core::state::Members;
 use crate::core::status::{self, RemoteMark, StatusChange};
 use crate::core::task::Task;
 
-impl Controller {
-    /// Returns the outcome of a remote node's fencing if no device may or need be used.
-    pub(in crate::core) fn skip_remote_fencing(
+impl Remotes {
+    /// Records which remote nodes a new plan fences, and which need no more probes.
+    pub(in crate::core) fn note_new_plan(&mut self, cluster: Cluster<'_>, graph: &TransitionGraph) {
+        let fencings = graph.actions.values().filter(|action| {
+            action.task == Task::Fence && action.meta("stonith_action") != Some("on")
+        });
+        let targets: BTreeSet<NodeId> = fencings.filter_map(executing_node).collect();
+        let facts = Facts::new(cluster, self);
+        let fate = |(node, remote): (NodeId, &Remote)| {
+            let is_unclean = targets.contains(&node)
+                || (remote.absence().is_unclean() && facts.is_moving(remote));
+            let connects = |action: &GraphAction| {
+                action.runs(&AgentAction::Start) && action.base_id() == Some(remote.name().as_str())
+            };
+            (node, is_unclean, is_unclean && graph.actions.values().any(connects))
+        };
+        for (node, is_unclean, connects) in self.listed().map(fate).collect::<Vec<_>>() {
+            self.note_plan(node, is_unclean, connects);
+        }
+        let facts = Facts::new(cluster, self);
+        let is_probed = |(node, remote): &(NodeId, &Remote)| {
+            let concerns = |key: OperationKey| key.node == *node && key.is_probe();
+            remote.contents().is_unprobed()
+                && cluster.members.is_responsive(*node)
+                && !facts.omits_probes(*node, graph)
+                && !cluster.in_flight.keys().cloned().any(concerns)
+                && !graph.actions.values().filter_map(OperationKey::of_action).any(concerns)
+        };
+        for node in self.listed().filter(is_probed).map(|one| one.0).collect::<Vec<_>>() {
+            self.note_probed(node);
+        }
+    }
+
+    /// Records that a complete plan has probed the connected remote nodes.
+    pub(in crate::core) fn note_completed_plan(&mut self, members: &Members) {
+        let all = self.listed().map(|(node, _)| node);
+        for node in all.filter(|node| members.is_responsive(*node)).collect::<Vec<_>>() {
+            self.note_probed(node);
+        }
+    }
+
+    /// Removes a remote node that is confirmed off from the view, and erases its history.
+    pub(super) fn mark_off(
         &mut self,
         now: Now,
+        cluster: Cluster<'_>,
         node: NodeId,
-        out: &mut Vec<Effect>,
+        out: &mut Vec<Request>,
+    ) {
+        if !self.contains(node) {
+            return;
+        }
+        self.note_fenced(node, cluster.boot_to_fence(node));
+        if cluster.nodes.view().members.contains_key(&node) {
+            out.push(Request::Continue(Event::Changed));
+        }
+        out.push(Request::MarkDown(node));
+        out.push(Request::Status(StatusChange::Remote {
+            node,
+            mark: RemoteMark::Fenced(now.wall),
+        }));
+    }
+}
+
+impl Facts<'_> {
+    /// Returns the outcome of a remote node's fencing if no device may or need be used.
+    pub(in crate::core) fn skip_remote_fencing(
+        &self,
+        node: NodeId,
+        out: &mut Vec<Request>,
     ) -> Option<StartOutcome> {
         let is_listed = self.remotes.get(node)?.is_listed();
         if self.config.options().ignores_quorum() {
@@ -41,7 +107,7 @@ impl Controller {
             return None;
         }
         if is_listed {
-            self.mark_remote_off(now, node, out);
+            out.push(Request::Continue(Event::Off(node)));
         }
         Some(StartOutcome::Done)
     }
@@ -70,12 +136,6 @@ impl Controller {
         graph.actions.values().filter(|one| one.is_fencing()).filter_map(waits).collect()
     }
 
-    /// Lets the cluster connect to an overdue remote node that it could not fence and has not tried to
-    /// reach, if the connection may run. The scheduler starts no connection before that fencing.
-    pub(in crate::core) fn search_again(&mut self, node: NodeId) {
-        self.remotes.retry_if_untried(node);
-    }
-
     /// Returns `true` if a remote node has connected in another boot than its record names, and
     /// needs an unfencing. A log that was given up may have used that boot.
     ///
@@ -98,13 +158,8 @@ impl Controller {
 
     /// Records that absent remote nodes may run resources, so that they must connect or be fenced.
     /// A guest has ended with its host. Returns `true` if there was such a node.
-    pub(in crate::core) fn doubt_remotes(
-        &mut self,
-        now: Now,
-        all: bool,
-        out: &mut Vec<Effect>,
-    ) -> bool {
-        self.withdraw_inventories(now, out);
+    pub(in crate::core) fn doubt_remotes(&self, all: bool, out: &mut Vec<Request>) -> bool {
+        self.withdraw_inventories(out);
         let is_doubted = |(node, remote): &(NodeId, &Remote)| {
             let was_fenced =
                 self.records.get(*node).is_some_and(|one| one.state == RecordState::Fenced);
@@ -122,17 +177,16 @@ impl Controller {
             let former = self.records.proposed(node).or_else(|| self.records.get(node));
             let former = former.filter(|_| self.config.options().unfencing);
             let proof = former.map(|one| one.proof.clone()).unwrap_or_default();
-            self.propose(now, NodeRecord { proof, ..record }, out);
-            self.emit(StatusChange::ForgetNode { node }, out);
+            out.push(Request::Propose(NodeRecord { proof, ..record }));
+            out.push(Request::Status(StatusChange::ForgetNode { node }));
         }
-        self.update_remote_states(now, out);
-        let has_forgotten = all && self.forget_excused_remotes(out);
-        has_forgotten || !doubted.is_empty()
+        out.push(Request::Continue(Event::ShowStates));
+        !doubted.is_empty()
     }
 
-    /// Forgets the status of absent remote nodes that are closed or in maintenance, so that starts wait
-    /// for them. Another partition may have used them since. Returns `true` if there was such a node.
-    pub(in crate::core) fn forget_excused_remotes(&mut self, out: &mut Vec<Effect>) -> bool {
+    /// Returns the absent remote nodes that may run resources, and for which no start waits because
+    /// they are closed or in maintenance.
+    pub(in crate::core) fn excused_remotes(&self) -> Vec<NodeId> {
         let is_excused = |(node, remote): &(NodeId, &Remote)| {
             let is_left_alone = self.is_in_maintenance(*node)
                 || remote.container().is_some_and(|id| self.is_left_running(id));
@@ -143,55 +197,7 @@ impl Controller {
                 && (self.has_mark(*node, RemoteMark::Closed)
                     || (is_left_alone && !is_replica && self.history_of(*node).is_some()))
         };
-        let nodes: Vec<_> = self.remotes.listed().filter(is_excused).map(|one| one.0).collect();
-        if !nodes.is_empty() {
-            // Send the whole section, which members with an older version can read, too.
-            self.rewrite(out, |section| nodes.iter().for_each(|id| status::reopen(section, *id)));
-        }
-        !nodes.is_empty()
-    }
-
-    /// Handles [`Event::DoubtedNodeEnded`](crate::core::Event::DoubtedNodeEnded).
-    pub(in crate::core) fn doubted_node_ended(
-        &mut self,
-        now: Now,
-        node: NodeId,
-        out: &mut Vec<Effect>,
-    ) {
-        if self.doubt_remotes(now, true, out) {
-            let reason = format!("{} may have used remote nodes", self.name(node));
-            self.want_plan(now, Urgency::Now, reason);
-        }
-    }
-
-    /// Records which remote nodes a new plan fences, and which need no more probes.
-    pub(in crate::core) fn note_unclean_remotes(&mut self, graph: &TransitionGraph) {
-        let fencings = graph.actions.values().filter(|action| {
-            action.task == Task::Fence && action.meta("stonith_action") != Some("on")
-        });
-        let targets: BTreeSet<NodeId> = fencings.filter_map(executing_node).collect();
-        let fate = |(node, remote): (NodeId, &Remote)| {
-            let is_unclean = targets.contains(&node)
-                || (remote.absence().is_unclean() && self.is_moving(remote));
-            let connects = |action: &GraphAction| {
-                action.runs(&AgentAction::Start) && action.base_id() == Some(remote.name().as_str())
-            };
-            (node, is_unclean, is_unclean && graph.actions.values().any(connects))
-        };
-        for (node, is_unclean, connects) in self.remotes.listed().map(fate).collect::<Vec<_>>() {
-            self.remotes.note_plan(node, is_unclean, connects);
-        }
-        let is_probed = |(node, remote): &(NodeId, &Remote)| {
-            let concerns = |key: OperationKey| key.node == *node && key.is_probe();
-            remote.contents().is_unprobed()
-                && self.members.is_responsive(*node)
-                && !self.omits_probes(*node, graph)
-                && !self.in_flight.keys().cloned().any(concerns)
-                && !graph.actions.values().filter_map(OperationKey::of_action).any(concerns)
-        };
-        for node in self.remotes.listed().filter(is_probed).map(|one| one.0).collect::<Vec<_>>() {
-            self.remotes.note_probed(node);
-        }
+        self.remotes.listed().filter(is_excused).map(|one| one.0).collect()
     }
 
     /// Returns `true` if a new plan may lack the probes of a remote node. The scheduler plans none
@@ -204,21 +210,6 @@ impl Controller {
                 && (key.is(&AgentAction::Stop)
                     || (key.is_probe() && Some(key.node) == self.router(node)))
         })
-    }
-
-    /// Records that a complete plan has probed the connected remote nodes.
-    pub(in crate::core) fn note_probed_remotes(&mut self) {
-        let all = self.remotes.listed().map(|(node, _)| node);
-        for node in all.filter(|node| self.members.is_responsive(*node)).collect::<Vec<_>>() {
-            self.remotes.note_probed(node);
-        }
-    }
-
-    /// Records that a remote node has sent a new history, which may be incomplete if it `was_active`.
-    pub(in crate::core) fn note_unprobed(&mut self, node: NodeId, was_active: bool) {
-        if was_active {
-            self.remotes.note_unprobed(node);
-        }
     }
 
     /// Returns `true` for a remote node that may run resources and cannot be probed. Its history is
@@ -248,24 +239,19 @@ impl Controller {
     }
 
     /// Carries out what a pseudo-action means for remote nodes.
-    pub(in crate::core) fn apply_pseudo_action(
-        &mut self,
-        now: Now,
-        action: &GraphAction,
-        out: &mut Vec<Effect>,
-    ) {
+    pub(super) fn apply_pseudo_action(&self, action: &GraphAction, out: &mut Vec<Request>) {
         self.note_maintenance(&action.maintenance, out);
         let node = executing_node(action).filter(|_| action.task == Task::Fence);
         if let Some(node) = node
             && let Some(container) = self.remotes.get(node).and_then(|one| one.container().cloned())
         {
-            self.guest_ended(now, node, format!("{container} was stopped"), out);
+            out.push(Step::EndGuest { node, proof: format!("{container} was stopped") }.into());
         }
     }
 
     /// Records the end of the guests of a host that was fenced. Call this before the host's history
     /// is erased.
-    pub(in crate::core) fn end_guests_of(&mut self, now: Now, host: NodeId, out: &mut Vec<Effect>) {
+    pub(super) fn end_guests_of(&self, host: NodeId, out: &mut Vec<Request>) {
         let is_only_there = |container: &ResourceId| {
             let runs_on = |node: NodeId| is_active(self.status(), node, container.as_str());
             // Another node may have the guest even if it is lost too.
@@ -277,36 +263,32 @@ impl Controller {
         };
         let guests =
             self.remotes.listed().filter(|(_, one)| one.container().is_some_and(is_only_there));
-        for node in guests.map(|(node, _)| node).collect::<Vec<_>>() {
-            self.guest_ended(now, node, format!("its host {} was fenced", self.name(host)), out);
+        for (node, _) in guests {
+            let proof = format!("its host {} was fenced", self.name(host));
+            out.push(Step::EndGuest { node, proof }.into());
         }
     }
 
     /// Records that nothing runs in a guest whose resource is about to start. Otherwise a guest
     /// that boots slowly would count as unreachable, and starts elsewhere would wait for its probes.
-    pub(in crate::core) fn container_starts(
-        &mut self,
-        now: Now,
-        resource: &ResourceId,
-        out: &mut Vec<Effect>,
-    ) {
+    pub(super) fn container_starts(&self, resource: &ResourceId, out: &mut Vec<Request>) {
         let guest = self.remotes.listed().find(|(_, one)| one.container() == Some(resource));
         let node = guest.map(|(node, _)| node);
         let Some(node) = node.filter(|node| !self.nodes.view().members.contains_key(node)) else {
             return;
         };
         if !self.has_mark(node, RemoteMark::Slow) {
-            self.emit(StatusChange::Remote { node, mark: RemoteMark::Slow }, out);
+            out.push(Request::Status(StatusChange::Remote { node, mark: RemoteMark::Slow }));
         }
         // The plan that stopped the guest may have ended before it erased the history. The scheduler
         // would take those resources for active once the guest runs again.
         if self.resources_seen_on(node).next().is_some() {
-            self.emit(StatusChange::ForgetHistory { node }, out);
+            out.push(Request::Status(StatusChange::ForgetHistory { node }));
         }
         let record = self.records.proposed(node).or_else(|| self.records.get(node));
         if record.is_some_and(NodeRecord::may_run) {
             let clean = NodeRecord::new(node, self.boot_to_fence(node), RecordState::Clean);
-            self.propose(now, clean, out);
+            out.push(Request::Propose(clean));
         }
     }
 
@@ -327,7 +309,7 @@ impl Controller {
 
     /// Shows the parameters of each connection with an outdated link as changed. The scheduler then
     /// restarts the connection, and leaves the guest's resource alone.
-    pub(in crate::core) fn show_outdated_links(&self, section: &mut Arc<Element>) {
+    pub(super) fn show_outdated_links(&self, section: &mut Arc<Element>) {
         for (node, guest) in self.remotes.listed() {
             if let Some(router) = self.router(node).filter(|_| self.has_outdated_link(node))
                 && let Some(all) =
@@ -340,31 +322,12 @@ impl Controller {
         }
     }
 
-    fn guest_ended(&mut self, now: Now, node: NodeId, proof: String, out: &mut Vec<Effect>) {
+    pub(super) fn guest_ended(&self, node: NodeId, proof: String, out: &mut Vec<Request>) {
         let record = self.records.proposed(node).or_else(|| self.records.get(node));
         if record.is_some_and(NodeRecord::may_run) {
             let fenced = NodeRecord::new(node, self.boot_to_fence(node), RecordState::Fenced);
-            self.propose(now, NodeRecord { proof, ..fenced }, out);
+            out.push(Request::Propose(NodeRecord { proof, ..fenced }));
         }
-        self.mark_remote_off(now, node, out);
-    }
-
-    /// Removes a remote node that is confirmed off from the view, and erases its history.
-    pub(in crate::core) fn mark_remote_off(
-        &mut self,
-        now: Now,
-        node: NodeId,
-        out: &mut Vec<Effect>,
-    ) {
-        let boot = self.boot_to_fence(node);
-        if !self.remotes.contains(node) {
-            return;
-        }
-        self.remotes.note_fenced(node, boot);
-        if self.nodes.view().members.contains_key(&node) {
-            self.update_remotes(now, out);
-        }
-        self.mark_down(node, out);
-        self.emit(StatusChange::Remote { node, mark: RemoteMark::Fenced(now.wall) }, out);
+        out.push(Request::Continue(Event::Off(node)));
     }
 }

@@ -12,16 +12,16 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::{AgentAction, NodeId, NodeName, ResourceId, Safeguard};
 
+use super::facts::Facts;
 use super::premature_stops::{activates, premature_stops};
 use super::removed::bundle_of;
-use crate::core::controller::Controller;
+use super::state::Remote;
 use crate::core::graph::{ActionId, ActionKind, GraphAction, TransitionGraph};
+use crate::core::histories::is_active;
 use crate::core::in_flight::{OperationKey, executing_node};
 use crate::core::interface::Now;
 use crate::core::journal::base_id;
 use crate::core::runner::ActionState;
-use crate::core::scheduler_input::is_active;
-use crate::core::state::Remote;
 use crate::core::status::RemoteMark;
 use crate::core::task::Task;
 
@@ -62,7 +62,7 @@ impl UnknownRemote<'_> {
     }
 }
 
-impl Controller {
+impl Facts<'_> {
     /// Returns the remote nodes that may run resources of which the scheduler knows nothing, and
     /// that it would not fence. They were removed, or they have no history and are in maintenance or
     /// on a stopped host.

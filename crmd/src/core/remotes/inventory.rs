@@ -10,18 +10,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use cib::Element;
 use model::{AgentAction, NodeId};
 
+use super::facts::Facts;
+use super::interface::Request;
 use super::removed::bundle_of;
-use crate::core::controller::Controller;
+use super::state::Remote;
 use crate::core::entry::{Inventory, NodeRecord, RecordState};
 use crate::core::graph::{ActionId, GraphAction};
+use crate::core::histories::shows_activity;
 use crate::core::in_flight::executing_node;
-use crate::core::interface::{Duty, Effect, Now, UnknownContents};
+use crate::core::interface::{Duty, UnknownContents};
 use crate::core::journal::base_id;
 use crate::core::runner::{ActionState, Runner};
-use crate::core::scheduler_input::shows_activity;
-use crate::core::state::{Remote, Urgency};
+use crate::core::state::Urgency;
 
-impl Controller {
+impl Facts<'_> {
     /// Returns the resources that the log lists for a remote node, or `None` if any may be active.
     pub(super) fn listed_resources(&self, node: NodeId) -> Option<Vec<&str>> {
         // A doubted node may have started resources with another copy of the log.
@@ -95,10 +97,9 @@ impl Controller {
     /// Lists the resources that a transition activates on remote nodes. Returns the actions that must
     /// wait until the log has them.
     pub(in crate::core) fn list_starts(
-        &mut self,
-        now: Now,
+        &self,
         runner: &Runner,
-        out: &mut Vec<Effect>,
+        out: &mut Vec<Request>,
     ) -> BTreeSet<ActionId> {
         let mut held = BTreeSet::new();
         if self.remotes.is_empty() || self.duty() != Duty::Dc {
@@ -124,7 +125,7 @@ impl Controller {
             resources.extend(self.inventory(record).into_iter().flat_map(Inventory::resources));
             let inventory = Some(Inventory::new(self.mandate.term(), resources.into_iter()));
             let record = NodeRecord { inventory, ..record.clone() };
-            self.propose(now, record, out);
+            out.push(Request::Propose(record));
         }
         held
     }
@@ -141,7 +142,7 @@ impl Controller {
     }
 
     /// Brings the lists up to date with the histories, and renews them for this DC's successor.
-    pub(in crate::core) fn update_inventories(&mut self, now: Now, out: &mut Vec<Effect>) {
+    pub(super) fn update_inventories(&self, out: &mut Vec<Request>) {
         if self.duty() != Duty::Dc || !self.decides() {
             return;
         }
@@ -156,7 +157,7 @@ impl Controller {
         };
         let records: Vec<NodeRecord> = self.remotes.listed().filter_map(updated).collect();
         for record in records {
-            self.propose(now, record, out);
+            out.push(Request::Propose(record));
         }
     }
 
@@ -179,7 +180,7 @@ impl Controller {
     }
 
     /// Withdraws all lists, because another partition may have used the remote nodes.
-    pub(super) fn withdraw_inventories(&mut self, now: Now, out: &mut Vec<Effect>) {
+    pub(super) fn withdraw_inventories(&self, out: &mut Vec<Request>) {
         let latest = |node: NodeId| self.records.proposed(node).or_else(|| self.records.get(node));
         let records: Vec<NodeRecord> = self
             .remotes
@@ -195,9 +196,9 @@ impl Controller {
             let may_stop = self.is_guest(record.node) && !self.transitions.is_idle();
             if (is_unclean || may_stop) && self.duty() == Duty::Dc {
                 let reason = format!("{} may run any resource", self.name(record.node));
-                self.want_plan(now, Urgency::Now, reason);
+                out.push(Request::Plan(Urgency::Now, reason));
             }
-            self.propose(now, NodeRecord { inventory: None, ..record }, out);
+            out.push(Request::Propose(NodeRecord { inventory: None, ..record }));
         }
     }
 }

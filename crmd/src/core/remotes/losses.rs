@@ -11,80 +11,80 @@ use cib::Element;
 use cib::move_over::Mark;
 use model::{AgentAction, BootId, ExecStatus, Monotonic, NodeId, OcfCode, OpRecord, ResourceId};
 
+use super::facts::Facts;
+use super::interface::{Request, Step};
 use super::returns::lost_link_prefix;
-use crate::core::controller::Controller;
+use super::state::{ConnectingRouter, Missing, Remote, Remotes, Search, Verdict};
+use crate::core::cluster::Cluster;
+use crate::core::cluster::Treatment;
 use crate::core::entry::{NodeRecord, RecordState};
 use crate::core::graph::{ActionId, GraphAction, TransitionGraph};
+use crate::core::histories::{history_mut, is_active, show_success};
 use crate::core::in_flight::{OperationKey, executing_node};
-use crate::core::interface::{Duty, Effect, Now};
-use crate::core::link::LinkState;
+use crate::core::interface::{Duty, Now};
 use crate::core::runner::ActionState;
-use crate::core::scheduler_input::{history_mut, is_active, show_success};
-use crate::core::state::{
-    ConnectingRouter, MemberState, Missing, Remote, Search, Urgency, Verdict,
-};
+use crate::core::state::{MemberState, Urgency};
 use crate::core::status::{self, RemoteMark, StatusChange};
-use crate::core::unresponsive::Treatment;
 use crate::core::waiting::Waiting;
 
-impl Controller {
-    /// Acts on the state of each remote node.
-    pub(in crate::core) fn watch_remotes(&mut self, now: Now, out: &mut Vec<Effect>) {
-        let is_displaced = |(node, remote): (NodeId, &Remote)| {
-            remote.route().is_some_and(|route| route.link.state == LinkState::Displaced)
-                && self.nodes.view().members.contains_key(&node)
+impl Remotes {
+    /// Lets an attempt to connect count against a remote node only if its router still responds.
+    pub(super) fn check_connecting_router(
+        &mut self,
+        now: Now,
+        cluster: Cluster<'_>,
+        node: NodeId,
+        out: &mut Vec<Request>,
+    ) {
+        let Some(remote) = self.get(node).filter(|one| !one.absence().is_overdue()) else {
+            return;
         };
-        let is_admitted = |(node, remote): (NodeId, &Remote)| {
-            !self.nodes.view().members.contains_key(&node)
-                && self.admitted_boot(node, remote).is_some()
+        let starts = cluster.in_flight.keys().filter(|key| {
+            key.is(&AgentAction::Start) && key.resource.as_str() == remote.name().as_str()
+        });
+        let routers = starts.filter_map(|key| Some((key.node, cluster.members.get(key.node)?)));
+        let Some((router, member)) = routers.min_by_key(|(_, member)| member.is_silent()) else {
+            return;
         };
-        if self.remotes.listed().any(|one| is_displaced(one) || is_admitted(one)) {
-            self.update_remotes(now, out);
-        }
-        let may_judge = self.duty() == Duty::Dc || self.ignores_missing_quorum();
-        for node in self.remotes.listed().map(|(node, _)| node).collect::<Vec<_>>() {
-            self.follow_reach(now, node, out);
-            if self.members.is_responsive(node) {
-                self.withdraw_link_failure(now, node, out);
-                self.end_closing(node);
-                self.close_abandoned_move(now, node, out);
-                self.clear_former_routers(now, node, out);
-                self.follow_watchdog(now, node, out);
-                self.follow_shutdown(now, node, out);
-            } else if may_judge && !self.nodes.view().members.contains_key(&node) {
-                self.record_moved_over(now, node, out);
-                if !self.has_outdated_link(node) {
-                    self.fail_connection(now, node, out);
-                }
-                self.forget_removed_guest(now, node, out);
-            }
-            let is_missing = may_judge && self.is_missing(node) && !self.has_unfenced_rival();
-            if is_missing {
-                self.check_connecting_router(now, node, out);
-            }
-            self.time_absence(now, node, is_missing);
-            self.time_connecting(now, node, out);
-            self.journal_if_overdue(now, node, out);
-            self.mark_awaited(node, out);
-            if let Some(change) = self.absence_change(node) {
-                self.emit(change, out);
-            }
+        let (is_silent, owes_response) = (member.is_silent(), member.awaits_history());
+        let connecting = ConnectingRouter { node: router, is_silent, owes_response };
+        if self.check_router(node, now.monotonic, connecting) {
+            out.push(Request::Rejoin(router));
         }
     }
 
+    /// Lets the time of a missing node run, and requests its fencing once it is overdue.
+    pub(super) fn follow_absence(
+        &mut self,
+        now: Now,
+        cluster: Cluster<'_>,
+        node: NodeId,
+        is_missing: bool,
+        out: &mut Vec<Request>,
+    ) {
+        let missing = is_missing.then(|| Facts::new(cluster, self).search_for(node));
+        if self.time_absence(node, now.monotonic, missing)
+            && let Some(remote) = self.get(node)
+        {
+            out.push(Request::Replan(Urgency::Now, format!("{} cannot be reached", remote.name())));
+        }
+    }
+}
+
+impl Facts<'_> {
     /// Records whether a remote node may run resources which Pacemaker has started.
-    fn record_moved_over(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
+    pub(super) fn record_moved_over(&self, node: NodeId, out: &mut Vec<Request>) {
         let is_unknown = self.records.get(node).or_else(|| self.records.proposed(node)).is_none();
         let is_moving = |document: &&Arc<Element>| is_unknown && Mark::of(document).is_some();
         if let Some(document) = self.config.document().filter(is_moving) {
             let may_run = cib::move_over::may_run_on(document, self.name(node).as_str());
             let state = if may_run { RecordState::Active } else { RecordState::Clean };
-            self.propose(now, NodeRecord::new(node, BootId(0), state), out);
+            out.push(Request::Propose(NodeRecord::new(node, BootId(0), state)));
         }
     }
 
     /// Records a failed link as a failure of its connection resource, unless that is done.
-    fn fail_connection(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
+    pub(super) fn fail_connection(&self, now: Now, node: NodeId, out: &mut Vec<Request>) {
         let Some(remote) = self.remotes.get(node) else { return };
         let (Some(route), Some(reason)) = (remote.route(), self.link_failure(node, remote)) else {
             return;
@@ -117,7 +117,7 @@ impl Controller {
         }
         match self.verdict(node) {
             Verdict::Pending => return,
-            Verdict::Reachable => return self.replace_router(now, node, router, out),
+            Verdict::Reachable => return out.push(Step::ReplaceRouter { node, router }.into()),
             Verdict::Lost => {}
         }
         // Report it as a result of the recurring monitor, if there is one, so that its `on-fail`
@@ -140,14 +140,14 @@ impl Controller {
         } else {
             self.date_after_history(router, &mut record);
         }
-        self.operation_ended(now, router, &record, out);
+        out.push(Request::Failure { router, record });
     }
 
     /// Hides the successful monitors of each connection whose link has failed.
     ///
     /// The agent does not watch the link. Its monitor has the call ID of the recorded failure, so
     /// the scheduler could take it for a recovery, and would never restart the connection.
-    pub(in crate::core) fn hide_monitors_of_failed_links(&self, section: &mut Arc<Element>) {
+    pub(super) fn hide_monitors_of_failed_links(&self, section: &mut Arc<Element>) {
         for (node, remote) in self.remotes.listed() {
             let route = remote.route().filter(|_| self.link_failure(node, remote).is_some());
             let Some(router) = route.map(|route| route.router) else { continue };
@@ -183,27 +183,9 @@ impl Controller {
             && remote.container().is_none_or(exists)
     }
 
-    /// Lets an attempt to connect count against a remote node only if its router still responds.
-    fn check_connecting_router(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
-        let Some(remote) = self.remotes.get(node).filter(|one| !one.absence().is_overdue()) else {
-            return;
-        };
-        let starts = self.in_flight.keys().filter(|key| {
-            key.is(&AgentAction::Start) && key.resource.as_str() == remote.name().as_str()
-        });
-        let routers = starts.filter_map(|key| Some((key.node, self.members.get(key.node)?)));
-        let Some((router, member)) = routers.min_by_key(|(_, member)| member.is_silent()) else {
-            return;
-        };
-        let (is_silent, owes_response) = (member.is_silent(), member.awaits_history());
-        let facts = ConnectingRouter { node: router, is_silent, owes_response };
-        if self.remotes.check_router(node, now.monotonic, facts) {
-            self.reconnected(now, router, out);
-        }
-    }
-
-    fn time_absence(&mut self, now: Now, node: NodeId, is_missing: bool) {
-        let is_queued = is_missing && self.is_start_queued(node);
+    /// Describes the search for a router to a missing node.
+    fn search_for(&self, node: NodeId) -> Missing {
+        let is_queued = self.is_start_queued(node);
         let has_plan = self.planning.is_idle() && self.planning.failure().is_none();
         // The start of the connection may have to wait for a probe on a member that is silent.
         let is_awaited = |(node, member): (NodeId, &MemberState)| {
@@ -215,20 +197,12 @@ impl Controller {
             !has_plan || (self.duty() == Duty::Dc && self.members.all().any(is_awaited));
         let search = match self.remotes.get(node) {
             Some(_) if is_queued => Search::Planned,
-            Some(remote) if is_missing && self.is_moving(remote) => Search::Connecting,
+            Some(remote) if self.is_moving(remote) => Search::Connecting,
             _ if has_plan => Search::Planned,
             _ => Search::Unplanned,
         };
         let deadtime_ms = self.config.options().dc_deadtime_ms;
-        let missing =
-            is_missing.then_some(Missing { search, is_queued, may_be_blocked, deadtime_ms });
-        if self.remotes.time_absence(node, now.monotonic, missing)
-            && let Some(name) = self.remote_name(node)
-        {
-            let reason = format!("{name} cannot be reached");
-            self.planning.discard_pending_plan();
-            self.want_plan(now, Urgency::Now, reason);
-        }
+        Missing { search, is_queued, may_be_blocked, deadtime_ms }
     }
 
     /// Returns `true` if the start of a remote node's connection is planned, but waits for another
@@ -253,12 +227,15 @@ impl Controller {
     }
 
     /// Shows all members whether this DC waits for a router to connect to a remote node.
-    fn mark_awaited(&mut self, node: NodeId, out: &mut Vec<Effect>) {
+    pub(super) fn mark_awaited(&self, node: NodeId, out: &mut Vec<Request>) {
         let is_awaited = self.remotes.get(node).is_some_and(|remote| {
             remote.route().is_none() && self.connection_deadline(remote).is_some()
         });
         if is_awaited != self.has_mark(node, RemoteMark::Awaited(true)) {
-            self.emit(StatusChange::Remote { node, mark: RemoteMark::Awaited(is_awaited) }, out);
+            out.push(Request::Status(StatusChange::Remote {
+                node,
+                mark: RemoteMark::Awaited(is_awaited),
+            }));
         }
     }
 
@@ -290,12 +267,6 @@ impl Controller {
     /// is not in the configuration, and runs only that bundle's resource.
     pub(super) fn hosts_any_resource(&self, container: &ResourceId) -> bool {
         self.config.document().is_some_and(|all| all.find_id(container.as_str()).is_some())
-    }
-
-    /// Returns the remote nodes that are connected, but do not respond to this DC.
-    pub fn silent_remotes(&self) -> impl Iterator<Item = NodeId> {
-        let silent = self.members.all().filter(|(_, member)| member.is_silent());
-        silent.map(|(node, _)| node).filter(|node| self.remotes.contains(*node))
     }
 
     pub(in crate::core) fn remote_waits(&self, now: Now) -> impl Iterator<Item = Waiting> {
@@ -366,11 +337,7 @@ impl Controller {
 
     /// Adjusts the scheduler's input for the remote nodes without a connection. With
     /// `lacks_quorum`, resources here must stop, and must not wait for actions on those nodes.
-    pub(in crate::core) fn show_absent_remotes(
-        &self,
-        section: &mut Arc<Element>,
-        lacks_quorum: bool,
-    ) {
+    pub(super) fn show_absent_remotes(&self, section: &mut Arc<Element>, lacks_quorum: bool) {
         for (node, remote) in self.remotes.listed() {
             const NO_PROBES: (&str, &str) = ("resource-discovery-enabled", "false");
             let is_absent = !self.nodes.view().members.contains_key(&node);
@@ -417,7 +384,7 @@ impl Controller {
     ///
     /// The scheduler expects each start of a connection to succeed. Without the mark, resources
     /// would wait for a host that may never return.
-    fn absence_change(&self, node: NodeId) -> Option<StatusChange> {
+    pub(super) fn absence_change(&self, node: NodeId) -> Option<StatusChange> {
         let remote = self.remotes.get(node)?;
         let is_absent = !self.nodes.view().members.contains_key(&node)
             && remote.container().is_none()

@@ -3,14 +3,14 @@
 use cib::Element;
 use model::AgentAction;
 
-use crate::core::controller::Controller;
+use super::facts::Facts;
 use crate::core::graph::{ActionId, ActionKind, TransitionGraph};
 use crate::core::in_flight::{OperationKey, executing_node};
 use crate::core::task::Task;
 
 const CONNECTION_MIGRATES: &str = "remote-allow-migrate";
 
-impl Controller {
+impl Facts<'_> {
     /// Lets the connection to a guest migrate if its resource does, unless the user has decided that.
     ///
     /// Otherwise the scheduler stops the connection first. Each further plan would find resources in

@@ -4,6 +4,9 @@
 //! a connection. Such a node joins, gets a record in the replicated log and runs operations like a
 //! member. A remote node that merely loses its router keeps its history and its attributes.
 //!
+//! [`Remotes`] is the state machine. It takes an [`Event`], reads the rest of the controller's state, and
+//! returns [`Request`]s. Rules that leave its [`state`] as it is are methods of [`Facts`].
+//!
 //! [`routes`] keeps the view, [`losses`] notices lost nodes, and [`fencing`] records their end.
 //! [`watchdogs`] arms and disarms their watchdogs, and [`ordering`] corrects the order of plans.
 //! [`migration`] handles the live migration of guests, and [`cleared`] cleanups that no probe follows.
@@ -16,11 +19,14 @@
 //! [`holds`] decides what waits for a node without a connection, from the lists of [`inventory`].
 
 mod cleared;
-mod events;
+mod facts;
 mod fencing;
 mod holds;
+mod interface;
 mod inventory;
+mod journal;
 mod losses;
+mod machine;
 mod migration;
 mod moves;
 mod ordering;
@@ -30,10 +36,14 @@ mod replicas;
 mod returns;
 mod routes;
 mod slow_connections;
+mod state;
 mod superseded;
 mod surveys;
 mod unreached;
 mod watchdogs;
 
+pub(super) use facts::Facts;
+pub(super) use interface::{Event, Request, Survey};
 pub(super) use premature_stops::premature_stops;
+pub(super) use state::{Remote, Remotes};
 pub(super) use unreached::FailureWeight;

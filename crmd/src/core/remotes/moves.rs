@@ -8,17 +8,18 @@ use std::sync::Arc;
 use cib::Element;
 use model::{AgentAction, NodeId, OcfCode, OpRecord, ResourceId};
 
-use crate::core::controller::Controller;
+use super::facts::Facts;
+use super::interface::Request;
+use super::state::Remote;
+use crate::core::histories::{history, history_mut, is_active, newest, show_success};
 use crate::core::history::find_mut;
-use crate::core::interface::{Duty, Effect, Now};
+use crate::core::interface::{Duty, Now};
 use crate::core::link::LinkState;
-use crate::core::scheduler_input::{history, history_mut, is_active, newest, show_success};
-use crate::core::state::{Remote, Urgency};
 use crate::core::status::StatusChange;
 
-impl Controller {
+impl Facts<'_> {
     /// Corrects the scheduler's input for each connection whose migration is incomplete.
-    pub(in crate::core) fn undo_broken_moves(&self, section: &mut Arc<Element>) {
+    pub(super) fn undo_broken_moves(&self, section: &mut Arc<Element>) {
         for (_, remote) in self.remotes.listed().filter(|(_, one)| one.container().is_none()) {
             let Some(router) = remote.route().map(|route| route.router) else { continue };
             let resource = remote.name().as_str();
@@ -52,7 +53,7 @@ impl Controller {
     }
 
     /// Shows the connection to each orphaned remote node as stopped, so that it is started again.
-    pub(in crate::core) fn show_orphans_disconnected(&self, section: &mut Arc<Element>) {
+    pub(super) fn show_orphans_disconnected(&self, section: &mut Arc<Element>) {
         for (node, remote) in self.remotes.listed() {
             let is_due = self.is_orphaned(remote) && !self.is_moving(remote);
             let Some(router) = self.router(node).filter(|_| is_due) else { continue };
@@ -66,7 +67,7 @@ impl Controller {
 
     /// Records a connection as started again once its migration is abandoned and no target has a
     /// trace of it. Tools would otherwise show the connection as failed.
-    pub(super) fn close_abandoned_move(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
+    pub(super) fn close_abandoned_move(&self, now: Now, node: NodeId, out: &mut Vec<Request>) {
         let remote =
             self.remotes.get(node).filter(|one| one.container().is_none() && self.is_idle());
         let Some((remote, router)) = remote.zip(self.router(node)) else { return };
@@ -90,14 +91,18 @@ impl Controller {
             exit_reason: String::new(),
             ..record
         };
-        self.emit(StatusChange::Operation { node: router, record, migration: None }, out);
+        out.push(Request::Status(StatusChange::Operation {
+            node: router,
+            record,
+            migration: None,
+        }));
     }
 
     /// Deletes the failures and abandoned moves of a working connection on its former routers, which
     /// are then probed.
     ///
     /// The scheduler would fence the remote node for them, although they say nothing about it.
-    pub(super) fn clear_former_routers(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
+    pub(super) fn clear_former_routers(&self, node: NodeId, out: &mut Vec<Request>) {
         let remote = self.remotes.get(node).filter(|one| one.container().is_none());
         let Some((remote, router)) = remote.zip(self.router(node)) else { return };
         let resource = ResourceId::from(remote.name().as_str());
@@ -129,10 +134,12 @@ impl Controller {
             return;
         }
         for other in former {
-            if self.forget_history(now, other, &resource, "plan", out) {
-                self.planning.discard_pending_plan();
-                self.want_plan(now, Urgency::Soon, format!("{resource} has another router"));
-            }
+            let replan = Some(format!("{resource} has another router"));
+            out.push(Request::ForgetHistory {
+                member: other,
+                connection: resource.clone(),
+                replan,
+            });
         }
     }
 

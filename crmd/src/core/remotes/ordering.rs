@@ -4,16 +4,16 @@ use std::collections::BTreeSet;
 
 use model::{AgentAction, NodeId, ResourceId};
 
-use crate::core::controller::Controller;
+use super::facts::Facts;
+use super::state::Remote;
 use crate::core::graph::{ActionId, GraphAction, TransitionGraph};
+use crate::core::histories::{has_history, is_active};
 use crate::core::in_flight::{OperationKey, executing_node};
 use crate::core::journal::base_id;
 use crate::core::runner::{ActionState, Runner};
-use crate::core::scheduler_input::{has_history, is_active};
-use crate::core::state::Remote;
 use crate::core::task::Task;
 
-impl Controller {
+impl Facts<'_> {
     /// Lets the connection to a remote node start without waiting for the fencing of another remote
     /// node or guest.
     ///

@@ -6,17 +6,17 @@ use std::sync::Arc;
 use cib::{Content, Element};
 use model::{AgentAction, NodeId, ResourceId};
 
-use crate::core::controller::Controller;
+use super::facts::Facts;
+use super::interface::Request;
+use super::state::Remote;
 use crate::core::entry::{NodeRecord, RecordState};
 use crate::core::graph::{ActionId, GraphAction, TransitionGraph};
+use crate::core::histories::{history_mut, is_active, shows_activity};
 use crate::core::in_flight::OperationKey;
-use crate::core::interface::{Effect, Now};
-use crate::core::scheduler_input::{history_mut, is_active, shows_activity};
-use crate::core::state::Remote;
 use crate::core::status::{self, RemoteMark, StatusChange};
 use crate::core::task::Task;
 
-impl Controller {
+impl Facts<'_> {
     /// Returns the resource that contains a guest node, if the node is no longer configured.
     fn former_container<'a>(&self, remote: &'a Remote) -> Option<&'a ResourceId> {
         let is_removed = !self.config.options().remotes.contains_key(remote.name());
@@ -94,7 +94,7 @@ impl Controller {
     ///
     /// Otherwise the scheduler would take the guest for a remote node. It would stop the container
     /// before the resources inside, and then look for a fence device.
-    pub(in crate::core) fn show_removed_guests(&self, section: &mut Arc<Element>) {
+    pub(super) fn show_removed_guests(&self, section: &mut Arc<Element>) {
         for (_, remote) in self.remotes.listed() {
             let Some(container) = self.former_container(remote) else { continue };
             for router in self.nodes.nodelist().keys() {
@@ -107,7 +107,7 @@ impl Controller {
     /// Shows a forgotten node as absent until the history of its connection is deleted, too.
     ///
     /// The scheduler derives a node from that history, and would plan probes there that cannot run.
-    pub(in crate::core) fn show_forgotten_remotes(&self, section: &mut Arc<Element>) {
+    pub(super) fn show_forgotten_remotes(&self, section: &mut Arc<Element>) {
         for (node, remote) in self.remotes.all().filter(|(_, remote)| !remote.is_listed()) {
             let connection = ResourceId::from(remote.name().as_str());
             let has_history = |router| self.resource_history(router, &connection).is_some();
@@ -143,7 +143,7 @@ impl Controller {
     }
 
     /// Records that nothing runs in a removed guest whose container runs nowhere.
-    pub(super) fn forget_removed_guest(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
+    pub(super) fn forget_removed_guest(&self, node: NodeId, out: &mut Vec<Request>) {
         let remote = self.remotes.get(node).filter(|remote| remote.route().is_none());
         let Some(container) = remote.and_then(|remote| self.former_container(remote)) else {
             return;
@@ -160,7 +160,7 @@ impl Controller {
             && !hosts.into_iter().any(may_contain)
         {
             let clean = NodeRecord::new(node, self.boot_to_fence(node), RecordState::Clean);
-            self.propose(now, clean, out);
+            out.push(Request::Propose(clean));
         }
     }
 }

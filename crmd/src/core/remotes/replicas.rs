@@ -14,16 +14,47 @@ use cib::Element;
 use model::{AgentAction, NodeId};
 use pengine::RECONNECTING_ATTRIBUTE;
 
+use super::facts::Facts;
 use super::removed::bundle_of;
-use crate::core::controller::Controller;
+use super::state::{Remote, Remotes};
+use crate::core::cluster::Cluster;
 use crate::core::graph::{ActionId, ActionKind, GraphAction, TransitionGraph};
+use crate::core::histories::{is_active, show_success};
 use crate::core::in_flight::executing_node;
 use crate::core::link::LinkState;
-use crate::core::scheduler_input::{is_active, show_success};
-use crate::core::state::Remote;
 use crate::core::status::{self, RemoteMark, StatusChange};
 
-impl Controller {
+impl Remotes {
+    /// Gives up each replica without a router that a new plan stops as if it were connected. Returns
+    /// `true` if there is one. The plan must then be made again, and will fence the replica.
+    pub(in crate::core) fn give_up_stopping_replicas(
+        &mut self,
+        cluster: Cluster<'_>,
+        graph: &TransitionGraph,
+    ) -> bool {
+        let facts = Facts::new(cluster, self);
+        let is_stopped = |(node, replica): &(NodeId, &Remote)| {
+            let is_inside = |one: &GraphAction| executing_node(one) == Some(*node);
+            let is_container = |one: &GraphAction| {
+                replica.container().is_some_and(|id| one.base_id() == Some(id.as_str()))
+            };
+            let stops = |one: &GraphAction| {
+                one.runs(&AgentAction::Stop) && (is_inside(one) || is_container(one))
+            };
+            facts.awaits_router(*node, replica)
+                && graph.actions.values().any(stops)
+                && !graph.actions.values().any(|one| one.is_fencing() && is_inside(one))
+        };
+        let nodes: Vec<NodeId> =
+            facts.kept_replicas().filter(is_stopped).map(|one| one.0).collect();
+        for node in &nodes {
+            self.note_plan(*node, true, false);
+        }
+        !nodes.is_empty()
+    }
+}
+
+impl Facts<'_> {
     /// Returns the configured replicas, unless this partition has to stop its resources.
     fn kept_replicas(&self) -> impl Iterator<Item = (NodeId, &Remote)> {
         let options = self.config.options();
@@ -66,7 +97,7 @@ impl Controller {
 
     /// Marks the replicas that wait for a router, and shows their connections as stopped on lost
     /// nodes. A replica may have its next router before such a node is fenced.
-    pub(in crate::core) fn show_reconnecting_replicas(&self, section: &mut Arc<Element>) {
+    pub(super) fn show_reconnecting_replicas(&self, section: &mut Arc<Element>) {
         for (node, replica) in self.kept_replicas() {
             if self.awaits_router(node, replica) {
                 let (name, value) = (RECONNECTING_ATTRIBUTE.to_owned(), Some("true".to_owned()));
@@ -103,27 +134,5 @@ impl Controller {
             let inside: BTreeSet<ActionId> = inside.map(|one| one.id).collect();
             graph.order_after(start, &inside);
         }
-    }
-
-    /// Gives up each replica without a router that a new plan stops as if it were connected. Returns
-    /// `true` if there is one. The plan must then be made again, and will fence the replica.
-    pub(in crate::core) fn give_up_stopping_replicas(&mut self, graph: &TransitionGraph) -> bool {
-        let is_stopped = |(node, replica): &(NodeId, &Remote)| {
-            let is_inside = |one: &GraphAction| executing_node(one) == Some(*node);
-            let is_container = |one: &GraphAction| {
-                replica.container().is_some_and(|id| one.base_id() == Some(id.as_str()))
-            };
-            let stops = |one: &GraphAction| {
-                one.runs(&AgentAction::Stop) && (is_inside(one) || is_container(one))
-            };
-            self.awaits_router(*node, replica)
-                && graph.actions.values().any(stops)
-                && !graph.actions.values().any(|one| one.is_fencing() && is_inside(one))
-        };
-        let nodes: Vec<NodeId> = self.kept_replicas().filter(is_stopped).map(|one| one.0).collect();
-        for node in &nodes {
-            self.remotes.note_plan(*node, true, false);
-        }
-        !nodes.is_empty()
     }
 }

@@ -9,13 +9,15 @@
 
 use model::{AgentAction, NodeId, ResourceId};
 
-use crate::core::controller::Controller;
+use super::facts::Facts;
+use super::interface::Request;
+use super::state::Remotes;
+use crate::core::cluster::Cluster;
 use crate::core::entry::RecordState;
 use crate::core::graph::{ActionId, TransitionGraph};
+use crate::core::histories::is_active_but_for_failure;
 use crate::core::in_flight::executing_node;
-use crate::core::interface::{Effect, Now};
 use crate::core::link::LinkState;
-use crate::core::scheduler_input::is_active_but_for_failure;
 use crate::core::state::Urgency;
 
 /// Returns the beginning of the exit reason with which a DC records a failed link.
@@ -23,10 +25,28 @@ pub(super) fn lost_link_prefix(connection: &ResourceId) -> String {
     format!("lost the connection to {connection}: ")
 }
 
-impl Controller {
+impl Remotes {
+    /// Withdraws the reasons for the fencing of a node that [may return](Facts::may_return).
+    pub(super) fn search_anew(
+        &mut self,
+        cluster: Cluster<'_>,
+        node: NodeId,
+        out: &mut Vec<Request>,
+    ) {
+        let facts = Facts::new(cluster, self);
+        let connection = ResourceId::from(facts.name(node).as_str());
+        for member in facts.failed_routers(node) {
+            out.push(Request::ForgetFailure { member, connection: connection.clone() });
+        }
+        self.withdraw_fencing(node);
+        out.push(Request::Replan(Urgency::Now, format!("{connection} can be reached again")));
+    }
+}
+
+impl Facts<'_> {
     /// Withdraws the failure that was recorded for the link to a responsive remote node. The fail
     /// count stays, and the result of a fence agent that runs already still counts.
-    pub(super) fn withdraw_link_failure(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
+    pub(super) fn withdraw_link_failure(&self, node: NodeId, out: &mut Vec<Request>) {
         // The recovery of a guest does not wait for a device.
         let Some(remote) = self.remotes.get(node).filter(|one| one.container().is_none()) else {
             return;
@@ -47,9 +67,8 @@ impl Controller {
             && is_active_but_for_failure(self.status(), router, connection.as_str())
             && !self.is_moving(remote);
         if has_returned {
-            self.forget_last_failure(router, &connection, out);
-            self.planning.discard_pending_plan();
-            self.want_plan(now, Urgency::Now, format!("{connection} has returned"));
+            out.push(Request::ForgetFailure { member: router, connection: connection.clone() });
+            out.push(Request::Replan(Urgency::Now, format!("{connection} has returned")));
         }
     }
 
@@ -75,17 +94,6 @@ impl Controller {
                 .is_some_and(|one| one.starts_with(&prefix))
         };
         self.nodes.cluster_view().members.keys().copied().filter(has_lost_link).collect()
-    }
-
-    /// Withdraws the reasons for the fencing of a node that [may return](Self::may_return).
-    pub(super) fn search_anew(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
-        let connection = ResourceId::from(self.name(node).as_str());
-        for router in self.failed_routers(node) {
-            self.forget_last_failure(router, &connection, out);
-        }
-        self.remotes.withdraw_fencing(node);
-        self.planning.discard_pending_plan();
-        self.want_plan(now, Urgency::Now, format!("{connection} can be reached again"));
     }
 
     /// Makes the restart of a failed connection wait for the fencing of its node, so that the router

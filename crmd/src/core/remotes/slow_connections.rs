@@ -8,35 +8,48 @@ use std::collections::BTreeSet;
 
 use model::NodeId;
 
-use crate::core::controller::Controller;
-use crate::core::interface::{Effect, Now};
+use super::facts::Facts;
+use super::interface::Request;
+use super::state::Remotes;
+use crate::core::cluster::Cluster;
+use crate::core::interface::Now;
 use crate::core::state::Urgency;
 use crate::core::status::{RemoteMark, StatusChange};
 
-impl Controller {
+impl Remotes {
     /// Plans without a remote node once its connection has been starting for too long.
-    pub(super) fn time_connecting(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
-        let Some(remote) = self.remotes.get(node) else { return };
+    pub(super) fn follow_connecting(
+        &mut self,
+        now: Now,
+        cluster: Cluster<'_>,
+        node: NodeId,
+        out: &mut Vec<Request>,
+    ) {
+        let Some(remote) = self.get(node) else { return };
+        let facts = Facts::new(cluster, self);
         let is_absent =
-            remote.container().is_none() && !self.nodes.view().members.contains_key(&node);
-        let is_empty = self.is_empty(node);
-        let is_reserved = self.reservation(node).is_some();
+            remote.container().is_none() && !cluster.nodes.view().members.contains_key(&node);
+        let is_empty = facts.is_empty(node);
+        let is_reserved = facts.reservation(node).is_some();
         let is_awaited = is_absent
             && match is_empty {
-                true => !self.is_set_aside(node) && self.is_moving(remote),
-                false => !is_reserved && self.wanted_reservation(node).is_some(),
+                true => !facts.is_set_aside(node) && facts.is_moving(remote),
+                false => !is_reserved && facts.wanted_reservation(node).is_some(),
             };
-        let is_slow = self.remotes.time_connecting(node, now.monotonic, is_awaited);
+        let is_slow = self.time_connecting(node, now.monotonic, is_awaited);
+        let facts = Facts::new(cluster, self);
         if is_slow && is_empty {
-            self.emit(StatusChange::Remote { node, mark: RemoteMark::Slow }, out);
+            out.push(Request::Status(StatusChange::Remote { node, mark: RemoteMark::Slow }));
         } else if is_slow || is_reserved {
-            self.update_reservation(node, out);
+            facts.update_reservation(node, out);
         }
         if is_slow {
-            self.want_plan(now, Urgency::Now, format!("{} does not connect", self.name(node)));
+            out.push(Request::Plan(Urgency::Now, format!("{} does not connect", facts.name(node))));
         }
     }
+}
 
+impl Facts<'_> {
     fn reservation(&self, node: NodeId) -> Option<BTreeSet<&str>> {
         self.section.state_of(node).and_then(pengine::reserved_for)
     }
@@ -52,12 +65,12 @@ impl Controller {
     }
 
     /// Corrects the reservation of a node. It is only in the status section, so it ends with this DC.
-    fn update_reservation(&mut self, node: NodeId, out: &mut Vec<Effect>) {
+    fn update_reservation(&self, node: NodeId, out: &mut Vec<Request>) {
         let wanted = self.wanted_reservation(node);
         if wanted != self.reservation(node) {
             let name = pengine::RESERVED_FOR_ATTRIBUTE.to_owned();
             let value = wanted.map(|ids| Vec::from_iter(ids).join(" "));
-            self.emit(StatusChange::Attribute { node, set: None, name, value }, out);
+            out.push(Request::Status(StatusChange::Attribute { node, set: None, name, value }));
         }
     }
 }

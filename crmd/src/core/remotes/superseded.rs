@@ -11,16 +11,16 @@ use std::sync::Arc;
 use cib::{Content, Element};
 use model::{NodeId, ResourceId};
 
+use super::facts::Facts;
 use super::moves::{has_succeeded, is_operation, is_recurring};
-use crate::core::controller::Controller;
+use super::state::Remote;
+use crate::core::histories::{history, history_mut, is_active, newest, show_success};
 use crate::core::history::is_pending;
 use crate::core::link::LinkState;
-use crate::core::scheduler_input::{history, history_mut, is_active, newest, show_success};
-use crate::core::state::Remote;
 
-impl Controller {
+impl Facts<'_> {
     /// Corrects the scheduler's input for each superseded instance of a connection.
-    pub(in crate::core) fn show_superseded_connections(&self, section: &mut Arc<Element>) {
+    pub(super) fn show_superseded_connections(&self, section: &mut Arc<Element>) {
         for (_, remote) in self.remotes.listed() {
             let Some(router) = active_router(section, remote) else { continue };
             let resource = remote.name().as_str();

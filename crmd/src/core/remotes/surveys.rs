@@ -13,7 +13,7 @@
 //!
 //! The search ends. Each member has one attempt until the remote node responds to the DC again, and
 //! each attempt has the timeout of its operation. A member that keeps losing links although its
-//! visits succeed stays listed for a while. `state/remotes/reach.rs` has the rules.
+//! visits succeed stays listed for a while. `state/reach.rs` has the rules.
 //!
 //! Once a plan fences the node, only [`super::returns`] can spare it.
 //!
@@ -28,21 +28,146 @@ use cib::Element;
 use model::{AgentAction, NodeId, NodeName, ResourceId, Safeguard};
 use pengine::UNREACHABLE_FROM_ATTRIBUTE;
 
-use crate::core::controller::Controller;
-use crate::core::interface::{Duty, Effect, Now};
+use super::facts::Facts;
+use super::interface::{Request, Step, Survey};
+use super::state::{ReachFacts, Remote, Remotes, Trouble, Verdict};
+use crate::core::cluster::Cluster;
+use crate::core::histories::{history, is_active, newest, show_success};
+use crate::core::interface::{Duty, Now};
 use crate::core::link::LinkState;
-use crate::core::scheduler_input::{history, is_active, newest, show_success};
-use crate::core::state::{ReachFacts, Remote, Trouble, Urgency, Verdict};
+use crate::core::state::Urgency;
 use crate::core::status::node_of;
 
-impl Controller {
+impl Remotes {
+    /// Takes the connection from a router whose link has failed although the node is reachable.
+    pub(super) fn replace_router(
+        &mut self,
+        cluster: Cluster<'_>,
+        node: NodeId,
+        router: NodeId,
+        out: &mut Vec<Request>,
+    ) {
+        let Some(remote) = self.get(node) else { return };
+        let connection = ResourceId::from(remote.name().as_str());
+        if remote.container().is_none() {
+            out.push(Request::Stop { router, connection });
+        } else if self.note_attempt(node, router) {
+            let reason = format!("{} cannot reach {connection}", cluster.cluster_node_name(router));
+            out.push(Request::Plan(Urgency::Now, reason));
+        }
+    }
+
+    /// Begins the surveys that are due, and lets `dc-deadtime` begin again for the next router.
+    pub(super) fn follow_search(
+        &mut self,
+        now: Now,
+        cluster: Cluster<'_>,
+        node: NodeId,
+        out: &mut Vec<Request>,
+    ) {
+        let facts = Facts::new(cluster, self);
+        if !facts.may_survey() {
+            return;
+        }
+        let is_over = facts.is_search_over(node);
+        let has_list = cluster.attributes.get(node, UNREACHABLE_FROM_ATTRIBUTE).is_some();
+        if is_over && has_list {
+            facts.list_cut_off(node, &BTreeSet::new(), out);
+        }
+        let fencing_fails = facts.may_return(node);
+        let reach = ReachFacts {
+            trouble: facts.trouble(node),
+            responds: cluster.members.is_responsive(node),
+            is_watched: (!is_over && (has_list || fencing_fails))
+                || !facts.unreached_members(node).is_empty(),
+            fencing_fails,
+        };
+        let name = facts.name(node);
+        if is_over {
+            self.end_search(node);
+        }
+        let step = self.follow_reach(node, now.monotonic, reach);
+        if step.begins_survey {
+            out.push(Request::Survey(node));
+        }
+        if let Some(router) = step.replaced {
+            let reason = format!("{} could not reach {name}", cluster.cluster_node_name(router));
+            out.push(Request::Plan(Urgency::Soon, reason));
+        }
+    }
+
+    /// Handles the result of a survey. The failures that it ends are withdrawn before it is judged.
+    pub(super) fn surveyed(
+        &mut self,
+        cluster: Cluster<'_>,
+        mut survey: Survey,
+        out: &mut Vec<Request>,
+    ) {
+        survey.reached.retain(|member| cluster.members.is_responsive(*member));
+        self.note_misses(survey.node, &survey.missed);
+        Facts::new(cluster, self).end_unreached_failures(survey.node, &survey.reached, out);
+        out.push(Step::JudgeSurvey(survey).into());
+    }
+
+    /// Updates the list of the members that are cut off from a node, and acts on the verdict.
+    pub(super) fn judge_survey(
+        &mut self,
+        now: Now,
+        cluster: Cluster<'_>,
+        survey: Survey,
+        out: &mut Vec<Request>,
+    ) {
+        let Survey { node, mut reached, missed } = survey;
+        let facts = Facts::new(cluster, self);
+        let (before, trouble) = (facts.cut_off_members(node), facts.trouble(node));
+        if !self.conclude_survey(node, now.monotonic, trouble, &reached) {
+            return;
+        }
+        let facts = Facts::new(cluster, self);
+        let Some(remote) = self.get(node).filter(|_| !facts.is_search_over(node)) else { return };
+        let reach = remote.reach();
+        let mut listed = before.clone();
+        listed.retain(|member| missed.contains(member) || !reach.trusts(*member));
+        reached.retain(|member| reach.trusts(*member));
+        match reach.case() {
+            Some((Trouble::LinkFailed(router), Verdict::Reachable)) => {
+                listed.extend(missed);
+                listed.extend(reached.iter().any(|member| *member != router).then_some(router));
+            }
+            Some((Trouble::Connecting(_), Verdict::Reachable)) => listed.extend(missed),
+            Some((Trouble::LinkFailed(_), Verdict::Lost))
+                if remote.connection().awaits_departure() =>
+            {
+                let reason = facts.link_failure(node, remote);
+                self.journal_departure(node, false, reason, out);
+            }
+            None if !reached.is_empty()
+                && facts.may_return(node)
+                && !cluster.is_being_fenced(node) =>
+            {
+                listed.extend(missed);
+                self.search_anew(cluster, node, out);
+            }
+            Some((_, Verdict::Lost | Verdict::Pending)) | None => {}
+        }
+        let facts = Facts::new(cluster, self);
+        facts.list_cut_off(node, &listed, out);
+        for member in before.difference(&listed) {
+            let reason =
+                format!("{} may connect to {} again", facts.name(*member), facts.name(node));
+            out.push(Request::Plan(Urgency::Soon, reason));
+        }
+    }
+}
+
+impl Facts<'_> {
     /// Returns `true` if the DC has found that `member` cannot reach the remote node `name`.
-    pub fn is_unreachable_from(&self, name: &str, member: NodeId) -> bool {
+    pub(in crate::core) fn is_unreachable_from(&self, name: &str, member: NodeId) -> bool {
         self.remotes.id(name).is_some_and(|node| self.cut_off_members(node).contains(&member))
     }
 
     /// Returns the node on which the container of the guest or replica `name` is active.
-    pub fn host_of_guest(&self, name: &str) -> Option<NodeName> {
+    pub(in crate::core) fn host_of_guest(&self, name: &str) -> Option<NodeName> {
         let container = self.remotes.get(self.remotes.id(name)?)?.container()?;
         let mut nodes = self.status().children().filter_map(node_of);
         let host = nodes.find(|node| is_active(self.status(), *node, container.as_str()))?;
@@ -55,10 +180,14 @@ impl Controller {
         names.split_whitespace().filter_map(|name| self.member_named(name)).collect()
     }
 
-    fn list_cut_off(&mut self, node: NodeId, members: &BTreeSet<NodeId>, out: &mut Vec<Effect>) {
+    fn list_cut_off(&self, node: NodeId, members: &BTreeSet<NodeId>, out: &mut Vec<Request>) {
         let names: Vec<String> = members.iter().map(|one| self.name(*one).to_string()).collect();
         let value = (!names.is_empty()).then(|| names.join(" "));
-        self.set_attribute(node, UNREACHABLE_FROM_ATTRIBUTE, value, out);
+        out.push(Request::SetAttribute {
+            node,
+            name: UNREACHABLE_FROM_ATTRIBUTE.to_owned(),
+            value,
+        });
     }
 
     pub(super) fn may_survey(&self) -> bool {
@@ -76,6 +205,11 @@ impl Controller {
                 && !self.is_being_fenced(node)
                 && !self.is_empty(node)
         })
+    }
+
+    /// Returns `true` if a node has no connection and needs none, because it runs nothing.
+    fn is_search_over(&self, node: NodeId) -> bool {
+        !self.nodes.view().members.contains_key(&node) && self.is_empty(node)
     }
 
     fn trouble(&self, node: NodeId) -> Option<Trouble> {
@@ -105,104 +239,9 @@ impl Controller {
         case.filter(|(known, _)| *known == trouble).map_or(Verdict::Pending, |(_, verdict)| verdict)
     }
 
-    /// Takes the connection from a router whose link has failed although the node is reachable.
-    pub(super) fn replace_router(
-        &mut self,
-        now: Now,
-        node: NodeId,
-        router: NodeId,
-        out: &mut Vec<Effect>,
-    ) {
-        let Some(remote) = self.remotes.get(node) else { return };
-        let connection = ResourceId::from(remote.name().as_str());
-        if remote.container().is_none() {
-            self.stop_without_plan(now, router, &connection, out);
-        } else if self.remotes.note_attempt(node, router) {
-            let reason = format!("{} cannot reach {connection}", self.name(router));
-            self.want_plan(now, Urgency::Now, reason);
-        }
-    }
-
-    /// Begins the surveys that are due, and lets `dc-deadtime` begin again for the next router.
-    pub(super) fn follow_reach(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
-        if !self.may_survey() {
-            return;
-        }
-        let is_over = !self.nodes.view().members.contains_key(&node) && self.is_empty(node);
-        let has_list = self.attributes.get(node, UNREACHABLE_FROM_ATTRIBUTE).is_some();
-        if is_over && has_list {
-            self.list_cut_off(node, &BTreeSet::new(), out);
-        }
-        if is_over {
-            self.remotes.end_search(node);
-        }
-        let fencing_fails = self.may_return(node);
-        let facts = ReachFacts {
-            trouble: self.trouble(node),
-            responds: self.members.is_responsive(node),
-            is_watched: (!is_over && (has_list || fencing_fails))
-                || !self.unreached_members(node).is_empty(),
-            fencing_fails,
-        };
-        let step = self.remotes.follow_reach(node, now.monotonic, facts);
-        if step.begins_survey {
-            out.push(Effect::Survey { node });
-        }
-        if let Some(router) = step.replaced {
-            let reason = format!("{} could not reach {}", self.name(router), self.name(node));
-            self.want_plan(now, Urgency::Soon, reason);
-        }
-    }
-
-    /// Handles [`Event::Surveyed`](crate::core::Event::Surveyed).
-    pub(in crate::core) fn surveyed(
-        &mut self,
-        now: Now,
-        node: NodeId,
-        mut reached: BTreeSet<NodeId>,
-        missed: &BTreeSet<NodeId>,
-        out: &mut Vec<Effect>,
-    ) {
-        reached.retain(|member| self.members.is_responsive(*member));
-        self.remotes.note_misses(node, missed);
-        self.end_unreached_failures(now, node, &reached, out);
-        let (before, trouble) = (self.cut_off_members(node), self.trouble(node));
-        if !self.remotes.conclude_survey(node, now.monotonic, trouble, &reached) {
-            return;
-        }
-        let is_over = !self.nodes.view().members.contains_key(&node) && self.is_empty(node);
-        let Some(remote) = self.remotes.get(node).filter(|_| !is_over) else { return };
-        let reach = remote.reach();
-        let mut listed = before.clone();
-        listed.retain(|member| missed.contains(member) || !reach.trusts(*member));
-        reached.retain(|member| reach.trusts(*member));
-        let (case, is_in_journal) = (reach.case(), !remote.connection().awaits_departure());
-        match case {
-            Some((Trouble::LinkFailed(router), Verdict::Reachable)) => {
-                listed.extend(missed);
-                listed.extend(reached.iter().any(|member| *member != router).then_some(router));
-            }
-            Some((Trouble::Connecting(_), Verdict::Reachable)) => listed.extend(missed),
-            Some((Trouble::LinkFailed(_), Verdict::Lost)) if !is_in_journal => {
-                let reason = self.remotes.get(node).and_then(|one| self.link_failure(node, one));
-                self.journal_departure(now, node, false, reason, out);
-            }
-            None if !reached.is_empty() && self.may_return(node) && !self.is_being_fenced(node) => {
-                listed.extend(missed);
-                self.search_anew(now, node, out);
-            }
-            Some((_, Verdict::Lost | Verdict::Pending)) | None => {}
-        }
-        self.list_cut_off(node, &listed, out);
-        for member in before.difference(&listed) {
-            let reason = format!("{} may connect to {} again", self.name(*member), self.name(node));
-            self.want_plan(now, Urgency::Soon, reason);
-        }
-    }
-
     /// Shows a connection as stopped where its start has failed, while other members get their attempt
     /// and once one has succeeded. The scheduler would fence the remote node for that failure.
-    pub(in crate::core) fn hide_failed_starts(&self, section: &mut Arc<Element>) {
+    pub(super) fn hide_failed_starts(&self, section: &mut Arc<Element>) {
         for (node, remote) in self.remotes.listed().filter(|(_, one)| one.container().is_none()) {
             let is_spared = match self.nodes.view().members.contains_key(&node) {
                 true => self.may_survey() && !remote.absence().is_unclean(),

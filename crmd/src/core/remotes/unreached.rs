@@ -14,8 +14,11 @@ use std::collections::BTreeSet;
 use cib::Element;
 use model::{AgentAction, NodeId, OcfCode, OpRecord, OperationName, ResourceId};
 
-use crate::core::controller::Controller;
-use crate::core::interface::{Effect, Now};
+use super::facts::Facts;
+use super::interface::{Request, Step};
+use super::state::Remotes;
+use crate::core::cluster::Cluster;
+use crate::core::interface::Now;
 use crate::core::link::NO_QUORUM_REASON;
 use crate::core::state::Urgency;
 
@@ -38,7 +41,7 @@ pub(in crate::core) enum FailureWeight {
     Fatal,
 }
 
-impl Controller {
+impl Remotes {
     /// Handles a member's failure to connect to a remote node. Any other failure is ordinary.
     ///
     /// A member that is listed as cut off gives up at once. Its first start in a search is forgotten,
@@ -48,56 +51,89 @@ impl Controller {
     pub(in crate::core) fn classify_connection_failure(
         &mut self,
         now: Now,
+        cluster: Cluster<'_>,
         member: NodeId,
         record: &OpRecord,
-        out: &mut Vec<Effect>,
+        out: &mut Vec<Request>,
     ) -> FailureWeight {
         let name = record.resource.as_str();
-        let Some(node) = self.remotes.id(name) else { return FailureWeight::Ordinary };
+        let Some(node) = self.id(name) else { return FailureWeight::Ordinary };
         if !matches!(record.action, AgentAction::Start | AgentAction::MigrateFrom) {
             return FailureWeight::Ordinary;
         }
         let lacked_quorum = record.exit_reason.ends_with(NO_QUORUM_REASON);
-        if !lacked_quorum && self.remotes.get(node).is_none_or(|one| one.container().is_some()) {
+        if !lacked_quorum && self.get(node).is_none_or(|one| one.container().is_some()) {
             return FailureWeight::Ordinary;
         }
-        let has_given_up = self.cut_off_members(node).contains(&member);
+        let facts = Facts::new(cluster, self);
+        let has_given_up = facts.cut_off_members(node).contains(&member);
         if lacked_quorum
             || (has_given_up
                 && record.action == AgentAction::Start
-                && self.sought(node).is_some()
-                && self.remotes.note_attempt(node, member))
+                && facts.sought(node).is_some()
+                && self.note_attempt(node, member))
         {
-            self.forget_history(now, member, &record.resource, "plan", out);
+            let connection = record.resource.clone();
+            out.push(Request::ForgetHistory { member, connection, replan: None });
             return FailureWeight::Forgotten;
         }
-        self.remotes.note_failure(node, member, now.monotonic);
-        let is_unreached = record.rc == OcfCode::UnknownError.code();
-        self.set_unreached(member, name, is_unreached, out);
+        self.note_failure(node, member, now.monotonic);
+        let (mark, is_unreached) = (mark_name(name), record.rc == OcfCode::UnknownError.code());
+        if is_unreached != cluster.attributes.get(member, &mark).is_some() {
+            let value = is_unreached.then(|| "true".to_owned());
+            out.push(Request::SetAttribute { node: member, name: mark, value });
+        }
         if has_given_up { FailureWeight::Fatal } else { FailureWeight::Ordinary }
     }
 
-    /// Removes the mark of a member whose fail counts for `resource` are cleared.
-    pub(in crate::core) fn unmark_unreached(
+    /// Ends the failure of a member that has reached a remote node, if it gets another attempt.
+    pub(super) fn end_unreached(
         &mut self,
+        now: Now,
+        cluster: Cluster<'_>,
+        node: NodeId,
+        member: NodeId,
+        out: &mut Vec<Request>,
+    ) {
+        let facts = Facts::new(cluster, self);
+        let connection = ResourceId::from(facts.name(node).as_str());
+        let is_router = facts.router(node) == Some(member);
+        if cluster.in_flight.of(member, &connection).any(|(key, _)| key.runs_once())
+            || !self.readmit(node, member, now.monotonic)
+        {
+            return;
+        }
+        for action in CONNECTING {
+            let (connection, operation) = (connection.clone(), OperationName::new(action, 0));
+            out.push(Request::ClearCounts { member, connection, operation });
+        }
+        let connects =
+            |one: &Element| one.get("operation").is_some_and(|name| CONNECTING.contains(&name));
+        let reason = format!("{} reaches {connection} again", cluster.cluster_node_name(member));
+        if cluster.last_failure(member, &connection).is_some_and(connects) {
+            out.push(match is_router {
+                true => Request::ForgetFailure { member, connection },
+                false => Request::ForgetHistory { member, connection, replan: None },
+            });
+        }
+        out.push(Request::Replan(Urgency::Soon, reason));
+    }
+}
+
+impl Facts<'_> {
+    /// Returns the name of a member's mark, if the fail counts that it belongs to are cleared.
+    pub(in crate::core) fn outdated_mark(
+        &self,
         member: NodeId,
         resource: &ResourceId,
-        out: &mut Vec<Effect>,
-    ) {
+    ) -> Option<String> {
         let is_counted = |action: &&str| {
             let name = format!("fail-count-{resource}#{}", OperationName::new(*action, 0));
             self.attributes.get(member, &name).is_some()
         };
-        if !CONNECTING.iter().any(is_counted) {
-            self.set_unreached(member, resource.as_str(), false, out);
-        }
-    }
-
-    fn set_unreached(&mut self, member: NodeId, name: &str, is_set: bool, out: &mut Vec<Effect>) {
-        let mark = mark_name(name);
-        if is_set != self.attributes.get(member, &mark).is_some() {
-            self.set_attribute(member, &mark, is_set.then(|| "true".to_owned()), out);
-        }
+        let mark = mark_name(resource.as_str());
+        (!CONNECTING.iter().any(is_counted) && self.attributes.get(member, &mark).is_some())
+            .then_some(mark)
     }
 
     /// Returns the members with a failure that ends when they reach a remote node.
@@ -109,11 +145,10 @@ impl Controller {
 
     /// Ends the failures of the members that have `reached` a remote node again.
     pub(super) fn end_unreached_failures(
-        &mut self,
-        now: Now,
+        &self,
         node: NodeId,
         reached: &BTreeSet<NodeId>,
-        out: &mut Vec<Effect>,
+        out: &mut Vec<Request>,
     ) {
         let may_connect = self.nodes.view().members.contains_key(&node)
             || self.is_empty(node)
@@ -122,31 +157,7 @@ impl Controller {
         if !may_connect || !self.may_survey() || self.is_being_fenced(node) {
             return;
         }
-        let connection = ResourceId::from(self.name(node).as_str());
-        for member in self.unreached_members(node) {
-            if !reached.contains(&member)
-                || self.in_flight.of(member, &connection).any(|(key, _)| key.runs_once())
-                || !self.remotes.readmit(node, member, now.monotonic)
-            {
-                continue;
-            }
-            for action in CONNECTING {
-                self.clear_counts(member, &connection, Some(&OperationName::new(action, 0)), out);
-            }
-            let connects =
-                |one: &Element| one.get("operation").is_some_and(|name| CONNECTING.contains(&name));
-            match self.last_failure(member, &connection).is_some_and(connects) {
-                true if self.router(node) == Some(member) => {
-                    self.forget_last_failure(member, &connection, out);
-                }
-                true => {
-                    self.forget_history(now, member, &connection, "plan", out);
-                }
-                false => {}
-            }
-            self.planning.discard_pending_plan();
-            let reason = format!("{} reaches {connection} again", self.name(member));
-            self.want_plan(now, Urgency::Soon, reason);
-        }
+        let members = self.unreached_members(node).into_iter().filter(|one| reached.contains(one));
+        out.extend(members.map(|member| Request::from(Step::EndUnreached { node, member })));
     }
 }

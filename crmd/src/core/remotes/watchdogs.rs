@@ -6,31 +6,79 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::remote::WatchdogCommand;
 use model::{AgentAction, Incarnation, NodeId};
 
-use crate::core::controller::Controller;
+use super::facts::Facts;
+use super::interface::{Request, Step};
+use super::state::{ArmingFacts, ArmingStep, Remote, Remotes};
+use crate::core::cluster::Cluster;
 use crate::core::entry::{NodeRecord, Watchdog};
 use crate::core::graph::{ActionId, GraphAction, TransitionGraph};
 use crate::core::in_flight::executing_node;
-use crate::core::interface::{Duty, Effect, Now};
-use crate::core::state::{ArmingFacts, ArmingStep, Remote};
+use crate::core::interface::Duty;
 use crate::core::task::Task;
 
-impl Controller {
-    /// Asks a remote node to arm its watchdog, unless it must stay disarmed. Call this before each
-    /// join request, so that the confirmation precedes the node's history.
-    pub(in crate::core) fn arm_watchdog(&mut self, node: NodeId, out: &mut Vec<Effect>) {
-        if self.duty() != Duty::Dc || !self.wants_watchdog(node) {
-            // Messages may have been lost, so a request to disarm is sent again.
-            self.remotes.forget_arming(node);
+impl Remotes {
+    /// Takes the next step towards the wanted state of a responsive node's watchdog.
+    pub(super) fn follow_watchdog(
+        &mut self,
+        cluster: Cluster<'_>,
+        node: NodeId,
+        out: &mut Vec<Request>,
+    ) {
+        let Some(remote) = self.get(node).filter(|one| one.container().is_none()) else {
+            return;
+        };
+        if cluster.duty() != Duty::Dc {
             return;
         }
-        let authority = self.mandate.authorize();
-        self.remotes.arm(node, authority);
-        out.push(Effect::RemoteWatchdog { node, command: WatchdogCommand::Arm(authority) });
+        let facts = Facts::new(cluster, self);
+        let arming = ArmingFacts {
+            must_disarm: facts.must_disarm(node, remote),
+            has_proposal: cluster.records.proposed(node).is_some(),
+            is_recorded: facts.has_recorded_watchdog(node),
+        };
+        out.extend(self.advance_arming(node, arming).map(|step| match step {
+            ArmingStep::Rejoin => Request::Rejoin(node),
+            ArmingStep::UpdateRecord => Request::RecordWatchdog(node),
+            ArmingStep::Disarm => Request::Disarm(node),
+        }));
     }
 
+    /// Prepares a node for the final stop of its connection. Returns `true` if resources stay there, so
+    /// that its watchdog must be disarmed first.
+    pub(in crate::core) fn prepare_final_stop(
+        &mut self,
+        cluster: Cluster<'_>,
+        node: NodeId,
+        out: &mut Vec<Request>,
+    ) -> bool {
+        if cluster.is_being_fenced(node) || !cluster.may_run_anything(node) {
+            return false;
+        }
+        self.begin_closing(node);
+        self.follow_watchdog(cluster, node, out);
+        out.push(Step::DismissIfDisarmed(node).into());
+        true
+    }
+
+    /// Lets a node be armed again whose connection was to stop, but stays.
+    pub(super) fn review_closing(&mut self, cluster: Cluster<'_>, node: NodeId) {
+        let Some(remote) = self.get(node).filter(|one| one.arming().is_closing()) else {
+            return;
+        };
+        let facts = Facts::new(cluster, self);
+        let is_planned =
+            cluster.transitions.runners().filter(|one| one.aborted().is_none()).any(|runner| {
+                facts.final_stops(runner.graph()).iter().any(|(_, one)| *one == node)
+            });
+        if !is_planned && !facts.is_moving(remote) {
+            self.end_closing(node);
+        }
+    }
+}
+
+impl Facts<'_> {
     /// Returns `true` if a remote node should arm its watchdog. A guest is fenced through its resource.
     pub(in crate::core) fn wants_watchdog(&self, node: NodeId) -> bool {
         let remote = self.remotes.get(node);
@@ -46,34 +94,18 @@ impl Controller {
         Some(Watchdog { life: Incarnation::default(), watchdog_ms, ends_after_ms })
     }
 
-    /// Takes the next step towards the wanted state of a responsive node's watchdog.
-    pub(super) fn follow_watchdog(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
-        let Some(remote) = self.remotes.get(node).filter(|one| one.container().is_none()) else {
-            return;
-        };
-        if self.duty() != Duty::Dc {
-            return;
-        }
-        let facts = ArmingFacts {
-            must_disarm: self.must_disarm(node, remote),
-            has_proposal: self.records.proposed(node).is_some(),
-            is_recorded: self.has_recorded_watchdog(node),
-        };
-        match self.remotes.advance_arming(node, facts) {
-            None => {}
-            Some(ArmingStep::Rejoin) => self.reconnected(now, node, out),
-            Some(ArmingStep::UpdateRecord) => self.record_watchdog(now, node, out),
-            Some(ArmingStep::Disarm) => {
-                let command = WatchdogCommand::Disarm(self.mandate.authorize());
-                out.push(Effect::RemoteWatchdog { node, command });
-            }
-        }
-    }
-
     /// Returns `true` if this DC has yet to disarm the watchdog that a node may have.
-    pub(super) fn may_be_armed(&self, node: NodeId) -> bool {
+    pub(in crate::core) fn may_be_armed(&self, node: NodeId) -> bool {
         let is_armed = |one: &Remote| one.container().is_none() && !one.arming().is_disarmed();
         self.duty() == Duty::Dc && self.remotes.get(node).is_some_and(is_armed)
+    }
+
+    /// Lets a leaving node go before its final stop. An executor with active resources would otherwise
+    /// wait for the next connection.
+    pub(super) fn dismiss_if_disarmed(&self, node: NodeId, out: &mut Vec<Request>) {
+        if !self.may_be_armed(node) && self.members.is_leaving(node) {
+            out.push(Request::MayLeave(node));
+        }
     }
 
     fn has_recorded_watchdog(&self, node: NodeId) -> bool {
@@ -120,41 +152,5 @@ impl Controller {
         let stops =
             stops.into_iter().filter(|(node, _)| !excluded.contains(node) && is_guarded(node));
         stops.map(|(node, stop)| (stop, node)).collect()
-    }
-
-    /// Prepares a node on which resources stay for the final stop of its connection. Returns `true`
-    /// if the stop must wait, because the watchdog is still armed.
-    pub(in crate::core) fn prepare_final_stop(
-        &mut self,
-        now: Now,
-        node: NodeId,
-        out: &mut Vec<Effect>,
-    ) -> bool {
-        if self.is_being_fenced(node) || !self.may_run_anything(node) {
-            return false;
-        }
-        self.remotes.begin_closing(node);
-        self.follow_watchdog(now, node, out);
-        let must_wait = self.may_be_armed(node);
-        if !must_wait && self.members.is_leaving(node) {
-            // An executor with active resources would otherwise wait for the next connection.
-            self.may_leave(now, node, out);
-        }
-        must_wait
-    }
-
-    /// Lets a node be armed again whose connection was to stop, but stays.
-    pub(super) fn end_closing(&mut self, node: NodeId) {
-        let Some(remote) = self.remotes.get(node).filter(|one| one.arming().is_closing()) else {
-            return;
-        };
-        let is_planned = self
-            .transitions
-            .runners()
-            .filter(|one| one.aborted().is_none())
-            .any(|runner| self.final_stops(runner.graph()).iter().any(|(_, one)| *one == node));
-        if !is_planned && !self.is_moving(remote) {
-            self.remotes.end_closing(node);
-        }
     }
 }

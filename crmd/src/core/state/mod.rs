@@ -17,7 +17,6 @@ mod postponed_cleanups;
 mod quarantine;
 mod records;
 mod rejoin;
-mod remotes;
 mod status_section;
 mod tickets;
 mod watchdogs;
@@ -40,10 +39,6 @@ pub(super) use postponed_cleanups::PostponedCleanups;
 pub(super) use quarantine::{Quarantines, Stage as QuarantineStage};
 pub(super) use records::Records;
 pub(super) use rejoin::Reunion;
-pub(super) use remotes::{
-    ArmingFacts, ArmingStep, ConnectingRouter, Missing, ReachFacts, Remote, Remotes, Route, Search,
-    Trouble, Verdict,
-};
 pub(super) use status_section::StatusSection;
 pub(super) use tickets::Tickets;
 pub(super) use watchdogs::Watchdogs;

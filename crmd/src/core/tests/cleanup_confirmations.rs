@@ -51,7 +51,7 @@ fn a_cleanup_is_done_when_the_executor_has_responded() {
     assert_eq!(unconfirmed(&world), None);
     respond(&mut world);
     assert_eq!(unconfirmed(&world), Some(Vec::new()));
-    assert!(world.controller.resource_history(SER2, &"web".into()).is_none());
+    assert!(world.controller.cluster().resource_history(SER2, &"web".into()).is_none());
 }
 
 #[test]

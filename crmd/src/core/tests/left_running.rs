@@ -369,7 +369,7 @@ fn an_active_member_that_lacks_its_unfencing_is_quarantined() {
     assert!(is_unfenced(&mut world), "its boot was not recorded before");
     world.lead(2);
     world.advance(10);
-    assert!(!world.controller.is_quarantined(NodeId(3)), "it may never be unfenced");
+    assert!(!world.controller.cluster().is_quarantined(NodeId(3)), "it may never be unfenced");
     assert!(!is_unfenced(&mut world) && world.controller.must_stay_cut_off(NodeId(3)));
 }
 

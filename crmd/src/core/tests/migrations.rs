@@ -486,7 +486,7 @@ fn a_new_dc_keeps_the_failure_of_a_stopped_machine() {
     cluster.run(1_000);
     cluster.replace_dc();
     cluster.run(1_000);
-    assert!(cluster.world.controller.last_failure(NodeId(2), &"vm".into()).is_some());
+    assert!(cluster.world.controller.cluster().last_failure(NodeId(2), &"vm".into()).is_some());
 }
 
 #[test]
@@ -502,7 +502,7 @@ fn a_new_dc_finds_a_machine_on_a_node_whose_failure_did_not_keep_it_away() {
     cluster.lose("ser2");
     cluster.replace_dc();
     cluster.run(100);
-    assert!(cluster.world.controller.last_failure(NodeId(3), &"vm".into()).is_some());
+    assert!(cluster.world.controller.cluster().last_failure(NodeId(3), &"vm".into()).is_some());
     cluster.active.insert(("ser3".to_owned(), "vm".to_owned()));
     cluster.confirm_off("ser2");
     let calls = cluster.next_calls();
@@ -522,7 +522,7 @@ fn lose_unheard_source(cluster: &mut Cluster, arrives: bool) {
 }
 
 fn failed_action(cluster: &Cluster) -> Option<&str> {
-    cluster.world.controller.last_failure(NodeId(3), &"vm".into())?.get("operation_key")
+    cluster.world.controller.cluster().last_failure(NodeId(3), &"vm".into())?.get("operation_key")
 }
 
 #[test]

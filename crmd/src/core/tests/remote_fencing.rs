@@ -283,7 +283,7 @@ fn a_remote_node_that_was_active_before_is_quarantined_when_a_plan_unfences_it()
         }
         world.histories.insert(far, vec![record("web", "start", 0, 0, 1)]);
         connect(&mut world, "far", 7, 1);
-        assert!(!world.controller.is_quarantined(far), "it may never be unfenced");
+        assert!(!world.controller.cluster().is_quarantined(far), "it may never be unfenced");
         carry_out(&mut world, &[fencing(1, "crm_event", "far", "on")]);
         assert_eq!(fence_requests(&world).contains(&BootId(7)), !was_active);
         assert_eq!(world.controller.must_stay_cut_off(far), was_active);

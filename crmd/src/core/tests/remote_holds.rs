@@ -315,9 +315,13 @@ fn a_booting_guest_keeps_no_history_from_its_previous_boot() {
     cluster.fail_link("inner");
     let (guest, now) = (cluster.id("inner"), cluster.world.clock());
     let controller = &mut cluster.world.controller;
-    assert_eq!(controller.histories_on(guest).count(), 1);
-    controller.container_starts(now, &"vm".into(), &mut Vec::new());
-    assert_eq!(controller.histories_on(guest).count(), 0);
+    assert_eq!(controller.cluster().histories_on(guest).count(), 1);
+    controller.notify_remotes(
+        now,
+        crate::core::remotes::Event::Starting(&"vm".into()),
+        &mut Vec::new(),
+    );
+    assert_eq!(controller.cluster().histories_on(guest).count(), 0);
 }
 
 #[test]

@@ -660,7 +660,12 @@ fn the_end_of_maintenance_starts_nothing_beside_a_missing_remote_node() {
     cluster.forget_status();
     cluster.replace_dc();
     cluster.run(1_000);
-    cluster.world.controller.note_maintenance(&[("far".to_owned(), true)], &mut Vec::new());
+    let node = cluster.world.controller.remote_id("far").unwrap();
+    let mark = crate::core::status::RemoteMark::Maintenance(true);
+    cluster
+        .world
+        .controller
+        .emit(crate::core::status::StatusChange::Remote { node, mark }, &mut Vec::new());
     cluster.sent.clear();
     cluster.properties.clear();
     cluster.configure(&[&disabled, WEB], &[("web", "ser2")]);

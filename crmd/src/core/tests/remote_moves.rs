@@ -67,7 +67,8 @@ fn a_connection_stays_if_its_target_is_lost() {
     cluster.world.handle(Event::Replan { reason: "a test".to_owned() });
     cluster.run(500);
     assert_undisturbed(&cluster, "ser2");
-    let last = cluster.world.controller.resource_history(NodeId(2), &"far".into()).unwrap();
+    let last =
+        cluster.world.controller.cluster().resource_history(NodeId(2), &"far".into()).unwrap();
     assert_eq!(last.find_id("far_last_0").unwrap().get("operation"), Some("start"));
 }
 
@@ -133,7 +134,7 @@ fn an_abandoned_move_does_not_count_once_another_router_has_started_the_connecti
     cluster.world.handle(Event::Replan { reason: "a test".to_owned() });
     cluster.run(500);
     assert!(cluster.wants_fencing("ser2"));
-    let history = cluster.world.controller.resource_history(NodeId(2), &"far".into());
+    let history = cluster.world.controller.cluster().resource_history(NodeId(2), &"far".into());
     let mut entries = history.into_iter().flat_map(cib::Element::children);
     assert!(entries.all(|entry| entry.get("operation") != Some("migrate_to")));
     assert_undisturbed(&cluster, "ser1");

@@ -133,7 +133,7 @@ fn a_remote_node_that_is_lost_during_its_removal_is_fenced() {
     assert_eq!(names(&cluster), [""; 0]);
     let connection = "far".into();
     let has_history =
-        |id| cluster.world.controller.resource_history(model::NodeId(id), &connection);
+        |id| cluster.world.controller.cluster().resource_history(model::NodeId(id), &connection);
     assert!((1..=3).all(|id| has_history(id).is_none()));
 }
 

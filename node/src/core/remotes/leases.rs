@@ -9,7 +9,6 @@ use stonithd::core::GuardedRemote;
 
 use super::Remotes;
 use super::interface::{Effect, Facts};
-use super::links::RemoteLink;
 use crate::core::remote_io::RemoteOutput;
 
 impl Remotes {
@@ -18,9 +17,11 @@ impl Remotes {
         self.connections.links.values().any(|link| link.lease_request.is_some())
     }
 
-    /// Returns this node's connection to the remote node `name`, if it works.
-    pub(in crate::core) fn working_link(&self, name: &NodeName) -> Option<&RemoteLink> {
-        self.connections.links.get(name).filter(|link| link.is_up())
+    /// Returns whether the remote node `name` applies its `remote-token`, or `None` if this node has no
+    /// working connection to it.
+    pub(in crate::core) fn honors_remote_token(&self, name: &NodeName) -> Option<bool> {
+        let link = self.connections.links.get(name).filter(|link| link.is_up())?;
+        Some(!link.ignores_remote_token)
     }
 
     /// Responds to the requests for leases. Only a node that is being fenced is refused.

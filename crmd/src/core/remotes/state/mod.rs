@@ -15,16 +15,16 @@ use cib::Element;
 use model::{Authority, BootId, Monotonic, NodeId, NodeName, ResourceId, View};
 
 use self::absence::Absence;
-pub(in crate::core) use self::absence::{ConnectingRouter, Missing, Search};
+pub(super) use self::absence::{ConnectingRouter, Missing, Search};
 use self::arming::Arming;
-pub(in crate::core) use self::arming::{ArmingFacts, ArmingStep};
+pub(super) use self::arming::{ArmingFacts, ArmingStep};
 use self::connection::Connection;
-pub(in crate::core) use self::connection::Route;
+pub(super) use self::connection::Route;
 use self::contents::Contents;
 use self::reach::{Reach, ReachStep};
-pub(in crate::core) use self::reach::{ReachFacts, Trouble, Verdict};
-use super::records::Records;
+pub(super) use self::reach::{ReachFacts, Trouble, Verdict};
 use crate::core::link::{Link, LinkState, Links};
+use crate::core::state::Records;
 
 /// The bit that is set in the ID of every remote node.
 const REMOTE_BIT: u32 = 1 << 31;
@@ -157,7 +157,7 @@ impl Remotes {
 
     /// Updates the nodes and their routes. `view` has only the members of the cluster, and
     /// `is_cluster_node` tells which IDs are taken.
-    pub(in crate::core) fn update(
+    pub(super) fn update(
         &mut self,
         configured: &BTreeMap<NodeName, Option<ResourceId>>,
         records: &Records,
@@ -236,7 +236,7 @@ impl Remotes {
 /// The transitions of one node. Each does nothing if `node` is not a remote node.
 impl Remotes {
     /// Records a working route. Returns the former and the new router if it has moved within `boot`.
-    pub(in crate::core) fn note_working_route(
+    pub(super) fn note_working_route(
         &mut self,
         node: NodeId,
         boot: BootId,
@@ -245,20 +245,20 @@ impl Remotes {
     }
 
     /// Records that the journal has the node's departure.
-    pub(in crate::core) fn note_departure(&mut self, node: NodeId) {
+    pub(super) fn note_departure(&mut self, node: NodeId) {
         if let Some(remote) = self.nodes.get_mut(&node) {
             remote.connection.note_departure();
         }
     }
 
-    pub(in crate::core) fn note_fenced(&mut self, node: NodeId, boot: BootId) {
+    pub(super) fn note_fenced(&mut self, node: NodeId, boot: BootId) {
         if let Some(remote) = self.nodes.get_mut(&node) {
             remote.connection.note_fenced(boot);
         }
     }
 
     /// Returns `true` if the node has just become overdue.
-    pub(in crate::core) fn time_absence(
+    pub(super) fn time_absence(
         &mut self,
         node: NodeId,
         now: Monotonic,
@@ -268,7 +268,7 @@ impl Remotes {
     }
 
     /// Returns `true` if the router must be asked for a sign of life.
-    pub(in crate::core) fn check_router(
+    pub(super) fn check_router(
         &mut self,
         node: NodeId,
         now: Monotonic,
@@ -280,7 +280,7 @@ impl Remotes {
     }
 
     /// Returns `true` if resources must stop waiting for the connection to a node.
-    pub(in crate::core) fn time_connecting(
+    pub(super) fn time_connecting(
         &mut self,
         node: NodeId,
         now: Monotonic,
@@ -291,26 +291,28 @@ impl Remotes {
             .is_some_and(|remote| remote.watch.absence.time_connecting(now, is_awaited))
     }
 
-    pub(in crate::core) fn note_plan(&mut self, node: NodeId, fences: bool, connects: bool) {
+    pub(super) fn note_plan(&mut self, node: NodeId, fences: bool, connects: bool) {
         if let Some(remote) = self.nodes.get_mut(&node) {
             remote.watch.absence.note_plan(fences, connects);
         }
     }
 
+    /// Lets the cluster connect to an overdue node that it could not fence and has not tried to reach.
+    /// The scheduler starts no connection before that fencing.
     pub(in crate::core) fn retry_if_untried(&mut self, node: NodeId) {
         if let Some(remote) = self.nodes.get_mut(&node) {
             remote.watch.absence.retry_if_untried();
         }
     }
 
-    pub(in crate::core) fn withdraw_fencing(&mut self, node: NodeId) {
+    pub(super) fn withdraw_fencing(&mut self, node: NodeId) {
         if let Some(remote) = self.nodes.get_mut(&node) {
             remote.watch.absence.withdraw_fencing();
         }
     }
 
     /// Records a failed attempt to connect. Returns `true` if it was the member's first.
-    pub(in crate::core) fn note_attempt(&mut self, node: NodeId, member: NodeId) -> bool {
+    pub(super) fn note_attempt(&mut self, node: NodeId, member: NodeId) -> bool {
         self.nodes.get_mut(&node).is_some_and(|remote| remote.watch.reach.note_attempt(member))
     }
 
@@ -326,7 +328,7 @@ impl Remotes {
         }
     }
 
-    pub(in crate::core) fn advance_arming(
+    pub(super) fn advance_arming(
         &mut self,
         node: NodeId,
         facts: ArmingFacts,
@@ -334,49 +336,46 @@ impl Remotes {
         self.nodes.get_mut(&node)?.watch.arming.advance(facts)
     }
 
-    pub(in crate::core) fn begin_closing(&mut self, node: NodeId) {
+    pub(super) fn begin_closing(&mut self, node: NodeId) {
         if let Some(remote) = self.nodes.get_mut(&node) {
             remote.watch.arming.begin_closing();
         }
     }
 
-    pub(in crate::core) fn end_closing(&mut self, node: NodeId) {
+    pub(super) fn end_closing(&mut self, node: NodeId) {
         if let Some(remote) = self.nodes.get_mut(&node) {
             remote.watch.arming.end_closing();
         }
     }
 
+    /// Records that the node has sent its history to this DC.
     pub(in crate::core) fn note_joined(&mut self, node: NodeId) {
         if let Some(remote) = self.nodes.get_mut(&node) {
             remote.watch.contents.note_joined();
         }
     }
 
+    /// Records that the node has sent a new history, which may be incomplete.
     pub(in crate::core) fn note_unprobed(&mut self, node: NodeId) {
         if let Some(remote) = self.nodes.get_mut(&node) {
             remote.watch.contents.note_unprobed();
         }
     }
 
-    pub(in crate::core) fn note_probed(&mut self, node: NodeId) {
+    pub(super) fn note_probed(&mut self, node: NodeId) {
         if let Some(remote) = self.nodes.get_mut(&node) {
             remote.watch.contents.note_probed();
         }
     }
 
-    pub(in crate::core) fn keep_cleared(
-        &mut self,
-        node: NodeId,
-        resource: ResourceId,
-        history: Element,
-    ) {
+    pub(super) fn keep_cleared(&mut self, node: NodeId, resource: ResourceId, history: Element) {
         if let Some(remote) = self.nodes.get_mut(&node) {
             remote.watch.contents.keep_cleared(resource, history);
         }
     }
 
     /// Returns `true` if a new plan with these `probes` must be made again with deleted histories.
-    pub(in crate::core) fn review_cleared(
+    pub(super) fn review_cleared(
         &mut self,
         node: NodeId,
         probes: &[ResourceId],
@@ -388,13 +387,14 @@ impl Remotes {
         })
     }
 
+    /// Lets the next plan do without the deleted histories, because it may be able to probe.
     pub(in crate::core) fn hide_cleared(&mut self) {
         let listed = self.nodes.values_mut().filter(|remote| remote.is_listed);
         listed.for_each(|remote| remote.watch.contents.hide_cleared());
     }
 
     /// Records that the node has left the view.
-    pub(in crate::core) fn note_disconnected(&mut self, node: NodeId) {
+    pub(super) fn note_disconnected(&mut self, node: NodeId) {
         if let Some(remote) = self.nodes.get_mut(&node) {
             remote.watch.arming.end_closing();
             // Its history may be incomplete, because a restarted executor is probed only afterwards.
@@ -403,7 +403,7 @@ impl Remotes {
     }
 
     /// Advances the search for a router, and lets the node's time begin again for the next one.
-    pub(in crate::core) fn follow_reach(
+    pub(super) fn follow_reach(
         &mut self,
         node: NodeId,
         now: Monotonic,
@@ -417,20 +417,20 @@ impl Remotes {
         step
     }
 
-    pub(in crate::core) fn end_search(&mut self, node: NodeId) {
+    pub(super) fn end_search(&mut self, node: NodeId) {
         if let Some(remote) = self.nodes.get_mut(&node) {
             remote.watch.reach.end_search();
         }
     }
 
     /// Records that this DC has counted a member's failure to connect.
-    pub(in crate::core) fn note_failure(&mut self, node: NodeId, member: NodeId, now: Monotonic) {
+    pub(super) fn note_failure(&mut self, node: NodeId, member: NodeId, now: Monotonic) {
         if let Some(remote) = self.nodes.get_mut(&node) {
             remote.watch.reach.note_failure(member, now);
         }
     }
 
-    pub(in crate::core) fn note_misses(&mut self, node: NodeId, missed: &BTreeSet<NodeId>) {
+    pub(super) fn note_misses(&mut self, node: NodeId, missed: &BTreeSet<NodeId>) {
         if let Some(remote) = self.nodes.get_mut(&node) {
             remote.watch.reach.note_misses(missed);
         }
@@ -438,17 +438,12 @@ impl Remotes {
 
     /// Returns `true` if a member that has failed to connect, and now reaches the node, gets
     /// another attempt.
-    pub(in crate::core) fn readmit(
-        &mut self,
-        node: NodeId,
-        member: NodeId,
-        now: Monotonic,
-    ) -> bool {
+    pub(super) fn readmit(&mut self, node: NodeId, member: NodeId, now: Monotonic) -> bool {
         self.nodes.get_mut(&node).is_some_and(|remote| remote.watch.reach.readmit(member, now))
     }
 
     /// Handles the end of a survey. Returns `false` if the survey is outdated.
-    pub(in crate::core) fn conclude_survey(
+    pub(super) fn conclude_survey(
         &mut self,
         node: NodeId,
         now: Monotonic,
