@@ -1,5 +1,6 @@
 //! Decides whether a remote node needs a fence device, and records the end of guest nodes.
 
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -9,7 +10,7 @@ use model::{AgentAction, BootId, NodeId, ResourceId};
 
 use super::facts::Facts;
 use super::interface::{Event, Request, Step};
-use super::state::{Remote, Remotes, Route};
+use super::state::{Planned, Remote, Remotes, Route};
 use crate::core::cluster::Cluster;
 use crate::core::entry::{NodeRecord, RecordState};
 use crate::core::graph::{ActionId, GraphAction, TransitionGraph};
@@ -22,23 +23,32 @@ use crate::core::status::{self, RemoteMark, StatusChange};
 use crate::core::task::Task;
 
 impl Remotes {
-    /// Records which remote nodes a new plan fences, and which need no more probes.
+    /// Records what a new plan does with each remote node, and which nodes need no more probes.
     pub(in crate::core) fn note_new_plan(&mut self, cluster: Cluster<'_>, graph: &TransitionGraph) {
         let fencings = graph.actions.values().filter(|action| {
             action.task == Task::Fence && action.meta("stonith_action") != Some("on")
         });
-        let targets: BTreeSet<NodeId> = fencings.filter_map(executing_node).collect();
+        let targets: BTreeSet<NodeId> = fencings.clone().filter_map(executing_node).collect();
+        let delayed = LazyCell::new(|| graph.with_followers(fencings.map(|one| one.id).collect()));
         let facts = Facts::new(cluster, self);
         let fate = |(node, remote): (NodeId, &Remote)| {
             let is_unclean = targets.contains(&node)
                 || (remote.absence().is_unclean() && facts.is_moving(remote));
-            let connects = |action: &GraphAction| {
+            let connects = |action: &&GraphAction| {
                 action.runs(&AgentAction::Start) && action.base_id() == Some(remote.name().as_str())
             };
-            (node, is_unclean, is_unclean && graph.actions.values().any(connects))
+            let start = || graph.actions.values().find(connects);
+            let plan = if is_unclean {
+                Planned::Fencing { then_connects: start().is_some() }
+            } else if !targets.is_empty() && start().is_some_and(|one| delayed.contains(&one.id)) {
+                Planned::ConnectionAfterFencing
+            } else {
+                Planned::Other
+            };
+            (node, plan)
         };
-        for (node, is_unclean, connects) in self.listed().map(fate).collect::<Vec<_>>() {
-            self.note_plan(node, is_unclean, connects);
+        for (node, plan) in self.listed().map(fate).collect::<Vec<_>>() {
+            self.note_plan(node, plan);
         }
         let facts = Facts::new(cluster, self);
         let is_probed = |(node, remote): &(NodeId, &Remote)| {

@@ -16,7 +16,7 @@ use pengine::RECONNECTING_ATTRIBUTE;
 
 use super::facts::Facts;
 use super::removed::bundle_of;
-use super::state::{Remote, Remotes};
+use super::state::{Planned, Remote, Remotes};
 use crate::core::cluster::Cluster;
 use crate::core::graph::{ActionId, ActionKind, GraphAction, TransitionGraph};
 use crate::core::histories::{is_active, show_success};
@@ -48,7 +48,7 @@ impl Remotes {
         let nodes: Vec<NodeId> =
             facts.kept_replicas().filter(is_stopped).map(|one| one.0).collect();
         for node in &nodes {
-            self.note_plan(*node, true, false);
+            self.note_plan(*node, Planned::Fencing { then_connects: false });
         }
         !nodes.is_empty()
     }

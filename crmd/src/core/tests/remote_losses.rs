@@ -687,6 +687,28 @@ fn a_remote_node_is_not_fenced_while_its_connection_waits_for_a_silent_member() 
 }
 
 #[test]
+fn a_remote_node_is_not_fenced_while_its_connection_waits_for_a_fencing_that_fails() {
+    let mut cluster = with_remote_node();
+    cluster.schedules = false;
+    cluster.lose("ser2");
+    cluster.forget_status();
+    cluster.replace_dc();
+    cluster.schedules = true;
+    let node = NodeId(2);
+    for _ in 0..5 {
+        cluster.run(DEADTIME_MS / 2);
+        let (boot, reason) = (cluster.world.boot(node), "the device fails".to_owned());
+        cluster.world.handle(Event::FencingFailed { node, boot, ends_boot: true, reason });
+    }
+    assert!(cluster.wants_fencing("ser2") && !cluster.wants_fencing("far"));
+    assert_eq!(cluster.sent_like("start far"), [""; 0]);
+    cluster.confirm_off("ser2");
+    cluster.run(1_000);
+    assert_eq!(cluster.sent_like("start far").len(), 1);
+    assert!(!cluster.wants_fencing("far"));
+}
+
+#[test]
 fn the_attempt_of_a_router_that_does_not_respond_does_not_count() {
     let mut cluster = with_remote_node();
     cluster.slow = vec!["start far"];

@@ -71,17 +71,17 @@ pub(super) struct Standing {
 
 /// The connection to one remote node.
 #[derive(Debug)]
-pub(super) struct RemoteLink {
+pub(in crate::core) struct RemoteLink {
     pub(super) endpoint: Endpoint,
     /// The number of the latest attempt to connect. Events of other attempts are stale.
-    pub(super) attempt: u64,
+    pub(in crate::core) attempt: u64,
     /// The times that were last sent to the remote node.
-    pub(super) timing: Timing,
+    pub(in crate::core) timing: Timing,
     /// `true` if the latest attempt has reached a node whose watchdog ignores `remote-token`.
-    pub(super) ignores_remote_token: bool,
+    pub(in crate::core) ignores_remote_token: bool,
     pub(super) is_leaving: bool,
     /// The newest join request, and its sender, which gets the reports.
-    pub(super) joined_by: Option<(Authority, NodeId)>,
+    pub(in crate::core) joined_by: Option<(Authority, NodeId)>,
     /// The sender of the last command, which gets a refusal.
     pub(super) commander: Option<NodeId>,
     /// The number of the last result that was checked for alerts.
@@ -143,7 +143,7 @@ impl RemoteLink {
         self.session.is_none()
     }
 
-    pub(super) fn is_up(&self) -> bool {
+    pub(in crate::core) fn is_up(&self) -> bool {
         matches!(self.phase, Phase::Up)
     }
 

@@ -39,6 +39,18 @@ pub(in crate::core) struct ConnectingRouter {
     pub(in crate::core) owes_response: bool,
 }
 
+/// What a new plan does with a remote node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::core) enum Planned {
+    /// It fences the node, and may start the connection afterwards.
+    Fencing {
+        then_connects: bool,
+    },
+    /// It starts the connection after the fencing of another node.
+    ConnectionAfterFencing,
+    Other,
+}
+
 /// The time that a missing node has left to connect.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Timer {
@@ -69,6 +81,9 @@ pub(in crate::core) struct Absence {
     timer: Timer,
     search: Search,
     fencing: Fencing,
+    /// `true` if the last plan starts the connection only after the fencing of another node. That
+    /// fencing may fail again and again, and no plan runs in between.
+    follows_fencing: bool,
     /// The router that was asked for a sign of life when its time to connect had passed.
     asked_router: Option<NodeId>,
     /// The time at which resources stop waiting for the connection that is starting.
@@ -106,6 +121,7 @@ impl Absence {
         if !self.is_overdue() && (search > self.search || self.search == Search::Unplanned) {
             (self.search, self.timer, self.asked_router) = (search, Timer::Stopped, None);
         }
+        let may_be_blocked = may_be_blocked || self.follows_fencing;
         let is_untried = is_queued || (may_be_blocked && self.search < Search::Connecting);
         let due = match self.timer {
             Timer::Overdue => return false,
@@ -149,9 +165,12 @@ impl Absence {
         }
     }
 
-    /// Records whether a new plan fences the node, and whether it starts the connection.
-    pub(super) fn note_plan(&mut self, fences: bool, then_connects: bool) {
-        self.fencing = if fences { Fencing::Planned { then_connects } } else { Fencing::Unplanned };
+    pub(super) fn note_plan(&mut self, plan: Planned) {
+        self.follows_fencing = plan == Planned::ConnectionAfterFencing;
+        self.fencing = match plan {
+            Planned::Fencing { then_connects } => Fencing::Planned { then_connects },
+            Planned::ConnectionAfterFencing | Planned::Other => Fencing::Unplanned,
+        };
     }
 
     /// Begins the search again after a failed fencing, if no member has tried to connect and the
@@ -232,7 +251,7 @@ mod tests {
             let mut absence = Absence::default();
             absence.follow(Monotonic(0), Some(missing(Search::Planned)));
             assert!(absence.follow(Monotonic(1_000), Some(missing(Search::Planned))));
-            absence.note_plan(true, then_connects);
+            absence.note_plan(Planned::Fencing { then_connects });
             absence.retry_if_untried();
             assert_eq!(absence.is_overdue(), !then_connects);
         }

@@ -15,7 +15,7 @@ use cib::Element;
 use model::{Authority, BootId, Monotonic, NodeId, NodeName, ResourceId, View};
 
 use self::absence::Absence;
-pub(super) use self::absence::{ConnectingRouter, Missing, Search};
+pub(super) use self::absence::{ConnectingRouter, Missing, Planned, Search};
 use self::arming::Arming;
 pub(super) use self::arming::{ArmingFacts, ArmingStep};
 use self::connection::Connection;
@@ -291,9 +291,9 @@ impl Remotes {
             .is_some_and(|remote| remote.watch.absence.time_connecting(now, is_awaited))
     }
 
-    pub(super) fn note_plan(&mut self, node: NodeId, fences: bool, connects: bool) {
+    pub(super) fn note_plan(&mut self, node: NodeId, plan: Planned) {
         if let Some(remote) = self.nodes.get_mut(&node) {
-            remote.watch.absence.note_plan(fences, connects);
+            remote.watch.absence.note_plan(plan);
         }
     }
 
