@@ -32,7 +32,7 @@ pub(super) enum Treatment {
     Ignore,
 }
 
-/// The controller's state without that of the remote nodes, which can change while this is borrowed.
+/// The controller's state. That of the remote nodes is left out, so that it can be borrowed mutably.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Cluster<'a> {
     pub(super) identity: &'a Identity,

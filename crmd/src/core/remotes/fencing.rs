@@ -25,12 +25,13 @@ use crate::core::task::Task;
 impl Remotes {
     /// Records what a new plan does with each remote node, and which nodes need no more probes.
     pub(in crate::core) fn note_new_plan(&mut self, cluster: Cluster<'_>, graph: &TransitionGraph) {
-        let fencings = graph.actions.values().filter(|action| {
-            action.task == Task::Fence && action.meta("stonith_action") != Some("on")
-        });
-        let targets: BTreeSet<NodeId> = fencings.clone().filter_map(executing_node).collect();
-        let delayed = LazyCell::new(|| graph.with_followers(fencings.map(|one| one.id).collect()));
+        let all = graph.actions.values().filter(|action| action.task == Task::Fence);
+        let fencings = all.clone().filter(|action| action.meta("stonith_action") != Some("on"));
+        let targets: BTreeSet<NodeId> = fencings.filter_map(executing_node).collect();
         let facts = Facts::new(cluster, self);
+        // The last routers wait for the connection before they leave, so that wait must end.
+        let may_wait = all.clone().next().is_some() && facts.last_routers().is_empty();
+        let delayed = LazyCell::new(|| graph.with_followers(all.map(|one| one.id).collect()));
         let fate = |(node, remote): (NodeId, &Remote)| {
             let is_unclean = targets.contains(&node)
                 || (remote.absence().is_unclean() && facts.is_moving(remote));
@@ -40,7 +41,7 @@ impl Remotes {
             let start = || graph.actions.values().find(connects);
             let plan = if is_unclean {
                 Planned::Fencing { then_connects: start().is_some() }
-            } else if !targets.is_empty() && start().is_some_and(|one| delayed.contains(&one.id)) {
+            } else if may_wait && start().is_some_and(|one| delayed.contains(&one.id)) {
                 Planned::ConnectionAfterFencing
             } else {
                 Planned::Other

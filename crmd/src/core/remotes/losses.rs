@@ -2,7 +2,8 @@
 //!
 //! A failed link becomes a failure of the connection resource. A node that may run resources and
 //! has had no router for `dc-deadtime` is fenced without waiting for the connection's timeouts.
-//! Neither happens while [`super::surveys`] finds a member that reaches the node.
+//! Neither happens while [`super::surveys`] finds a member that reaches the node. That time does not
+//! run while the start of the connection waits for a fencing.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -686,21 +686,42 @@ fn a_remote_node_is_not_fenced_while_its_connection_waits_for_a_silent_member() 
     assert!(!cluster.wants_fencing("far"), "{:?}", cluster.sent);
 }
 
-#[test]
-fn a_remote_node_is_not_fenced_while_its_connection_waits_for_a_fencing_that_fails() {
+/// Returns a cluster whose new DC cannot fence ser2, which was the router of `far`.
+fn with_unfenced_router() -> Cluster {
     let mut cluster = with_remote_node();
     cluster.schedules = false;
     cluster.lose("ser2");
     cluster.forget_status();
     cluster.replace_dc();
     cluster.schedules = true;
+    fail_to_fence_router(&mut cluster);
+    cluster
+}
+
+fn fail_to_fence_router(cluster: &mut Cluster) {
     let node = NodeId(2);
     for _ in 0..5 {
         cluster.run(DEADTIME_MS / 2);
         let (boot, reason) = (cluster.world.boot(node), "the device fails".to_owned());
         cluster.world.handle(Event::FencingFailed { node, boot, ends_boot: true, reason });
     }
+}
+
+#[test]
+fn the_last_routers_do_not_wait_for_ever_for_a_connection_behind_a_fencing() {
+    let mut cluster = with_unfenced_router();
+    for node in [NodeId(1), NodeId(3)] {
+        cluster.world.handle(Event::LeaveAsked { node });
+    }
+    fail_to_fence_router(&mut cluster);
+    assert!(cluster.world.controller.facts().last_routers().is_empty());
+}
+
+#[test]
+fn a_remote_node_is_not_fenced_while_its_connection_waits_for_a_fencing_that_fails() {
+    let mut cluster = with_unfenced_router();
     assert!(cluster.wants_fencing("ser2") && !cluster.wants_fencing("far"));
+    assert!(!waiting(&cluster).iter().any(|one| matches!(one, Waiting::RemoteNode { .. })));
     assert_eq!(cluster.sent_like("start far"), [""; 0]);
     cluster.confirm_off("ser2");
     cluster.run(1_000);

@@ -46,7 +46,7 @@ pub(in crate::core) enum Planned {
     Fencing {
         then_connects: bool,
     },
-    /// It starts the connection after the fencing of another node.
+    /// It starts the connection after a fencing or an unfencing.
     ConnectionAfterFencing,
     Other,
 }
@@ -81,8 +81,8 @@ pub(in crate::core) struct Absence {
     timer: Timer,
     search: Search,
     fencing: Fencing,
-    /// `true` if the last plan starts the connection only after the fencing of another node. That
-    /// fencing may fail again and again, and no plan runs in between.
+    /// `true` if the last plan starts the connection only after a fencing or an unfencing. That may
+    /// fail for any length of time, in which no node tries to connect, so the timer is stopped.
     follows_fencing: bool,
     /// The router that was asked for a sign of life when its time to connect had passed.
     asked_router: Option<NodeId>,
@@ -116,12 +116,15 @@ impl Absence {
             self.stop();
             return false;
         };
+        if self.follows_fencing && search != Search::Connecting && !self.is_overdue() {
+            self.stop();
+            return false;
+        }
         // The time begins again with each step, so that a slow DC fences no node that it has not
         // tried to reach.
         if !self.is_overdue() && (search > self.search || self.search == Search::Unplanned) {
             (self.search, self.timer, self.asked_router) = (search, Timer::Stopped, None);
         }
-        let may_be_blocked = may_be_blocked || self.follows_fencing;
         let is_untried = is_queued || (may_be_blocked && self.search < Search::Connecting);
         let due = match self.timer {
             Timer::Overdue => return false,
@@ -230,6 +233,17 @@ mod tests {
         absence.follow(Monotonic(0), queued);
         assert!(!absence.follow(Monotonic(1_000), queued));
         assert_eq!(absence.due(), Some(Monotonic(1_250)));
+    }
+
+    #[test]
+    fn the_time_stops_while_the_start_waits_for_a_fencing_even_after_an_attempt() {
+        let mut absence = Absence::default();
+        absence.follow(Monotonic(0), Some(missing(Search::Connecting)));
+        absence.note_plan(Planned::ConnectionAfterFencing);
+        assert!(!absence.follow(Monotonic(60_000), Some(missing(Search::Planned))));
+        assert_eq!(absence.due(), None);
+        assert!(!absence.follow(Monotonic(61_000), Some(missing(Search::Connecting))));
+        assert!(absence.follow(Monotonic(66_000), Some(missing(Search::Connecting))));
     }
 
     #[test]
