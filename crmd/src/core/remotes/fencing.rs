@@ -29,8 +29,7 @@ impl Remotes {
         let fencings = all.clone().filter(|action| action.meta("stonith_action") != Some("on"));
         let targets: BTreeSet<NodeId> = fencings.filter_map(executing_node).collect();
         let facts = Facts::new(cluster, self);
-        // The last routers wait for the connection before they leave, so that wait must end.
-        let may_wait = all.clone().next().is_some() && facts.last_routers().is_empty();
+        let has_fencing = all.clone().next().is_some();
         let delayed = LazyCell::new(|| graph.with_followers(all.map(|one| one.id).collect()));
         let fate = |(node, remote): (NodeId, &Remote)| {
             let is_unclean = targets.contains(&node)
@@ -41,7 +40,7 @@ impl Remotes {
             let start = || graph.actions.values().find(connects);
             let plan = if is_unclean {
                 Planned::Fencing { then_connects: start().is_some() }
-            } else if may_wait && start().is_some_and(|one| delayed.contains(&one.id)) {
+            } else if has_fencing && start().is_some_and(|one| delayed.contains(&one.id)) {
                 Planned::ConnectionAfterFencing
             } else {
                 Planned::Other

@@ -708,13 +708,17 @@ fn fail_to_fence_router(cluster: &mut Cluster) {
 }
 
 #[test]
-fn the_last_routers_do_not_wait_for_ever_for_a_connection_behind_a_fencing() {
+fn a_stop_of_all_nodes_waits_for_a_fencing_that_fails_and_spares_the_remote_node() {
     let mut cluster = with_unfenced_router();
     for node in [NodeId(1), NodeId(3)] {
         cluster.world.handle(Event::LeaveAsked { node });
     }
     fail_to_fence_router(&mut cluster);
-    assert!(cluster.world.controller.facts().last_routers().is_empty());
+    assert!(!cluster.wants_fencing("far"));
+    cluster.confirm_off("ser2");
+    cluster.run(1_000);
+    assert_eq!(cluster.sent_like("start far").len(), 1);
+    assert_eq!(cluster.sent_like("stop web"), ["stop web on far"]);
 }
 
 #[test]
