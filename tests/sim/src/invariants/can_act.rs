@@ -29,8 +29,9 @@
 //! changes alone. To continue would break invariant 3, so the node must advise `pcs quorum unblock`,
 //! unless `wait_for_all=0` gives those changes up or the node has no log at all. With power fencing, a
 //! crash of its daemon is no such reason, because the peer continues only after it has ended this boot.
-//! If the peer is lost before the node's own unfencing has succeeded, the node must advise the command
-//! even with `wait_for_all=0`. It cannot know whether the device has acted, so it may still be cut off.
+//! If the peer is lost before the node has the result of its own unfencing, the node must advise the
+//! command even with `wait_for_all=0` or after a comparison. It may still be cut off, and the peer could
+//! then have continued alone without a further fencing.
 //!
 //! `pcs cluster node remove` stops the node, destroys its files, and writes and reloads
 //! `corosync.conf`. The DC proposes the voter's removal as soon as it has reloaded. If n3 of three
@@ -100,10 +101,10 @@ fn must_elect(world: &World, view: &View) -> bool {
             && match daemon.core.way_back() {
                 Some(WayBack::Unblock) => {
                     let remembers_peer = host.crashed_as_survivor && ends_boot;
-                    let starts_alone = world.setting.starts_alone
-                        && fencing.works()
-                        && !lacks_result_of_unfencing(&daemon.core);
-                    !starts_alone && !remembers_peer && !has_half(&daemon.core)
+                    let starts_alone = world.setting.starts_alone && fencing.works();
+                    let may_continue = starts_alone || has_half(&daemon.core);
+                    !remembers_peer
+                        && (!may_continue || lacks_result_of_unfencing(&daemon.core, fencing))
                 }
                 _ => daemon.core.consensus().voters().is_empty(),
             };
@@ -136,11 +137,18 @@ fn must_elect(world: &World, view: &View) -> bool {
 }
 
 /// Returns `true` if the last fence action that `core` knows for its own node is an unfencing that
-/// has not succeeded.
-fn lacks_result_of_unfencing(core: &NodeCore) -> bool {
-    let records = core.fencer().records();
-    let last = records.iter().rfind(|one| one.request.target.node == Some(core.settings().me));
-    last.is_some_and(|one| one.request.action == Action::On && one.state != State::Done)
+/// has not succeeded, or has cut this boot off from the storage.
+fn lacks_result_of_unfencing(core: &NodeCore, fencing: Fencing) -> bool {
+    let (records, settings) = (core.fencer().records(), core.settings());
+    let last = records.iter().rfind(|one| one.request.target.node == Some(settings.me));
+    last.is_some_and(|one| match one.request.action == Action::On {
+        true => one.state != State::Done,
+        false => {
+            fencing == Fencing::Storage
+                && one.state == State::Done
+                && one.request.target.boot == Some(settings.boot)
+        }
+    })
 }
 
 /// Returns `true` if `core` is one of two voters, and has met the other one.
