@@ -1,4 +1,4 @@
-//! What the rules for remote nodes can read.
+//! A read-only borrow of the state that the rules for remote nodes need.
 
 use std::ops::Deref;
 use std::sync::Arc;

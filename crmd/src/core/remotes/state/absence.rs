@@ -39,7 +39,7 @@ pub(in crate::core) struct ConnectingRouter {
     pub(in crate::core) owes_response: bool,
 }
 
-/// What a new plan does with a remote node.
+/// The effect of a new plan on a remote node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::core) enum Planned {
     /// It fences the node, and may start the connection afterwards.
