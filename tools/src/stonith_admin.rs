@@ -181,8 +181,13 @@ fn client_name(options: &Options) -> String {
 
 fn act(options: &Options, kind: Kind) -> Result<Reply, ToolOutput> {
     let mut live = Live::connect(&client_name(options)).map_err(|error| no_fencer(&error))?;
+    let may_warn = matches!(kind, Kind::ConfirmOff(_));
     let outcome = live.act(kind).map_err(|error| fail(error.code(), error.to_string()))?;
     match ExitCode::from_code(outcome.code) {
+        ExitCode::Ok if may_warn && !outcome.message.is_empty() => {
+            let err = format!("warning: {}\n", outcome.message);
+            Ok(ToolOutput { err, ..ToolOutput::default() }.into())
+        }
         ExitCode::Ok => Ok(Reply::default()),
         code => Err(fail(code, outcome.message)),
     }

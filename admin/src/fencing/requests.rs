@@ -9,7 +9,7 @@ use wire::tools::action::{ConfirmOff, Fence, ForgetFencings, Kind};
 use crate::plan::{FenceAction, simulate_lost};
 use crate::resource::ResourceError;
 use crate::status::StatusRequest;
-use crate::{Error, Result, Session};
+use crate::{Error, Progress, Result, Session};
 
 impl Session {
     /// Fences a node without a delay, and waits for the result.
@@ -29,7 +29,7 @@ impl Session {
             tolerance_ms: 0,
         };
         let mut result =
-            self.ask_fencer(Kind::Fence(request), &format!("unable to fence '{node}'"));
+            self.ask_fencer(Kind::Fence(request), &format!("unable to fence '{node}'")).map(drop);
         if let Err(Error::Refused { message, .. }) = &mut result
             && let Some(advice) = self.restart_advice(node)
         {
@@ -51,23 +51,34 @@ impl Session {
     }
 
     /// Declares that a node is off, so that the cluster recovers its resources without fencing it.
+    /// Warns if the cluster cannot store that yet.
     pub fn confirm_off(&mut self, node: &str) -> Result {
+        if let Some(warning) = self.send_confirmation(node)? {
+            self.warn(Progress::Action(format!("Warning: {warning}")));
+        }
+        Ok(())
+    }
+
+    /// Like [`Self::confirm_off`], but returns the warning.
+    pub(crate) fn send_confirmation(&mut self, node: &str) -> Result<Option<String>> {
         if self.is_live() {
             self.check_confirmation(node)?;
         }
         if self.is_dry_run() {
             let mut after = self.cib()?;
             simulate_lost(&mut after, &[node.to_owned()], |_| true)?;
-            return self.simulate_event(|cib| *cib = after);
+            return self.simulate_event(|cib| *cib = after).map(|()| None);
         }
         let request = Kind::ConfirmOff(ConfirmOff { target: node.to_owned() });
-        self.ask_fencer(request, &format!("unable to confirm fencing of node '{node}'"))
+        let failure = format!("unable to confirm fencing of node '{node}'");
+        Ok(Some(self.ask_fencer(request, &failure)?).filter(|warning| !warning.is_empty()))
     }
 
     /// Clears the completed fencings of one node, or of all nodes, from the history.
     pub fn forget_fencings(&mut self, node: Option<&str>) -> Result {
         let request = ForgetFencings { target: node.unwrap_or_default().to_owned() };
         self.ask_fencer(Kind::ForgetFencings(request), "unable to cleanup fencing history")
+            .map(drop)
     }
 
     /// Runs the `monitor` action of a fence device on this host. A dry run only looks the device up.
@@ -97,13 +108,14 @@ impl Session {
         }
     }
 
-    fn ask_fencer(&mut self, request: Kind, failure: &str) -> Result {
+    /// Sends a request, and returns the message of a successful response.
+    fn ask_fencer(&mut self, request: Kind, failure: &str) -> Result<String> {
         let (code, reason) = match self.cluster()?.act(request) {
             Ok(outcome) => (ExitCode::from_code(outcome.code), outcome.message),
             Err(error) => (error.code(), error.to_string()),
         };
         if code == ExitCode::Ok {
-            return Ok(());
+            return Ok(reason);
         }
         Err(Error::Refused { message: format!("{failure}: {reason}"), code })
     }

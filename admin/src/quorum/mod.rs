@@ -489,9 +489,9 @@ impl Partition for Session {
         let CheckedRecovery { request, removed, .. } = checked;
         // The node daemon records the operator's word only for the nodes in corosync.conf.
         for node in removed.iter().filter(|node| unfenced.contains(node)) {
-            match self.confirm_off(node) {
+            match self.send_confirmation(node) {
                 // The cluster does not wait for the fencing of a node that it cannot name.
-                Ok(()) | Err(Error::Refused { code: ExitCode::NoSuch, .. }) => {}
+                Ok(_) | Err(Error::Refused { code: ExitCode::NoSuch, .. }) => {}
                 Err(error) => {
                     let why =
                         format!("{error}. Look at 'pcs status' before you repeat this command");

@@ -336,6 +336,31 @@ impl NodeCore {
         Outcome::done()
     }
 
+    /// Responds to the confirmations that the log has, or cannot take now. The latter succeed with
+    /// a warning, because the members keep them until the log can commit.
+    pub(super) fn respond_to_confirmations(&mut self, now: Now, out: &mut Vec<Output>) {
+        let is_due = |node: &NodeId| !self.view.quorate || !self.lacks_confirmation(*node);
+        let due: Vec<NodeId> = self.fencings.confirmations.nodes().filter(is_due).collect();
+        for (id, node) in self.fencings.confirmations.take(now.monotonic, &due) {
+            let mut outcome = Outcome::done();
+            if self.lacks_confirmation(node) {
+                outcome.message = format!(
+                    "The cluster cannot store yet that {} is off. If it restarts on all \
+                     remaining nodes before it can, confirm that again",
+                    self.name_of(node)
+                );
+            }
+            out.push(Output::Reply { id, outcome });
+        }
+    }
+
+    /// Returns `true` if a restarted cluster would still have to fence an absent node.
+    fn lacks_confirmation(&self, node: NodeId) -> bool {
+        let record = self.store.records().get(&node);
+        !self.view.members.contains_key(&node)
+            && record.is_none_or(|one| one.may_run() || self.is_doubted(one))
+    }
+
     /// Tells the fencer if a member leaves without a clean stop, so that it is not taken for off.
     pub(super) fn handle_peer_left(&mut self, now: Now, node: NodeId) {
         let boot = self.view.members.get(&node).map(|member| member.boot);

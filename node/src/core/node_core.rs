@@ -377,6 +377,7 @@ impl NodeCore {
         }
         self.respond_to_idle_waiters(now, out);
         self.respond_to_recoveries(now, out);
+        self.respond_to_confirmations(now, out);
         if self.going_alone.note_sole_voter(self.consensus.is_sole_voter()) {
             out.push(Output::SoleVoter);
         }

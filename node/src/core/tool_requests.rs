@@ -54,10 +54,13 @@ impl NodeCore {
             }
             ToolRequest::Act { caller, action: Action::ConfirmOff { target } } => {
                 let outcome = self.confirm_off(now, caller.clone(), &target);
-                if outcome.code == ExitCode::Ok {
-                    self.record_fencing_request(now, &caller, &target, "confirm", out);
+                match self.target(&target).node.filter(|_| outcome.code == ExitCode::Ok) {
+                    Some(node) => {
+                        self.record_fencing_request(now, &caller, &target, "confirm", out);
+                        self.fencings.confirmations.add(now.monotonic, id, node);
+                    }
+                    None => out.push(Output::Reply { id, outcome }),
                 }
-                out.push(Output::Reply { id, outcome });
             }
             ToolRequest::Act { caller: _, action: Action::ForgetFencings { target } } => {
                 self.notify_fencer(now, stonithd::core::Event::Forget { target });

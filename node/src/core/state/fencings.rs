@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use stonithd::core::{Action, FencingId};
 
 use super::admitted::Admitted;
+use super::confirmations::Confirmations;
 use super::repetitions::Repetitions;
 
 /// The maximum number of fencings remembered.
@@ -22,6 +23,7 @@ pub(in crate::core) struct Fencings {
     /// because it drops old records.
     counts: BTreeMap<(String, bool), u32>,
     pub(in crate::core) admitted: Admitted,
+    pub(in crate::core) confirmations: Confirmations,
     pub(in crate::core) repetitions: Repetitions,
 }
 

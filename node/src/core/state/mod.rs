@@ -2,6 +2,7 @@
 //! those. No module here depends on `NodeCore`.
 
 mod admitted;
+mod confirmations;
 mod fencings;
 mod going_alone;
 mod kept_attributes;

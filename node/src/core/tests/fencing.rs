@@ -8,7 +8,9 @@ use stonithd::core::{Message, Record, WatchdogGuarantee};
 
 use crate::core::host_facts::HostFacts;
 use crate::core::interface::Input;
-use crate::core::message::{Action, Caller, FenceParams, PeerMessage, Target, ToolRequest};
+use crate::core::message::{
+    Action, Caller, FenceParams, Outcome, PeerMessage, Target, ToolRequest,
+};
 use crate::core::testing::{Cluster, FENCED, TOKEN_MS};
 
 /// Powers off the node that runs `resource` and updates the view. Returns that node and the
@@ -108,6 +110,47 @@ fn an_operator_can_confirm_a_lost_node_as_off_but_not_a_member() {
         cluster.run(2_000);
         assert_eq!(cluster.code(confirmed), Some(ExitCode::Ok));
         assert_eq!(cluster.active_nodes("a").len(), 1, "{nodes} nodes");
+    }
+}
+
+#[test]
+fn a_confirmation_outlasts_a_crash_of_all_daemons_right_after_its_response() {
+    for nodes in [2, 3] {
+        let mut cluster = Cluster::with(nodes, FENCED, &["a"]);
+        cluster.devices_work = false;
+        let (home, rest) = power_off_active_node(&mut cluster, "a", nodes);
+        cluster.run(2_000);
+        let id = cluster.act(rest[0], Action::ConfirmOff { target: format!("n{home}") });
+        while cluster.code(id).is_none() {
+            if !cluster.deliver_one() {
+                cluster.run(10);
+            }
+        }
+        assert_eq!(cluster.replies[&id], Outcome::done());
+        let record = &cluster.core(rest[0]).store().records()[&home];
+        assert!(!record.may_run(), "{nodes} nodes");
+        rest.iter().for_each(|node| cluster.kill_daemon(*node));
+        rest.iter().for_each(|node| cluster.start(*node, false));
+        cluster.view(&rest, true);
+        cluster.run(30_000);
+        assert_eq!(cluster.active_nodes("a").len(), 1, "{nodes} nodes");
+    }
+}
+
+#[test]
+fn a_confirmation_that_the_log_cannot_take_succeeds_with_a_warning() {
+    for (nodes, quorate) in [(3, false), (4, true)] {
+        let mut cluster = Cluster::with(nodes, FENCED, &[]);
+        cluster.devices_work = false;
+        let all: Vec<NodeId> = (1..=nodes).map(NodeId).collect();
+        let (lost, rest) = all.split_at(2);
+        lost.iter().for_each(|node| cluster.power_off(*node));
+        cluster.view(rest, quorate);
+        cluster.run(2_000);
+        let id = cluster.act(rest[0], Action::ConfirmOff { target: "n1".to_owned() });
+        cluster.run(if quorate { 6_000 } else { 100 });
+        assert_eq!(cluster.code(id), Some(ExitCode::Ok), "{nodes} nodes");
+        assert!(cluster.replies[&id].message.contains("cannot store yet that n1 is off"));
     }
 }
 
