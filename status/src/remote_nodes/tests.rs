@@ -46,6 +46,20 @@ fn far(last: (&str, i32, &str), marks: &str, link: Option<LiveRemoteNode>) -> Re
 }
 
 #[test]
+fn a_stop_warns_of_a_node_that_may_run_resources_without_a_connection() {
+    let running = |state| RemoteNode {
+        state,
+        running: vec!["web".into()],
+        ..far(("start", 0, ""), "", None)
+    };
+    for state in [RemoteState::Awaited, RemoteState::Unclean, RemoteState::Offline] {
+        assert!(running(state).warning_before_stop().unwrap().contains("far has no connection"));
+    }
+    assert_eq!(running(RemoteState::Online).warning_before_stop(), None);
+    assert_eq!(far(("stop", 0, ""), "", None).warning_before_stop(), None);
+}
+
+#[test]
 fn each_kind_of_node_is_listed_with_its_router_or_its_state() {
     let all = nodes(("start", 0, ""), "", None);
     let kinds: Vec<_> = all.iter().map(|node| (node.kind, node.resource.as_deref())).collect();
