@@ -11,10 +11,9 @@ use crate::basics::list_sort::list_sort;
 use crate::basics::role::Role;
 use crate::constraints::constrained::{Colocation, Constrained};
 use crate::place::placing::{Placed, Placing};
-use crate::read::unpacked::add_score;
 use crate::state::cluster::{Placement, QuorumPolicy, Variant};
 use crate::state::decision::{DecisionReason, Record, RecordedScore, ScoreKind};
-use crate::state::ledger::{Cause, Table};
+use crate::state::ledger::Table;
 use crate::state::placement_view::Assignment;
 
 /// Assigns every resource and records the scores behind each decision.
@@ -190,7 +189,7 @@ impl Placing {
             self.assign_to(rsc, node, true, stop_if_fail);
         } else if self.cluster.properties.stop_all {
             self.assign_to(rsc, None, true, stop_if_fail);
-        } else {
+        } else if !self.assign_to_standby_router(rsc) {
             self.assign_best(rsc, prefer, stop_if_fail);
         }
         self.homes[rsc.position()].assigning = false;
@@ -198,44 +197,6 @@ impl Placing {
             self.connection_assigned(rsc);
         }
         self.home(rsc).node
-    }
-
-    /// Bans a connection from the nodes that cannot reach its remote node, unless no other node may
-    /// hold it. The remote node would otherwise be fenced without an attempt to connect.
-    fn ban_cut_off_routers(&mut self, rsc: ResourceIx) {
-        let find = |name: &String| self.cluster.find_node(None, Some(name.as_str()));
-        let Some(remote) = find(&self.cluster[rsc].id) else { return };
-        let cut_off: Vec<NodeIx> =
-            self.cluster[remote].unreachable_from.iter().filter_map(find).collect();
-        let may_hold = |node: NodeIx| {
-            !cut_off.contains(&node)
-                && self.available(node, Some(self.scores.get(rsc, node)), false)
-        };
-        if cut_off.is_empty() || !self.candidates_in_order(rsc).into_iter().any(may_hold) {
-            return;
-        }
-        let (ban, cause) = (Score::MINUS_INFINITY, Cause::BuiltIn(BuiltIn::CannotReach));
-        for node in cut_off {
-            add_score(&self.cluster, &mut self.scores, rsc, node, ban, cause);
-        }
-    }
-
-    /// Updates a remote node's availability after its connection resource has been assigned.
-    fn connection_assigned(&mut self, rsc: ResourceIx) {
-        let id = self.cluster[rsc].id.clone();
-        let Some(node) = self.cluster.find_node(Some(&id), Some(&id)) else { return };
-        self.surveys.invalidate_all();
-        let next = self.cluster[rsc].next_role;
-        if self.home(rsc).node.is_some() && next != Role::Stopped {
-            self.cluster[node].online = !self.cluster[node].is_absent;
-            if self.cluster[node].unseen {
-                // Do not fence a remote node whose state is merely unknown, because its connection
-                // is about to be started.
-                self.cluster[node].unclean = false;
-            }
-        } else {
-            self.cluster[node].shutdown = true;
-        }
     }
 
     /// Returns a resource's allowed nodes, best first.

@@ -9,5 +9,6 @@ pub(crate) mod placing;
 pub(crate) mod preferences;
 pub(crate) mod promote;
 pub(crate) mod replica_connections;
+pub(crate) mod routers;
 pub(crate) mod survey;
 pub(crate) mod utilization;

@@ -130,6 +130,7 @@ fn node_state(unpacked: &mut Unpacked, state: &Element) {
             || state.get("node_fenced").and_then(values::number).is_some_and(|n| n > 0);
         cluster[node].is_absent = values::truth(state.get(ABSENT_ATTRIBUTE));
         cluster[node].unreachable_from = crate::read::remote_reach::unreachable_from(state);
+        cluster[node].needs_router = crate::read::remote_reach::needs_router(state);
         if let Some(ids) = crate::read::remote_reach::reserved_for(state) {
             cluster.reserved_nodes.insert(node, ids.into_iter().map(str::to_owned).collect());
         }

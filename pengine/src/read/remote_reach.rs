@@ -18,6 +18,10 @@ pub const UNREACHABLE_FROM_ATTRIBUTE: &str = "#unreachable-from";
 /// resources that could be active there, separated by spaces. No other resource is placed there.
 pub const RESERVED_FOR_ATTRIBUTE: &str = "#reserved-for";
 
+/// The transient attribute of a remote node whose resources only a connection can find and stop. If
+/// no other node may hold that connection, one in standby gets it, and the resources are stopped.
+pub const NEEDS_ROUTER_ATTRIBUTE: &str = "#needs-router";
+
 fn attribute<'a>(state: &'a Element, name: &str) -> Option<&'a str> {
     let sets = state.children_named("transient_attributes").flat_map(Element::children);
     let mut pairs = sets.flat_map(Element::children);
@@ -28,6 +32,11 @@ fn attribute<'a>(state: &'a Element, name: &str) -> Option<&'a str> {
 pub fn unreachable_from(state: &Element) -> Vec<String> {
     let names = attribute(state, UNREACHABLE_FROM_ATTRIBUTE).unwrap_or_default();
     names.split_whitespace().map(str::to_owned).collect()
+}
+
+/// Returns `true` if a `node_state` has the [`NEEDS_ROUTER_ATTRIBUTE`].
+pub(crate) fn needs_router(state: &Element) -> bool {
+    attribute(state, NEEDS_ROUTER_ATTRIBUTE).is_some()
 }
 
 /// Returns the IDs in the [`RESERVED_FOR_ATTRIBUTE`] of a `node_state`, if it has that attribute.

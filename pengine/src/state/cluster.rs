@@ -108,6 +108,8 @@ pub(crate) struct Node {
     pub(crate) is_absent: bool,
     /// The names of the cluster nodes that cannot reach a remote node.
     pub(crate) unreachable_from: Vec<String>,
+    /// `true` if a node in standby may connect to a remote node to stop its resources.
+    pub(crate) needs_router: bool,
     /// `true` if a remote node runs nothing, and is not expected to connect at once.
     pub(crate) is_slow: bool,
     pub(crate) unpacked: bool,

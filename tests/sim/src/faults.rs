@@ -240,11 +240,7 @@ impl Fault {
     fn bars_connections(self) -> bool {
         matches!(
             self,
-            Self::Standby
-                | Self::OrderlyStop
-                | Self::FailingStop
-                | Self::ExecutorPause
-                | Self::ExecutorHang
+            Self::OrderlyStop | Self::FailingStop | Self::ExecutorPause | Self::ExecutorHang
         )
     }
 
@@ -373,7 +369,10 @@ impl World {
         if matches!(fault, Fault::SlowDisk | Fault::BrokenConnection) {
             self.causes.note_delay();
         }
-        if fault.bars_connections() {
+        // A node in standby connects only to avoid a fencing.
+        if fault.bars_connections()
+            || (fault == Fault::Standby && self.setting.fencing == Fencing::Disabled)
+        {
             self.causes.restrict_routers();
         }
         // The other node of a pair may lose its quorum, or the race to fence.

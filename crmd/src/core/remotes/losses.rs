@@ -336,6 +336,31 @@ impl Facts<'_> {
         }) && self.is_missing(node)
     }
 
+    /// Lets nodes in standby connect to the remote nodes that would otherwise be fenced. Such a
+    /// connection stays until the node is probed, because only then does its stop prove anything.
+    ///
+    /// The scheduler sees a joining or quarantined member in standby too, but that member will
+    /// soon be an ordinary router.
+    pub(super) fn allow_standby_routers(&self, section: &mut Arc<Element>) {
+        let is_settled =
+            |node: &NodeId| self.members.is_responsive(*node) && !self.is_quarantined(*node);
+        if self.duty() != Duty::Dc || !self.nodes.cluster_view().members.keys().all(is_settled) {
+            return;
+        }
+        for (node, remote) in self.remotes.listed() {
+            let is_unknown = remote.container().is_none()
+                && self.members.is_responsive(node)
+                && remote.contents().is_unprobed()
+                && !self.is_empty(node);
+            if is_unknown || self.needs_router(node) {
+                let name = pengine::NEEDS_ROUTER_ATTRIBUTE.to_owned();
+                let value = Some("true".to_owned());
+                let mark = StatusChange::Attribute { node, set: None, name, value };
+                status::apply(Arc::make_mut(section), &mark);
+            }
+        }
+    }
+
     /// Adjusts the scheduler's input for the remote nodes without a connection. With
     /// `lacks_quorum`, resources here must stop, and must not wait for actions on those nodes.
     pub(super) fn show_absent_remotes(&self, section: &mut Arc<Element>, lacks_quorum: bool) {

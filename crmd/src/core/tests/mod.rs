@@ -18,6 +18,7 @@ mod remote_losses;
 mod remote_moves;
 mod remote_removals;
 mod remote_returns;
+mod remote_standby;
 mod remote_surveys;
 mod remote_unreached;
 mod remote_watchdogs;

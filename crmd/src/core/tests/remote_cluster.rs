@@ -54,6 +54,8 @@ pub(super) struct Cluster {
     /// The cluster properties and further constraints of the next configuration.
     pub(super) properties: Vec<(&'static str, &'static str)>,
     pub(super) constraints: String,
+    /// The nodes that the next configuration puts in standby.
+    pub(super) standby: Vec<&'static str>,
     /// `false` while the scheduler does not respond.
     pub(super) schedules: bool,
     /// The operations that were sent, such as `start far on ser2`.
@@ -88,6 +90,7 @@ impl Cluster {
             queued: Vec::new(),
             properties: Vec::new(),
             constraints: String::new(),
+            standby: Vec::new(),
             schedules: true,
             sent: Vec::new(),
             clock_error_ms: 0,
@@ -117,7 +120,14 @@ impl Cluster {
             resources.concat(),
             homes.iter().map(location).collect::<String>() + &self.constraints
         );
-        let text = crate::core::testing::with_nodes(&text);
+        let mut text = crate::core::testing::with_nodes(&text);
+        for name in &self.standby {
+            let set = format!(
+                "uname='{name}'><instance_attributes id='{name}-set'>\
+                 <nvpair id='{name}-standby' name='standby' value='on'/></instance_attributes></node>"
+            );
+            text = text.replace(&format!("uname=\"{name}\"/>"), &set);
+        }
         self.world.handle(Event::Config(Arc::new(cib::parse(&text).unwrap())));
     }
 

@@ -30,8 +30,10 @@
 //! unless `wait_for_all=0` gives those changes up or the node has no log at all. With power fencing, a
 //! crash of its daemon is no such reason, because the peer continues only after it has ended this boot.
 //! If the peer is lost before the node has the result of its own unfencing, the node must advise the
-//! command even with `wait_for_all=0` or after a comparison. It may still be cut off, and the peer could
-//! then have continued alone without a further fencing.
+//! command even with `wait_for_all=0` or after a comparison. A storage device decides a race only
+//! because the loser can no longer use it. An unfencing at an unknown time may have undone the peer's
+//! cut, so this node's fencing could succeed although the peer has already acknowledged changes alone.
+//! A readmission in the log does not help, because it is recorded before the unfencing begins.
 //!
 //! `pcs cluster node remove` stops the node, destroys its files, and writes and reloads
 //! `corosync.conf`. The DC proposes the voter's removal as soon as it has reloaded. If n3 of three

@@ -11,7 +11,7 @@
 //! Invariant 9 covers remote nodes with these exemptions:
 //! - After several faults, a remote node may be fenced if no node with quorum had a connection to
 //!   it for `dc-deadtime`. That time does not apply if the nodes that are left cannot connect, as
-//!   in standby, with a hung executor, behind a firewall or cut off from the storage.
+//!   with a hung executor, behind a firewall or cut off from the storage.
 //! - The connection of a router that is being fenced for a failed stop does not count for that
 //!   rule, because that router no longer serves.
 //! - A remote node may be fenced if a partition cuts it off from half of the nodes, or from all

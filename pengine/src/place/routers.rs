@@ -1,0 +1,85 @@
+//! Chooses the cluster node that holds the connection to a remote node.
+
+use model::Score;
+
+use crate::basics::built_in::BuiltIn;
+use crate::basics::index::{NodeIx, ResourceIx};
+use crate::basics::role::Role;
+use crate::place::placing::Placing;
+use crate::read::unpacked::add_score;
+use crate::state::ledger::Cause;
+
+impl Placing {
+    /// Returns the remote node of a connection, and the cluster nodes that cannot reach it.
+    fn remote_of(&self, rsc: ResourceIx) -> Option<(NodeIx, Vec<NodeIx>)> {
+        let find = |name: &String| self.cluster.find_node(None, Some(name.as_str()));
+        let remote = find(&self.cluster[rsc].id)?;
+        Some((remote, self.cluster[remote].unreachable_from.iter().filter_map(find).collect()))
+    }
+
+    /// Returns `true` if a node that is not `cut_off` may hold a connection.
+    fn has_router(&self, rsc: ResourceIx, cut_off: &[NodeIx]) -> bool {
+        self.candidates_in_order(rsc).into_iter().any(|node| {
+            !cut_off.contains(&node)
+                && self.available(node, Some(self.scores.get(rsc, node)), false)
+        })
+    }
+
+    /// Bans a connection from the nodes that cannot reach its remote node, unless no other node may
+    /// hold it. The remote node would otherwise be fenced without an attempt to connect.
+    pub(super) fn ban_cut_off_routers(&mut self, rsc: ResourceIx) {
+        let Some((_, cut_off)) = self.remote_of(rsc) else { return };
+        if cut_off.is_empty() || !self.has_router(rsc, &cut_off) {
+            return;
+        }
+        let (ban, cause) = (Score::MINUS_INFINITY, Cause::BuiltIn(BuiltIn::CannotReach));
+        for node in cut_off {
+            add_score(&self.cluster, &mut self.scores, rsc, node, ban, cause);
+        }
+    }
+
+    /// Assigns a connection to a node in standby, if that is the only way to stop the resources of
+    /// its remote node without fencing it. Returns `false` if it assigns nothing.
+    pub(super) fn assign_to_standby_router(&mut self, rsc: ResourceIx) -> bool {
+        let remote = self.cluster[rsc].is_remote.then(|| self.remote_of(rsc)).flatten();
+        let Some((remote, cut_off)) = remote else { return false };
+        if !self.cluster[remote].needs_router || self.has_router(rsc, &cut_off) {
+            return false;
+        }
+        let may_connect = |node: &NodeIx| {
+            let host = &self.cluster[*node];
+            host.online
+                && !(host.remote || host.pending || host.shutdown)
+                && !(host.unclean || host.maintenance || cut_off.contains(node))
+                && self.scores.get(rsc, *node) >= Score::ZERO
+        };
+        let current = self.cluster.current_node(rsc);
+        let routers = self.candidates_in_order(rsc).into_iter().filter(may_connect);
+        let Some(router) = routers.min_by_key(|node| Some(*node) != current) else { return false };
+        self.assign_to(rsc, Some(router), true, true);
+        self.cluster[remote].standby = true;
+        if current == Some(router) {
+            // The end of the probes causes no new plan, but the connection must then stop.
+            self.cluster.recheck(self.cluster.now + 1);
+        }
+        true
+    }
+
+    /// Updates a remote node's availability after its connection resource has been assigned.
+    pub(super) fn connection_assigned(&mut self, rsc: ResourceIx) {
+        let id = self.cluster[rsc].id.clone();
+        let Some(node) = self.cluster.find_node(Some(&id), Some(&id)) else { return };
+        self.surveys.invalidate_all();
+        let next = self.cluster[rsc].next_role;
+        if self.home(rsc).node.is_some() && next != Role::Stopped {
+            self.cluster[node].online = !self.cluster[node].is_absent;
+            if self.cluster[node].unseen {
+                // Do not fence a remote node whose state is merely unknown, because its connection
+                // is about to be started.
+                self.cluster[node].unclean = false;
+            }
+        } else {
+            self.cluster[node].shutdown = true;
+        }
+    }
+}
