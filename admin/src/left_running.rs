@@ -6,7 +6,6 @@ use std::time::Duration;
 use cib::Element;
 use client::cib_source::Cluster;
 use pengine::status::Status;
-use status::remote_nodes::RemoteNode;
 
 use crate::{Progress, Session};
 
@@ -18,16 +17,12 @@ const STATUS_TIMEOUT: Duration = Duration::from_secs(5);
 impl Session {
     /// Warns if stopping the cluster on `nodes` leaves resources running. An empty list means this node.
     pub fn warn_before_stop(&mut self, nodes: &[&str]) {
-        let Some((cib, status)) = self.state_if_responsive() else { return };
+        let Some(status) = self.status_if_responsive() else { return };
         let local = nodes.is_empty().then(|| self.local_node().ok()).flatten();
         for node in nodes.iter().copied().chain(local.as_deref()) {
             if let Some(warning) = status::left_running::before_stop(&status, node) {
                 self.warn(Progress::LeftRunning { warning });
             }
-        }
-        let remotes = status::remote_nodes::read(&cib, &status, None);
-        for warning in remotes.iter().filter_map(RemoteNode::warning_before_stop) {
-            self.warn(Progress::LeftRunning { warning });
         }
         // Close the connection, because the daemon on this node may be about to exit.
         self.disconnect();
@@ -49,10 +44,6 @@ impl Session {
     /// The command continues without it, because it must be possible to stop a node even if its
     /// daemon hangs.
     pub(crate) fn status_if_responsive(&self) -> Option<Status> {
-        self.state_if_responsive().map(|(_, status)| status)
-    }
-
-    fn state_if_responsive(&self) -> Option<(Element, Status)> {
         let (sender, receiver) = mpsc::channel();
         let endpoint = self.host().endpoint.clone();
         std::thread::spawn(move || {
@@ -67,8 +58,7 @@ impl Session {
             return None;
         }
         let (now, options) = status::clock::scheduler();
-        let status = pengine::status::read(&cib, now, &options);
-        Some((cib, status))
+        Some(pengine::status::read(&cib, now, &options))
     }
 }
 

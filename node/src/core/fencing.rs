@@ -354,11 +354,13 @@ impl NodeCore {
         }
     }
 
-    /// Returns `true` if a restarted cluster would still have to fence an absent node.
+    /// Returns `true` if a restarted cluster could still wait for an absent node. Without a DC,
+    /// the log may lack the doubt about a node that has stopped.
     fn lacks_confirmation(&self, node: NodeId) -> bool {
-        let record = self.store.records().get(&node);
+        let is_open =
+            |one: &NodeRecord| one.may_run() || one.doubted || !one.left_running.is_empty();
         !self.view.members.contains_key(&node)
-            && record.is_none_or(|one| one.may_run() || self.is_doubted(one))
+            && (!self.has_dc() || self.store.records().get(&node).is_none_or(is_open))
     }
 
     /// Tells the fencer if a member leaves without a clean stop, so that it is not taken for off.

@@ -125,7 +125,7 @@ impl NodeCore {
         self.view.members.keys().all(|node| self.controller.is_arbitrator(*node))
     }
 
-    fn has_dc(&self) -> bool {
+    pub(super) fn has_dc(&self) -> bool {
         let leadership = self.log.leadership();
         self.view.quorate
             && leadership.leader.is_some()

@@ -155,6 +155,21 @@ fn a_confirmation_that_the_log_cannot_take_succeeds_with_a_warning() {
 }
 
 #[test]
+fn the_confirmation_of_a_stopped_node_warns_only_without_a_dc() {
+    let mut cluster = Cluster::with(3, FENCED, &[]);
+    let (dc, stopped) = (cluster.dc(), cluster.follower());
+    cluster.act(stopped, Action::Leave { all: false });
+    cluster.run(5_000);
+    for warns in [false, true] {
+        let id = cluster.act(dc, Action::ConfirmOff { target: format!("n{stopped}") });
+        cluster.run(500);
+        assert_eq!(cluster.code(id), Some(ExitCode::Ok));
+        assert_eq!(cluster.replies[&id].message.is_empty(), !warns);
+        cluster.view(&[dc], false);
+    }
+}
+
+#[test]
 fn an_operator_has_a_node_fenced_and_the_cluster_does_not_do_it_again() {
     let mut cluster = Cluster::with(3, FENCED, &["a"]);
     let home = cluster.active_nodes("a")[0];
