@@ -6,6 +6,8 @@ use std::time::Duration;
 use cib::Element;
 use client::cib_source::Cluster;
 use pengine::status::Status;
+use status::live::LiveInfo;
+use status::remote_nodes::warnings_before_stop;
 
 use crate::{Progress, Session};
 
@@ -17,12 +19,15 @@ const STATUS_TIMEOUT: Duration = Duration::from_secs(5);
 impl Session {
     /// Warns if stopping the cluster on `nodes` leaves resources running. An empty list means this node.
     pub fn warn_before_stop(&mut self, nodes: &[&str]) {
-        let Some(status) = self.status_if_responsive() else { return };
+        let Some((cib, status, live)) = self.state_if_responsive() else { return };
         let local = nodes.is_empty().then(|| self.local_node().ok()).flatten();
         for node in nodes.iter().copied().chain(local.as_deref()) {
             if let Some(warning) = status::left_running::before_stop(&status, node) {
                 self.warn(Progress::LeftRunning { warning });
             }
+        }
+        for warning in live.iter().flat_map(|live| warnings_before_stop(&cib, &status, live)) {
+            self.warn(Progress::LeftRunning { warning });
         }
         // Close the connection, because the daemon on this node may be about to exit.
         self.disconnect();
@@ -44,21 +49,29 @@ impl Session {
     /// The command continues without it, because it must be possible to stop a node even if its
     /// daemon hangs.
     pub(crate) fn status_if_responsive(&self) -> Option<Status> {
+        self.state_if_responsive().map(|(_, status, _)| status)
+    }
+
+    fn state_if_responsive(&self) -> Option<(Element, Status, Option<LiveInfo>)> {
         let (sender, receiver) = mpsc::channel();
         let endpoint = self.host().endpoint.clone();
         std::thread::spawn(move || {
-            let cib = endpoint.connect().ok().and_then(|mut cluster| cluster.query(None).ok());
+            let state = endpoint
+                .connect()
+                .ok()
+                .and_then(|mut cluster| Some((cluster.query(None).ok()?, cluster.info().ok())));
             // Ignore a send error, which means that the caller has stopped waiting.
-            let _sent = sender.send(cib);
+            let _sent = sender.send(state);
         });
-        let cib = receiver.recv_timeout(STATUS_TIMEOUT).ok()??;
+        let (cib, live) = receiver.recv_timeout(STATUS_TIMEOUT).ok()??;
         if cib::move_over::Mark::of(&cib).is_some() {
             // Do not warn during a migration between Pacemaker and Systole, which leaves the
             // resources running on purpose.
             return None;
         }
         let (now, options) = status::clock::scheduler();
-        Some(pengine::status::read(&cib, now, &options))
+        let status = pengine::status::read(&cib, now, &options);
+        Some((cib, status, live))
     }
 }
 

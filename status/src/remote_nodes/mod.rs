@@ -128,6 +128,25 @@ pub fn read(cib: &Element, status: &Status, live: Option<&LiveInfo>) -> Vec<Remo
     status.nodes.iter().filter(|node| is_remote(node)).map(|node| index.describe(node)).collect()
 }
 
+/// Returns a warning for each remote node whose resources a stop of cluster nodes could leave running.
+pub fn warnings_before_stop(cib: &Element, status: &Status, live: &LiveInfo) -> Vec<String> {
+    let is_exposed = |node: &RemoteNode| {
+        let link = live.remote_nodes.iter().find(|link| link.name == node.name);
+        node.kind == RemoteKind::Remote
+            && link.is_some_and(|link| {
+                !link.is_connected && (link.may_hide_resources || !node.running.is_empty())
+            })
+    };
+    let warning = |node: RemoteNode| {
+        format!(
+            "remote node {} has no connection and may run resources. If this stop costs the \
+             quorum, no node can stop them or fence it, so they keep running",
+            node.name
+        )
+    };
+    read(cib, status, Some(live)).into_iter().filter(is_exposed).map(warning).collect()
+}
+
 /// The data about remote nodes, by the name of the node or the ID of the resource.
 struct Index<'a> {
     cib: &'a Element,

@@ -68,20 +68,6 @@ impl RemoteNode {
         Some(Problem { time, remedy: self.remedy(), ..problem })
     }
 
-    /// Returns a warning if a stop of cluster nodes could leave this node's resources running.
-    pub fn warning_before_stop(&self) -> Option<String> {
-        let may_run = matches!(self.state, RemoteState::Awaited | RemoteState::Unclean)
-            || !(self.running.is_empty()
-                || matches!(self.state, RemoteState::Online | RemoteState::Leaving));
-        (self.kind == RemoteKind::Remote && may_run).then(|| {
-            format!(
-                "remote node {} has no connection and may run resources. If this stop costs the \
-                 quorum, no node can stop them or fence it, so they keep running",
-                self.name
-            )
-        })
-    }
-
     /// Returns the problem of an online node that some cluster nodes cannot reach.
     fn partial_reach(&self) -> Option<Problem> {
         if self.unreachable_from.is_empty() {

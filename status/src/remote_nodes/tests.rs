@@ -9,9 +9,9 @@ use crate::events::Departure;
 
 const CONNECTION: &str = "class='ocf' provider='pacemaker' type='remote'";
 
-/// Returns the remote nodes of a cluster in which the last operation of the connection `far` on
+/// Returns a cluster in which the last operation of the connection `far` on
 /// `n1` has the given name, result and exit reason.
-fn nodes(last: (&str, i32, &str), marks: &str, link: Option<LiveRemoteNode>) -> Vec<RemoteNode> {
+fn cluster(last: (&str, i32, &str), marks: &str) -> (Element, Status) {
     let (operation, rc, reason) = last;
     let id = if rc == 0 { "far_last_0" } else { "far_last_failure_0" };
     let text = format!(
@@ -33,6 +33,11 @@ fn nodes(last: (&str, i32, &str), marks: &str, link: Option<LiveRemoteNode>) -> 
     let cib = cib::parse(&text).unwrap();
     let status =
         pengine::status::read(&cib, WallTime::from_secs(2_000), &pengine::Options::default());
+    (cib, status)
+}
+
+fn nodes(last: (&str, i32, &str), marks: &str, link: Option<LiveRemoteNode>) -> Vec<RemoteNode> {
+    let (cib, status) = cluster(last, marks);
     let live = link.map(|link| LiveInfo {
         remote_nodes: vec![link],
         quorate: true,
@@ -47,16 +52,19 @@ fn far(last: (&str, i32, &str), marks: &str, link: Option<LiveRemoteNode>) -> Re
 
 #[test]
 fn a_stop_warns_of_a_node_that_may_run_resources_without_a_connection() {
-    let running = |state| RemoteNode {
-        state,
-        running: vec!["web".into()],
-        ..far(("start", 0, ""), "", None)
-    };
-    for state in [RemoteState::Awaited, RemoteState::Unclean, RemoteState::Offline] {
-        assert!(running(state).warning_before_stop().unwrap().contains("far has no connection"));
+    let (cib, status) = cluster(("start", 0, ""), "");
+    for (is_connected, may_hide_resources, count) in
+        [(false, true, 1), (false, false, 0), (true, false, 0)]
+    {
+        let link = LiveRemoteNode {
+            name: "far".into(),
+            is_connected,
+            may_hide_resources,
+            ..LiveRemoteNode::default()
+        };
+        let live = LiveInfo { remote_nodes: vec![link], ..LiveInfo::default() };
+        assert_eq!(warnings_before_stop(&cib, &status, &live).len(), count);
     }
-    assert_eq!(running(RemoteState::Online).warning_before_stop(), None);
-    assert_eq!(far(("stop", 0, ""), "", None).warning_before_stop(), None);
 }
 
 #[test]
