@@ -112,8 +112,13 @@ impl Facts<'_> {
             // The majority may be using the node, or the other half, which is not fenced yet.
             return Some(StartOutcome::Failed);
         }
-        let mut records = self.records.get(node).into_iter().chain(self.records.proposed(node));
-        if records.any(NodeRecord::may_run) || self.nodes.view().members.contains_key(&node) {
+        let proposed = self.records.proposed(node);
+        // The DC has seen the node leave empty, whether or not the log has that yet.
+        let has_left = proposed.is_some_and(|one| one.state == RecordState::Clean);
+        let mut records = self.records.get(node).into_iter().chain(proposed);
+        if (!has_left && records.any(NodeRecord::may_run))
+            || self.nodes.view().members.contains_key(&node)
+        {
             return None;
         }
         if is_listed {
