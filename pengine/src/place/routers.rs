@@ -40,10 +40,13 @@ impl Placing {
 
     /// Assigns a connection to a node in standby, if that is the only way to stop the resources of
     /// its remote node without fencing it. Returns `false` if it assigns nothing.
+    ///
+    /// An ordinary node that is listed as cut off gets its attempts first, because its link may
+    /// work again.
     pub(super) fn assign_to_standby_router(&mut self, rsc: ResourceIx) -> bool {
         let remote = self.cluster[rsc].is_remote.then(|| self.remote_of(rsc)).flatten();
         let Some((remote, cut_off)) = remote else { return false };
-        if !self.cluster[remote].needs_router || self.has_router(rsc, &cut_off) {
+        if !self.cluster[remote].needs_router || self.has_router(rsc, &[]) {
             return false;
         }
         let may_connect = |node: &NodeIx| {

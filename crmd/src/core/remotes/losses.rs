@@ -342,8 +342,13 @@ impl Facts<'_> {
     /// The scheduler sees a joining or quarantined member in standby too, but that member will
     /// soon be an ordinary router.
     pub(super) fn allow_standby_routers(&self, section: &mut Arc<Element>) {
-        let is_settled =
-            |node: &NodeId| self.members.is_responsive(*node) && !self.is_quarantined(*node);
+        let is_settled = |node: &NodeId| {
+            let is_ignored = |one| self.treatment(*node, one) == Treatment::Ignore;
+            match self.members.is_responsive(*node) {
+                true => !self.is_quarantined(*node),
+                false => self.members.get(*node).is_some_and(is_ignored),
+            }
+        };
         if self.duty() != Duty::Dc || !self.nodes.cluster_view().members.keys().all(is_settled) {
             return;
         }

@@ -1,5 +1,7 @@
 //! Tests of a remote node that only nodes in standby can connect to.
 
+use model::NodeId;
+
 use super::remote_cluster::{Cluster, FAR, WEB, primitive};
 
 /// Returns a cluster in which `web` runs on `far`, and ser2 runs the connection and `db`. The
@@ -87,4 +89,42 @@ fn the_remote_node_is_fenced_if_no_node_in_standby_can_connect() {
     assert!(!cluster.wants_fencing("far"));
     cluster.run(20_000);
     assert!(cluster.wants_fencing("far"));
+}
+
+#[test]
+fn a_router_whose_link_works_again_keeps_the_resources_running() {
+    let mut cluster = cluster("");
+    cluster.world.reaching = [1, 2, 3].map(NodeId).into();
+    cluster.fail_link("far");
+    assert_eq!(cluster.next_calls(), "stop far on ser2, start far on ser2");
+}
+
+#[test]
+fn a_node_in_standby_connects_after_the_attempt_of_a_router_that_is_cut_off() {
+    let mut cluster = cluster("");
+    cluster.world.reaching = [NodeId(1)].into();
+    cluster.slow.push("start far on ser2");
+    cluster.fail_link("far");
+    assert_eq!(cluster.next_calls(), "stop far on ser2, start far on ser2");
+    cluster.fail("start far");
+    cluster.run(60_000);
+    assert!(!cluster.wants_fencing("far"), "{:?}", cluster.sent);
+    assert_eq!(
+        cluster.next_calls(),
+        "start far on ser1, stop web on far, start web on ser2, stop far on ser1"
+    );
+}
+
+#[test]
+fn a_node_that_has_left_empty_is_not_fenced_while_the_log_is_slow() {
+    let mut cluster = Cluster::new(&[FAR], &[("far", "ser2")]);
+    cluster.lose("ser2");
+    cluster.run(1_000);
+    cluster.world.log = false;
+    cluster.standby = vec!["ser1", "ser3"];
+    cluster.configure(&[FAR], &[("far", "ser2")]);
+    cluster.run(1_000);
+    assert_eq!(cluster.sent_like("stop far").len(), 1, "{:?}", cluster.sent);
+    assert!(cluster.world.records[&cluster.id("far")].may_run());
+    assert!(!cluster.wants_fencing("far"));
 }
