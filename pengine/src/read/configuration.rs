@@ -17,8 +17,9 @@ use crate::read::unpacked::{
     Unpacked, add_own_score, add_score, amounts, special_attributes, target_role,
 };
 use crate::state::action::ActionBook;
-use crate::state::cluster::{CloneInfo, Cluster, Node, Resource, Variant};
+use crate::state::cluster::{CloneInfo, Cluster, Resource, Variant};
 use crate::state::ledger::{Cause, Scores};
+use crate::state::node::Node;
 use crate::state::properties;
 
 /// The limit on instances per clone or bundle. A larger value is almost certainly a typo and could

@@ -6,7 +6,8 @@ use cib::Element;
 
 use crate::basics::index::NodeIx;
 use crate::basics::rules::{Context, Pairs};
-use crate::state::cluster::{Cluster, Node};
+use crate::state::cluster::Cluster;
+use crate::state::node::Node;
 
 /// Returns an element's meta-attributes, ignoring rules and scores, which must not affect whether a
 /// node exists. The last value of a name wins.

@@ -10,8 +10,9 @@ use crate::basics::role::Role;
 use crate::basics::rules::Pairs;
 use crate::basics::values;
 use crate::state::action::ActionBook;
-use crate::state::cluster::{Cluster, Node, Ticket};
+use crate::state::cluster::{Cluster, Ticket};
 use crate::state::ledger::{Cause, Cell, Scores};
+use crate::state::node::Node;
 
 /// The scheduler state after the CIB has been unpacked: the configured nodes and resources and
 /// their current state.

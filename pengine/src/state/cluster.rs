@@ -1,4 +1,4 @@
-//! The scheduler's model of nodes, resources and cluster properties, including their current state.
+//! The scheduler's model of the cluster, its resources and its properties, including their current state.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -11,6 +11,7 @@ use crate::basics::index::{NodeIx, ResourceIx};
 use crate::basics::list_sort::compare_names;
 use crate::basics::role::Role;
 use crate::basics::rules::{Context, NextChange, Pairs, Zone};
+use crate::state::node::Node;
 
 /// The values of `no-quorum-policy`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -68,58 +69,6 @@ pub(crate) struct Properties {
     pub(crate) health: HealthStrategy,
     pub(crate) health_scores: [Score; 3],
     pub(crate) health_base: i64,
-}
-
-/// The configuration and current state of a node.
-#[derive(Clone, Debug, Default)]
-#[allow(clippy::struct_excessive_bools, reason = "they are independent facts of the status")]
-pub(crate) struct Node {
-    pub(crate) id: String,
-    pub(crate) name: String,
-    /// `true` for a remote, guest or bundle node, which runs only Pacemaker Remote and is not a
-    /// cluster member.
-    pub(crate) remote: bool,
-    /// `true` for a node of type `ping`, which can never run resources.
-    pub(crate) ping: bool,
-    /// `true` for a bundle node, which runs only its bundled resource.
-    pub(crate) exclusive: bool,
-    pub(crate) score: Score,
-    pub(crate) attributes: Pairs,
-    pub(crate) utilization: BTreeMap<String, i64>,
-    pub(crate) online: bool,
-    pub(crate) standby: bool,
-    pub(crate) standby_on_fail: bool,
-    pub(crate) pending: bool,
-    pub(crate) unclean: bool,
-    /// `true` if no status of the node has been seen since the cluster started.
-    pub(crate) unseen: bool,
-    pub(crate) shutdown: bool,
-    pub(crate) expected_up: bool,
-    pub(crate) dc: bool,
-    pub(crate) maintenance: bool,
-    /// `true` if the node's history lists resources that were left running when the cluster was
-    /// stopped on it.
-    pub(crate) left_running: bool,
-    pub(crate) discovery: bool,
-    pub(crate) requires_reset: bool,
-    pub(crate) was_fenced: bool,
-    pub(crate) remote_maintenance: bool,
-    /// `true` if a remote node stays offline although its connection starts.
-    pub(crate) is_absent: bool,
-    /// The names of the cluster nodes that cannot reach a remote node.
-    pub(crate) unreachable_from: Vec<String>,
-    /// `true` if a node in standby may connect to a remote node to stop its resources.
-    pub(crate) needs_router: bool,
-    /// `true` if a remote node runs nothing, and is not expected to connect at once.
-    pub(crate) is_slow: bool,
-    pub(crate) unpacked: bool,
-    /// The connection resource of a remote node.
-    pub(crate) connection: Option<ResourceIx>,
-    pub(crate) running: Vec<ResourceIx>,
-    /// The sum of the priorities of the resources running on the node.
-    pub(crate) priority: i64,
-    /// The feature set of the node's daemons, if known.
-    pub(crate) feature_set: Option<String>,
 }
 
 /// The clone-specific data of a resource.

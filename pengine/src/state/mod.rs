@@ -14,6 +14,7 @@ pub(crate) mod fencing;
 pub(crate) mod flags_memo;
 pub(crate) mod host_address;
 pub(crate) mod ledger;
+pub(crate) mod node;
 pub(crate) mod operation;
 pub(crate) mod placement_view;
 pub(crate) mod propagation;
