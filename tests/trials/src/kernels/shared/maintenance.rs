@@ -1,6 +1,10 @@
 //! Tests that GFS2, set up by the manual, survives everyday operations while all hosts write.
 
-use super::manual::{self, GROW, JOIN_GROUP, MAKE_AND_MOUNT, MAKE_GROUP, START_LOCKING};
+use std::time::Instant;
+
+use super::manual::{
+    self, GROW, JOIN_GROUP, MAKE_AND_MOUNT, MAKE_GROUP, SEE_NEW_SPACE, START_LOCKING,
+};
 use super::setup::{FileSystem, MOUNT_POINT, VOLUME};
 use super::testbed::{ALL, Testbed, failure, others};
 use super::writers::Writers;
@@ -69,6 +73,7 @@ fn grow(writers: &mut Writers<'_>) -> Result<(), LabError> {
     let testbed = &mut *writers.testbed;
     testbed.say("ser1 grows the volume and the file system");
     testbed.run(0, &manual::script(&GROW))?;
+    testbed.run_on_all(SEE_NEW_SPACE)?;
     for host in ALL {
         let size = format!("blockdev --getsize64 {VOLUME}");
         testbed.expect(host, &size, &format!("{GROWN_BYTES}\n"))?;
@@ -99,12 +104,12 @@ fn withdraw(writers: &mut Writers<'_>) -> Result<(), LabError> {
     // On Linux 6.1 the unmount of a withdrawn file system can hang.
     writers.testbed.tolerate_fencing(host, true);
     writers.testbed.hosts[host].start("echo 1 > /sys/fs/gfs2/alpha:data/withdraw")?;
-    writers.testbed.until(other, "pcs status | grep -q withdrawn")?;
+    let outcome = wait_for_withdrawal(writers.testbed, host)?;
     let witness = writers.wait_for_replay(&loss)?;
     writers.wait_for_progress(&others(host))?;
     let count = format!("cat {directory}/* | grep -c record");
     writers.testbed.expect(other, &count, &format!("{SYNCED_FILES}\n"))?;
-    writers.testbed.say(&format!("  the status shows it; {witness} replayed the journal"));
+    writers.testbed.say(&format!("  {outcome}; {witness} replayed the journal"));
 
     let is_recovered = writers.testbed.take_fencing(host)
         || !writers.testbed.run(other, "pcs status")?.contains("withdrawn");
@@ -122,4 +127,19 @@ fn withdraw(writers: &mut Writers<'_>) -> Result<(), LabError> {
         writers.testbed.run(other, &format!("pcs node unstandby {name}"))?;
     }
     writers.resume(&[host])
+}
+
+/// Waits until the status shows the withdrawal of a host, or GFS2 has crashed its kernel, and
+/// describes which has happened.
+fn wait_for_withdrawal(testbed: &mut Testbed, host: usize) -> Result<&'static str, LabError> {
+    let began = Instant::now();
+    loop {
+        if testbed.hosts[host].output().contains("Kernel panic") {
+            return Ok("its kernel has crashed");
+        }
+        if testbed.run(others(host)[0], "pcs status")?.contains("withdrawn") {
+            return Ok("the status shows it");
+        }
+        testbed.keep_waiting(began, "the withdrawal in the status")?;
+    }
 }

@@ -43,6 +43,9 @@ pub(super) const MAKE_AND_MOUNT: [&str; 9] = [
 pub(super) const GROW: [&str; 2] =
     ["lvextend --size +50G shared/data", "dlm_tool refresh shared/data && gfs2_grow /srv/data"];
 
+/// The command for every node after the growth.
+pub(super) const SEE_NEW_SPACE: &str = "df /srv/data";
+
 /// Returns a script of commands, with the disk and the sizes of the test hosts. It answers each
 /// question with yes, and ends at the first failure.
 pub(super) fn script(commands: &[&str]) -> String {
@@ -68,6 +71,7 @@ mod tests {
             &MAKE_AND_MOUNT[..2],
             &MAKE_AND_MOUNT[2..],
             &GROW[..],
+            &[SEE_NEW_SPACE],
             &[MAKE_GROUP],
             &[JOIN_GROUP],
             &[DISABLE_OCFS2_UNITS],

@@ -37,8 +37,9 @@ def append(directory, writer, byte):
         number += 1
         record = f"{writer} {number}".ljust(99).encode() + b"\n"
         lock(file, fcntl.F_SETLKW, fcntl.F_WRLCK)
-        if os.pwrite(file, record, os.fstat(file).st_size) != len(record):
-            sys.exit("short write")
+        # After a short write, the next one reports the cause.
+        while record:
+            record = record[os.pwrite(file, record, os.fstat(file).st_size) :]
         os.fsync(file)
         os.write(acknowledgements, f"{number} {time.time_ns() // 1000000}\n".encode())
         lock(file, fcntl.F_SETLK, fcntl.F_UNLCK)
