@@ -223,6 +223,7 @@ impl Controller {
         self.facts().reconnect_replicas_first(&mut graph);
         self.stop_targets_first(&mut graph);
         self.facts().drop_needless_probes(&mut graph);
+        self.facts().drop_circular_probes(&mut graph);
         self.facts().free_from_fencings(&mut graph);
         self.facts().postpone_stops(&mut graph);
         let (document, wall) = (Arc::clone(&asked.document), asked.wall);

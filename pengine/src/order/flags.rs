@@ -27,6 +27,7 @@ pub(crate) fn relate(mut planned: Planned) -> Ordered {
     // The orderings are now stored as edges in the actions, so the list can be freed.
     planned.placed.book.orderings = Vec::new();
     crate::order::propagate::all(&mut planned);
+    crate::order::needed_connections::release(&mut planned);
     crate::order::invalid_order::disable(&mut planned);
     Ordered { planned }
 }

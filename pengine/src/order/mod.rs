@@ -7,5 +7,6 @@ pub(crate) mod in_graph;
 pub(crate) mod interleaved_order;
 pub(crate) mod invalid_order;
 pub(crate) mod migration_order;
+pub(crate) mod needed_connections;
 pub(crate) mod probe_order;
 pub(crate) mod propagate;

@@ -187,10 +187,12 @@ impl Placing {
             self.cluster[rsc].next_role = self.cluster[rsc].role;
             let node = self.cluster.current_node(rsc);
             self.assign_to(rsc, node, true, stop_if_fail);
-        } else if self.cluster.properties.stop_all {
-            self.assign_to(rsc, None, true, stop_if_fail);
-        } else if !self.assign_to_standby_router(rsc) {
-            self.assign_best(rsc, prefer, stop_if_fail);
+        } else if !self.assign_last_router(rsc) {
+            if self.cluster.properties.stop_all {
+                self.assign_to(rsc, None, true, stop_if_fail);
+            } else {
+                self.assign_best(rsc, prefer, stop_if_fail);
+            }
         }
         self.homes[rsc.position()].assigning = false;
         if self.cluster[rsc].is_remote {

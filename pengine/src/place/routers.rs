@@ -6,6 +6,7 @@ use crate::basics::built_in::BuiltIn;
 use crate::basics::index::{NodeIx, ResourceIx};
 use crate::basics::role::Role;
 use crate::place::placing::Placing;
+use crate::read::fail_count;
 use crate::read::unpacked::add_score;
 use crate::state::ledger::Cause;
 
@@ -38,34 +39,60 @@ impl Placing {
         }
     }
 
-    /// Assigns a connection to a node in standby, if that is the only way to stop the resources of
-    /// its remote node without fencing it. Returns `false` if it assigns nothing.
+    /// Assigns a connection that may run nowhere, if its remote node would otherwise be fenced.
+    /// Returns `false` if it assigns nothing.
+    ///
+    /// The resources of the remote node then stop, and the connection after them. A router in
+    /// maintenance cannot stop it again, so the remote node shares that maintenance instead.
     ///
     /// An ordinary node that is listed as cut off gets its attempts first, because its link may
     /// work again.
-    pub(super) fn assign_to_standby_router(&mut self, rsc: ResourceIx) -> bool {
+    pub(super) fn assign_last_router(&mut self, rsc: ResourceIx) -> bool {
         let remote = self.cluster[rsc].is_remote.then(|| self.remote_of(rsc)).flatten();
         let Some((remote, cut_off)) = remote else { return false };
-        if !self.cluster[remote].needs_router || self.has_router(rsc, &[]) {
+        if !self.cluster[remote].can_be_spared() || self.lacks_ticket(rsc) {
             return false;
         }
+        self.ban_small_nodes(rsc);
+        if self.has_router(rsc, &[]) && !self.cluster.properties.stop_all {
+            return false;
+        }
+        let is_banned = |node: NodeIx| {
+            !self.scores.allowed(rsc, node) || self.scores.get(rsc, node) < Score::ZERO
+        };
+        let current = self.cluster.current_node(rsc);
+        let working =
+            current.filter(|node| self.cluster[*node].online && !self.cluster[rsc].failed);
         let may_connect = |node: &NodeIx| {
             let host = &self.cluster[*node];
             host.online
-                && !(host.remote || host.pending || host.shutdown)
-                && !(host.unclean || host.maintenance || cut_off.contains(node))
-                && self.scores.get(rsc, *node) >= Score::ZERO
+                && !(host.remote || host.pending || host.shutdown || host.unclean)
+                && !cut_off.contains(node)
+                && !(is_banned(*node) && fail_count::could_not_start(&self.cluster, rsc, *node))
+                && !(host.maintenance && working.is_some_and(|router| router != *node))
         };
-        let current = self.cluster.current_node(rsc);
-        let routers = self.candidates_in_order(rsc).into_iter().filter(may_connect);
-        let Some(router) = routers.min_by_key(|node| Some(*node) != current) else { return false };
+        let routers = self.cluster.node_order.iter().copied().filter(may_connect);
+        let rank = |node: &NodeIx| {
+            (Some(*node) != current, self.cluster[*node].maintenance, is_banned(*node))
+        };
+        let Some(router) = routers.min_by_key(rank) else { return false };
+        self.cluster[rsc].next_role = Role::Started;
         self.assign_to(rsc, Some(router), true, true);
-        self.cluster[remote].standby = true;
+        self.cluster[remote].standby |= !self.cluster[router].maintenance;
         if current == Some(router) {
             // The end of the probes causes no new plan, but the connection must then stop.
             self.cluster.recheck(self.cluster.now + 1);
         }
         true
+    }
+
+    /// Returns `true` if a resource depends on a ticket that this site may not use.
+    fn lacks_ticket(&self, rsc: ResourceIx) -> bool {
+        self.rules.tickets.iter().any(|one| {
+            let state = self.cluster.tickets.get(&one.ticket);
+            self.cluster.family(one.resource).contains(&rsc)
+                && state.is_none_or(|state| !state.granted || state.standby)
+        })
     }
 
     /// Updates a remote node's availability after its connection resource has been assigned.

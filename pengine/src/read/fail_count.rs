@@ -30,6 +30,14 @@ pub(crate) fn any(cluster: &Cluster, node: NodeIx) -> bool {
     cluster[node].attributes.with_prefix(COUNT_PREFIX).next().is_some()
 }
 
+/// Returns `true` if a start of a unique resource, or its migration to a node, has failed there.
+pub(crate) fn could_not_start(cluster: &Cluster, rsc: ResourceIx, node: NodeIx) -> bool {
+    [task::START, task::MIGRATE_FROM].iter().any(|task| {
+        let name = format!("{COUNT_PREFIX}{}#{task}_0", cluster[rsc].id);
+        cluster.attribute(node, &name).is_some_and(|count| count != "0")
+    })
+}
+
 /// Returns the sum of a resource's fail counts on a node, ignoring expiry.
 pub(crate) fn raw(cluster: &Cluster, rsc: ResourceIx, node: NodeIx) -> FailCount {
     let history = cluster[rsc].history_id();

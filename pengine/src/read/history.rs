@@ -366,7 +366,7 @@ pub(crate) fn add_running(unpacked: &mut Unpacked, rsc: ResourceIx, node: NodeIx
         if primitive {
             cluster[node].running.push(one);
             crate::state::fencing::add_node_priority(cluster, one, node, failed);
-            if cluster[node].maintenance {
+            if cluster[node].maintenance && !is_attempt_to_connect(cluster, one, node) {
                 cluster[one].managed = false;
                 cluster[one].maintenance = true;
             }
@@ -392,6 +392,22 @@ pub(crate) fn add_running(unpacked: &mut Unpacked, rsc: ResourceIx, node: NodeIx
         }
         at = unpacked.cluster[one].parent.map(|parent| (parent, false));
     }
+}
+
+/// Returns `true` for the connection to a remote node whose start on `node` has not succeeded. The
+/// remote node must not share that router's maintenance, in which it would never be fenced.
+fn is_attempt_to_connect(cluster: &Cluster, rsc: ResourceIx, node: NodeIx) -> bool {
+    if !cluster[rsc].is_remote || cluster[rsc].container.is_some() {
+        return false;
+    }
+    let entries = crate::read::fail_count::entries(cluster, &cluster[node].name, &cluster[rsc].id);
+    let is_pending = |one: &Entry| one.status == crate::basics::outcome::exec::PENDING;
+    let is_attempt =
+        |one: &Entry| one.task == Some(task::START) && (is_pending(one) || one.rc != 0);
+    let is_cleanup = |one: &Entry| one.task == Some(task::STOP) && is_pending(one);
+    let once = entries.iter().filter(|one| one.interval_ms == 0);
+    let newest = once.max_by_key(|one| (is_pending(one), one.call_id));
+    newest.is_some_and(|one| is_attempt(one) || (is_cleanup(one) && entries.iter().any(is_attempt)))
 }
 
 fn multiply_active(unpacked: &mut Unpacked, rsc: ResourceIx) {

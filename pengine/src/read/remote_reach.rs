@@ -18,8 +18,8 @@ pub const UNREACHABLE_FROM_ATTRIBUTE: &str = "#unreachable-from";
 /// resources that could be active there, separated by spaces. No other resource is placed there.
 pub const RESERVED_FOR_ATTRIBUTE: &str = "#reserved-for";
 
-/// The transient attribute of a remote node whose resources only a connection can find and stop. If
-/// no other node may hold that connection, one in standby gets it, and the resources are stopped.
+/// The transient attribute of a remote node whose resources only a connection can find and stop. That
+/// connection starts even if the configuration lets it run nowhere, unless it lacks a ticket.
 pub const NEEDS_ROUTER_ATTRIBUTE: &str = "#needs-router";
 
 fn attribute<'a>(state: &'a Element, name: &str) -> Option<&'a str> {

@@ -45,7 +45,7 @@ pub(crate) struct Node {
     pub(crate) is_absent: bool,
     /// The names of the cluster nodes that cannot reach a remote node.
     pub(crate) unreachable_from: Vec<String>,
-    /// `true` if a node in standby may connect to a remote node to stop its resources.
+    /// `true` if only a connection or a fencing can tell which resources a remote node runs.
     pub(crate) needs_router: bool,
     /// `true` if a remote node runs nothing, and is not expected to connect at once.
     pub(crate) is_slow: bool,
@@ -57,4 +57,11 @@ pub(crate) struct Node {
     pub(crate) priority: i64,
     /// The feature set of the node's daemons, if known.
     pub(crate) feature_set: Option<String>,
+}
+
+impl Node {
+    /// Returns `true` for a remote node that must connect or be fenced, and has not failed.
+    pub(crate) fn can_be_spared(&self) -> bool {
+        self.needs_router && (!self.unclean || self.unseen)
+    }
 }

@@ -251,7 +251,10 @@ impl World {
             }
             Fault::Disable => {
                 let asked = self.any_node();
-                self.causes.restrict_routers();
+                // A disabled connection starts only to avoid a fencing.
+                if self.setting.fencing == Fencing::Disabled {
+                    self.causes.restrict_routers();
+                }
                 let enabled = |on| AdminRequest::Enabled(resource, on);
                 self.change(asked, enabled(false), enabled(true));
             }

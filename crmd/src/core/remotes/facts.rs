@@ -38,7 +38,7 @@ impl<'a> Facts<'a> {
     /// Corrects the states of remote nodes and the histories of their connections for the scheduler.
     pub(in crate::core) fn show_connections(&self, section: &mut Arc<Element>) {
         self.show_absent_remotes(section, self.stops_for_quorum());
-        self.allow_standby_routers(section);
+        self.show_needed_connections(section);
         self.show_removed_guests(section);
         self.show_forgotten_remotes(section);
         self.undo_broken_moves(section);

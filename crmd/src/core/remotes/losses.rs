@@ -336,12 +336,12 @@ impl Facts<'_> {
         }) && self.is_missing(node)
     }
 
-    /// Lets nodes in standby connect to the remote nodes that would otherwise be fenced. Such a
+    /// Lets any cluster node connect to the remote nodes that would otherwise be fenced. Such a
     /// connection stays until the node is probed, because only then does its stop prove anything.
     ///
     /// The scheduler sees a joining or quarantined member in standby too, but that member will
     /// soon be an ordinary router.
-    pub(super) fn allow_standby_routers(&self, section: &mut Arc<Element>) {
+    pub(super) fn show_needed_connections(&self, section: &mut Arc<Element>) {
         let is_settled = |node: &NodeId| {
             let is_ignored = |one| self.treatment(*node, one) == Treatment::Ignore;
             match self.members.is_responsive(*node) {
@@ -429,7 +429,10 @@ impl Facts<'_> {
     /// because it was confirmed off, has left, or does not respond.
     pub(super) fn is_set_aside(&self, node: NodeId) -> bool {
         let has_mark = [RemoteMark::Closed, RemoteMark::Slow].map(|mark| self.has_mark(node, mark));
-        self.is_shown_fenced(node) || (has_mark.contains(&true) && self.is_empty(node))
+        // The marks end with the last daemon that has the status section, and the record does not.
+        let was_fenced = self.records.get(node).is_some_and(|one| one.state == RecordState::Fenced);
+        self.is_shown_fenced(node)
+            || ((was_fenced || has_mark.contains(&true)) && self.is_empty(node))
     }
 
     pub(super) fn is_shown_fenced(&self, node: NodeId) -> bool {

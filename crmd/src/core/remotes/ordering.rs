@@ -43,6 +43,32 @@ impl Facts<'_> {
         }
     }
 
+    /// Removes the probes on a remote node for which the start of its own connection would wait.
+    ///
+    /// The scheduler plans that cycle if the connection is ordered after another resource. The next
+    /// plan has those probes again. One stays if the cluster has started its resource there.
+    pub(in crate::core) fn drop_circular_probes(&self, graph: &mut TransitionGraph) {
+        for (node, remote) in self.remotes.listed() {
+            if remote.container().is_some() || self.nodes.view().members.contains_key(&node) {
+                continue;
+            }
+            let starts = graph.actions.values().filter(|one| {
+                one.runs(&AgentAction::Start) && one.base_id() == Some(remote.name().as_str())
+            });
+            let mut probes = graph.with_inputs(starts.map(|one| one.id).collect());
+            let started = self.listed_resources(node).filter(|_| !self.is_empty(node));
+            let was_started = |id: &str| started.as_ref().is_some_and(|all| all.contains(&id));
+            probes.retain(|id| {
+                graph.actions.get(id).is_some_and(|one| {
+                    one.is_probe()
+                        && executing_node(one) == Some(node)
+                        && !one.base_id().is_some_and(was_started)
+                })
+            });
+            graph.remove(&probes);
+        }
+    }
+
     /// Probes the connection to a guest or a replica on its router before the container is restarted.
     ///
     /// The scheduler takes the connection for stopped until then, and would replace a healthy

@@ -56,6 +56,8 @@ pub(super) struct Cluster {
     pub(super) constraints: String,
     /// The nodes that the next configuration puts in standby.
     pub(super) standby: Vec<&'static str>,
+    /// The cluster nodes that the next configuration puts in maintenance.
+    pub(super) maintenance: Vec<&'static str>,
     /// `false` while the scheduler does not respond.
     pub(super) schedules: bool,
     /// The operations that were sent, such as `start far on ser2`.
@@ -91,6 +93,7 @@ impl Cluster {
             properties: Vec::new(),
             constraints: String::new(),
             standby: Vec::new(),
+            maintenance: Vec::new(),
             schedules: true,
             sent: Vec::new(),
             clock_error_ms: 0,
@@ -121,10 +124,11 @@ impl Cluster {
             homes.iter().map(location).collect::<String>() + &self.constraints
         );
         let mut text = crate::core::testing::with_nodes(&text);
-        for name in &self.standby {
+        let standby = self.standby.iter().map(|name| (name, "standby"));
+        for (name, mode) in standby.chain(self.maintenance.iter().map(|one| (one, "maintenance"))) {
             let set = format!(
                 "uname='{name}'><instance_attributes id='{name}-set'>\
-                 <nvpair id='{name}-standby' name='standby' value='on'/></instance_attributes></node>"
+                 <nvpair id='{name}-{mode}' name='{mode}' value='on'/></instance_attributes></node>"
             );
             text = text.replace(&format!("uname=\"{name}\"/>"), &set);
         }

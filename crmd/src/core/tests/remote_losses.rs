@@ -566,15 +566,15 @@ fn a_refresh_waits_for_a_running_stop() {
 #[test]
 fn a_remote_node_that_cannot_be_fenced_is_connected_once_that_is_possible() {
     let mut cluster = with_remote_node();
-    let role = super::remote_cluster::meta_attributes("far", &[("target-role", "Stopped")]);
-    let disabled = FAR.replace("/>", &format!(">{role}</primitive>"));
     cluster.schedules = false;
-    cluster.configure(&[&disabled, WEB], &[]);
+    cluster.constraints = "<rsc_ticket id='t' rsc='far' ticket='site'/>".to_owned();
+    cluster.configure(&[FAR, WEB], &[]);
     cluster.lose("ser2");
     cluster.confirm_off("ser2");
     cluster.schedules = true;
     cluster.run(2 * DEADTIME_MS);
     assert!(cluster.wants_fencing("far"));
+    cluster.constraints.clear();
     cluster.configure(&[FAR, WEB], &[("web", "far")]);
     cluster.run(1_000);
     let node = cluster.id("far");

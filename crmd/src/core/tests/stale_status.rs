@@ -44,12 +44,14 @@ fn nothing_starts_before_a_node_that_was_closed_without_quorum_connects() {
 }
 
 #[test]
-fn that_also_holds_if_its_connection_may_not_start() {
-    for far in [far_with("target-role", "Stopped"), far_with("is-managed", "false")] {
+fn that_also_holds_if_its_connection_is_disabled_or_unmanaged() {
+    let disabled = (far_with("target-role", "Stopped"), "start far on ser1");
+    for (far, calls) in [disabled, (far_with("is-managed", "false"), "")] {
         let mut cluster = closed_without_quorum();
         cluster.configure(&[&far, WEB], &[("web", "ser1")]);
+        cluster.slow = vec!["start far"];
         regain_quorum(&mut cluster);
-        assert_eq!(cluster.next_calls(), "", "{far}");
+        assert_eq!(cluster.next_calls(), calls, "{far}");
     }
 }
 
