@@ -45,8 +45,8 @@ pub use read::node_status::{
 };
 pub use read::remote_names::{all_history_ids, history_ids, remote_nodes, replica_endpoint};
 pub use read::remote_reach::{
-    NEEDS_ROUTER_ATTRIBUTE, RESERVED_FOR_ATTRIBUTE, UNREACHABLE_FROM_ATTRIBUTE, remote_endpoint,
-    reserved_for, unreachable_from,
+    IF_ACTIVE, NEEDS_ROUTER_ATTRIBUTE, RESERVED_FOR_ATTRIBUTE, UNREACHABLE_FROM_ATTRIBUTE,
+    remote_endpoint, reserved_for, unreachable_from,
 };
 pub use read::remote_tokens::remote_tokens;
 pub use report::attribute_names::AttributeNames;
@@ -89,7 +89,25 @@ fn decide(
     options: &Options,
     record: state::decision::Record,
 ) -> order::flags::Ordered {
+    let first = decide_without(&[], input, now, options, record.clone());
+    match options.avoids_closing_nodes && !first.false_targets.is_empty() {
+        true => decide_without(&first.false_targets, input, now, options, record),
+        false => first,
+    }
+}
+
+/// Like [`decide`], but places no resource on the `excluded` nodes.
+fn decide_without(
+    excluded: &[basics::index::NodeIx],
+    input: &Element,
+    now: WallTime,
+    options: &Options,
+    record: state::decision::Record,
+) -> order::flags::Ordered {
     let mut unpacked = read::configuration::unpack(input, now, options);
+    for node in excluded {
+        unpacked.cluster[*node].standby = true;
+    }
     for rsc in unpacked.cluster.resources.iter_mut().filter(|one| !one.is_remote) {
         let id = basics::entry::base_name(&rsc.id);
         rsc.allow_migrate &=

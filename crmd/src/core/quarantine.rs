@@ -69,8 +69,10 @@ impl Controller {
     }
 
     /// Returns the record of a member that needs an unfencing although it may run resources.
+    ///
+    /// The replica of a bundle has the storage of its host, and no standby would empty it.
     fn record_without_unfencing(&self, node: NodeId) -> Option<&NodeRecord> {
-        self.records.get(node).filter(|record| {
+        self.records.get(node).filter(|_| !self.facts().is_replica(node)).filter(|record| {
             let may_run = match record.state {
                 RecordState::Active => true,
                 RecordState::Clean => !record.left_running.is_empty(),

@@ -18,6 +18,8 @@ pub(crate) fn all(planned: &mut Planned) {
     let managed = planned.cluster().top.iter().any(|rsc| {
         planned.cluster().family(*rsc).iter().any(|part| planned.cluster()[*part].managed)
     });
+    // A later plan stops the connection of such a router, and needs a DC.
+    let must_stay = planned.cluster().nodes.iter().any(|one| one.is_last_router && one.shutdown);
     let mut dc_down: Option<ActionIx> = None;
     let mut fencings: Vec<ActionIx> = Vec::new();
     let mut shutdowns: Vec<ActionIx> = Vec::new();
@@ -47,7 +49,7 @@ pub(crate) fn all(planned: &mut Planned) {
                 }
                 fencings.insert(0, fence);
             }
-        } else if leaves {
+        } else if leaves && !must_stay {
             let down = shutdown(planned, node);
             if is_dc {
                 dc_down = Some(down);

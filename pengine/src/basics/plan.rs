@@ -139,6 +139,8 @@ pub struct Options {
     pub marks_healthy_stops: bool,
     /// `true` if the connection to a bundle's replica migrates while its container stays.
     pub migrates_replica_connections: bool,
+    /// `true` if no resource moves to a remote node whose connection must stop because it is blocked.
+    pub avoids_closing_nodes: bool,
     /// The resources that restart if they move. It does not apply to connections to remote nodes.
     pub forbidden_migrations: Vec<String>,
     /// The resources that stop without waiting for the connection to their next node.
@@ -154,6 +156,7 @@ impl Options {
             resolves_cycles: true,
             marks_healthy_stops: true,
             migrates_replica_connections: true,
+            avoids_closing_nodes: true,
             ..Self::default()
         }
     }

@@ -14,6 +14,8 @@ use crate::state::flags_memo::Flags;
 #[derive(Debug)]
 pub(crate) struct Ordered {
     pub(crate) planned: Planned,
+    /// The remote nodes to which resources move although they cannot start there.
+    pub(crate) false_targets: Vec<crate::basics::index::NodeIx>,
 }
 
 /// Resolves all orderings and propagates their effects on the action flags.
@@ -27,9 +29,10 @@ pub(crate) fn relate(mut planned: Planned) -> Ordered {
     // The orderings are now stored as edges in the actions, so the list can be freed.
     planned.placed.book.orderings = Vec::new();
     crate::order::propagate::all(&mut planned);
+    let false_targets = crate::order::needed_connections::false_targets(&planned);
     crate::order::needed_connections::release(&mut planned);
     crate::order::invalid_order::disable(&mut planned);
-    Ordered { planned }
+    Ordered { planned, false_targets }
 }
 
 fn resolve(planned: &mut Planned) {

@@ -11,6 +11,24 @@ use crate::place::placing::Placed;
 use crate::state::action::{ActionBook, newest_first};
 use crate::state::cluster::Cluster;
 
+/// Returns the connected remote nodes whose connection is blocked, and to which the plan moves a
+/// resource. That resource would stop and could not start.
+pub(crate) fn false_targets(planned: &Planned) -> Vec<NodeIx> {
+    let Placed { cluster, book, .. } = &planned.placed;
+    let is_blocked = |node: &NodeIx| {
+        let connection = cluster[*node].connection.filter(|_| cluster.is_remote_node(*node));
+        let connection = connection.filter(|one| !cluster[*one].running_on.is_empty());
+        let start = connection.and_then(|one| book.first_action(one, task::START, None));
+        start.is_some_and(|start| !book[start].runnable)
+    };
+    let attracts = |node: &NodeIx| {
+        let starts =
+            book.actions.iter().filter(|one| one.task == task::START && one.node == Some(*node));
+        starts.filter_map(|one| cluster.current_node(one.resource?)).any(|from| from != *node)
+    };
+    (0..cluster.nodes.len()).map(NodeIx::at).filter(is_blocked).filter(attracts).collect()
+}
+
 /// Releases the connections that are needed. Call this once the flags of all actions are final.
 pub(crate) fn release(planned: &mut Planned) {
     let Placed { cluster, book, .. } = &mut planned.placed;

@@ -66,18 +66,21 @@ impl Placing {
         let may_connect = |node: &NodeIx| {
             let host = &self.cluster[*node];
             host.online
-                && !(host.remote || host.pending || host.shutdown || host.unclean)
+                && !(host.remote || host.pending || host.unclean)
+                && !(host.shutdown && working.is_some())
                 && !cut_off.contains(node)
                 && !(is_banned(*node) && fail_count::could_not_start(&self.cluster, rsc, *node))
                 && !(host.maintenance && working.is_some_and(|router| router != *node))
         };
         let routers = self.cluster.node_order.iter().copied().filter(may_connect);
         let rank = |node: &NodeIx| {
-            (Some(*node) != current, self.cluster[*node].maintenance, is_banned(*node))
+            let host = &self.cluster[*node];
+            (Some(*node) != current, host.maintenance, host.shutdown, is_banned(*node))
         };
         let Some(router) = routers.min_by_key(rank) else { return false };
         self.cluster[rsc].next_role = Role::Started;
         self.assign_to(rsc, Some(router), true, true);
+        self.cluster[router].is_last_router = true;
         self.cluster[remote].standby |= !self.cluster[router].maintenance;
         if current == Some(router) {
             // The end of the probes causes no new plan, but the connection must then stop.

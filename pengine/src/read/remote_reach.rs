@@ -9,6 +9,7 @@ use model::remote::{Endpoint, PORT};
 use crate::basics::pairs;
 use crate::basics::rules::{Context, Pairs};
 use crate::read::remote::primitives;
+use crate::state::node::RouterNeed;
 
 /// The transient attribute of a remote node in which the controller lists the cluster nodes that
 /// cannot reach it, separated by spaces. They get its connection only if no other node may hold it.
@@ -22,6 +23,10 @@ pub const RESERVED_FOR_ATTRIBUTE: &str = "#reserved-for";
 /// connection starts even if the configuration lets it run nowhere, unless it lacks a ticket.
 pub const NEEDS_ROUTER_ATTRIBUTE: &str = "#needs-router";
 
+/// The value of the [`NEEDS_ROUTER_ATTRIBUTE`] for a node whose history is complete. It needs a
+/// connection only if that history has a managed resource that is active.
+pub const IF_ACTIVE: &str = "if-active";
+
 fn attribute<'a>(state: &'a Element, name: &str) -> Option<&'a str> {
     let sets = state.children_named("transient_attributes").flat_map(Element::children);
     let mut pairs = sets.flat_map(Element::children);
@@ -34,9 +39,13 @@ pub fn unreachable_from(state: &Element) -> Vec<String> {
     names.split_whitespace().map(str::to_owned).collect()
 }
 
-/// Returns `true` if a `node_state` has the [`NEEDS_ROUTER_ATTRIBUTE`].
-pub(crate) fn needs_router(state: &Element) -> bool {
-    attribute(state, NEEDS_ROUTER_ATTRIBUTE).is_some()
+/// Reads the [`NEEDS_ROUTER_ATTRIBUTE`] of a `node_state`.
+pub(crate) fn needs_router(state: &Element) -> RouterNeed {
+    match attribute(state, NEEDS_ROUTER_ATTRIBUTE) {
+        None => RouterNeed::None,
+        Some(IF_ACTIVE) => RouterNeed::IfActive,
+        Some(_) => RouterNeed::Always,
+    }
 }
 
 /// Returns the IDs in the [`RESERVED_FOR_ATTRIBUTE`] of a `node_state`, if it has that attribute.

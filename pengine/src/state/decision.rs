@@ -84,7 +84,7 @@ pub(crate) enum DecisionReason {
 
 /// The recorded scores and decisions of a scheduler run. Recording is optional, because it takes
 /// more memory than the scores themselves.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Record {
     wanted: bool,
     /// The recorded scores, in order.

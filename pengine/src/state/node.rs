@@ -45,8 +45,9 @@ pub(crate) struct Node {
     pub(crate) is_absent: bool,
     /// The names of the cluster nodes that cannot reach a remote node.
     pub(crate) unreachable_from: Vec<String>,
-    /// `true` if only a connection or a fencing can tell which resources a remote node runs.
-    pub(crate) needs_router: bool,
+    pub(crate) needs_router: RouterNeed,
+    /// `true` if a cluster node connects to a remote node only because no other one may.
+    pub(crate) is_last_router: bool,
     /// `true` if a remote node runs nothing, and is not expected to connect at once.
     pub(crate) is_slow: bool,
     pub(crate) unpacked: bool,
@@ -59,9 +60,24 @@ pub(crate) struct Node {
     pub(crate) feature_set: Option<String>,
 }
 
+/// The condition under which a remote node must connect or be fenced.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum RouterNeed {
+    #[default]
+    None,
+    /// Its history is complete, and has an active resource that the cluster manages.
+    IfActive,
+    /// It may run resources that its history lacks.
+    Always,
+}
+
 impl Node {
     /// Returns `true` for a remote node that must connect or be fenced, and has not failed.
     pub(crate) fn can_be_spared(&self) -> bool {
-        self.needs_router && (!self.unclean || self.unseen)
+        match self.needs_router {
+            RouterNeed::None => false,
+            RouterNeed::IfActive => self.unseen,
+            RouterNeed::Always => self.unseen || !self.unclean,
+        }
     }
 }

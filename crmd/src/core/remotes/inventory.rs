@@ -12,7 +12,6 @@ use model::{AgentAction, NodeId};
 
 use super::facts::Facts;
 use super::interface::Request;
-use super::removed::bundle_of;
 use super::state::Remote;
 use crate::core::entry::{Inventory, NodeRecord, RecordState};
 use crate::core::graph::{ActionId, GraphAction};
@@ -52,7 +51,7 @@ impl Facts<'_> {
 
     /// Returns the resources that may be started by hand on a node. A replica of a bundle has none.
     fn unmanaged_resources(&self, node: NodeId) -> impl Iterator<Item = &str> {
-        let is_replica = self.remotes.get(node).and_then(bundle_of).is_some();
+        let is_replica = self.is_replica(node);
         self.config.options().manual_control.resources().filter(move |_| !is_replica)
     }
 

@@ -357,12 +357,20 @@ impl Facts<'_> {
                 && self.members.is_responsive(node)
                 && remote.contents().is_unprobed()
                 && !self.is_empty(node);
-            if is_unknown || self.needs_router(node) {
-                let name = pengine::NEEDS_ROUTER_ATTRIBUTE.to_owned();
-                let value = Some("true".to_owned());
-                let mark = StatusChange::Attribute { node, set: None, name, value };
-                status::apply(Arc::make_mut(section), &mark);
-            }
+            let is_closed = remote.container().is_none()
+                && self.hides_resources(node)
+                && self.has_mark(node, RemoteMark::Closed);
+            let value = if is_unknown || self.needs_router(node) {
+                "true"
+            } else if is_closed {
+                pengine::IF_ACTIVE
+            } else {
+                continue;
+            };
+            let (name, value) =
+                (pengine::NEEDS_ROUTER_ATTRIBUTE.to_owned(), Some(value.to_owned()));
+            let mark = StatusChange::Attribute { node, set: None, name, value };
+            status::apply(Arc::make_mut(section), &mark);
         }
     }
 

@@ -90,6 +90,11 @@ impl Facts<'_> {
         self.remotes.get(node).is_some_and(|remote| remote.container().is_some())
     }
 
+    /// Returns `true` for a replica of a bundle.
+    pub(in crate::core) fn is_replica(&self, node: NodeId) -> bool {
+        self.remotes.get(node).and_then(bundle_of).is_some()
+    }
+
     /// Names the container in the history of each removed guest's connection.
     ///
     /// Otherwise the scheduler would take the guest for a remote node. It would stop the container

@@ -32,6 +32,8 @@ fn cluster_with_storage() -> (World, NodeId) {
     let (mut world, far, _) = cluster();
     let resources = "<resources>\
         <primitive id='far' class='ocf' provider='pacemaker' type='remote'/>\
+        <bundle id='box'><podman image='i'/><network control-port='3122'/>\
+        <primitive id='db' class='ocf' provider='test' type='Dummy'/></bundle>\
         <primitive id='disk' class='stonith' type='fence_scsi'><meta_attributes id='m'>\
         <nvpair id='n' name='provides' value='unfencing'/></meta_attributes></primitive>\
         </resources></configuration></cib>";
@@ -288,6 +290,19 @@ fn a_remote_node_that_was_active_before_is_quarantined_when_a_plan_unfences_it()
         assert_eq!(fence_requests(&world).contains(&BootId(7)), !was_active);
         assert_eq!(world.controller.must_stay_cut_off(far), was_active);
     }
+}
+
+#[test]
+fn a_replica_that_was_active_before_is_unfenced_without_a_quarantine() {
+    let (mut world, _) = cluster_with_storage();
+    let replica = world.controller.remote_id("box-0").unwrap();
+    world.records.insert(replica, NodeRecord::new(replica, BootId(7), RecordState::Active));
+    world.handle(Event::NodeRecords(world.records.clone()));
+    world.histories.insert(replica, vec![record("db", "start", 0, 0, 1)]);
+    connect(&mut world, "box-0", 7, 1);
+    carry_out(&mut world, &[fencing(1, "crm_event", "box-0", "on")]);
+    assert!(fence_requests(&world).contains(&BootId(7)));
+    assert!(!world.controller.must_stay_cut_off(replica));
 }
 
 #[test]

@@ -228,6 +228,68 @@ fn a_fenced_node_attracts_nothing_after_the_status_is_lost() {
 }
 
 #[test]
+fn the_last_router_may_go_while_the_connection_waits_for_its_base() {
+    for leaves in [false, true] {
+        let mut cluster = Cluster::empty();
+        cluster.standby = vec!["ser3"];
+        cluster.constraints = "<rsc_order id='o' first='db' then='far'/>\
+            <rsc_location id='l' rsc='db' node='far' score='-INFINITY'/>"
+            .to_owned();
+        let configure = |cluster: &mut Cluster| {
+            let homes = [("web", "far"), ("db", "ser2"), ("far", "ser2")];
+            cluster.configure(&[FAR, WEB, &primitive("db", &[])], &homes);
+            cluster.run(1_000);
+        };
+        configure(&mut cluster);
+        cluster.sent.clear();
+        cluster.slow = vec!["stop db"];
+        cluster.standby.push("ser2");
+        configure(&mut cluster);
+        assert_eq!(cluster.sent_like("stop"), ["stop far on ser2", "stop db on ser2"]);
+        if leaves {
+            for node in [1, 2, 3].map(NodeId) {
+                cluster.world.handle(Event::LeaveAsked { node });
+            }
+        } else {
+            cluster.standby.push("ser1");
+        }
+        configure(&mut cluster);
+        cluster.run(30_000);
+        let calls = cluster.release();
+        cluster.run(30_000);
+        assert!(!cluster.wants_fencing("far"), "{leaves} {:#?}", cluster.world.journal());
+        assert!(calls.contains("stop web on far"), "{leaves} {calls}");
+        assert!(!cluster.world.records[&cluster.id("far")].may_run(), "{leaves}");
+    }
+}
+
+#[test]
+fn nothing_moves_to_a_fenced_node_that_a_late_attempt_has_connected() {
+    let mut cluster = cluster_without_standby("<rsc_order id='o' first='db' then='far'/>");
+    cluster.slow.push("start far");
+    lose_router(&mut cluster);
+    cluster.run(30_000);
+    cluster.confirm_off("far");
+    cluster.world.histories.insert(cluster.id("far"), Vec::new());
+    cluster.active.retain(|(node, _)| node != "far");
+    cluster.run(1_000);
+    assert_eq!(cluster.sent_like("start web").len(), 1, "{:?}", cluster.sent);
+    cluster.sent.clear();
+    assert_eq!(cluster.release(), "stop far on ser1");
+}
+
+#[test]
+fn a_connection_that_has_left_unmanaged_resources_stays_stopped() {
+    let mut cluster = cluster_without_standby("");
+    let far = FAR.replace("/>", &format!(">{}</primitive>", meta_attributes("far", STOPPED)));
+    let web = primitive("web", &[("is-managed", "false")]);
+    cluster.configure(&[&far, &web, &primitive("db", &[])], &[("web", "far")]);
+    cluster.run(60_000);
+    assert!(!cluster.wants_fencing("far"));
+    assert_eq!(cluster.next_calls(), "stop far on ser2");
+}
+
+#[test]
 fn each_banned_node_gets_one_attempt() {
     let mut cluster = cluster_without_standby(&(ban("ser1") + &ban("ser3")));
     cluster.slow.push("start far");
