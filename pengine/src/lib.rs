@@ -45,8 +45,8 @@ pub use read::node_status::{
 };
 pub use read::remote_names::{all_history_ids, history_ids, remote_nodes, replica_endpoint};
 pub use read::remote_reach::{
-    IF_ACTIVE, NEEDS_ROUTER_ATTRIBUTE, RESERVED_FOR_ATTRIBUTE, UNREACHABLE_FROM_ATTRIBUTE,
-    remote_endpoint, reserved_for, unreachable_from,
+    IF_ACTIVE, MAY_CONNECT_ATTRIBUTE, NEEDS_ROUTER_ATTRIBUTE, RESERVED_FOR_ATTRIBUTE,
+    UNREACHABLE_FROM_ATTRIBUTE, remote_endpoint, reserved_for, unreachable_from,
 };
 pub use read::remote_tokens::remote_tokens;
 pub use report::attribute_names::AttributeNames;

@@ -7,6 +7,7 @@ use crate::basics::index::{NodeIx, ResourceIx};
 use crate::basics::role::Role;
 use crate::place::placing::Placing;
 use crate::read::fail_count;
+use crate::read::remote_reach::MAY_CONNECT_ATTRIBUTE;
 use crate::read::unpacked::add_score;
 use crate::state::ledger::Cause;
 
@@ -65,9 +66,10 @@ impl Placing {
             current.filter(|node| self.cluster[*node].online && !self.cluster[rsc].failed);
         let may_connect = |node: &NodeIx| {
             let host = &self.cluster[*node];
+            let may_still_start = self.cluster.attribute(*node, MAY_CONNECT_ATTRIBUTE).is_some();
             host.online
                 && !(host.remote || host.pending || host.unclean)
-                && !(host.shutdown && working.is_some())
+                && (!host.shutdown || (working.is_none() && may_still_start))
                 && !cut_off.contains(node)
                 && !(is_banned(*node) && fail_count::could_not_start(&self.cluster, rsc, *node))
                 && !(host.maintenance && working.is_some_and(|router| router != *node))
@@ -82,8 +84,8 @@ impl Placing {
         self.assign_to(rsc, Some(router), true, true);
         self.cluster[router].is_last_router = true;
         self.cluster[remote].standby |= !self.cluster[router].maintenance;
-        if current == Some(router) {
-            // The end of the probes causes no new plan, but the connection must then stop.
+        if current == Some(router) || self.cluster[router].shutdown {
+            // Neither the end of the probes nor the router's leave need cause a new plan.
             self.cluster.recheck(self.cluster.now + 1);
         }
         true

@@ -27,6 +27,9 @@ pub const NEEDS_ROUTER_ATTRIBUTE: &str = "#needs-router";
 /// connection only if that history has a managed resource that is active.
 pub const IF_ACTIVE: &str = "if-active";
 
+/// The transient attribute of a cluster node that is shutting down, but may still start a connection.
+pub const MAY_CONNECT_ATTRIBUTE: &str = "#may-connect";
+
 fn attribute<'a>(state: &'a Element, name: &str) -> Option<&'a str> {
     let sets = state.children_named("transient_attributes").flat_map(Element::children);
     let mut pairs = sets.flat_map(Element::children);

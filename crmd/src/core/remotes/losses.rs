@@ -352,12 +352,19 @@ impl Facts<'_> {
         if self.duty() != Duty::Dc || !self.nodes.cluster_view().members.keys().all(is_settled) {
             return;
         }
+        let mut mark = |node: NodeId, name: &str, value: &str| {
+            let (name, value) = (name.to_owned(), Some(value.to_owned()));
+            let change = StatusChange::Attribute { node, set: None, name, value };
+            status::apply(Arc::make_mut(section), &change);
+        };
+        let mut is_needed = false;
         for (node, remote) in self.remotes.listed() {
             let is_unknown = remote.container().is_none()
                 && self.members.is_responsive(node)
                 && remote.contents().is_unprobed()
                 && !self.is_empty(node);
             let is_closed = remote.container().is_none()
+                && self.config.options().fencing
                 && self.hides_resources(node)
                 && self.has_mark(node, RemoteMark::Closed);
             let value = if is_unknown || self.needs_router(node) {
@@ -367,10 +374,13 @@ impl Facts<'_> {
             } else {
                 continue;
             };
-            let (name, value) =
-                (pengine::NEEDS_ROUTER_ATTRIBUTE.to_owned(), Some(value.to_owned()));
-            let mark = StatusChange::Attribute { node, set: None, name, value };
-            status::apply(Arc::make_mut(section), &mark);
+            mark(node, pengine::NEEDS_ROUTER_ATTRIBUTE, value);
+            is_needed = true;
+        }
+        for node in self.nodes.cluster_view().members.keys().copied().filter(|_| is_needed) {
+            if self.members.is_leaving(node) && self.may_start(node) {
+                mark(node, pengine::MAY_CONNECT_ATTRIBUTE, "true");
+            }
         }
     }
 

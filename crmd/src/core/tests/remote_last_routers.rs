@@ -227,39 +227,57 @@ fn a_fenced_node_attracts_nothing_after_the_status_is_lost() {
     assert_eq!(state.unwrap().get(pengine::ABSENT_ATTRIBUTE), Some("true"));
 }
 
+/// Returns a cluster in which the connection has stopped on `router`, which has gone into standby,
+/// and waits for the slow move of `db`.
+fn restarting_connection(router: &'static str) -> Cluster {
+    let mut cluster = Cluster::empty();
+    cluster.constraints = format!(
+        "<rsc_order id='o' first='db' then='far'/>\
+         <rsc_location id='j' rsc='db' node='{router}' score='INFINITY'/>\
+         <rsc_location id='k' rsc='far' node='{router}' score='INFINITY'/>\
+         <rsc_location id='l' rsc='db' node='far' score='-INFINITY'/>"
+    );
+    set_standby(&mut cluster, &[]);
+    cluster.sent.clear();
+    cluster.slow = vec!["stop db"];
+    set_standby(&mut cluster, &[router]);
+    assert_eq!(cluster.sent_like("stop far").len(), 1);
+    cluster
+}
+
+fn set_standby(cluster: &mut Cluster, nodes: &[&'static str]) {
+    cluster.standby = nodes.to_vec();
+    cluster.configure(&[FAR, WEB, &primitive("db", &[])], &[("web", "far")]);
+    cluster.run(1_000);
+}
+
 #[test]
-fn the_last_router_may_go_while_the_connection_waits_for_its_base() {
-    for leaves in [false, true] {
-        let mut cluster = Cluster::empty();
-        cluster.standby = vec!["ser3"];
-        cluster.constraints = "<rsc_order id='o' first='db' then='far'/>\
-            <rsc_location id='l' rsc='db' node='far' score='-INFINITY'/>"
-            .to_owned();
-        let configure = |cluster: &mut Cluster| {
-            let homes = [("web", "far"), ("db", "ser2"), ("far", "ser2")];
-            cluster.configure(&[FAR, WEB, &primitive("db", &[])], &homes);
-            cluster.run(1_000);
-        };
-        configure(&mut cluster);
-        cluster.sent.clear();
-        cluster.slow = vec!["stop db"];
-        cluster.standby.push("ser2");
-        configure(&mut cluster);
-        assert_eq!(cluster.sent_like("stop"), ["stop far on ser2", "stop db on ser2"]);
-        if leaves {
-            for node in [1, 2, 3].map(NodeId) {
+fn all_routers_may_go_into_standby_while_the_connection_waits_for_its_base() {
+    let mut cluster = restarting_connection("ser2");
+    set_standby(&mut cluster, &["ser1", "ser2", "ser3"]);
+    cluster.run(30_000);
+    assert!(cluster.release().contains("stop web on far"));
+    cluster.run(30_000);
+    assert!(!cluster.wants_fencing("far") && !cluster.world.records[&cluster.id("far")].may_run());
+}
+
+#[test]
+fn all_routers_may_stop_while_the_connection_waits_for_its_base() {
+    for order in [[1, 2, 3], [2, 1, 3], [2, 3, 1], [3, 2, 1]] {
+        for (router, pause_ms) in [("ser2", 0), ("ser2", 500), ("ser3", 0), ("ser3", 500)] {
+            let mut cluster = restarting_connection(router);
+            for node in order.map(NodeId) {
                 cluster.world.handle(Event::LeaveAsked { node });
+                cluster.run(pause_ms);
             }
-        } else {
-            cluster.standby.push("ser1");
+            cluster.run(30_000);
+            cluster.slow.clear();
+            let calls = cluster.release();
+            cluster.run(30_000);
+            let case = format!("{order:?} {router} {pause_ms} {calls}");
+            assert!(!cluster.wants_fencing("far") && calls.contains("stop web on far"), "{case}");
+            assert!(cluster.world.records.values().all(|one| !one.may_run()), "{case}");
         }
-        configure(&mut cluster);
-        cluster.run(30_000);
-        let calls = cluster.release();
-        cluster.run(30_000);
-        assert!(!cluster.wants_fencing("far"), "{leaves} {:#?}", cluster.world.journal());
-        assert!(calls.contains("stop web on far"), "{leaves} {calls}");
-        assert!(!cluster.world.records[&cluster.id("far")].may_run(), "{leaves}");
     }
 }
 
@@ -280,13 +298,17 @@ fn nothing_moves_to_a_fenced_node_that_a_late_attempt_has_connected() {
 
 #[test]
 fn a_connection_that_has_left_unmanaged_resources_stays_stopped() {
-    let mut cluster = cluster_without_standby("");
-    let far = FAR.replace("/>", &format!(">{}</primitive>", meta_attributes("far", STOPPED)));
-    let web = primitive("web", &[("is-managed", "false")]);
-    cluster.configure(&[&far, &web, &primitive("db", &[])], &[("web", "far")]);
-    cluster.run(60_000);
-    assert!(!cluster.wants_fencing("far"));
-    assert_eq!(cluster.next_calls(), "stop far on ser2");
+    for fencing in ["true", "false"] {
+        let mut cluster = cluster_without_standby("");
+        let meta = meta_attributes("far", STOPPED);
+        let far = FAR.replace("/>", &format!(">{meta}</primitive>"));
+        let web = primitive("web", &[("is-managed", "false")]);
+        cluster.properties = vec![("stonith-enabled", fencing)];
+        cluster.configure(&[&far, &web, &primitive("db", &[])], &[("web", "far")]);
+        cluster.run(60_000);
+        assert!(!cluster.wants_fencing("far"));
+        assert_eq!(cluster.sent_like("stop far"), ["stop far on ser2"], "{fencing}");
+    }
 }
 
 #[test]
