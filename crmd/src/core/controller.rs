@@ -180,6 +180,7 @@ impl Controller {
             Event::Unproven(nodes) => self.unproven_changed(now, nodes, out),
             Event::LeaveAsked { node } => self.leave_asked(now, node, out),
             Event::LeaveWithdrawn { node } => self.leave_withdrawn(now, node, out),
+            Event::PermissionReturned { node } => self.permission_returned(node),
             Event::Fenced { node, boot, proof } => self.fenced(now, node, boot, proof, out),
             Event::DoubtedNodeEnded(node) => self.doubted_node_ended(now, node, out),
             Event::OnceUnfenced(nodes) => self.quarantines.set_once_unfenced(nodes),
@@ -227,6 +228,7 @@ impl Controller {
         self.note_added(now, out);
         self.mark_arbitrators(now, out);
         self.release_arbitrators(now, out);
+        self.recall_last_routers(now, out);
         self.request_config_updates(now, out);
         self.advance_transitions(now, out);
         self.resume_cleanups(now, out);

@@ -189,6 +189,8 @@ pub enum Event {
     LeaveAsked { node: NodeId },
     /// A node withdrew its shutdown request.
     LeaveWithdrawn { node: NodeId },
+    /// A node was not told of its permission to leave, and now waits for a new one.
+    PermissionReturned { node: NodeId },
     /// A fence agent or an operator confirmed that a node is fenced.
     Fenced {
         node: NodeId,

@@ -72,6 +72,38 @@ impl Controller {
         }
     }
 
+    /// Revokes the clean shutdown of the nodes that must connect to a remote node before they leave.
+    pub(super) fn recall_last_routers(&mut self, now: Now, out: &mut Vec<Effect>) {
+        for node in self.last_routers() {
+            let clean = self.records.get(node).filter(|one| one.state == RecordState::Clean);
+            if let Some(boot) = clean.map(|record| record.boot)
+                && self.records.proposed(node).is_none()
+            {
+                self.reactivate(now, node, boot, out);
+            }
+        }
+    }
+
+    /// Returns `true` if a leaving node waits for the revocation of its clean shutdown.
+    /// One that has not asked this DC may have the permission of an earlier DC.
+    pub(super) fn can_recall(&self, node: NodeId) -> bool {
+        self.members.has_asked_to_leave(node)
+            && !self.is_dismissed(node)
+            && self.last_routers().contains(&node)
+    }
+
+    /// Returns the leaving nodes that must stay until a remote node has a connection.
+    pub fn last_routers(&self) -> Vec<NodeId> {
+        self.facts().last_routers()
+    }
+
+    /// Takes back a permission to leave that has not been passed on to its node.
+    pub(super) fn permission_returned(&mut self, node: NodeId) {
+        if let Some(member) = self.members.get_mut(node) {
+            member.recall();
+        }
+    }
+
     /// Executes a plan's shutdown action by proposing to the replicated log that the node has shut
     /// down cleanly (`Clean`). The node may leave once that entry is committed.
     pub(super) fn complete_shutdown(
@@ -159,7 +191,8 @@ impl Controller {
     /// committed to the replicated log.
     ///
     /// Each departure may cost quorum, so no node leaves while another `Clean` record is
-    /// uncommitted. If all members are leaving, all must be `Clean` first.
+    /// uncommitted. If all members are leaving, all must be `Clean` first. The last routers of a
+    /// remote node stay.
     pub(super) fn release_leavers(&mut self, now: Now, out: &mut Vec<Effect>) {
         let clean = |node: &NodeId| {
             let is_recorded = self.records.get(*node).is_some_and(|record| {
@@ -179,7 +212,8 @@ impl Controller {
         // leave.
         let me = self.identity.me;
         let mut free: Vec<NodeId> = self.members.leaving().filter(clean).collect();
-        free.retain(|node| self.has_daemon_asked_to_leave(*node));
+        let routers = self.last_routers();
+        free.retain(|node| self.has_daemon_asked_to_leave(*node) && !routers.contains(node));
         free.sort_by_key(|node| *node == me);
         for node in free {
             self.may_leave(now, node, out);

@@ -556,7 +556,7 @@ impl Controller {
     /// A boot that must be fenced (`Condemned`) is never made active. A boot recorded as fenced is
     /// made active only if the node was absent at the fencing and has just joined, which disproves
     /// the fencing. A leaving node whose clean shutdown is already recorded is skipped, because it
-    /// may be gone before the commit.
+    /// may be gone before the commit, unless it waits to be the last router of a remote node.
     pub(super) fn propose_active(
         &mut self,
         now: Now,
@@ -586,7 +586,9 @@ impl Controller {
             record.boot == boot && !begins_anew
         });
         let clean = |record: &NodeRecord| record.boot == boot && record.state == RecordState::Clean;
-        let goes = self.members.is_leaving(node) && self.records.get(node).is_some_and(clean);
+        let goes = self.members.is_leaving(node)
+            && self.records.get(node).is_some_and(clean)
+            && !self.can_recall(node);
         // Check for an uncommitted record of this boot that must stay in effect, such as a clean
         // shutdown. An `Active` record would override it, because the last committed record wins.
         let is_on_its_way = self.records.proposed(node).is_some_and(|record| {

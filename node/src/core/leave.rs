@@ -227,10 +227,15 @@ impl NodeCore {
     }
 
     /// In a cluster-wide shutdown, lets all members leave once all of them have stopped their
-    /// resources. Runs on the DC.
+    /// resources, unless a remote node still needs one of them. Runs on the DC.
     fn release_all_when_drained(&mut self, now: Now, out: &mut Vec<Output>) {
         if self.duty() == Duty::Member || self.leaving.has_released() {
             return;
+        }
+        for node in self.controller.last_routers() {
+            if self.leaving.undrain(node) {
+                self.notify_controller(now, controller::Event::PermissionReturned { node });
+            }
         }
         if !self.leaving.all_drained(&self.view) {
             for node in self.leaving.take_drained(now.monotonic, self.settings.me) {

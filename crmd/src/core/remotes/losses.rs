@@ -323,8 +323,35 @@ impl Facts<'_> {
         let is_due = self.duty() == Duty::Dc
             && routers.clone().all(|node| self.members.is_leaving(node))
             && !self.has_unfenced_rival()
-            && self.remotes.listed().any(|(node, _)| self.needs_router(node));
-        routers.filter(|node| is_due && self.may_start(*node)).collect()
+            && self.remotes.listed().any(|(node, _)| self.needs_connection(node));
+        routers.filter(|node| is_due && self.may_still_connect(*node)).collect()
+    }
+
+    /// Returns `true` if a leaving node may start resources, or may do so again once its clean
+    /// shutdown is revoked. If it is gone before that, the next plan chooses another node.
+    fn may_still_connect(&self, node: NodeId) -> bool {
+        let record = self.records.proposed(node).or_else(|| self.records.get(node));
+        let is_revocable = record.is_some_and(|one| {
+            matches!(one.state, RecordState::Active | RecordState::Clean)
+                && self.nodes.view().has_boot(node, one.boot)
+        });
+        self.may_start(node)
+            || (is_revocable
+                && self.members.get(node).is_some_and(|one| !one.is_silent())
+                && !self.is_being_fenced(node)
+                && !self.is_quarantined(node))
+    }
+
+    /// Returns `true` if a remote node must get or keep a connection, because it has not reported
+    /// what it runs and still has time to do so.
+    fn needs_connection(&self, node: NodeId) -> bool {
+        let is_awaited = |one: &MemberState| !one.has_joined() && one.fault().is_none();
+        let is_joining = self.members.get(node).is_some_and(is_awaited)
+            && !self.is_guest(node)
+            && self.config.options().fencing
+            && !self.is_empty(node)
+            && !self.is_in_maintenance(node);
+        is_joining || self.needs_router(node)
     }
 
     /// Returns `true` if a remote node may run resources, and there is still time to connect to it.
@@ -367,7 +394,7 @@ impl Facts<'_> {
                 && self.config.options().fencing
                 && self.hides_resources(node)
                 && self.has_mark(node, RemoteMark::Closed);
-            let value = if is_unknown || self.needs_router(node) {
+            let value = if is_unknown || self.needs_connection(node) {
                 "true"
             } else if is_closed {
                 pengine::IF_ACTIVE

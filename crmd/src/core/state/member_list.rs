@@ -118,6 +118,11 @@ impl MemberState {
         !std::mem::replace(&mut self.dismissed, true)
     }
 
+    /// Ends the member's permission to leave.
+    pub(in crate::core) fn recall(&mut self) {
+        self.dismissed = false;
+    }
+
     pub(in crate::core) fn leaves_as_lost(&self) -> bool {
         self.leaves_as_lost
     }
@@ -339,7 +344,7 @@ impl Members {
     /// Cancels a node's shutdown request. Returns `true` if there was one.
     pub(in crate::core) fn stay(&mut self, node: NodeId) -> bool {
         if let Some(state) = self.asked.get_mut(&node) {
-            state.dismissed = false;
+            state.recall();
         }
         self.leaving.remove(&node).is_some()
     }

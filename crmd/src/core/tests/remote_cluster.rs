@@ -60,6 +60,8 @@ pub(super) struct Cluster {
     pub(super) maintenance: Vec<&'static str>,
     /// `false` while the scheduler does not respond.
     pub(super) schedules: bool,
+    /// `false` if a remote node that connects does not report its resources.
+    pub(super) remotes_join: bool,
     /// The operations that were sent, such as `start far on ser2`.
     pub(super) sent: Vec<String>,
     /// The error of the executors' clocks in milliseconds.
@@ -95,6 +97,7 @@ impl Cluster {
             standby: Vec::new(),
             maintenance: Vec::new(),
             schedules: true,
+            remotes_join: true,
             sent: Vec::new(),
             clock_error_ms: 0,
             running: Vec::new(),
@@ -431,7 +434,11 @@ impl Cluster {
                 watchdog: None,
             };
             links.insert(name.into(), link);
-            self.world.histories.entry(node).or_default();
+            if self.remotes_join {
+                self.world.histories.entry(node).or_default();
+            } else {
+                self.world.histories.remove(&node);
+            }
         }
         self.report_links(router);
     }

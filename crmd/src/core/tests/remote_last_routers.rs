@@ -1,10 +1,10 @@
 //! Tests of a remote node whose connection may run nowhere after the loss of its router.
 
-use model::NodeId;
+use model::{BootId, NodeId};
 
 use super::remote_cluster::{Cluster, FAR, WEB, meta_attributes, primitive};
 use crate::core::attributes::Changed;
-use crate::core::interface::Event;
+use crate::core::interface::{Event, Fault};
 
 const STOPPED: &[(&str, &str)] = &[("target-role", "Stopped")];
 
@@ -279,6 +279,98 @@ fn all_routers_may_stop_while_the_connection_waits_for_its_base() {
             assert!(cluster.world.records.values().all(|one| !one.may_run()), "{case}");
         }
     }
+}
+
+/// Returns a cluster whose nodes all stop, and whose router is lost during the stop of `web`.
+fn router_lost_while_all_stop() -> Cluster {
+    let resources = [FAR, WEB, &primitive("db", &[])];
+    let mut cluster = Cluster::new(&resources, &[("far", "ser2"), ("web", "far"), ("db", "ser1")]);
+    cluster.slow.push("stop web");
+    for node in [1, 2, 3].map(NodeId) {
+        cluster.world.handle(Event::LeaveAsked { node });
+    }
+    assert_eq!(cluster.next_calls(), "stop web on far, stop db on ser1");
+    cluster.slow.clear();
+    cluster.lose("ser2");
+    cluster.confirm_off("ser2");
+    cluster
+}
+
+#[test]
+fn a_last_router_starts_nothing_else_while_the_remote_node_joins() {
+    let mut cluster = router_lost_while_all_stop();
+    let history = cluster.world.histories[&cluster.id("far")].clone();
+    cluster.remotes_join = false;
+    assert_eq!(cluster.next_calls(), "start far on ser1");
+    cluster.world.histories.insert(cluster.id("far"), history);
+    cluster.run(5_000);
+    assert_eq!(cluster.next_calls(), "stop web on far, stop far on ser1");
+}
+
+#[test]
+fn a_last_router_stays_connected_until_a_node_that_does_not_join_is_fenced() {
+    let mut in_standby = cluster("");
+    in_standby.remotes_join = false;
+    lose_router(&mut in_standby);
+    for mut cluster in [in_standby, router_lost_while_all_stop()] {
+        cluster.remotes_join = false;
+        cluster.run(30_000);
+        let node = cluster.id("far");
+        cluster.world.handle(Event::Unresponsive { node, fault: Fault::Executor });
+        cluster.run(5_000);
+        assert_eq!(cluster.sent_like("start far").len(), 1, "{:?}", cluster.sent);
+        assert!(cluster.wants_fencing("far"), "{:#?}", cluster.world.journal());
+    }
+}
+
+#[test]
+fn a_rebooted_node_that_does_not_join_does_not_keep_the_last_routers() {
+    let mut cluster = router_lost_while_all_stop();
+    let node = cluster.id("far");
+    cluster.world.boots.insert(node, BootId(99));
+    cluster.remotes_join = false;
+    cluster.run(30_000);
+    cluster.world.handle(Event::Unresponsive { node, fault: Fault::Executor });
+    cluster.run(5_000);
+    assert!(cluster.world.controller.is_dismissed(NodeId(1)), "{:#?}", cluster.world.journal());
+}
+
+#[test]
+fn a_dismissed_node_connects_only_once_its_permission_is_returned() {
+    let mut cluster = Cluster::new(&[FAR, WEB], &[("far", "ser2"), ("web", "far")]);
+    cluster.slow.push("stop web");
+    for node in [1, 3, 2].map(NodeId) {
+        cluster.world.handle(Event::LeaveAsked { node });
+        cluster.run(500);
+    }
+    assert_eq!(cluster.next_calls(), "stop web on far");
+    cluster.slow.clear();
+    cluster.lose("ser2");
+    cluster.confirm_off("ser2");
+    assert_eq!(cluster.next_calls(), "");
+    assert!(!cluster.world.records[&NodeId(1)].may_run());
+    for node in cluster.world.controller.last_routers() {
+        cluster.world.handle(Event::PermissionReturned { node });
+    }
+    cluster.run(5_000);
+    assert_eq!(cluster.sent_like("stop far"), ["stop far on ser1"]);
+    assert!(!cluster.wants_fencing("far") && cluster.world.controller.is_dismissed(NodeId(1)));
+}
+
+#[test]
+fn the_last_routers_fence_a_dead_node_before_they_leave() {
+    let mut cluster = router_lost_while_all_stop();
+    cluster.slow.push("start far");
+    let is_dc_dismissed = |cluster: &Cluster| cluster.world.controller.is_dismissed(NodeId(1));
+    for _ in ["ser1", "ser3"] {
+        cluster.run(15_000);
+        cluster.fail("start far");
+    }
+    cluster.run(15_000);
+    assert!(cluster.wants_fencing("far") && !is_dc_dismissed(&cluster));
+    cluster.confirm_off("far");
+    cluster.run(5_000);
+    assert!(is_dc_dismissed(&cluster), "{:#?}", cluster.world.journal());
 }
 
 #[test]

@@ -191,16 +191,34 @@ fn the_last_routers_connect_and_stop_the_resources_of_a_remote_node_before_they_
 }
 
 #[test]
-fn routers_that_have_shut_down_do_not_wait_for_a_connection() {
-    let mut cluster = cluster();
-    cluster.slow.push("stop web");
-    for node in [1, 2, 3] {
-        cluster.world.handle(Event::LeaveAsked { node: NodeId(node) });
+fn routers_that_are_recorded_as_shut_down_connect_before_they_leave() {
+    for (is_new_dc, fencing_ms) in [(false, 0), (false, 500), (true, 0), (true, 500)] {
+        let mut cluster = cluster();
+        cluster.slow.push("stop web");
+        let ask = |cluster: &mut Cluster, nodes: &[u32]| {
+            for node in nodes {
+                cluster.world.handle(Event::LeaveAsked { node: NodeId(*node) });
+            }
+        };
+        ask(&mut cluster, &[1, 2, 3]);
+        cluster.run(1_000);
+        assert!(!cluster.world.records[&NodeId(3)].may_run());
+        cluster.lose("ser2");
+        cluster.slow.clear();
+        if is_new_dc {
+            cluster.replace_dc();
+        }
+        cluster.run(fencing_ms);
+        ask(&mut cluster, &[1, 3]);
+        cluster.confirm_off("ser2");
+        cluster.run(60_000);
+        let case = format!("{is_new_dc} {fencing_ms} {:#?}", cluster.world.journal());
+        assert!(!cluster.wants_fencing("far"), "{case}");
+        assert_eq!(cluster.sent_like("stop far").len(), 1, "{case}");
+        assert!(cluster.world.records.values().all(|one| !one.may_run()), "{case}");
+        assert!(
+            [1, 3].iter().all(|id| cluster.world.controller.is_dismissed(NodeId(*id))),
+            "{case}"
+        );
     }
-    cluster.run(1_000);
-    cluster.lose("ser2");
-    cluster.confirm_off("ser2");
-    cluster.slow.clear();
-    cluster.run(30_000);
-    assert!(cluster.wants_fencing("far") || cluster.sent_like("stop far").len() == 1);
 }

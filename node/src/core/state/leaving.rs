@@ -215,6 +215,12 @@ impl Leaving {
         self.requests.get(&node).copied().unwrap_or_default()
     }
 
+    /// Reverts [`Self::drain`] for a node that only waits for the others in a cluster-wide shutdown.
+    /// Returns `false` for any other node, which may be about to leave.
+    pub(in crate::core) fn undrain(&mut self, node: NodeId) -> bool {
+        self.requests.get(&node) == Some(&true) && self.drained.remove(&node)
+    }
+
     /// Defers a node's departure until it repeats its leave request, because the replicated log is
     /// busy.
     pub(in crate::core) fn deferred(&mut self, node: NodeId) {
@@ -322,6 +328,18 @@ mod tests {
         assert_eq!(leaving.take_drained(Monotonic(1 + STRAGGLER_MS), me), [other]);
         assert!(!leaving.drain(other), "it waits for nobody any more");
         assert!(!leaving.step(Monotonic(0), None), "this node hands over first");
+    }
+
+    #[test]
+    fn only_a_node_that_waits_for_the_others_can_be_undrained() {
+        let [waiting, going] = [NodeId(1), NodeId(2)];
+        let mut leaving = Leaving::default();
+        leaving.add_request(waiting, true);
+        leaving.add_request(going, false);
+        assert!(leaving.drain(waiting) && !leaving.drain(going));
+        assert!(leaving.undrain(waiting) && !leaving.undrain(waiting) && !leaving.undrain(going));
+        leaving.take_drained(Monotonic(0), going);
+        assert_eq!(leaving.take_drained(Monotonic(STRAGGLER_MS), going), []);
     }
 
     #[test]
