@@ -73,8 +73,15 @@ impl Controller {
     }
 
     /// Revokes the clean shutdown of the nodes that must connect to a remote node before they leave.
+    ///
+    /// Their shutdown needs a new plan afterwards. The current one was made without their requests,
+    /// or has already shut them down once.
     pub(super) fn recall_last_routers(&mut self, now: Now, out: &mut Vec<Effect>) {
-        for node in self.last_routers() {
+        let routers = self.last_routers();
+        if self.members.set_has_last_routers(!routers.is_empty()) && routers.is_empty() {
+            self.want_plan(now, Urgency::Now, "no leaving node has to connect any more".to_owned());
+        }
+        for node in routers {
             let clean = self.records.get(node).filter(|one| one.state == RecordState::Clean);
             if let Some(boot) = clean.map(|record| record.boot)
                 && self.records.proposed(node).is_none()

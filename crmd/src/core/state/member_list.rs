@@ -206,6 +206,7 @@ pub(in crate::core) enum LeaveRequest {
 pub(in crate::core) struct Members {
     asked: BTreeMap<NodeId, MemberState>,
     leaving: BTreeMap<NodeId, LeaveRequest>,
+    has_last_routers: bool,
 }
 
 impl Members {
@@ -242,7 +243,7 @@ impl Members {
     /// Clears all members and replaces the set of nodes that are shutting down.
     pub(in crate::core) fn reset(&mut self, leaving: BTreeSet<NodeId>) {
         let leaving = leaving.into_iter().map(|node| (node, LeaveRequest::Inherited)).collect();
-        *self = Self { asked: BTreeMap::new(), leaving };
+        *self = Self { leaving, ..Self::default() };
     }
 
     pub(in crate::core) fn get(&self, node: NodeId) -> Option<&MemberState> {
@@ -339,6 +340,11 @@ impl Members {
     /// Records a node's shutdown request. Returns what was known of it before.
     pub(in crate::core) fn leave(&mut self, node: NodeId) -> Option<LeaveRequest> {
         self.leaving.insert(node, LeaveRequest::Received)
+    }
+
+    /// Records whether leaving nodes must stay for a remote node. Returns the previous value.
+    pub(in crate::core) fn set_has_last_routers(&mut self, has_last_routers: bool) -> bool {
+        std::mem::replace(&mut self.has_last_routers, has_last_routers)
     }
 
     /// Cancels a node's shutdown request. Returns `true` if there was one.

@@ -281,8 +281,8 @@ fn all_routers_may_stop_while_the_connection_waits_for_its_base() {
     }
 }
 
-/// Returns a cluster whose nodes all stop, and whose router is lost during the stop of `web`.
-fn router_lost_while_all_stop() -> Cluster {
+/// Returns a cluster whose nodes all stop, and wait for the stop of `web`.
+fn stopping_cluster() -> Cluster {
     let resources = [FAR, WEB, &primitive("db", &[])];
     let mut cluster = Cluster::new(&resources, &[("far", "ser2"), ("web", "far"), ("db", "ser1")]);
     cluster.slow.push("stop web");
@@ -290,6 +290,11 @@ fn router_lost_while_all_stop() -> Cluster {
         cluster.world.handle(Event::LeaveAsked { node });
     }
     assert_eq!(cluster.next_calls(), "stop web on far, stop db on ser1");
+    cluster
+}
+
+fn router_lost_while_all_stop() -> Cluster {
+    let mut cluster = stopping_cluster();
     cluster.slow.clear();
     cluster.lose("ser2");
     cluster.confirm_off("ser2");
@@ -355,6 +360,35 @@ fn a_dismissed_node_connects_only_once_its_permission_is_returned() {
     cluster.run(5_000);
     assert_eq!(cluster.sent_like("stop far"), ["stop far on ser1"]);
     assert!(!cluster.wants_fencing("far") && cluster.world.controller.is_dismissed(NodeId(1)));
+}
+
+#[test]
+fn the_stop_of_all_nodes_ends_if_the_remote_node_dies() {
+    for (loses_router, pause_ms) in [(false, 100), (false, 3_000), (true, 100), (true, 3_000)] {
+        let mut cluster = stopping_cluster();
+        cluster.slow.push("start far");
+        if loses_router {
+            cluster.lose("ser2");
+            cluster.confirm_off("ser2");
+            for _ in ["ser1", "ser3"] {
+                cluster.run(pause_ms);
+                cluster.fail("start far");
+            }
+        } else {
+            cluster.fail_link("far");
+        }
+        cluster.run(pause_ms.max(500));
+        assert!(cluster.wants_fencing("far"), "{:#?}", cluster.world.journal());
+        cluster.confirm_off("far");
+        cluster.run(5_000);
+        let case = format!("{loses_router} {pause_ms} {:#?}", cluster.world.journal());
+        assert!(cluster.world.controller.is_dismissed(NodeId(1)), "{case}");
+        assert!(cluster.world.records.values().all(|one| !one.may_run()), "{case}");
+        assert_eq!(
+            [cluster.sent_like("start db"), cluster.sent_like("start web")].concat(),
+            [""; 0]
+        );
+    }
 }
 
 #[test]
