@@ -16,6 +16,7 @@
 //! No node discards its log, so a crash at any step loses nothing. A missing voter that returns
 //! finds itself in an old generation and joins as a learner.
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use model::{NodeId, Safeguard};
@@ -49,18 +50,25 @@ impl Consensus {
 
     /// Returns the present voter that has applied the most entries, once all of them have said how
     /// many they have in this view. Of several, the one with the lowest ID is returned.
+    ///
+    /// A change of the voters is no write, but a node that has missed one may not see the half. So
+    /// the applied index decides between equal numbers of writes, unless a node of an earlier
+    /// version is present, which would not make the same choice.
     pub fn newest_present_voter(&self) -> Option<NodeId> {
-        let writes = |node: NodeId| {
-            let is_me = node == self.config.node;
-            let writes = if is_me { self.own.writes } else { self.current_greeting(node)?.writes };
-            Some((writes, std::cmp::Reverse(node)))
+        let progress = |node: NodeId| match node == self.config.node {
+            true => Some((node, self.own.writes, Some(self.applied))),
+            false => self.current_greeting(node).map(|one| (node, one.writes, one.applied)),
         };
         let present = self.voters().into_iter().filter(|node| self.is_present(*node));
-        let all: Vec<_> = present.map(writes).collect::<Option<_>>()?;
-        all.into_iter().max().map(|(_, node)| node.0)
+        let all: Vec<_> = present.map(progress).collect::<Option<_>>()?;
+        let has_indexes = all.iter().all(|(_, _, applied)| applied.is_some());
+        let newest = all.into_iter().max_by_key(|&(node, writes, applied)| {
+            (writes, applied.filter(|_| has_indexes), Reverse(node))
+        });
+        newest.map(|(node, ..)| node)
     }
 
-    /// Returns `true` if no present voter has applied more entries than this node.
+    /// Returns `true` if no present voter has applied more writes than this node.
     pub fn has_newest_log(&self) -> bool {
         self.newest_present_voter().is_some_and(|node| {
             self.current_greeting(node).is_none_or(|newest| newest.writes <= self.own.writes)

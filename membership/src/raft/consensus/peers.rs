@@ -112,6 +112,9 @@ pub(super) struct Greeting {
     /// `true` if the sender does not vote; see [`Consensus::superseded_by`].
     #[prost(bool, tag = "15")]
     is_superseded: bool,
+    /// The index of the sender's last applied entry.
+    #[prost(uint64, optional, tag = "16")]
+    pub(super) applied: Option<u64>,
 }
 
 /// The session state for one peer.
@@ -330,6 +333,7 @@ impl Consensus {
             last_term,
             last_index,
             is_superseded: self.superseded_by().is_some(),
+            applied: Some(self.applied),
         };
         self.peer(to).told_superseded = greeting.is_superseded;
         let packet = Packet {

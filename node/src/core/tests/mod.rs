@@ -5,6 +5,7 @@ mod cluster;
 mod fencing;
 mod full_disk;
 mod given_up;
+mod halves;
 mod leaving;
 mod liveness;
 mod remote_links;
