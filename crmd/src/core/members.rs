@@ -519,6 +519,7 @@ impl Controller {
             self.fail_migrations_from(now, node, out);
         }
         self.propose_active(now, node, boot, first, out);
+        self.watchdogs.note_response(node);
         if first && self.members.is_leaving(node) && self.attributes.get(node, SHUTDOWN).is_none() {
             // Restore the `shutdown` attribute. It is missing if the node asked to leave while its
             // previous boot was being fenced, because a fencing clears the node's attributes.

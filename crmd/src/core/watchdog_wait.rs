@@ -1,13 +1,16 @@
 //! Records the watchdogs of members, and delays the first start on a node until it reports one.
 //!
 //! sbd arms the watchdog a moment after the node has quorum. If the node became active before that
-//! and were lost, nothing could confirm that it is off.
+//! and were lost, nothing could confirm that it is off. A report can also be missing because the
+//! node has failed, which takes a token to notice. So a node becomes active without a watchdog only
+//! if it still responds after the wait.
 
 use model::{BootId, NodeId};
 
 use super::controller::Controller;
 use super::entry::{RecordState, Watchdog};
 use super::interface::{Effect, Now};
+use super::state::WaitStage;
 
 impl Controller {
     /// Stores the watchdog that a member reported, and writes it to the replicated log so that a
@@ -64,12 +67,15 @@ impl Controller {
         self.watchdogs.wait_for(now.monotonic, node, boot, has_joined)
     }
 
-    /// Makes the nodes active that have reported their watchdog or have run out of time.
+    /// Makes the nodes active that have reported their watchdog, or evidently have none.
     pub(super) fn end_watchdog_waits(&mut self, now: Now, out: &mut Vec<Effect>) {
         for (node, wait) in self.watchdogs.waits() {
-            if now.monotonic >= wait.until || self.watchdog_of(node).is_some() {
+            if wait.stage == WaitStage::Answered || self.watchdog_of(node).is_some() {
                 self.propose_active(now, node, wait.boot, wait.has_joined, out);
                 self.watchdogs.end_wait(node);
+            } else if matches!(wait.stage, WaitStage::Due(at) if now.monotonic >= at) {
+                self.watchdogs.note_asked(node);
+                self.reconnected(now, node, out);
             }
         }
     }

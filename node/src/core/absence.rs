@@ -398,7 +398,7 @@ impl NodeCore {
     }
 
     /// Returns the last report of another member, unless an earlier daemon has sent it.
-    pub(super) fn current_report(&self, node: NodeId) -> Option<PeerReport> {
+    pub(super) fn current_report(&self, node: NodeId) -> Option<&PeerReport> {
         self.peers.reports.get(node).filter(|_| self.peers.pings.has_responded(node))
     }
 

@@ -124,7 +124,7 @@ impl NodeCore {
                 && !(has_log && self.log.leadership().leader.is_some()),
             has_log,
             has_unlogged_loss: self.tickets.has_unlogged_loss(),
-            guarded_view: self.guarded_view(),
+            guarded: self.guarded_nodes(),
             candidacy: self.mandate.candidacy(),
             is_giving_way: self.executor.is_giving_way(),
             may_serve: self.may_serve_without_log(self.settings.me),

@@ -1,6 +1,6 @@
 //! The facts about itself that a node sends with each response to a ping.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
@@ -10,7 +10,7 @@ use super::message::Outcome;
 use super::tickets::Stamp;
 
 /// One node's facts. An earlier version sends none, which reads as the default.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct PeerReport {
     /// The feature level of the node's version.
@@ -21,9 +21,8 @@ pub(super) struct PeerReport {
     pub(super) has_log: bool,
     /// `true` if the node knows of the end of a grant that is not in its log.
     pub(super) has_unlogged_loss: bool,
-    /// The number of the node's view, if its log lets no absent node run resources without a
-    /// watchdog.
-    pub(super) guarded_view: Option<u64>,
+    /// The absent nodes that the node's log lets run no resources without a watchdog.
+    pub(super) guarded: Option<Guarded>,
     /// The node's claim to coordinate, if it has no quorum.
     pub(super) candidacy: Option<Candidacy>,
     /// `true` if the node may still run resources that a given-up partition has started.
@@ -38,6 +37,13 @@ pub(super) struct PeerReport {
     pub(super) clock: Option<Stamp>,
     /// `true` if the node visits remote nodes on request, and allows for the leases of visitors.
     pub(super) knows_visits: bool,
+}
+
+/// The absent nodes of one view that can have started no resources without a watchdog.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Guarded {
+    pub(super) view: u64,
+    pub(super) nodes: BTreeSet<NodeId>,
 }
 
 /// The age of a node's configuration, in one view without quorum.
@@ -63,8 +69,8 @@ impl PeerReports {
     }
 
     /// Returns a node's last report, or `None` if the node has never responded to this daemon.
-    pub(super) fn get(&self, node: NodeId) -> Option<PeerReport> {
-        self.reports.get(&node).copied()
+    pub(super) fn get(&self, node: NodeId) -> Option<&PeerReport> {
+        self.reports.get(&node)
     }
 
     /// Returns `true` if a higher feature level may be proposed now.

@@ -129,8 +129,8 @@ impl NodeCore {
         }
         let report = |node: &NodeId| {
             let report =
-                if *node == self.settings.me { own } else { self.peers.reports.get(*node)? };
-            report.is_leaderless.then_some((*node, report))
+                if *node == self.settings.me { &own } else { self.peers.reports.get(*node)? };
+            report.is_leaderless.then(|| (*node, report.clone()))
         };
         self.view.members.keys().map(report).collect()
     }

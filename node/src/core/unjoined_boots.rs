@@ -17,6 +17,7 @@ use membership::core::quorum::EvenSplit;
 use model::NodeId;
 
 use super::node_core::NodeCore;
+use super::peer_reports::Guarded;
 use super::store;
 
 impl NodeCore {
@@ -56,14 +57,15 @@ impl NodeCore {
             && self.settings.nodelist.contains_key(&node)
             && !self.view.members.contains_key(&node)
             && !self.is_doubted(record)
-            && self.knows_all_starts()
+            && self.knows_all_starts(node)
             && !self.may_run_unguarded(node)
     }
 
-    /// Returns `true` if no absent node can have started resources unknown to this node's log.
-    fn knows_all_starts(&self) -> bool {
-        let agrees = |node: &NodeId| {
-            self.peers.reports.get(*node).and_then(|one| one.guarded_view) == Some(self.view.number)
+    /// Returns `true` if `absent` cannot have started resources unknown to this node's log.
+    fn knows_all_starts(&self, absent: NodeId) -> bool {
+        let agrees = |member: &NodeId| {
+            let guarded = self.peers.reports.get(*member).and_then(|one| one.guarded.as_ref());
+            guarded.is_some_and(|one| one.view == self.view.number && one.nodes.contains(&absent))
         };
         let is_only_half = || {
             *self.small_quorum.even_split() != EvenSplit::Both
@@ -91,13 +93,12 @@ impl NodeCore {
             || pending.any(|entry| matches!(entry, Entry::Node(one) if is_unguarded(&one)))
     }
 
-    /// Returns the value for [`super::peer_reports::PeerReport::guarded_view`].
-    pub(super) fn guarded_view(&self) -> Option<u64> {
-        let nodes = self.settings.nodelist.keys().copied();
-        let mut absent = nodes.filter(|node| !self.view.members.contains_key(node));
-        let is_guarded = self.policy.has_watchdog
-            && self.log_stopped().is_none()
-            && !absent.any(|node| self.may_run_unguarded(node));
-        is_guarded.then_some(self.view.number)
+    /// Returns the value for [`super::peer_reports::PeerReport::guarded`].
+    pub(super) fn guarded_nodes(&self) -> Option<Guarded> {
+        (self.policy.has_watchdog && self.log_stopped().is_none()).then(|| {
+            let absent = self.absent_nodes().into_iter();
+            let nodes = absent.filter(|node| !self.may_run_unguarded(*node)).collect();
+            Guarded { view: self.view.number, nodes }
+        })
     }
 }

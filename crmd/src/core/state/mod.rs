@@ -41,4 +41,4 @@ pub(super) use records::Records;
 pub(super) use rejoin::Reunion;
 pub(super) use status_section::StatusSection;
 pub(super) use tickets::Tickets;
-pub(super) use watchdogs::Watchdogs;
+pub(super) use watchdogs::{WaitStage, Watchdogs};

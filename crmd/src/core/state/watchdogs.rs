@@ -6,13 +6,24 @@ use model::{BootId, Monotonic, NodeId};
 
 use crate::core::entry::Watchdog;
 
-/// The longest wait, after which a node is taken to have no watchdog.
+/// The time within which a node with sbd reports its watchdog.
 const WAIT_MS: u64 = 3_000;
+
+/// The progress of the wait for a node's watchdog.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::core) enum WaitStage {
+    /// The report is due at this time.
+    Due(Monotonic),
+    /// The report is overdue, and the node was asked for a sign of life.
+    Asked,
+    /// The node has responded, so it is taken to have no watchdog.
+    Answered,
+}
 
 /// A postponed proposal that a node is active.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::core) struct WatchdogWait {
-    pub(in crate::core) until: Monotonic,
+    pub(in crate::core) stage: WaitStage,
     pub(in crate::core) boot: BootId,
     pub(in crate::core) has_joined: bool,
 }
@@ -44,7 +55,11 @@ impl Watchdogs {
     }
 
     pub(in crate::core) fn deadline(&self) -> Option<Monotonic> {
-        self.waits.values().map(|wait| wait.until).chain(self.own_due).min()
+        let due = |wait: &WatchdogWait| match wait.stage {
+            WaitStage::Due(at) => Some(at),
+            WaitStage::Asked | WaitStage::Answered => None,
+        };
+        self.waits.values().filter_map(due).chain(self.own_due).min()
     }
 
     pub(in crate::core) fn note_report(&mut self, node: NodeId, watchdog: Watchdog) {
@@ -60,7 +75,7 @@ impl Watchdogs {
         self.own_due.take_if(|due| now >= *due);
     }
 
-    /// Begins or continues the wait for a node's watchdog. Returns `true` if there is time left.
+    /// Begins or continues the wait for a node's watchdog. Returns `false` if it is over.
     pub(in crate::core) fn wait_for(
         &mut self,
         now: Monotonic,
@@ -68,10 +83,21 @@ impl Watchdogs {
         boot: BootId,
         has_joined: bool,
     ) -> bool {
-        let new = WatchdogWait { until: now + WAIT_MS, boot, has_joined };
+        let new = WatchdogWait { stage: WaitStage::Due(now + WAIT_MS), boot, has_joined };
         let wait = self.waits.entry(node).or_insert(new);
         (wait.boot, wait.has_joined) = (boot, wait.has_joined || has_joined);
-        now < wait.until
+        wait.stage != WaitStage::Answered
+    }
+
+    pub(in crate::core) fn note_asked(&mut self, node: NodeId) {
+        self.waits.entry(node).and_modify(|wait| wait.stage = WaitStage::Asked);
+    }
+
+    /// Records a node's response to a join request, which counts only if the report is overdue.
+    pub(in crate::core) fn note_response(&mut self, node: NodeId) {
+        if let Some(wait) = self.waits.get_mut(&node).filter(|one| one.stage == WaitStage::Asked) {
+            wait.stage = WaitStage::Answered;
+        }
     }
 
     pub(in crate::core) fn end_wait(&mut self, node: NodeId) {
@@ -91,6 +117,11 @@ mod tests {
     fn a_repeated_wait_keeps_its_deadline_and_the_join() {
         let mut watchdogs = Watchdogs::default();
         assert!(watchdogs.wait_for(Monotonic(0), NodeId(1), BootId(1), true));
+        watchdogs.note_response(NodeId(1));
+        assert!(watchdogs.wait_for(Monotonic(WAIT_MS), NodeId(1), BootId(1), false));
+        assert_eq!(watchdogs.deadline(), Some(Monotonic(WAIT_MS)));
+        watchdogs.note_asked(NodeId(1));
+        watchdogs.note_response(NodeId(1));
         assert!(!watchdogs.wait_for(Monotonic(WAIT_MS), NodeId(1), BootId(1), false));
         assert!(watchdogs.waits()[0].1.has_joined);
         watchdogs.end_wait(NodeId(1));

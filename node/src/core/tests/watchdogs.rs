@@ -60,6 +60,29 @@ fn a_node_that_has_joined_without_a_watchdog_never_counts_as_off() {
 }
 
 #[test]
+fn a_node_that_fails_before_its_report_counts_as_off_even_if_its_loss_is_noticed_late() {
+    let (mut cluster, node, _) = with_rebooted_node(3, &EvenSplit::Neither);
+    cluster.host(node).stalled = true;
+    cluster.run(5_000);
+    assert!(continues_without(&mut cluster, node, 2));
+}
+
+#[test]
+fn a_pending_record_of_another_node_does_not_keep_an_unjoined_one_from_counting_as_off() {
+    let (mut cluster, node, all) = with_rebooted_node(4, &EvenSplit::ByDevice);
+    let (dc, restarted) = (cluster.dc(), NodeId(4));
+    assert_eq!((dc, node), (NodeId(1), NodeId(2)));
+    // Only half of the voters store the record of the new daemon, which has no watchdog yet.
+    cluster.held.insert((node, dc));
+    cluster.start(restarted, false);
+    cluster.host(restarted).pending_writes = Some(Vec::new());
+    cluster.view(&all, true);
+    cluster.run(300);
+    assert_eq!(cluster.core(NodeId(3)).consensus().unapplied().count(), 1);
+    assert!(continues_without(&mut cluster, node, 2));
+}
+
+#[test]
 fn a_node_that_has_quorum_alone_does_not_count_as_off() {
     let (mut cluster, node, _) = with_rebooted_node(2, &EvenSplit::Both);
     assert!(!continues_without(&mut cluster, node, 1));
