@@ -26,7 +26,7 @@ mod read;
 mod report;
 mod state;
 
-pub use actions::fence_and_shutdown::LOCKSPACES_ATTRIBUTE;
+pub use actions::fence_and_shutdown::{BLOCKS_LOG_ATTRIBUTE, LOCKSPACES_ATTRIBUTE};
 pub use basics::action_cause::{ActionCause, OtherAction};
 pub use basics::entry::AFTER_FAILURE_ATTRIBUTE;
 pub use basics::markup::{Markup, Tree};

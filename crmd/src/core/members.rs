@@ -337,6 +337,7 @@ impl Controller {
         if self.members.has_restarted(member) {
             // Withdraw the node's shutdown request, which does not survive a restart of its daemon.
             self.leave_withdrawn(now, node, out);
+            self.watchdogs.restart_wait(now.monotonic, node);
         }
         let since = self.ask_to_join(now, member, out);
         let (name, presence) = (member.name.clone(), Presence::Pending(since));
@@ -358,7 +359,7 @@ impl Controller {
         since
     }
 
-    fn send_join(&mut self, node: NodeId, out: &mut Vec<Effect>) {
+    pub(super) fn send_join(&mut self, node: NodeId, out: &mut Vec<Effect>) {
         self.arm_watchdog(node, out);
         let authority = self.mandate.authorize();
         if let Some(member) = self.members.get_mut(node) {

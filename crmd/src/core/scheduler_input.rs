@@ -111,8 +111,14 @@ impl Controller {
                 &StatusChange::Node { node, name, presence },
             );
         }
+        for node in self.nodes_blocking_log() {
+            let (name, value) = (pengine::BLOCKS_LOG_ATTRIBUTE.to_owned(), Some("true".to_owned()));
+            let mark = StatusChange::Attribute { node, set: None, name, value };
+            status::apply(Arc::make_mut(&mut section), &mark);
+        }
         let is_out = |node: &NodeId| {
-            self.cluster().is_cut_off(*node) || self.cluster().is_quarantined(*node)
+            (self.cluster().is_cut_off(*node) || self.cluster().is_quarantined(*node))
+                && !self.must_cut_off_again(*node)
         };
         for node in self.nodes.view().members.keys().copied().filter(is_out) {
             let section = Arc::make_mut(&mut section);
@@ -139,6 +145,31 @@ impl Controller {
         }
         self.facts().show_removed_nodes_last(&mut section);
         section
+    }
+
+    /// Returns the absent nodes that a half must fence although the cluster has no resources.
+    ///
+    /// The scheduler fences only for managed resources. Unmanaged ones may run on the absent nodes,
+    /// so in that case the decision stays with the operator, as in maintenance mode.
+    fn nodes_blocking_log(&self) -> Vec<NodeId> {
+        let resources = self.config.document().and_then(|c| c.at(&["configuration", "resources"]));
+        let applies = self.duty() == Duty::Coordinator
+            && self.nodes.view().quorate
+            && !self.config.options().maintenance
+            && resources.is_none_or(|all| all.children().next().is_none());
+        let is_lost = |node: &NodeId| {
+            !self.nodes.view().members.contains_key(node) && self.section.state_of(*node).is_some()
+        };
+        self.nodes.nodelist().keys().copied().filter(|node| applies && is_lost(node)).collect()
+    }
+
+    /// Returns `true` if a member may have regained its storage since it was cut off, and fails to
+    /// report. Starts wait for it, so it must be fenced again.
+    fn must_cut_off_again(&self, node: NodeId) -> bool {
+        self.doubts.unproven().contains(&node)
+            && self.members.get(node).is_some_and(|member| {
+                member.is_silent() && self.cluster().treatment(node, member) == Treatment::Fence
+            })
     }
 
     /// Returns the absent nodes whose histories the scheduler does not see, because quorum or a ticket

@@ -73,9 +73,12 @@ impl Controller {
             if wait.stage == WaitStage::Answered || self.watchdog_of(node).is_some() {
                 self.propose_active(now, node, wait.boot, wait.has_joined, out);
                 self.watchdogs.end_wait(node);
-            } else if matches!(wait.stage, WaitStage::Due(at) if now.monotonic >= at) {
-                self.watchdogs.note_asked(node);
-                self.reconnected(now, node, out);
+            } else if let WaitStage::Due(at) | WaitStage::Asked(at) = wait.stage
+                && now.monotonic >= at
+            {
+                // This request has no timeout: a slow response must not get the node fenced.
+                self.watchdogs.note_asked(now.monotonic, node);
+                self.send_join(node, out);
             }
         }
     }

@@ -82,6 +82,8 @@ impl NodeCore {
             }
             if self.peers.pings.may_judge() || self.view.members.len() == 2 {
                 self.notify_fencer(now, stonithd::core::Event::Unreachable { node });
+            } else {
+                self.notify_fencer(now, stonithd::core::Event::Unheard { node });
             }
             if self.dc() == Some(node) {
                 self.give_up_requests(now, node, out);

@@ -13,6 +13,10 @@ use crate::state::cluster::Requires;
 /// for the fencing of such a node, so it is fenced even if no resource is managed.
 pub const LOCKSPACES_ATTRIBUTE: &str = "#lockspaces";
 
+/// The node attribute with which the controller marks a node whose fencing the replicated log waits
+/// for. It has the effect of [`LOCKSPACES_ATTRIBUTE`].
+pub const BLOCKS_LOG_ATTRIBUTE: &str = "#blocks-log";
+
 /// Schedules all fencing and shutdown actions. The DC is fenced or shut down last.
 pub(crate) fn all(planned: &mut Planned) {
     let managed = planned.cluster().top.iter().any(|rsc| {
@@ -36,7 +40,9 @@ pub(crate) fn all(planned: &mut Planned) {
         let unclean = cluster[node].unclean;
         let leaves = cluster[node].online && cluster[node].shutdown && !cluster[node].remote;
         let is_dc = cluster[node].dc;
-        let is_needed = managed || cluster.attribute(node, LOCKSPACES_ATTRIBUTE).is_some();
+        let is_marked = |name: &str| cluster.attribute(node, name).is_some();
+        let is_needed =
+            managed || is_marked(LOCKSPACES_ATTRIBUTE) || is_marked(BLOCKS_LOG_ATTRIBUTE);
         if is_needed && unclean && cluster.can_fence(Some(node)) {
             let fence = schedule_fencing(planned, node);
             fencing = Some(fence);

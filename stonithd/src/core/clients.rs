@@ -14,6 +14,15 @@ impl Clients {
         self.0.push((client, request.target.clone(), request.action));
     }
 
+    /// Tells the clients that wait for an open fencing that its result will not arrive here.
+    pub(super) fn give_up(&mut self, record: &Record, out: &mut Outbox<'_>) {
+        let why = format!(
+            "{} coordinates this fencing and does not respond, so the result is unknown",
+            record.origin
+        );
+        self.respond(&Record { state: State::Failed(why), ..record.clone() }, out);
+    }
+
     /// Sends the result of a finished fencing to the clients that wait for it.
     pub(super) fn respond(&mut self, record: &Record, out: &mut Outbox<'_>) {
         let Request { target, action: done, .. } = &record.request;

@@ -115,6 +115,11 @@ impl Fencer {
             Event::Message { from, message } => self.receive(from, message, out),
             Event::Connected { node } => self.synchronize(node, out),
             Event::Unreachable { node } => self.fail_orphaned_records(Some(node), out),
+            Event::Unheard { node } => {
+                for record in self.context.history.open().filter(|one| one.id.by == node) {
+                    self.clients.give_up(record, out);
+                }
+            }
             Event::Active(devices) => self.context.catalog.set_active(devices),
             Event::Described { agent, traits } => {
                 self.context.catalog.set_traits(agent, traits);

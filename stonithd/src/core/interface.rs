@@ -65,6 +65,9 @@ pub enum Event {
     Connected { node: NodeId },
     /// A member has not responded for so long that the end of its fencings may never arrive.
     Unreachable { node: NodeId },
+    /// Like [`Self::Unreachable`], if the fault may be this node's. The member's fencings stay open,
+    /// but the clients that wait for them here get an error.
+    Unheard { node: NodeId },
     /// The devices whose last monitor on this node succeeded.
     Active(Vec<String>),
     /// An agent's metadata, or the error from fetching it.

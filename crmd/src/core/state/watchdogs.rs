@@ -14,8 +14,9 @@ const WAIT_MS: u64 = 3_000;
 pub(in crate::core) enum WaitStage {
     /// The report is due at this time.
     Due(Monotonic),
-    /// The report is overdue, and the node was asked for a sign of life.
-    Asked,
+    /// The report is overdue, and the node was asked for a sign of life. It is asked again at
+    /// this time.
+    Asked(Monotonic),
     /// The node has responded, so it is taken to have no watchdog.
     Answered,
 }
@@ -56,8 +57,8 @@ impl Watchdogs {
 
     pub(in crate::core) fn deadline(&self) -> Option<Monotonic> {
         let due = |wait: &WatchdogWait| match wait.stage {
-            WaitStage::Due(at) => Some(at),
-            WaitStage::Asked | WaitStage::Answered => None,
+            WaitStage::Due(at) | WaitStage::Asked(at) => Some(at),
+            WaitStage::Answered => None,
         };
         self.waits.values().filter_map(due).chain(self.own_due).min()
     }
@@ -89,13 +90,20 @@ impl Watchdogs {
         wait.stage != WaitStage::Answered
     }
 
-    pub(in crate::core) fn note_asked(&mut self, node: NodeId) {
-        self.waits.entry(node).and_modify(|wait| wait.stage = WaitStage::Asked);
+    pub(in crate::core) fn note_asked(&mut self, now: Monotonic, node: NodeId) {
+        self.waits.entry(node).and_modify(|wait| wait.stage = WaitStage::Asked(now + WAIT_MS));
+    }
+
+    /// Gives a restarted node daemon the whole time for its report.
+    pub(in crate::core) fn restart_wait(&mut self, now: Monotonic, node: NodeId) {
+        self.waits.entry(node).and_modify(|wait| wait.stage = WaitStage::Due(now + WAIT_MS));
     }
 
     /// Records a node's response to a join request, which counts only if the report is overdue.
     pub(in crate::core) fn note_response(&mut self, node: NodeId) {
-        if let Some(wait) = self.waits.get_mut(&node).filter(|one| one.stage == WaitStage::Asked) {
+        if let Some(wait) = self.waits.get_mut(&node)
+            && matches!(wait.stage, WaitStage::Asked(_))
+        {
             wait.stage = WaitStage::Answered;
         }
     }
@@ -120,7 +128,11 @@ mod tests {
         watchdogs.note_response(NodeId(1));
         assert!(watchdogs.wait_for(Monotonic(WAIT_MS), NodeId(1), BootId(1), false));
         assert_eq!(watchdogs.deadline(), Some(Monotonic(WAIT_MS)));
-        watchdogs.note_asked(NodeId(1));
+        watchdogs.note_asked(Monotonic(WAIT_MS), NodeId(1));
+        watchdogs.restart_wait(Monotonic(WAIT_MS), NodeId(1));
+        watchdogs.note_response(NodeId(1));
+        assert_eq!(watchdogs.waits()[0].1.stage, WaitStage::Due(Monotonic(2 * WAIT_MS)));
+        watchdogs.note_asked(Monotonic(2 * WAIT_MS), NodeId(1));
         watchdogs.note_response(NodeId(1));
         assert!(!watchdogs.wait_for(Monotonic(WAIT_MS), NodeId(1), BootId(1), false));
         assert!(watchdogs.waits()[0].1.has_joined);

@@ -22,6 +22,7 @@ mod remote_returns;
 mod remote_surveys;
 mod remote_unreached;
 mod remote_watchdogs;
+mod scheduler_input;
 mod shutdown_locks;
 mod stale_status;
 mod waiting;

@@ -83,6 +83,24 @@ fn a_pending_record_of_another_node_does_not_keep_an_unjoined_one_from_counting_
 }
 
 #[test]
+fn a_pair_without_resources_continues_without_a_lost_node_unless_it_is_in_maintenance() {
+    for maintenance in ["false", "true"] {
+        let properties = [UNFENCED, &[("maintenance-mode", maintenance)]].concat();
+        let mut cluster = Cluster::with(2, &properties, &[]);
+        for node in [NodeId(1), NodeId(2)] {
+            cluster.input(node, Input::EvenSplit(EvenSplit::ByDevice));
+            cluster.input(node, Input::Guarded { watchdog_ms: 2_000, ends_after_ms: 5_000 });
+        }
+        cluster.change(cluster.dc(), r#"<nvpair id="p-stonith-enabled" value="true"/>"#);
+        cluster.run(4_000);
+        cluster.power_off(NodeId(2));
+        cluster.view(&[NodeId(1)], true);
+        cluster.run(20_000);
+        assert_eq!(cluster.core(NodeId(1)).has_dc(), maintenance == "false");
+    }
+}
+
+#[test]
 fn a_node_that_has_quorum_alone_does_not_count_as_off() {
     let (mut cluster, node, _) = with_rebooted_node(2, &EvenSplit::Both);
     assert!(!continues_without(&mut cluster, node, 1));

@@ -499,6 +499,19 @@ fn the_fencing_of_an_unreachable_coordinator_holds_its_target_no_longer() {
 }
 
 #[test]
+fn a_client_stops_waiting_for_the_fencing_of_a_coordinator_that_is_not_heard() {
+    let mut world = acting();
+    let (client, request) = (crate::core::ClientId(7), request(4, Action::Reboot, false));
+    world.send_event(NodeId(3), Event::Fence { client: Some(client), request });
+    world.cut_off.insert(NodeId(1));
+    world.run(60_000);
+    assert_eq!(world.answers.get(&client), None);
+    world.send_event(NodeId(3), Event::Unheard { node: NodeId(1) });
+    assert!(world.answers[&client].as_ref().is_err_and(|why| why.contains("result is unknown")));
+    assert!(world.is_target(3, 4));
+}
+
+#[test]
 fn an_operators_request_does_not_take_the_result_of_an_inherited_agent() {
     let mut world = acting();
     world.cut_off.insert(NodeId(1));
