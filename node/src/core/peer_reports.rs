@@ -21,7 +21,7 @@ pub(super) struct PeerReport {
     pub(super) has_log: bool,
     /// `true` if the node knows of the end of a grant that is not in its log.
     pub(super) has_unlogged_loss: bool,
-    /// The absent nodes that the node's log lets run no resources without a watchdog.
+    /// The absent nodes that cannot run resources without a watchdog, according to the node's log.
     pub(super) guarded: Option<Guarded>,
     /// The node's claim to coordinate, if it has no quorum.
     pub(super) candidacy: Option<Candidacy>,
@@ -39,7 +39,7 @@ pub(super) struct PeerReport {
     pub(super) knows_visits: bool,
 }
 
-/// The absent nodes of one view that can have started no resources without a watchdog.
+/// The absent nodes of one view that cannot have started resources without a watchdog.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Guarded {
     pub(super) view: u64,

@@ -17,7 +17,8 @@ impl Clients {
     /// Tells the clients that wait for an open fencing that its result will not arrive here.
     pub(super) fn give_up(&mut self, record: &Record, out: &mut Outbox<'_>) {
         let why = format!(
-            "{} coordinates this fencing and does not respond, so the result is unknown",
+            "{} coordinates this fencing and does not respond, so the result is unknown; \
+             look at 'pcs stonith history' on that node",
             record.origin
         );
         self.respond(&Record { state: State::Failed(why), ..record.clone() }, out);
