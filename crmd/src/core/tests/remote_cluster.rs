@@ -127,6 +127,9 @@ impl Cluster {
             homes.iter().map(location).collect::<String>() + &self.constraints
         );
         let mut text = crate::core::testing::with_nodes(&text);
+        if self.maintenance.contains(&"far") {
+            text = text.replace("</nodes>", "<node id='far' type='remote' uname=\"far\"/></nodes>");
+        }
         let standby = self.standby.iter().map(|name| (name, "standby"));
         for (name, mode) in standby.chain(self.maintenance.iter().map(|one| (one, "maintenance"))) {
             let set = format!(
@@ -418,7 +421,7 @@ impl Cluster {
         }
     }
 
-    fn set_link(&mut self, router: NodeId, name: &str, is_up: bool) {
+    pub(super) fn set_link(&mut self, router: NodeId, name: &str, is_up: bool) {
         let (node, links) = (self.id(name), self.links.entry(router).or_default());
         links.remove(name);
         if is_up {

@@ -161,6 +161,24 @@ fn a_router_in_maintenance_connects_and_stops_nothing() {
 }
 
 #[test]
+fn a_restarted_cluster_does_not_connect_to_a_disabled_node_in_maintenance() {
+    let mut cluster = cluster_without_standby("");
+    let meta = meta_attributes("far", &[("target-role", "Stopped")]);
+    let disabled = FAR.replace("/>", &format!(">{meta}</primitive>"));
+    cluster.maintenance = vec!["far"];
+    cluster.configure(&[FAR, WEB], &[("web", "far")]);
+    cluster.run(1_000);
+    cluster.configure(&[&disabled, WEB], &[("web", "far")]);
+    assert!(cluster.next_calls().contains("stop far on ser2"));
+
+    cluster.forget_status();
+    cluster.replace_dc();
+    cluster.run(60_000);
+    assert_eq!(cluster.next_calls(), "");
+    assert!(!cluster.wants_fencing("far"));
+}
+
+#[test]
 fn a_dead_node_is_fenced_although_its_last_routers_are_in_maintenance() {
     for failures in 0..=2 {
         let mut cluster = cluster_without_standby("");
