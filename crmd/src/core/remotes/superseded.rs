@@ -4,7 +4,8 @@
 //! about the node. The scheduler knows that only while the router's history has the `migrate_from`
 //! that names the former router. It would otherwise take the connection for failed or multiply
 //! active. Its input therefore shows each such instance as the source of a migration to the router,
-//! which lacks only its stop.
+//! which lacks only its stop. If the router was fenced and is still a member, the input has no history
+//! of it. The instance is then shown as stopped, and the connection starts anew.
 
 use std::sync::Arc;
 
@@ -22,17 +23,23 @@ impl Facts<'_> {
     /// Corrects the scheduler's input for each superseded instance of a connection.
     pub(super) fn show_superseded_connections(&self, section: &mut Arc<Element>) {
         for (_, remote) in self.remotes.listed() {
-            let Some(router) = active_router(section, remote) else { continue };
+            let Some(router) = newest_router(remote) else { continue };
             let resource = remote.name().as_str();
+            let is_hidden = (self.is_cut_off(router) || self.is_quarantined(router))
+                && history(section, router, resource).is_none();
+            if !is_hidden && !is_active(section, router, resource) {
+                continue;
+            }
             for node in self.nodes.nodelist().keys().copied().filter(|node| *node != router) {
                 let Some(last) = unstopped_instance(section, node, resource) else { continue };
                 if self.has_arrived_from(section, last, router, resource) {
                     continue;
                 }
-                if self.members.is_responsive(node) {
+                let responds = self.members.is_responsive(node);
+                if responds && !is_hidden {
                     self.show_migrated(Arc::make_mut(section), node, router, resource);
-                } else if is_operation(last, "migrate_to") {
-                    // The stop follows if the node returns.
+                } else if responds || is_operation(last, "migrate_to") {
+                    // The real stop follows once both this node and a router respond.
                     let uuid = &self.identity.uuid;
                     show_success(Arc::make_mut(section), node, resource, "stop", uuid);
                 }
@@ -43,8 +50,8 @@ impl Facts<'_> {
     /// Returns `true` if `resource` is a connection, and `node` has a superseded instance of it.
     pub(in crate::core) fn is_superseded(&self, node: NodeId, resource: &ResourceId) -> bool {
         let remote = self.remotes.id(resource.as_str()).and_then(|id| self.remotes.get(id));
-        let router = remote.and_then(|remote| active_router(self.status(), remote));
-        router.is_some_and(|router| router != node)
+        let is_active_on = |router| is_active(self.status(), router, resource.as_str());
+        remote.and_then(newest_router).is_some_and(|router| router != node && is_active_on(router))
             && unstopped_instance(self.status(), node, resource.as_str()).is_some()
     }
 
@@ -99,12 +106,11 @@ impl Facts<'_> {
     }
 }
 
-/// Returns the member that has the newest session with a remote node, if its history shows the
-/// connection as active. The connection to a guest follows its container instead.
-fn active_router(section: &Element, remote: &Remote) -> Option<NodeId> {
+/// Returns the member that has the newest session with a remote node. The connection to a guest
+/// follows its container instead.
+fn newest_router(remote: &Remote) -> Option<NodeId> {
     let route = remote.route().filter(|route| route.link.state != LinkState::Displaced)?;
-    (remote.container().is_none() && is_active(section, route.router, remote.name().as_str()))
-        .then_some(route.router)
+    remote.container().is_none().then_some(route.router)
 }
 
 /// Returns the last operation of a connection on `node`, if it has left a healthy instance there

@@ -3,7 +3,7 @@
 use model::{NodeId, OpRecord};
 
 use super::remote_cluster::{Cluster, WEB};
-use crate::core::interface::Event;
+use crate::core::interface::{Event, Fault};
 use crate::core::testing::planned;
 
 const MONITORED: &str = "<primitive id='far' class='ocf' provider='pacemaker' type='remote'>\
@@ -221,4 +221,18 @@ fn routers_that_are_recorded_as_shut_down_connect_before_they_leave() {
             "{case}"
         );
     }
+}
+
+#[test]
+fn a_connection_starts_anew_if_its_new_router_is_fenced_and_stays_a_member() {
+    let mut cluster = moving("migrate_from far");
+    let node = cluster.id("ser3");
+    cluster.set_link(node, "far", true);
+    cluster.world.histories.remove(&node);
+    cluster.world.handle(Event::Unresponsive { node, fault: Fault::Executor });
+    cluster.run(500);
+    cluster.confirm_off("ser3");
+    cluster.run(2_000);
+    assert_eq!(cluster.sent_like("start far"), ["start far on ser1"]);
+    assert_undisturbed(&cluster, "ser1");
 }
