@@ -64,7 +64,7 @@ impl Remotes {
     ) {
         let (node, name) = (member.id, member.name.clone());
         let facts = Facts::new(cluster, self);
-        let is_known = !facts.awaits_probes(node) && !facts.has_cleared_resources(node);
+        let is_known = facts.has_complete_history(member);
         self.note_disconnected(node);
         let Some(remote) = self.get(node) else { return };
         // The stop of a failed connection proves nothing, even if its link has returned meanwhile.
@@ -106,6 +106,19 @@ impl Facts<'_> {
                     && (self.histories_on(id).next().is_none() || self.has_active_history(id)),
             })
             .collect()
+    }
+
+    /// Returns `true` if the status section shows all that may run in this boot of a remote node.
+    /// The copy with which a new DC begins may be outdated or empty.
+    fn has_complete_history(&self, member: &Member) -> bool {
+        let node = member.id;
+        let has_reported = self.remotes.get(node).is_some_and(|one| one.contents().has_joined());
+        let record = self.records.proposed(node).or_else(|| self.records.get(node));
+        let is_unused_boot = record.is_some_and(|one| one.boot != member.boot)
+            && !self.config.options().ignores_quorum();
+        (has_reported || is_unused_boot || self.is_empty(node))
+            && !self.awaits_probes(node)
+            && !self.has_cleared_resources(node)
     }
 
     /// Returns the member that holds the connection to a remote node.

@@ -422,3 +422,25 @@ fn a_missing_node_delays_a_resource_that_was_unmanaged() {
         assert_eq!(move_app(&mut cluster), "", "{setting:?}");
     }
 }
+
+#[test]
+fn closing_the_connection_to_a_node_that_has_not_reported_releases_no_start() {
+    let (stopped, vm) = (meta_attributes("off", &[("target-role", "Stopped")]), "</primitive>");
+    let guest = GUEST.replace(vm, &format!("{stopped}{vm}"));
+    let far = FAR.replace("/>", &format!(">{stopped}{vm}"));
+    for (enabled, disabled, id, name) in [(GUEST, guest, "vm", "inner"), (FAR, far, "far", "far")] {
+        let mut cluster = Cluster::new(&[enabled, WEB], &[(id, "ser2"), ("web", name)]);
+        cluster.remotes_join = false;
+        cluster.slow.push("stop vm");
+        cluster.world.histories.remove(&cluster.id(name));
+        cluster.forget_status();
+        cluster.configure(&[&disabled, WEB], &[(id, "ser2")]);
+        cluster.replace_dc();
+        cluster.run(1_000);
+        if cluster.world.controller.router(cluster.id(name)).is_some() {
+            cluster.close_link(name);
+        }
+        cluster.run(2_000);
+        assert_eq!(cluster.sent_like("start web"), [""; 0], "{name}: {:?}", cluster.sent);
+    }
+}
