@@ -134,11 +134,14 @@ impl<'a> Cluster<'a> {
     /// Returns `true` if a member was fenced by a device that leaves it running, such as a storage
     /// fence.
     pub(super) fn is_cut_off(&self, node: NodeId) -> bool {
-        self.records.get(node).is_some_and(|record| {
+        let is_recorded = self.records.get(node).is_some_and(|record| {
             record.state == RecordState::Fenced
                 && record.stays
                 && self.nodes.view().has_boot(node, record.boot)
-        })
+        });
+        is_recorded
+            || (self.duty() == Duty::Coordinator
+                && self.members.get(node).is_some_and(MemberState::is_written_off))
     }
 
     /// Returns `true` if a resource in this partition must stop because its ticket is not granted.
@@ -285,6 +288,7 @@ impl<'a> Cluster<'a> {
             let is_awaited = !member.has_reported() && member.fault().is_none();
             (self.config.options().fencing || is_awaited)
                 && !member.has_joined()
+                && !(member.is_written_off() && self.is_cut_off(*node))
                 && (self.doubts.unproven().contains(node)
                     || record.is_some_and(|r| r.may_run() && r.boot == member.boot()))
         };

@@ -337,6 +337,9 @@ impl Controller {
             let what = JournalEvent::Fenced { node: name.clone(), proof: record.proof.clone() };
             Self::journal(now, what, out);
         }
+        if let Some(member) = self.members.get_mut(node).filter(|_| record.stays) {
+            member.note_fenced(record.boot);
+        }
         let is_here = self.nodes.view().members.contains_key(&node);
         if !is_here && !self.config.options().unfencing {
             // A device that only cuts off storage leaves the guests running.
@@ -407,6 +410,9 @@ impl Controller {
 
     /// Handles a successful unfencing.
     pub(super) fn unfenced(&mut self, now: Now, node: NodeId, boot: BootId, out: &mut Vec<Effect>) {
+        if let Some(member) = self.members.get_mut(node) {
+            member.note_unfenced();
+        }
         let Some(under_way) = self.fencings.get_mut(node, boot, false) else { return };
         let attributes = std::mem::take(&mut under_way.attributes);
         if boot != self.boot_to_fence(node) {

@@ -168,7 +168,9 @@ impl Controller {
     fn must_cut_off_again(&self, node: NodeId) -> bool {
         self.doubts.unproven().contains(&node)
             && self.members.get(node).is_some_and(|member| {
-                member.is_silent() && self.cluster().treatment(node, member) == Treatment::Fence
+                member.is_silent()
+                    && !member.is_written_off()
+                    && self.cluster().treatment(node, member) == Treatment::Fence
             })
     }
 

@@ -55,6 +55,9 @@ pub(in crate::core) struct MemberState {
     dismissed: bool,
     /// `true` if the member's shutdown is complete, but cannot be recorded as clean.
     leaves_as_lost: bool,
+    /// `true` if the member was fenced instead of joining. The log need not show that: a coordinator
+    /// cannot write to it, and a repeated fencing leaves the record as it is.
+    is_written_off: bool,
 }
 
 impl MemberState {
@@ -131,6 +134,20 @@ impl MemberState {
         self.leaves_as_lost = leaves_as_lost;
     }
 
+    /// Returns `true` if the member was fenced instead of joining.
+    pub(in crate::core) fn is_written_off(&self) -> bool {
+        self.is_written_off
+    }
+
+    /// Records that `boot` was fenced while it was a member. That ends the wait for its history.
+    pub(in crate::core) fn note_fenced(&mut self, boot: BootId) {
+        self.is_written_off |= boot == self.boot && !self.joined;
+    }
+
+    pub(in crate::core) fn note_unfenced(&mut self) {
+        self.is_written_off = false;
+    }
+
     /// Records that a join request was sent to the member.
     pub(in crate::core) fn note_join_sent(&mut self, now: Monotonic) {
         self.asked = Some(now);
@@ -174,6 +191,7 @@ impl MemberState {
         }
         (self.joined, self.silent, self.asked) = (true, false, None);
         self.fault = None;
+        self.is_written_off = false;
         first
     }
 
@@ -229,6 +247,7 @@ impl Members {
             held_until: None,
             dismissed: false,
             leaves_as_lost: false,
+            is_written_off: false,
         };
         self.asked.insert(member.id, state);
         since

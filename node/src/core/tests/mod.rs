@@ -2,6 +2,7 @@
 
 mod arbitrator;
 mod cluster;
+mod doubted_members;
 mod fencing;
 mod full_disk;
 mod given_up;

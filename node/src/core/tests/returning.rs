@@ -20,7 +20,7 @@ fn without(all: &[NodeId], lost: NodeId) -> Vec<NodeId> {
 
 /// Returns the fence actions that targeted `node`. This excludes the unfencing of other nodes
 /// before their first resource starts.
-fn actions_on(cluster: &Cluster, node: NodeId) -> Vec<&str> {
+pub(super) fn actions_on(cluster: &Cluster, node: NodeId) -> Vec<&str> {
     let suffix = format!(" n{node}");
     cluster.fenced.iter().filter_map(|action| action.strip_suffix(&suffix)).collect()
 }
@@ -139,7 +139,7 @@ fn a_node_that_could_not_store_the_new_log_keeps_the_resources_that_it_got_since
 }
 
 /// Returns a cluster with storage fencing, and the node that runs resource `a`.
-fn with_shared_disks(count: u32) -> (Cluster, NodeId) {
+pub(super) fn with_shared_disks(count: u32) -> (Cluster, NodeId) {
     let mut cluster = Cluster::with(count, FENCED, &["a"]);
     cluster.cuts_storage = true;
     let meta = "<meta_attributes id='m'><nvpair id='m-p' name='provides' value='unfencing'/></meta_attributes>";
