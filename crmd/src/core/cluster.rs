@@ -141,7 +141,7 @@ impl<'a> Cluster<'a> {
         });
         is_recorded
             || (self.duty() == Duty::Coordinator
-                && self.members.get(node).is_some_and(MemberState::is_written_off))
+                && self.members.get(node).is_some_and(MemberState::was_fenced))
     }
 
     /// Returns `true` if a resource in this partition must stop because its ticket is not granted.
@@ -235,10 +235,23 @@ impl<'a> Cluster<'a> {
         self.history_of(node).is_some_and(|history| may_be_active(&history))
     }
 
+    /// Returns `true` if the node of a record may run resources in `boot`.
+    ///
+    /// A remote host starts resources for whoever connects to it. Without an inventory, that may
+    /// have been Pacemaker or a partition with another log, in a boot that the record does not name.
+    pub(super) fn may_run_in(&self, record: &NodeRecord, boot: BootId) -> bool {
+        let is_remote_host = record.name.is_some() && record.container.is_none();
+        let may_have_served =
+            is_remote_host && record.inventory.is_none() && self.config.options().fencing;
+        record.may_run() && (record.boot == boot || may_have_served)
+    }
+
     /// See `Controller::has_started_nothing`.
     pub(super) fn has_started_nothing(&self, node: NodeId) -> bool {
         let Some(record) = self.records.get(node) else { return false };
-        let has_rebooted = !self.nodes.view().has_boot(node, record.boot);
+        let member = self.nodes.view().members.get(&node);
+        let has_rebooted =
+            member.is_none_or(|one| one.boot != record.boot && !self.may_run_in(record, one.boot));
         let has_stopped_all = record.state == RecordState::Clean && record.left_running.is_empty();
         // The node runs nothing if it has rebooted, or if it stopped everything. The latter is not
         // trusted with `no-quorum-policy=ignore`, where resources start without an entry in the
@@ -258,9 +271,7 @@ impl<'a> Cluster<'a> {
             return Treatment::Ignore;
         }
         // If quorum is ignored, nothing starts before a member that may have served has reported.
-        let blocks_starts = self.ignores_missing_quorum()
-            && self.doubts.unproven().contains(&node)
-            && !member.has_joined();
+        let blocks_starts = self.ignores_missing_quorum() && self.is_unknown(node, member);
         if !(self.duty() == Duty::Dc || blocks_starts) || !self.config.options().fencing {
             return Treatment::Wait;
         }
@@ -283,16 +294,23 @@ impl<'a> Cluster<'a> {
 
     /// See `Controller::unknown_members`.
     pub(super) fn unknown_members(self) -> impl Iterator<Item = NodeId> + use<'a> {
-        let is_unknown = move |(node, member): &(NodeId, &MemberState)| {
-            let record = self.records.get(*node);
-            let is_awaited = !member.has_reported() && member.fault().is_none();
-            (self.config.options().fencing || is_awaited)
-                && !member.has_joined()
-                && !(member.is_written_off() && self.is_cut_off(*node))
-                && (self.doubts.unproven().contains(node)
-                    || record.is_some_and(|r| r.may_run() && r.boot == member.boot()))
-        };
-        self.members.all().filter(is_unknown).map(|(node, _)| node)
+        let all = self.members.all();
+        all.filter(move |(node, member)| self.is_unknown(*node, member)).map(|(node, _)| node)
+    }
+
+    fn is_unknown(&self, node: NodeId, member: &MemberState) -> bool {
+        let is_awaited = !member.has_reported() && member.fault().is_none();
+        (self.config.options().fencing || is_awaited)
+            && !member.has_joined()
+            && !self.is_written_off(node)
+            && (self.doubts.unproven().contains(&node)
+                || self.records.get(node).is_some_and(|one| self.may_run_in(one, member.boot())))
+    }
+
+    /// Returns `true` if this controller has seen a member's fencing, and it is still cut off. That
+    /// settles any doubt about the member.
+    pub(super) fn is_written_off(&self, node: NodeId) -> bool {
+        self.members.get(node).is_some_and(MemberState::was_fenced) && self.is_cut_off(node)
     }
 
     /// Returns a node's `<lrm>` element from the status section.

@@ -368,6 +368,12 @@ impl Controller {
         out: &mut Vec<Effect>,
     ) {
         let former = self.doubts.replace_unproven(nodes);
+        if self.duty() == Duty::Dc {
+            // Only a later fencing settles a doubt.
+            for node in self.doubts.unproven() - &former {
+                self.members.get_mut(node).map(MemberState::forget_fencing);
+            }
+        }
         for node in &former - self.doubts.unproven() {
             if self.fencings.is_awaited(node)
                 && self.facts().is_empty(node)
@@ -410,10 +416,13 @@ impl Controller {
 
     /// Handles a successful unfencing.
     pub(super) fn unfenced(&mut self, now: Now, node: NodeId, boot: BootId, out: &mut Vec<Effect>) {
-        if let Some(member) = self.members.get_mut(node) {
-            member.note_unfenced();
-        }
-        let Some(under_way) = self.fencings.get_mut(node, boot, false) else { return };
+        let was_cut_off = self.members.get_mut(node).is_some_and(MemberState::forget_fencing);
+        let Some(under_way) = self.fencings.get_mut(node, boot, false) else {
+            if was_cut_off {
+                self.want_plan(now, Urgency::Now, format!("{} is unfenced", self.name(node)));
+            }
+            return;
+        };
         let attributes = std::mem::take(&mut under_way.attributes);
         if boot != self.boot_to_fence(node) {
             return self.plan_for_later_boot(now, node, false);

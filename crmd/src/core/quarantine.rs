@@ -62,8 +62,10 @@ impl Controller {
     /// also active elsewhere, and unfencing would give them access to the storage.
     pub fn must_stay_cut_off(&self, node: NodeId) -> bool {
         let is_cut_off = self.config.options().unfencing && self.cluster().is_cut_off(node);
-        let may_write =
-            || self.cluster().may_run_anything(node) || self.lock_holders.contains(node);
+        let is_unknown = self.members.get(node).is_some_and(|member| !member.has_joined());
+        let may_write = || {
+            is_unknown || self.cluster().may_run_anything(node) || self.lock_holders.contains(node)
+        };
         let may_be_cut_off = is_cut_off || self.is_suspect(node);
         self.cluster().is_quarantined(node) || (may_be_cut_off && may_write())
     }

@@ -169,7 +169,7 @@ impl Controller {
         self.doubts.unproven().contains(&node)
             && self.members.get(node).is_some_and(|member| {
                 member.is_silent()
-                    && !member.is_written_off()
+                    && !self.cluster().is_written_off(node)
                     && self.cluster().treatment(node, member) == Treatment::Fence
             })
     }

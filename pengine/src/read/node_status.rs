@@ -13,6 +13,7 @@ use crate::basics::task;
 use crate::basics::values;
 use crate::read::unpacked::Unpacked;
 use crate::state::cluster::{Cluster, QuorumPolicy};
+use crate::state::node::RouterNeed;
 
 /// The node attribute with which the controller marks a remote node that may run resources and has
 /// had no connection for too long. It is fenced without further attempts to connect.
@@ -69,6 +70,11 @@ pub(crate) fn unpack(unpacked: &mut Unpacked) {
         }
         if !cluster[node].unpacked {
             update_remote_online(cluster, node);
+        }
+        // A node in maintenance needs no new connection. A restarted controller asks for one anyway,
+        // because it learns of the maintenance from its first plan.
+        if cluster[node].maintenance && !cluster[node].online && !cluster[node].unseen {
+            cluster[node].needs_router = RouterNeed::None;
         }
     }
 }

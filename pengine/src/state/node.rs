@@ -73,15 +73,11 @@ pub(crate) enum RouterNeed {
 
 impl Node {
     /// Returns `true` for a remote node that must connect or be fenced, and has not failed.
-    ///
-    /// A node in maintenance needs no new connection. A restarted controller asks for one anyway,
-    /// because it learns of the maintenance from its first plan.
     pub(crate) fn can_be_spared(&self) -> bool {
-        let is_left_alone = self.maintenance && !self.online;
         match self.needs_router {
             RouterNeed::None => false,
             RouterNeed::IfActive => self.unseen,
-            RouterNeed::Always => self.unseen || !(self.unclean || is_left_alone),
+            RouterNeed::Always => self.unseen || !self.unclean,
         }
     }
 }

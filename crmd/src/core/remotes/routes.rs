@@ -114,7 +114,7 @@ impl Facts<'_> {
         let node = member.id;
         let has_reported = self.remotes.get(node).is_some_and(|one| one.contents().has_joined());
         let record = self.records.proposed(node).or_else(|| self.records.get(node));
-        let is_unused_boot = record.is_some_and(|one| one.boot != member.boot)
+        let is_unused_boot = record.is_some_and(|one| !self.may_run_in(one, member.boot))
             && !self.config.options().ignores_quorum();
         (has_reported || is_unused_boot || self.is_empty(node))
             && !self.awaits_probes(node)

@@ -55,9 +55,9 @@ pub(in crate::core) struct MemberState {
     dismissed: bool,
     /// `true` if the member's shutdown is complete, but cannot be recorded as clean.
     leaves_as_lost: bool,
-    /// `true` if the member was fenced instead of joining. The log need not show that: a coordinator
-    /// cannot write to it, and a repeated fencing leaves the record as it is.
-    is_written_off: bool,
+    /// `true` if this boot was fenced while it was a member. The log need not show that: a
+    /// coordinator cannot write to it, and a repeated fencing leaves the record as it is.
+    was_fenced: bool,
 }
 
 impl MemberState {
@@ -134,18 +134,18 @@ impl MemberState {
         self.leaves_as_lost = leaves_as_lost;
     }
 
-    /// Returns `true` if the member was fenced instead of joining.
-    pub(in crate::core) fn is_written_off(&self) -> bool {
-        self.is_written_off
+    /// Returns `true` if this boot was fenced while it was a member, and not unfenced since.
+    pub(in crate::core) fn was_fenced(&self) -> bool {
+        self.was_fenced
     }
 
-    /// Records that `boot` was fenced while it was a member. That ends the wait for its history.
     pub(in crate::core) fn note_fenced(&mut self, boot: BootId) {
-        self.is_written_off |= boot == self.boot && !self.joined;
+        self.was_fenced |= boot == self.boot;
     }
 
-    pub(in crate::core) fn note_unfenced(&mut self) {
-        self.is_written_off = false;
+    /// Forgets a fencing that may be undone. Returns `true` if there was one.
+    pub(in crate::core) fn forget_fencing(&mut self) -> bool {
+        std::mem::take(&mut self.was_fenced)
     }
 
     /// Records that a join request was sent to the member.
@@ -191,7 +191,6 @@ impl MemberState {
         }
         (self.joined, self.silent, self.asked) = (true, false, None);
         self.fault = None;
-        self.is_written_off = false;
         first
     }
 
@@ -247,7 +246,7 @@ impl Members {
             held_until: None,
             dismissed: false,
             leaves_as_lost: false,
-            is_written_off: false,
+            was_fenced: before.is_some_and(|state| state.was_fenced),
         };
         self.asked.insert(member.id, state);
         since

@@ -359,6 +359,26 @@ fn a_rebooted_node_that_does_not_join_does_not_keep_the_last_routers() {
 }
 
 #[test]
+fn a_node_without_an_inventory_in_an_unrecorded_boot_must_report_or_be_fenced() {
+    let mut cluster = Cluster::new(&[FAR, WEB], &[("far", "ser2"), ("web", "far")]);
+    let node = cluster.id("far");
+    cluster.remotes_join = false;
+    cluster.world.histories.remove(&node);
+    let record = cluster.world.records.get_mut(&node).unwrap();
+    (record.boot, record.inventory) = (BootId(0), None);
+    cluster.forget_status();
+    cluster.replace_dc();
+    cluster.world.handle(Event::NodeRecords(cluster.world.records.clone()));
+    cluster.configure(&[FAR, WEB], &[("far", "ser2"), ("web", "ser1")]);
+    cluster.run(10_000);
+    assert_eq!(cluster.sent_like("start web"), [""; 0]);
+
+    cluster.world.handle(Event::Unresponsive { node, fault: Fault::Executor });
+    cluster.run(1_000);
+    assert!(cluster.wants_fencing("far"));
+}
+
+#[test]
 fn a_dismissed_node_connects_only_once_its_permission_is_returned() {
     let mut cluster = Cluster::new(&[FAR, WEB], &[("far", "ser2"), ("web", "far")]);
     cluster.slow.push("stop web");

@@ -1,10 +1,9 @@
 //! Tests of members that may have served apart, do not report, and outlive their fencing.
 
-use model::NodeId;
+use model::{ExitCode, NodeId};
 
-use super::returning::{actions_on, with_shared_disks};
+use super::returning::{actions_on, unfence_by_hand, with_shared_disks};
 use super::way_back::{DEADTIME_MS, ONE, TWO};
-use crate::core::message::{Action, FenceParams};
 
 const ALL: [NodeId; 3] = [ONE, TWO, NodeId(3)];
 
@@ -37,10 +36,11 @@ fn starts_go_on_after_a_repeated_fencing_with_the_same_proof() {
     assert_eq!(actions_on(&cluster, home), ["reboot", "reboot"]);
     assert_eq!(cluster.core(dc).store().records()[&home].proof, first.proof);
     assert_eq!(cluster.active_nodes("b").len(), 1);
+    assert_eq!(unfence_by_hand(&mut cluster, home), Some(ExitCode::Error));
 }
 
 #[test]
-fn a_coordinator_that_ignores_quorum_starts_resources_once_a_silent_member_is_cut_off() {
+fn a_coordinator_that_ignores_quorum_cuts_off_a_silent_member_and_starts_its_resources() {
     let (mut cluster, home) = with_shared_disks(5);
     let ignore = "<cluster_property_set id='i-set'>\
         <nvpair id='i-policy' name='no-quorum-policy' value='ignore'/></cluster_property_set>";
@@ -54,12 +54,14 @@ fn a_coordinator_that_ignores_quorum_starts_resources_once_a_silent_member_is_cu
     cluster.run(DEADTIME_MS);
     assert_eq!(cluster.active_nodes("a"), [TWO]);
 
-    let (target, action) = ("n2".to_owned(), stonithd::core::Action::Off);
-    let params = FenceParams { target, action, delay_ms: None, timeout_ms: 0, tolerance_ms: 0 };
-    cluster.act(ONE, Action::Fence(params));
     cluster.run(PATIENCE_MS);
     assert_eq!(actions_on(&cluster, TWO), ["off"]);
     assert_eq!(cluster.active_nodes("a"), [ONE, TWO], "the copy on n2 has no storage");
+
+    cluster.host(ONE).executor.done.clear();
+    cluster.host(TWO).executor_ignores_commands = false;
+    cluster.run(DEADTIME_MS);
     let done = &cluster.host(ONE).executor.done;
-    assert_eq!(done.iter().filter(|one| *one == "start a").count(), 1, "{done:?}");
+    assert!(!done.iter().any(|one| one == "stop a"), "{done:?}");
+    assert_eq!(actions_on(&cluster, TWO), ["off"]);
 }

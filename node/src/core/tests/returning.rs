@@ -553,7 +553,7 @@ fn describe_as_scsi(cluster: &mut Cluster, node: NodeId) {
     cluster.input(node, Input::FenceAgentDescribed { agent: "fence_story".to_owned(), traits });
 }
 
-fn unfence_by_hand(cluster: &mut Cluster, node: NodeId) -> Option<ExitCode> {
+pub(super) fn unfence_by_hand(cluster: &mut Cluster, node: NodeId) -> Option<ExitCode> {
     unfence_at(cluster, cluster.dc(), node)
 }
 
