@@ -416,7 +416,8 @@ impl Controller {
 
     /// Handles a successful unfencing.
     pub(super) fn unfenced(&mut self, now: Now, node: NodeId, boot: BootId, out: &mut Vec<Effect>) {
-        let was_cut_off = self.members.get_mut(node).is_some_and(MemberState::forget_fencing);
+        let member = self.members.get_mut(node).filter(|member| member.boot() == boot);
+        let was_cut_off = member.is_some_and(MemberState::forget_fencing);
         let Some(under_way) = self.fencings.get_mut(node, boot, false) else {
             if was_cut_off {
                 self.want_plan(now, Urgency::Now, format!("{} is unfenced", self.name(node)));

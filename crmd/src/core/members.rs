@@ -256,6 +256,8 @@ impl Controller {
         }
         let was_never_active =
             self.end_held_boot(now, member, out) || self.was_never_active(member);
+        let was_cut_off = self.duty() == Duty::Coordinator
+            && self.members.get(node).is_some_and(MemberState::was_fenced);
         self.forget_member(node);
         let record = self.records.get(node);
         let orderly = record.is_some_and(|r| !r.may_run() && r.boot == member.boot);
@@ -270,10 +272,10 @@ impl Controller {
         let what =
             JournalEvent::Lost { node: member.name.clone(), orderly: has_left, reason: None };
         Self::journal(now, what, out);
-        if orderly || has_rebooted || !self.config.options().fencing {
+        if orderly || has_rebooted || was_cut_off || !self.config.options().fencing {
             self.fail_migrations_from(now, node, out);
         }
-        if orderly || has_rebooted {
+        if orderly || has_rebooted || was_cut_off {
             self.emit(StatusChange::ForgetHistory { node }, out);
         }
         if (orderly && is_record_current) || has_rebooted {

@@ -30,6 +30,7 @@ use super::in_flight::OperationKey;
 use super::interface::{Duty, Effect, Now};
 use super::remotes;
 use super::state::{MemberState, QuarantineStage as Stage, Urgency};
+use super::status;
 
 impl Controller {
     /// Returns `true` if the scheduler must see a quarantined member with its history. Otherwise it
@@ -62,12 +63,21 @@ impl Controller {
     /// also active elsewhere, and unfencing would give them access to the storage.
     pub fn must_stay_cut_off(&self, node: NodeId) -> bool {
         let is_cut_off = self.config.options().unfencing && self.cluster().is_cut_off(node);
-        let is_unknown = self.members.get(node).is_some_and(|member| !member.has_joined());
-        let may_write = || {
-            is_unknown || self.cluster().may_run_anything(node) || self.lock_holders.contains(node)
-        };
         let may_be_cut_off = is_cut_off || self.is_suspect(node);
-        self.cluster().is_quarantined(node) || (may_be_cut_off && may_write())
+        self.cluster().is_quarantined(node) || (may_be_cut_off && self.may_write(node))
+    }
+
+    /// Returns `true` unless a member has reported that it has no use for the storage. A node that
+    /// does not decide reads that from its copy of the status section.
+    pub fn may_write(&self, node: NodeId) -> bool {
+        let is_unknown = match self.members.get(node) {
+            Some(member) => !member.has_joined(),
+            None => {
+                self.nodes.cluster_view().members.contains_key(&node)
+                    && !self.section.state_of(node).is_some_and(status::has_joined)
+            }
+        };
+        is_unknown || self.cluster().may_run_anything(node) || self.lock_holders.contains(node)
     }
 
     /// Returns the record of a member that needs an unfencing although it may run resources.

@@ -289,6 +289,11 @@ fn set_presence(state: &mut Element, name: &NodeName, presence: Presence) {
     state.set("expected", expected);
 }
 
+/// Returns `true` if a `node_state` element shows a member whose history has arrived.
+pub(super) fn has_joined(state: &Element) -> bool {
+    state.get("join") == Some("member")
+}
+
 /// Returns `true` if the history in a `node_state` element was reported by this executor.
 pub(super) fn is_reported_by(state: &Element, boot: BootId, executor: ExecutorId) -> bool {
     state.get("boot-id") == Some(&boot.to_string())

@@ -584,6 +584,7 @@ impl NodeCore {
         }
         if duty == Duty::Coordinator && !self.view.quorate {
             self.record_unlogged_fencings(now, out);
+            self.publish_cut_off_members(now);
         }
         if duty == Duty::Dc {
             self.void_early_proofs(now);

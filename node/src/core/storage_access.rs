@@ -52,6 +52,17 @@ impl NodeCore {
         }
     }
 
+    /// Tells a new coordinator that starts resources which members are cut off without a record.
+    pub(super) fn publish_cut_off_members(&mut self, now: Now) {
+        let applies = self.starts_without_log() && self.policy.unfencing;
+        for member in self.view.members.values().filter(|_| applies).cloned().collect::<Vec<_>>() {
+            if let Some(proof) = self.fencer.proof(&self.target(member.name.as_str())) {
+                let (node, boot, proof) = (member.id, Some(member.boot), proof.to_owned());
+                self.notify_controller(now, crmd::core::Event::Fenced { node, boot, proof });
+            }
+        }
+    }
+
     /// Returns the reason why an operator must not unfence a node: a second copy of a resource could
     /// get the storage.
     pub(super) fn unfencing_refusal(&self, node: NodeId) -> Option<String> {
@@ -66,7 +77,10 @@ impl NodeCore {
         missing.retain(|one| !self.controller.is_arbitrator(*one));
         let unfenced = missing.iter().find(|one| self.fate(**one) == Fate::Unknown);
         let applies = is_here && self.policy.unfencing;
-        if self.controller.must_stay_cut_off(node) {
+        // The fencing by a coordinator has no record.
+        let is_unrecorded =
+            applies && self.fencer.is_off(&self.target(&name)) && self.controller.may_write(node);
+        if is_unrecorded || self.controller.must_stay_cut_off(node) {
             Some(was_cut_off)
         } else if !is_here && self.fencer.was_only_cut_off(node) {
             Some(format!(

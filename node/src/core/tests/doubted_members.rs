@@ -2,10 +2,12 @@
 
 use model::{ExitCode, NodeId};
 
-use super::returning::{actions_on, unfence_by_hand, with_shared_disks};
+use super::returning::{actions_on, unfence_at, with_shared_disks};
 use super::way_back::{DEADTIME_MS, ONE, TWO};
+use crate::core::testing::Cluster;
 
-const ALL: [NodeId; 3] = [ONE, TWO, NodeId(3)];
+const THREE: NodeId = NodeId(3);
+const ALL: [NodeId; 3] = [ONE, TWO, THREE];
 
 /// Longer than any wait for a member that does not report.
 const PATIENCE_MS: u64 = 240_000;
@@ -36,12 +38,15 @@ fn starts_go_on_after_a_repeated_fencing_with_the_same_proof() {
     assert_eq!(actions_on(&cluster, home), ["reboot", "reboot"]);
     assert_eq!(cluster.core(dc).store().records()[&home].proof, first.proof);
     assert_eq!(cluster.active_nodes("b").len(), 1);
-    assert_eq!(unfence_by_hand(&mut cluster, home), Some(ExitCode::Error));
+    for at in rest {
+        assert_eq!(unfence_at(&mut cluster, at, home), Some(ExitCode::Error), "asked on n{at}");
+    }
 }
 
-#[test]
-fn a_coordinator_that_ignores_quorum_cuts_off_a_silent_member_and_starts_its_resources() {
-    let (mut cluster, home) = with_shared_disks(5);
+/// Returns three of seven nodes that ignore quorum. They have cut off n2, which ran `a` and has not
+/// reported to their coordinator.
+fn cut_off_by_coordinator() -> Cluster {
+    let (mut cluster, home) = with_shared_disks(7);
     let ignore = "<cluster_property_set id='i-set'>\
         <nvpair id='i-policy' name='no-quorum-policy' value='ignore'/></cluster_property_set>";
     cluster
@@ -49,19 +54,49 @@ fn a_coordinator_that_ignores_quorum_cuts_off_a_silent_member_and_starts_its_res
     cluster.run(2_000);
     assert_eq!(home, TWO);
     cluster.host(TWO).executor_ignores_commands = true;
-    (3..=5).for_each(|node| cluster.power_off(NodeId(node)));
-    cluster.view(&[ONE, TWO], false);
+    (4..=7).for_each(|node| cluster.power_off(NodeId(node)));
+    cluster.view(&ALL, false);
     cluster.run(DEADTIME_MS);
     assert_eq!(cluster.active_nodes("a"), [TWO]);
 
     cluster.run(PATIENCE_MS);
     assert_eq!(actions_on(&cluster, TWO), ["off"]);
-    assert_eq!(cluster.active_nodes("a"), [ONE, TWO], "the copy on n2 has no storage");
+    assert_eq!(cluster.active_nodes("a").len(), 2, "the copy on n2 has no storage");
+    ALL.into_iter().for_each(|node| cluster.host(node).executor.done.clear());
+    cluster
+}
 
-    cluster.host(ONE).executor.done.clear();
+fn assert_undisturbed(cluster: &mut Cluster) {
+    cluster.run(2 * DEADTIME_MS);
+    for node in [ONE, THREE] {
+        let done = &cluster.host(node).executor.done;
+        assert!(!done.iter().any(|one| one == "stop a"), "n{node}: {done:?}");
+    }
+}
+
+#[test]
+fn a_member_that_a_coordinator_has_cut_off_stays_out_when_it_responds_again() {
+    let mut cluster = cut_off_by_coordinator();
+    for at in [ONE, THREE] {
+        assert_eq!(unfence_at(&mut cluster, at, TWO), Some(ExitCode::Error), "asked on n{at}");
+    }
+    cluster.host(TWO).executor_ignores_commands = false;
+    assert_undisturbed(&mut cluster);
+    assert_eq!(actions_on(&cluster, TWO), ["off"]);
+
+    cluster.power_off(TWO);
+    cluster.view(&[ONE, THREE], false);
+    assert_undisturbed(&mut cluster);
+}
+
+#[test]
+fn a_new_coordinator_knows_which_member_is_cut_off() {
+    let mut cluster = cut_off_by_coordinator();
     cluster.host(TWO).executor_ignores_commands = false;
     cluster.run(DEADTIME_MS);
-    let done = &cluster.host(ONE).executor.done;
-    assert!(!done.iter().any(|one| one == "stop a"), "{done:?}");
-    assert_eq!(actions_on(&cluster, TWO), ["off"]);
+    cluster.power_off(ONE);
+    cluster.view(&[TWO, THREE], false);
+    cluster.run(2 * DEADTIME_MS);
+    assert!(cluster.active_nodes("a").contains(&THREE), "{:?}", cluster.waiting(THREE));
+    assert_eq!(cluster.host(TWO).executor.done.iter().find(|one| *one == "start a"), None);
 }

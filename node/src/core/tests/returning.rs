@@ -553,11 +553,11 @@ fn describe_as_scsi(cluster: &mut Cluster, node: NodeId) {
     cluster.input(node, Input::FenceAgentDescribed { agent: "fence_story".to_owned(), traits });
 }
 
-pub(super) fn unfence_by_hand(cluster: &mut Cluster, node: NodeId) -> Option<ExitCode> {
+fn unfence_by_hand(cluster: &mut Cluster, node: NodeId) -> Option<ExitCode> {
     unfence_at(cluster, cluster.dc(), node)
 }
 
-fn unfence_at(cluster: &mut Cluster, at: NodeId, node: NodeId) -> Option<ExitCode> {
+pub(super) fn unfence_at(cluster: &mut Cluster, at: NodeId, node: NodeId) -> Option<ExitCode> {
     let (target, action) = (format!("n{node}"), stonithd::core::Action::On);
     let params = FenceParams { target, action, timeout_ms: 0, delay_ms: None, tolerance_ms: 0 };
     let request = cluster.act(at, Action::Fence(params));
