@@ -94,6 +94,9 @@ pub(crate) struct Client {
     /// The distinct requests queued so far that undo an earlier change, such as ending a standby.
     /// They are all repeated when the simulator stops injecting faults.
     reversals: VecDeque<AdminRequest>,
+    /// The open requests that were sent before an equal one was queued. They may have taken effect
+    /// before the change that the queued one undoes.
+    outdated: BTreeSet<ToolId>,
     retry_at: u64,
 }
 
@@ -108,6 +111,8 @@ impl Client {
         if !self.reversals.contains(&admin_request) {
             self.reversals.push_back(admin_request.clone());
         }
+        let equal = self.open.iter().filter(|(_, (_, request))| *request == admin_request);
+        self.outdated.extend(equal.map(|(id, _)| *id));
         self.todo.push_back(admin_request);
     }
 
@@ -349,7 +354,7 @@ impl World {
             }
             _ => {}
         }
-        if self.client.todo.front() == Some(&admin_request) {
+        if !self.client.outdated.remove(&id) && self.client.todo.front() == Some(&admin_request) {
             self.client.todo.pop_front();
             self.client.retry_at = self.now;
         }
