@@ -239,7 +239,11 @@ impl Attributes {
         let key = (change.node, change.name.clone());
         self.revision += u64::from(change.node == self.me);
         let slot = match self.slots.get_mut(&key) {
-            Some(slot) if slot.latest.stamp >= change.stamp => return,
+            Some(slot) if slot.latest.stamp == change.stamp => {
+                slot.latest.boot = slot.latest.boot.or(change.boot);
+                return;
+            }
+            Some(slot) if slot.latest.stamp > change.stamp => return,
             Some(slot) => {
                 slot.latest = change;
                 slot
@@ -319,8 +323,15 @@ impl Attributes {
     }
 
     /// Deletes a node's attributes from other boots. Attributes without a boot ID are assigned to
-    /// the current boot.
+    /// the current boot. The other members are told, because one that already knew this boot would
+    /// assign them to the next one.
     fn clear_other_boots(&mut self, node: NodeId, boot: BootId, out: &mut Vec<Effect>) {
+        let unassigned = self.all().filter(|one| one.node == node && one.boot.is_none());
+        let assigned: Vec<_> =
+            unassigned.map(|one| AttributeChange { boot: Some(boot), ..one.clone() }).collect();
+        if !assigned.is_empty() {
+            out.push(Effect::Broadcast(assigned));
+        }
         self.slots.retain(|(owner, _), slot| {
             if *owner != node {
                 return true;

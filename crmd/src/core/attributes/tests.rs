@@ -231,3 +231,19 @@ fn the_members_exchange_the_writes_of_an_absent_daemon_when_its_successor_joins(
     let effects = step(&mut first, 1, Event::View(view(&[(1, 1, 1), (2, 2, 2), (3, 3, 1)])));
     assert!(effects.iter().any(|one| matches!(one, Effect::Send { to: NodeId(3), .. })));
 }
+
+#[test]
+fn a_write_without_a_boot_ends_with_the_same_boot_on_all_members() {
+    let boot = |id| Event::RemoteBoot { node: NodeId(9), boot: BootId(id) };
+    let (mut writer, mut other) = (Attributes::new(NodeId(1), 0), Attributes::new(NodeId(2), 0));
+    step(&mut other, 0, boot(1));
+    for event in [Event::Set(set(9, "mark", Some("1"))), boot(1)] {
+        let sent = broadcast(&step(&mut writer, 0, event));
+        step(&mut other, 0, Event::Received(sent));
+    }
+    for member in [&mut writer, &mut other] {
+        assert_eq!(member.get(NodeId(9), "mark"), Some("1"));
+        step(member, 0, boot(2));
+        assert_eq!(member.get(NodeId(9), "mark"), None);
+    }
+}
