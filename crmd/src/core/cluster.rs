@@ -270,9 +270,8 @@ impl<'a> Cluster<'a> {
         if self.is_arbitrator(node) {
             return Treatment::Ignore;
         }
-        // If quorum is ignored, nothing starts before a member that may have served has reported.
-        let blocks_starts = self.ignores_missing_quorum() && self.is_unknown(node, member);
-        if !(self.duty() == Duty::Dc || blocks_starts) || !self.config.options().fencing {
+        let starts_resources = self.duty() == Duty::Dc || self.ignores_missing_quorum();
+        if !starts_resources || !self.config.options().fencing {
             return Treatment::Wait;
         }
         let was_fenced = self.records.get(node).is_some_and(|r| r.state == RecordState::Fenced);

@@ -76,6 +76,7 @@ impl NodeCore {
         let mut missing = self.absent_nodes();
         missing.retain(|one| !self.controller.is_arbitrator(*one));
         let unfenced = missing.iter().find(|one| self.fate(**one) == Fate::Unknown);
+        let silent = self.peers.pings.silent_peers().find(|one| *one != node);
         let applies = is_here && self.policy.unfencing;
         // The fencing by a coordinator has no record.
         let is_unrecorded =
@@ -86,6 +87,11 @@ impl NodeCore {
             Some(format!(
                 "{was_cut_off}. If it cannot join without that, switch it off, run 'pcs stonith confirm \
                  {name}' and repeat this command"
+            ))
+        } else if let Some(other) = silent.filter(|_| applies).map(|one| self.name_of(one)) {
+            Some(format!(
+                "{other} does not respond, and may have cut {name} off; run this command on a node \
+                 that reaches the others, or repair the connection"
             ))
         } else if let Some(other) = unfenced.filter(|_| applies).map(|one| self.name_of(*one)) {
             Some(format!(

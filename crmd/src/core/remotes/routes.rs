@@ -250,6 +250,14 @@ impl Facts<'_> {
                     node,
                     mark: RemoteMark::Maintenance(*is_on),
                 }));
+                // The input of this plan did not yet ask for a connection to the node.
+                if !is_on
+                    && self.has_mark(node, RemoteMark::Maintenance(true))
+                    && self.hides_resources(node)
+                {
+                    let reason = format!("{name} is no longer in maintenance");
+                    out.push(Request::Replan(Urgency::Soon, reason));
+                }
             }
         }
     }

@@ -176,6 +176,12 @@ fn a_restarted_cluster_does_not_connect_to_a_disabled_node_in_maintenance() {
     cluster.run(60_000);
     assert_eq!(cluster.next_calls(), "");
     assert!(!cluster.wants_fencing("far"));
+
+    cluster.maintenance.clear();
+    cluster.configure(&[&disabled, WEB], &[("web", "far")]);
+    cluster.run(60_000);
+    assert_eq!(cluster.sent_like("stop web"), ["stop web on far"]);
+    assert!(!cluster.wants_fencing("far"));
 }
 
 #[test]

@@ -668,10 +668,14 @@ fn the_end_of_maintenance_starts_nothing_beside_a_missing_remote_node() {
         .emit(crate::core::status::StatusChange::Remote { node, mark }, &mut Vec::new());
     cluster.sent.clear();
     cluster.properties.clear();
+    cluster.slow.push("start far");
     cluster.configure(&[&disabled, WEB], &[("web", "ser2")]);
     cluster.run(1_000);
+    assert_eq!(cluster.sent_like("start far").len(), 1);
     assert_eq!(cluster.sent_like("start web"), [""; 0]);
     cluster.run(2 * DEADTIME_MS);
+    cluster.fail("start far");
+    cluster.run(1_000);
     assert!(cluster.wants_fencing("far"));
 }
 

@@ -4,7 +4,7 @@ use model::{ExitCode, NodeId};
 
 use super::returning::{actions_on, unfence_at, with_shared_disks};
 use super::way_back::{DEADTIME_MS, ONE, TWO};
-use crate::core::testing::Cluster;
+use crate::core::testing::{Cluster, FENCED};
 
 const THREE: NodeId = NodeId(3);
 const ALL: [NodeId; 3] = [ONE, TWO, THREE];
@@ -38,7 +38,7 @@ fn starts_go_on_after_a_repeated_fencing_with_the_same_proof() {
     assert_eq!(actions_on(&cluster, home), ["reboot", "reboot"]);
     assert_eq!(cluster.core(dc).store().records()[&home].proof, first.proof);
     assert_eq!(cluster.active_nodes("b").len(), 1);
-    for at in rest {
+    for at in ALL {
         assert_eq!(unfence_at(&mut cluster, at, home), Some(ExitCode::Error), "asked on n{at}");
     }
 }
@@ -99,4 +99,16 @@ fn a_new_coordinator_knows_which_member_is_cut_off() {
     cluster.run(2 * DEADTIME_MS);
     assert!(cluster.active_nodes("a").contains(&THREE), "{:?}", cluster.waiting(THREE));
     assert_eq!(cluster.host(TWO).executor.done.iter().find(|one| *one == "start a"), None);
+}
+
+#[test]
+fn a_coordinator_that_ignores_quorum_fences_a_member_whose_executor_hangs_after_its_report() {
+    let ignore = [FENCED, &[("no-quorum-policy", "ignore")]].concat();
+    let mut cluster = Cluster::with(5, &ignore, &["a"]);
+    (3..=5).for_each(|node| cluster.power_off(NodeId(node)));
+    cluster.view(&[ONE, TWO], false);
+    cluster.run(DEADTIME_MS);
+    cluster.host(TWO).executor_hangs = true;
+    cluster.run(2 * DEADTIME_MS);
+    assert_eq!(actions_on(&cluster, TWO), ["reboot"]);
 }
