@@ -75,25 +75,34 @@ impl NodeCore {
         );
         let mut missing = self.absent_nodes();
         missing.retain(|one| !self.controller.is_arbitrator(*one));
-        let unfenced = missing.iter().find(|one| self.fate(**one) == Fate::Unknown);
-        let silent = self.peers.pings.silent_peers().find(|one| *one != node);
         let applies = is_here && self.policy.unfencing;
-        // The fencing by a coordinator has no record.
-        let is_unrecorded =
-            applies && self.fencer.is_off(&self.target(&name)) && self.controller.may_write(node);
-        if is_unrecorded || self.controller.must_stay_cut_off(node) {
+        // Any other node may have cut this one off, so each must be off or have told what it knows.
+        let is_witness = |other: NodeId| self.policy.unfencing && (is_here || other != node);
+        let unfenced =
+            missing.iter().find(|one| is_witness(**one) && self.fate(**one) == Fate::Unknown);
+        let pings = &self.peers.pings;
+        let unheard = self.others().into_iter().filter(|one| !pings.has_responded(*one));
+        let silent =
+            pings.silent_peers().chain(unheard).find(|one| is_witness(*one) && *one != node);
+        // The log lacks the fencing by a coordinator, and this node's copy may be behind. A member
+        // that was fenced is never probed, so its history proves nothing.
+        let target = self.target(&name);
+        let is_cut_off = self.controller.is_cut_off(node)
+            || self.fencer.is_off(&target)
+            || (self.fencer.may_be_cut_off(&target) && self.controller.may_write(node));
+        if (applies && is_cut_off) || self.controller.must_stay_cut_off(node) {
             Some(was_cut_off)
         } else if !is_here && self.fencer.was_only_cut_off(node) {
             Some(format!(
                 "{was_cut_off}. If it cannot join without that, switch it off, run 'pcs stonith confirm \
                  {name}' and repeat this command"
             ))
-        } else if let Some(other) = silent.filter(|_| applies).map(|one| self.name_of(one)) {
+        } else if let Some(other) = silent.map(|one| self.name_of(one)) {
             Some(format!(
                 "{other} does not respond, and may have cut {name} off; run this command on a node \
                  that reaches the others, or repair the connection"
             ))
-        } else if let Some(other) = unfenced.filter(|_| applies).map(|one| self.name_of(*one)) {
+        } else if let Some(other) = unfenced.map(|one| self.name_of(*one)) {
             Some(format!(
                 "{other} is missing, and may have cut {name} off and be serving; run 'pcs stonith fence \
                  {other}', or switch it off and run 'pcs stonith confirm {other}'"
