@@ -174,8 +174,8 @@ impl Controller {
         let member = self.members.get(node).filter(|_| Safeguard::UnfenceAfterStop.is_enabled())?;
         if member.is_joining() {
             Some(StartOutcome::NotYet)
-        } else if self.cluster().is_quarantined(node) {
-            // The node has returned from fencing without a reboot and may still run resources.
+        } else if self.cluster().is_quarantined(node) || self.awaits_unfencing_by_dc(node) {
+            // The node may still run resources, or only a DC can unfence it. Nothing starts there.
             // Report the unfencing as done without running it, so that the probes ordered after it
             // can run.
             Some(StartOutcome::Done)

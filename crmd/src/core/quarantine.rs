@@ -67,6 +67,24 @@ impl Controller {
         self.cluster().is_quarantined(node) || (may_be_cut_off && self.may_write(node))
     }
 
+    /// Returns `true` if a node was fenced while it was a member, and has stayed one.
+    pub fn is_cut_off(&self, node: NodeId) -> bool {
+        self.cluster().is_cut_off(node)
+    }
+
+    /// Returns `true` if a member must do without resources until a DC unfences it. A coordinator
+    /// would otherwise stop resources that it cannot start there.
+    pub(super) fn awaits_unfencing_by_dc(&self, node: NodeId) -> bool {
+        let members = &self.nodes.cluster_view().members;
+        self.cluster().ignores_missing_quorum()
+            && self.config.options().unfencing
+            && members.contains_key(&node)
+            && self.members.is_responsive(node)
+            && !self.is_unfenced(node)
+            && !self.cluster().may_run_anything(node)
+            && members.keys().any(|other| self.is_unfenced(*other))
+    }
+
     /// Returns `true` unless a member has reported that it has no use for the storage. A node that
     /// does not decide reads that from its copy of the status section.
     pub fn may_write(&self, node: NodeId) -> bool {

@@ -116,6 +116,12 @@ impl Controller {
             let mark = StatusChange::Attribute { node, set: None, name, value };
             status::apply(Arc::make_mut(&mut section), &mark);
         }
+        let members = self.nodes.view().members.keys().copied();
+        for node in members.filter(|node| self.awaits_unfencing_by_dc(*node)) {
+            let (name, value) = ("standby".to_owned(), Some("true".to_owned()));
+            let mark = StatusChange::Attribute { node, set: None, name, value };
+            status::apply(Arc::make_mut(&mut section), &mark);
+        }
         let is_out = |node: &NodeId| {
             (self.cluster().is_cut_off(*node) || self.cluster().is_quarantined(*node))
                 && !self.must_cut_off_again(*node)

@@ -81,12 +81,20 @@ fn a_member_that_a_coordinator_has_cut_off_stays_out_when_it_responds_again() {
         assert_eq!(unfence_at(&mut cluster, at, TWO), Some(ExitCode::Error), "asked on n{at}");
     }
     cluster.host(TWO).executor_ignores_commands = false;
+    cluster.restart_executor(TWO);
     assert_undisturbed(&mut cluster);
+    for at in ALL {
+        assert_eq!(unfence_at(&mut cluster, at, TWO), Some(ExitCode::Error), "asked on n{at}");
+    }
     assert_eq!(actions_on(&cluster, TWO), ["off"]);
 
     cluster.power_off(TWO);
     cluster.view(&[ONE, THREE], false);
     assert_undisturbed(&mut cluster);
+    cluster.start(TWO, false);
+    cluster.view(&ALL, false);
+    assert_undisturbed(&mut cluster);
+    assert_eq!(cluster.active_nodes("a").len(), 1);
 }
 
 #[test]
@@ -111,4 +119,20 @@ fn a_coordinator_that_ignores_quorum_fences_a_member_whose_executor_hangs_after_
     cluster.host(TWO).executor_hangs = true;
     cluster.run(2 * DEADTIME_MS);
     assert_eq!(actions_on(&cluster, TWO), ["reboot"]);
+}
+
+#[test]
+fn a_node_that_has_just_started_unfences_nobody() {
+    let (mut cluster, home) = with_shared_disks(3);
+    cluster.held.extend(ALL.into_iter().flat_map(|other| [(home, other), (other, home)]));
+    cluster.run(PATIENCE_MS);
+    assert_eq!(actions_on(&cluster, home), ["reboot"]);
+
+    cluster.start(home, false);
+    cluster.view(&[home], false);
+    for target in ALL {
+        assert_eq!(unfence_at(&mut cluster, home, target), Some(ExitCode::Error), "n{target}");
+    }
+    cluster.view(&ALL, true);
+    assert_eq!(unfence_at(&mut cluster, home, home), Some(ExitCode::Error));
 }
