@@ -56,24 +56,18 @@ impl Controller {
                 Treatment::Fence => (Presence::Member(member.since()), Some(TERMINATE)),
                 Treatment::Ignore => (Presence::Down, None),
             };
-            let section = Arc::make_mut(&mut section);
-            status::apply(section, &StatusChange::Node { node, name: self.name(node), presence });
-            let flag = flag.map(|name| (name, Some("true".to_owned())));
-            for (name, value) in flag.into_iter().chain([(SHUTDOWN, None)]) {
-                let (set, name) = (None, name.to_owned());
-                status::apply(section, &StatusChange::Attribute { node, set, name, value });
+            self.show_presence(&mut section, node, presence);
+            if let Some(flag) = flag {
+                mark(&mut section, node, flag);
             }
+            hide(&mut section, node, SHUTDOWN);
         }
         // A removed node can return to the configuration after its state was deleted.
         for &node in self.config.options().nodes.keys() {
             if self.records.get(node).is_some_and(|record| !record.may_run())
                 && self.section.state_of(node).is_none()
             {
-                let (name, presence) = (self.name(node), Presence::Down);
-                status::apply(
-                    Arc::make_mut(&mut section),
-                    &StatusChange::Node { node, name, presence },
-                );
+                self.show_presence(&mut section, node, Presence::Down);
             }
         }
         // A node can be lost before its request to leave or to be fenced is carried out.
@@ -82,21 +76,15 @@ impl Controller {
         {
             for request in [SHUTDOWN, TERMINATE] {
                 if self.attributes.get(node, request).is_some() {
-                    let (set, name, value) = (None, request.to_owned(), None);
-                    let hidden = StatusChange::Attribute { node, set, name, value };
-                    status::apply(Arc::make_mut(&mut section), &hidden);
+                    hide(&mut section, node, request);
                 }
             }
         }
         for node in self.facts().last_routers() {
-            let (set, name, value) = (None, SHUTDOWN.to_owned(), None);
-            let hidden = StatusChange::Attribute { node, set, name, value };
-            status::apply(Arc::make_mut(&mut section), &hidden);
+            hide(&mut section, node, SHUTDOWN);
         }
         for node in self.lock_holders.all().filter(|node| self.section.state_of(*node).is_some()) {
-            let (name, value) = (pengine::LOCKSPACES_ATTRIBUTE.to_owned(), Some("true".to_owned()));
-            let mark = StatusChange::Attribute { node, set: None, name, value };
-            status::apply(Arc::make_mut(&mut section), &mark);
+            mark(&mut section, node, pengine::LOCKSPACES_ATTRIBUTE);
         }
         for node in self
             .doubts
@@ -105,39 +93,27 @@ impl Controller {
             .copied()
             .filter(|node| !self.nodes.view().members.contains_key(node))
         {
-            let (name, presence) = (self.name(node), Presence::Lost);
-            status::apply(
-                Arc::make_mut(&mut section),
-                &StatusChange::Node { node, name, presence },
-            );
+            self.show_presence(&mut section, node, Presence::Lost);
         }
         for node in self.nodes_blocking_log() {
-            let (name, value) = (pengine::BLOCKS_LOG_ATTRIBUTE.to_owned(), Some("true".to_owned()));
-            let mark = StatusChange::Attribute { node, set: None, name, value };
-            status::apply(Arc::make_mut(&mut section), &mark);
+            mark(&mut section, node, pengine::BLOCKS_LOG_ATTRIBUTE);
         }
         let members = self.nodes.view().members.keys().copied();
         for node in members.filter(|node| self.awaits_unfencing_by_dc(*node)) {
-            let (name, value) = ("standby".to_owned(), Some("true".to_owned()));
-            let mark = StatusChange::Attribute { node, set: None, name, value };
-            status::apply(Arc::make_mut(&mut section), &mark);
+            mark(&mut section, node, "standby");
         }
         let is_out = |node: &NodeId| {
             (self.cluster().is_cut_off(*node) || self.cluster().is_quarantined(*node))
                 && !self.must_cut_off_again(*node)
         };
         for node in self.nodes.view().members.keys().copied().filter(is_out) {
-            let section = Arc::make_mut(&mut section);
             if self.is_quarantined_in_standby(node) {
-                for name in ["standby", pengine::QUARANTINE_ATTRIBUTE] {
-                    let (set, name, value) = (None, name.to_owned(), Some("true".to_owned()));
-                    status::apply(section, &StatusChange::Attribute { node, set, name, value });
-                }
-                continue;
+                mark(&mut section, node, "standby");
+                mark(&mut section, node, pengine::QUARANTINE_ATTRIBUTE);
+            } else {
+                status::apply(Arc::make_mut(&mut section), &StatusChange::ForgetHistory { node });
+                self.show_presence(&mut section, node, Presence::Down);
             }
-            let (name, presence) = (self.name(node), Presence::Down);
-            status::apply(section, &StatusChange::ForgetHistory { node });
-            status::apply(section, &StatusChange::Node { node, name, presence });
         }
         self.facts().show_connections(&mut section);
         for node in self.hidden_nodes() {
@@ -151,6 +127,11 @@ impl Controller {
         }
         self.facts().show_removed_nodes_last(&mut section);
         section
+    }
+
+    fn show_presence(&self, section: &mut Arc<Element>, node: NodeId, presence: Presence) {
+        let change = StatusChange::Node { node, name: self.name(node), presence };
+        status::apply(Arc::make_mut(section), &change);
     }
 
     /// Returns the absent nodes that a half must fence although the cluster has no resources.
@@ -217,4 +198,19 @@ impl Controller {
         let mut others = self.nodes.view().members.keys().filter(|member| **member != node);
         others.any(|member| is_active(self.status(), *member, resource))
     }
+}
+
+/// Sets a transient attribute of a node to `true`.
+fn mark(section: &mut Arc<Element>, node: NodeId, name: &str) {
+    set_attribute(section, node, name, Some("true".to_owned()));
+}
+
+/// Removes a transient attribute of a node.
+fn hide(section: &mut Arc<Element>, node: NodeId, name: &str) {
+    set_attribute(section, node, name, None);
+}
+
+fn set_attribute(section: &mut Arc<Element>, node: NodeId, name: &str, value: Option<String>) {
+    let change = StatusChange::Attribute { node, set: None, name: name.to_owned(), value };
+    status::apply(Arc::make_mut(section), &change);
 }
