@@ -99,8 +99,8 @@ impl NodeCore {
             ))
         } else if let Some(other) = silent.map(|one| self.name_of(one)) {
             Some(format!(
-                "{other} does not respond, and may have cut {name} off; run this command on a node \
-                 that reaches the others, or repair the connection"
+                "{other} does not respond, and may have cut {name} off; try again if a node has just \
+                 started, or else run this command on a node that reaches the others"
             ))
         } else if let Some(other) = unfenced.map(|one| self.name_of(*one)) {
             Some(format!(
