@@ -284,15 +284,11 @@ impl Controller {
         if starts && listens && self.not_joined().next().is_some() {
             return StartOutcome::NotYet;
         }
-        // While a doubted node may still join, the start that follows a stop would wait for it.
-        let awaits_doubted = self.doubts.listens(now.monotonic)
+        // While an absent node may still join, the start that follows a stop would wait for it.
+        let awaits_absent = self.doubts.listens(now.monotonic)
             && (self.config.options().ignores_quorum() || self.config.options().unfencing)
-            && self
-                .doubts
-                .unproven()
-                .iter()
-                .any(|node| !self.nodes.view().members.contains_key(node));
-        if awaits_doubted && key.changes_state() && !starts && !terms.is_urgent(action) {
+            && self.cluster().has_unsettled_node();
+        if awaits_absent && key.changes_state() && !starts && !terms.is_urgent(action) {
             return StartOutcome::NotYet;
         }
         if !key.is_cancellation && self.is_busy(key.node, &key.resource) {

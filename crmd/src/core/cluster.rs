@@ -152,25 +152,28 @@ impl<'a> Cluster<'a> {
         document.is_some_and(|document| needs_stop(document, self.tickets.states(), &histories))
     }
 
+    /// Returns `true` if an absent cluster node is lost or doubted, so that it must join or be fenced.
+    pub(super) fn has_unsettled_node(&self) -> bool {
+        let is_lost = |node: NodeId| {
+            self.section.state_of(node).is_some_and(|one| one.get("expected") == Some("member"))
+        };
+        self.nodes.nodelist().keys().copied().any(|node| {
+            !self.nodes.view().members.contains_key(&node)
+                && (is_lost(node)
+                    || self.doubts.unproven().contains(&node)
+                    || self.fencings.is_awaited(node))
+        })
+    }
+
     /// Returns `true` if this partition still has to fence an absent node that may be serving, because
     /// quorum is ignored or a storage device ends no boot.
     pub(super) fn has_unfenced_rival(&self) -> bool {
-        let is_unfenced = |node: &NodeId| {
-            let is_lost = self
-                .section
-                .state_of(*node)
-                .is_some_and(|one| one.get("expected") == Some("member"));
-            !self.nodes.view().members.contains_key(node)
-                && (is_lost
-                    || self.doubts.unproven().contains(node)
-                    || self.fencings.is_awaited(*node))
-        };
         let is_doubted = |node: &NodeId| {
             self.doubts.unproven().contains(node) && !self.nodes.view().members.contains_key(node)
         };
         let options = self.config.options();
         options.fencing
-            && ((self.ignores_missing_quorum() && self.nodes.nodelist().keys().any(is_unfenced))
+            && ((self.ignores_missing_quorum() && self.has_unsettled_node())
                 || (options.unfencing && self.nodes.nodelist().keys().any(is_doubted)))
     }
 

@@ -136,3 +136,21 @@ fn a_node_that_has_just_started_unfences_nobody() {
     cluster.view(&ALL, true);
     assert_eq!(unfence_at(&mut cluster, home, home), Some(ExitCode::Error));
 }
+
+#[test]
+fn a_resource_does_not_stop_for_a_move_while_the_new_dc_waits_for_lost_nodes() {
+    let mut cluster = cut_off_by_coordinator();
+    cluster.host(TWO).executor_ignores_commands = false;
+    cluster.power_off(TWO);
+    cluster.view(&[ONE, THREE], false);
+    cluster.start(TWO, false);
+    cluster.view(&ALL, false);
+    assert_undisturbed(&mut cluster);
+
+    cluster.start(NodeId(4), false);
+    cluster.view(&[ONE, TWO, THREE, NodeId(4)], true);
+    cluster.run(DEADTIME_MS / 2);
+    assert_eq!(cluster.active_nodes("a"), [THREE]);
+    cluster.run(DEADTIME_MS);
+    assert_eq!(cluster.active_nodes("a"), [TWO]);
+}
