@@ -251,6 +251,10 @@ impl Controller {
         if self.duty() == Duty::Coordinator && starts && !unrecorded {
             return StartOutcome::Failed;
         }
+        // The plan may be older than the marks of the unfencings.
+        if starts && self.awaits_unfencing_by_dc(key.node) {
+            return StartOutcome::Failed;
+        }
         // A ticket may have been lost since the first half of a migration began.
         if key.is(&AgentAction::MigrateFrom)
             && self.ticket_losses().stopped.contains(base_id(&resource.id))

@@ -249,6 +249,15 @@ impl<'a> Cluster<'a> {
         record.may_run() && (record.boot == boot || may_have_served)
     }
 
+    /// Returns `true` if a coordinator that ignores quorum may have given resources to a member.
+    ///
+    /// It probes the member first, so any history takes the place of the record that a DC writes.
+    fn may_have_unrecorded_starts(&self, node: NodeId) -> bool {
+        self.config.options().ignores_quorum()
+            && self.nodes.cluster_view().members.contains_key(&node)
+            && self.histories_on(node).next().is_some()
+    }
+
     /// See `Controller::has_started_nothing`.
     pub(super) fn has_started_nothing(&self, node: NodeId) -> bool {
         let Some(record) = self.records.get(node) else { return false };
@@ -263,7 +272,12 @@ impl<'a> Cluster<'a> {
         // others do, because a persistent fault would otherwise get it fenced after every boot.
         // A remote node starts resources for any such partition, so its reboot proves nothing.
         let is_empty = match self.config.options().ignores_quorum() {
-            true => has_rebooted && node != self.identity.me && record.name.is_none(),
+            true => {
+                has_rebooted
+                    && node != self.identity.me
+                    && record.name.is_none()
+                    && !self.may_have_unrecorded_starts(node)
+            }
             false => has_rebooted || has_stopped_all,
         };
         is_empty && self.records.proposed(node).is_none() && !self.doubts.unproven().contains(&node)
@@ -306,6 +320,7 @@ impl<'a> Cluster<'a> {
             && !member.has_joined()
             && !self.is_written_off(node)
             && (self.doubts.unproven().contains(&node)
+                || self.may_have_unrecorded_starts(node)
                 || self.records.get(node).is_some_and(|one| self.may_run_in(one, member.boot())))
     }
 

@@ -81,7 +81,6 @@ impl Controller {
             && members.contains_key(&node)
             && self.members.is_responsive(node)
             && !self.is_unfenced(node)
-            && !self.cluster().may_run_anything(node)
             && members.keys().any(|other| self.is_unfenced(*other))
     }
 

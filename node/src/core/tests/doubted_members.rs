@@ -43,9 +43,8 @@ fn starts_go_on_after_a_repeated_fencing_with_the_same_proof() {
     }
 }
 
-/// Returns three of seven nodes that ignore quorum. They have cut off n2, which ran `a` and has not
-/// reported to their coordinator.
-fn cut_off_by_coordinator() -> Cluster {
+/// Returns seven nodes, of which n2 runs `a`.
+fn ignoring_quorum_with_shared_disks() -> Cluster {
     let (mut cluster, home) = with_shared_disks(7);
     let ignore = "<cluster_property_set id='i-set'>\
         <nvpair id='i-policy' name='no-quorum-policy' value='ignore'/></cluster_property_set>";
@@ -53,6 +52,13 @@ fn cut_off_by_coordinator() -> Cluster {
         .change(ONE, &format!("<configuration><crm_config>{ignore}</crm_config></configuration>"));
     cluster.run(2_000);
     assert_eq!(home, TWO);
+    cluster
+}
+
+/// Returns three of seven nodes that ignore quorum. They have cut off n2, which ran `a` and has not
+/// reported to their coordinator.
+fn cut_off_by_coordinator() -> Cluster {
+    let mut cluster = ignoring_quorum_with_shared_disks();
     cluster.host(TWO).executor_ignores_commands = true;
     (4..=7).for_each(|node| cluster.power_off(NodeId(node)));
     cluster.view(&ALL, false);
@@ -153,4 +159,79 @@ fn a_resource_does_not_stop_for_a_move_while_the_new_dc_waits_for_lost_nodes() {
     assert_eq!(cluster.active_nodes("a"), [THREE]);
     cluster.run(DEADTIME_MS);
     assert_eq!(cluster.active_nodes("a"), [TWO]);
+}
+
+/// Returns three of seven nodes that ignore quorum. n3 runs `a`, in a boot that the log lacks.
+fn serving_in_unrecorded_boot() -> Cluster {
+    let ignore = [FENCED, &[("no-quorum-policy", "ignore")]].concat();
+    let mut cluster = Cluster::with(7, &ignore, &["a"]);
+    let constraint =
+        "<constraints><rsc_location id='l' rsc='a' node='n3' score='100'/></constraints>";
+    cluster.change(ONE, &format!("<configuration>{constraint}</configuration>"));
+    cluster.run(2_000);
+    (3..=7).for_each(|node| cluster.power_off(NodeId(node)));
+    cluster.view(&[ONE, TWO], false);
+    cluster.run(DEADTIME_MS);
+    cluster.start(THREE, false);
+    cluster.view(&ALL, false);
+    cluster.run(2 * DEADTIME_MS);
+    assert_eq!(cluster.active_nodes("a"), [THREE]);
+    cluster.fenced.clear();
+    cluster
+}
+
+#[test]
+fn a_coordinator_without_connections_does_not_fence_a_member_that_has_rebooted() {
+    let mut cluster = serving_in_unrecorded_boot();
+    cluster.held.extend([TWO, THREE].into_iter().flat_map(|other| [(ONE, other), (other, ONE)]));
+    cluster.run(PATIENCE_MS);
+    assert_eq!(actions_on(&cluster, THREE), [""; 0], "{:?}", cluster.fenced);
+    assert_eq!(cluster.active_nodes("a"), [THREE]);
+}
+
+#[test]
+fn the_next_controller_fences_a_silent_member_that_serves_in_an_unrecorded_boot() {
+    for (newcomers, hangs) in [(&[][..], false), (&[], true), (&[4, 5, 6], false)] {
+        let mut cluster = serving_in_unrecorded_boot();
+        cluster.host(THREE).executor_ignores_commands = true;
+        cluster.host(THREE).executor_hangs = hangs;
+        cluster.power_off(ONE);
+        let mut rest: Vec<NodeId> = newcomers.iter().copied().map(NodeId).collect();
+        rest.iter().for_each(|node| cluster.start(*node, false));
+        let quorate = !rest.is_empty();
+        rest.insert(0, TWO);
+        cluster.view(&[rest.as_slice(), &[THREE]].concat(), quorate);
+        for _ in 0..PATIENCE_MS / 500 {
+            cluster.run(500);
+            if !actions_on(&cluster, THREE).is_empty() {
+                break;
+            }
+            assert_eq!(cluster.active_nodes("a"), [THREE]);
+        }
+        cluster.view(&rest, quorate);
+        cluster.run(2 * DEADTIME_MS);
+        let active = cluster.active_nodes("a");
+        assert!(active.len() == 1 && active != [THREE], "{newcomers:?} {hangs}: {active:?}");
+    }
+}
+
+#[test]
+fn a_coordinator_starts_nothing_on_a_member_that_returns_without_its_storage() {
+    let mut cluster = ignoring_quorum_with_shared_disks();
+    cluster.host(TWO).stalled = true;
+    (4..=7).for_each(|node| cluster.power_off(NodeId(node)));
+    cluster.view(&[ONE, THREE], false);
+    cluster.run(DEADTIME_MS);
+    assert_eq!(cluster.active_nodes("a").len(), 2, "the copy on n2 has no storage");
+
+    cluster.host(TWO).stalled = false;
+    ALL.into_iter().for_each(|node| cluster.host(node).executor.done.clear());
+    cluster.view(&ALL, false);
+    for other in [ONE, THREE] {
+        cluster.break_link(TWO, other);
+        cluster.break_link(other, TWO);
+    }
+    cluster.run(2 * DEADTIME_MS);
+    assert_eq!(cluster.host(TWO).executor.done.iter().find(|one| *one == "start a"), None);
+    assert!(matches!(cluster.active_nodes("a")[..], [ONE | THREE]));
 }
