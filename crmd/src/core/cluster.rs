@@ -252,10 +252,12 @@ impl<'a> Cluster<'a> {
     /// Returns `true` if a coordinator that ignores quorum may have given resources to a member.
     ///
     /// It probes the member first, so any history takes the place of the record that a DC writes.
+    /// Only shutdown locks outlast a boot, and they contain no operations.
     fn may_have_unrecorded_starts(&self, node: NodeId) -> bool {
         self.config.options().ignores_quorum()
             && self.nodes.cluster_view().members.contains_key(&node)
-            && self.histories_on(node).next().is_some()
+            && !self.is_cut_off(node)
+            && self.histories_on(node).any(|one| one.children().next().is_some())
     }
 
     /// See `Controller::has_started_nothing`.

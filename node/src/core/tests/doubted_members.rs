@@ -4,6 +4,7 @@ use model::{ExitCode, NodeId};
 
 use super::returning::{actions_on, unfence_at, with_shared_disks};
 use super::way_back::{DEADTIME_MS, ONE, TWO};
+use crate::core::message::Action;
 use crate::core::testing::{Cluster, FENCED};
 
 const THREE: NodeId = NodeId(3);
@@ -234,4 +235,39 @@ fn a_coordinator_starts_nothing_on_a_member_that_returns_without_its_storage() {
     cluster.run(2 * DEADTIME_MS);
     assert_eq!(cluster.host(TWO).executor.done.iter().find(|one| *one == "start a"), None);
     assert!(matches!(cluster.active_nodes("a")[..], [ONE | THREE]));
+}
+
+#[test]
+fn a_new_dc_that_ignores_quorum_does_not_wait_for_a_member_that_is_recorded_as_cut_off() {
+    let mut cluster = ignoring_quorum_with_shared_disks();
+    let dc = cluster.dc();
+    cluster.host(TWO).executor_hangs = true;
+    cluster.run(2 * DEADTIME_MS);
+    assert_eq!(actions_on(&cluster, TWO), ["reboot"]);
+
+    cluster.power_off(dc);
+    let rest: Vec<NodeId> = (1..=7).map(NodeId).filter(|node| *node != dc).collect();
+    cluster.view(&rest, true);
+    cluster.run(DEADTIME_MS);
+    let resource = "<primitive id='b' class='ocf' provider='sim' type='Thing'/>";
+    let change = format!("<configuration><resources>{resource}</resources></configuration>");
+    cluster.change(cluster.dc(), &change);
+    cluster.run(PATIENCE_MS);
+    assert_eq!(cluster.active_nodes("b").len(), 1, "{:?}", cluster.waiting(cluster.dc()));
+}
+
+#[test]
+fn a_shutdown_lock_does_not_get_a_rebooted_member_fenced_if_quorum_is_ignored() {
+    let options = [FENCED, &[("no-quorum-policy", "ignore"), ("shutdown-lock", "true")]].concat();
+    let mut cluster = Cluster::with(3, &options, &["a", "b", "c"]);
+    cluster.act(THREE, Action::Leave { all: false });
+    cluster.run(5_000);
+    cluster.power_off(THREE);
+    cluster.view(&[ONE, TWO], true);
+    cluster.run(5_000);
+    cluster.start(THREE, false);
+    cluster.host(THREE).executor_hangs = true;
+    cluster.view(&ALL, true);
+    cluster.run(PATIENCE_MS);
+    assert_eq!(actions_on(&cluster, THREE), [""; 0]);
 }
