@@ -54,7 +54,8 @@ impl Controller {
         let mut held = self.facts().held_for_remotes(now, runner.graph());
         held.extend(self.facts().starts_held_for_guests(runner));
         held.extend(self.facts().held_for_replicas(runner.graph()));
-        held.extend(premature_stops(runner.graph(), &held));
+        let delayed = &held | &self.precautionary_fencings(runner);
+        held.extend(premature_stops(runner.graph(), &delayed));
         held.extend(
             self.apply_remote_rule(now, out, |facts, requests| facts.list_starts(runner, requests)),
         );
@@ -275,6 +276,13 @@ impl Controller {
         if starts && resource.class != "stonith" && self.unknown_members().any(is_endangered) {
             return StartOutcome::NotYet;
         }
+        let activated = match action.migration().filter(|_| key.is(&AgentAction::MigrateTo)) {
+            Some((_, name)) => self.cluster().member_named(name).or_else(|| self.remotes.id(name)),
+            None => starts.then_some(key.node),
+        };
+        if activated.is_some_and(|node| self.doubts.is_being_unfenced(node)) {
+            return StartOutcome::NotYet;
+        }
         // A new connection displaces that of the other partition, which would then fence the remote node.
         if starts
             && self.remotes.id(base_id(&resource.id)).is_some()
@@ -308,13 +316,8 @@ impl Controller {
             return StartOutcome::Failed;
         }
         // The first half of a migration already activates the resource on its target.
-        let target = action.migration().filter(|_| key.is(&AgentAction::MigrateTo) && !unrecorded);
-        if target
-            .and_then(|(_, name)| {
-                self.cluster().member_named(name).or_else(|| self.remotes.id(name))
-            })
-            .is_some_and(|node| !self.cluster().may_start(node))
-        {
+        let target = activated.filter(|_| key.is(&AgentAction::MigrateTo) && !unrecorded);
+        if target.is_some_and(|node| !self.cluster().may_start(node)) {
             return StartOutcome::NotYet;
         }
         // A start is held until the replicated log records that the node may run resources. Without

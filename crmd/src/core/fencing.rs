@@ -15,7 +15,7 @@ use super::in_flight::executing_node;
 use super::interface::{Duty, Effect, Now};
 use super::journal::JournalEvent;
 use super::remotes;
-use super::runner::{Runner, StartOutcome};
+use super::runner::{ActionState, Runner, StartOutcome};
 use super::state::{MemberState, PendingFencing, TERMINATE, Urgency};
 use super::status::{Presence, StatusChange};
 use super::task::Task;
@@ -137,6 +137,22 @@ impl Controller {
             chain.sort_unstable();
             graph.chain(&chain.into_iter().map(|(_, id)| id).collect::<Vec<_>>());
         }
+    }
+
+    /// Returns the unfinished fencings of absent cluster nodes on which no resource is known.
+    ///
+    /// Starts wait for them, but no failover does. So healthy resources can wait, too.
+    pub(super) fn precautionary_fencings(&self, runner: &Runner) -> BTreeSet<ActionId> {
+        let is_empty = |node: NodeId| {
+            self.nodes.nodelist().contains_key(&node)
+                && !self.nodes.view().members.contains_key(&node)
+                && !self.cluster().has_active_history(node)
+        };
+        let open =
+            runner.actions_in(ActionState::Waiting).chain(runner.actions_in(ActionState::InFlight));
+        open.filter(|one| one.is_fencing() && executing_node(one).is_some_and(is_empty))
+            .map(|one| one.id)
+            .collect()
     }
 
     /// Returns the fencings of absent cluster nodes that wait for the first attempt of an unfencing,

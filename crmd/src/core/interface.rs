@@ -212,6 +212,9 @@ pub enum Event {
     BootSeen { node: NodeId, boot: BootId },
     /// The nodes that are currently being fenced, by the fencer of any member.
     BeingFenced(BTreeSet<NodeId>),
+    /// The nodes that an operator is unfencing. Nothing starts there meanwhile, because the agent
+    /// could undo a later fencing of that node.
+    BeingUnfenced(BTreeSet<NodeId>),
     /// A node was powered on or regained access to its storage.
     Unfenced {
         node: NodeId,

@@ -194,7 +194,8 @@ impl Controller {
     /// without a reboot. Its resources are stopped, then probed, and then it may be unfenced.
     pub(super) fn advance_quarantines(&mut self, now: Now, out: &mut Vec<Effect>) {
         let is_dc = self.duty() == Duty::Dc;
-        if !is_dc && !self.cluster().stops_for_quorum() {
+        let cluster = self.cluster();
+        if !is_dc && !cluster.stops_for_quorum() && !cluster.ignores_missing_quorum() {
             return;
         }
         let over =

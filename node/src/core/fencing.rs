@@ -28,13 +28,22 @@ const WATCHDOG_REPORT_MS: u64 = 5_000;
 
 impl NodeCore {
     pub(super) fn notify_fencer(&mut self, now: Now, event: Event) {
-        let now = stonithd::core::Now { monotonic: now.monotonic, wall: now.wall };
+        let clocks = stonithd::core::Now { monotonic: now.monotonic, wall: now.wall };
         let mut effects = Vec::new();
         if self.listening.is_active(now.monotonic) {
-            self.fencer.handle(now, Event::Listen { until: self.listening.until() }, &mut effects);
+            self.fencer.handle(
+                clocks,
+                Event::Listen { until: self.listening.until() },
+                &mut effects,
+            );
         }
-        self.fencer.handle(now, event, &mut effects);
+        let before: BTreeSet<NodeId> = self.fencer.unfenced_by_hand().collect();
+        self.fencer.handle(clocks, event, &mut effects);
         self.queue.extend(effects.into_iter().map(QueuedEffect::Fencer));
+        let unfenced = self.fencer.unfenced_by_hand().collect();
+        if before != unfenced {
+            self.notify_controller(now, controller::Event::BeingUnfenced(unfenced));
+        }
     }
 
     pub(super) fn handle_fencer_effect(&mut self, now: Now, effect: Effect, out: &mut Vec<Output>) {

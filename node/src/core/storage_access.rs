@@ -108,13 +108,14 @@ impl NodeCore {
                  {other}', or switch it off and run 'pcs stonith confirm {other}'"
             ))
         } else {
-            let other =
-                missing.first().filter(|_| applies && self.controller.may_use_storage(node))?;
-            Some(format!(
-                "{name} runs resources that the missing node {} may have started too; stop them with \
-                 'pcs node standby {name}' first, or reboot {name}",
-                self.name_of(*other)
-            ))
+            // Another node may lose this one at any time, and cut it off before the agent has acted.
+            let has_rival = self.settings.nodelist.len() > 1 || node != self.settings.me;
+            (applies && has_rival && self.controller.may_use_storage(node)).then(|| {
+                format!(
+                    "{name} runs resources, and unfencing it could undo a fencing that begins \
+                     meanwhile; stop them with 'pcs node standby {name}' first, or reboot {name}"
+                )
+            })
         }
     }
 

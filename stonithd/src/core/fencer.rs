@@ -212,6 +212,12 @@ impl Fencer {
         fencings.map(|record| &record.request.target)
     }
 
+    /// Returns the nodes that any member is unfencing for an operator.
+    pub fn unfenced_by_hand(&self) -> impl Iterator<Item = NodeId> {
+        let open = self.context.in_progress().filter(|record| record.is_unfencing());
+        open.filter(|record| !record.request.by_cluster).filter_map(|one| one.request.target.node)
+    }
+
     /// Returns `true` if this node coordinates any fencing.
     pub fn is_coordinating(&self) -> bool {
         !self.fencings.is_empty()

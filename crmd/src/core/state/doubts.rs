@@ -9,6 +9,7 @@ use model::{Monotonic, NodeId};
 pub(in crate::core) struct Doubts {
     unproven: BTreeSet<NodeId>,
     being_fenced: BTreeSet<NodeId>,
+    being_unfenced: BTreeSet<NodeId>,
     listens_until: Monotonic,
 }
 
@@ -21,6 +22,15 @@ impl Doubts {
     /// Returns `true` if the fencer of any member is fencing `node`.
     pub(in crate::core) fn is_being_fenced(&self, node: NodeId) -> bool {
         self.being_fenced.contains(&node)
+    }
+
+    /// Returns `true` if an operator is unfencing `node`.
+    pub(in crate::core) fn is_being_unfenced(&self, node: NodeId) -> bool {
+        self.being_unfenced.contains(&node)
+    }
+
+    pub(in crate::core) fn set_being_unfenced(&mut self, nodes: BTreeSet<NodeId>) {
+        self.being_unfenced = nodes;
     }
 
     /// Returns `true` while this node waits for missing nodes after regaining quorum.

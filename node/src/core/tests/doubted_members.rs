@@ -2,7 +2,7 @@
 
 use model::{ExitCode, NodeId};
 
-use super::returning::{actions_on, unfence_at, with_shared_disks};
+use super::returning::{actions_on, end_agents, unfence_at, with_shared_disks};
 use super::way_back::{DEADTIME_MS, ONE, TWO};
 use crate::core::message::Action;
 use crate::core::testing::{Cluster, FENCED};
@@ -158,7 +158,11 @@ fn a_resource_does_not_stop_for_a_move_while_the_new_dc_waits_for_lost_nodes() {
     cluster.view(&[ONE, TWO, THREE, NodeId(4)], true);
     cluster.run(DEADTIME_MS / 2);
     assert_eq!(cluster.active_nodes("a"), [THREE]);
+    cluster.slow_agents = Some(Vec::new());
     cluster.run(DEADTIME_MS);
+    assert_eq!(cluster.active_nodes("a"), [THREE], "the fence agents still run");
+    while end_agents(&mut cluster, "reboot", Ok("")) > 0 {}
+    cluster.run(1_000);
     assert_eq!(cluster.active_nodes("a"), [TWO]);
 }
 
@@ -270,4 +274,54 @@ fn a_shutdown_lock_does_not_get_a_rebooted_member_fenced_if_quorum_is_ignored() 
     cluster.view(&ALL, true);
     cluster.run(PATIENCE_MS);
     assert_eq!(actions_on(&cluster, THREE), [""; 0]);
+}
+
+#[test]
+fn a_member_that_the_dc_has_cut_off_stops_its_resources_when_it_returns_without_quorum() {
+    let mut cluster = ignoring_quorum_with_shared_disks();
+    cluster.host(TWO).stalled = true;
+    cluster.view(&[1, 3, 4, 5, 6, 7].map(NodeId), true);
+    cluster.run(5_000);
+    (4..=7).for_each(|node| cluster.power_off(NodeId(node)));
+    cluster.view(&[ONE, THREE], false);
+    cluster.run(2 * DEADTIME_MS);
+    assert_eq!(cluster.active_nodes("a").len(), 2, "the copy on n2 has no storage");
+
+    cluster.host(TWO).stalled = false;
+    cluster.view(&ALL, false);
+    for other in [ONE, THREE] {
+        cluster.break_link(TWO, other);
+        cluster.break_link(other, TWO);
+    }
+    cluster.run(5_000);
+    assert!(matches!(cluster.active_nodes("a")[..], [ONE | THREE]));
+    assert_undisturbed(&mut cluster);
+    assert_eq!(actions_on(&cluster, TWO), ["reboot"]);
+}
+
+#[test]
+fn an_operator_can_unfence_a_member_only_while_it_runs_nothing() {
+    let (mut cluster, home) = with_shared_disks(2);
+    let other = cluster.dc();
+    for at in [home, other] {
+        assert_eq!(unfence_at(&mut cluster, at, home), Some(ExitCode::Error), "asked on n{at}");
+        assert_eq!(unfence_at(&mut cluster, at, other), Some(ExitCode::Ok), "asked on n{at}");
+    }
+    assert_eq!(actions_on(&cluster, home), [""; 0]);
+}
+
+#[test]
+fn nothing_starts_on_a_member_while_an_operator_unfences_it() {
+    let (mut cluster, home) = with_shared_disks(2);
+    let other = cluster.dc();
+    cluster.slow_agents = Some(Vec::new());
+    assert_eq!(unfence_at(&mut cluster, home, other), None);
+    let ban = format!("<rsc_location id='ban' rsc='a' node='n{home}' score='-INFINITY'/>");
+    cluster
+        .change(other, &format!("<configuration><constraints>{ban}</constraints></configuration>"));
+    cluster.run(3_000);
+    assert_eq!(cluster.active_nodes("a"), []);
+    assert_eq!(end_agents(&mut cluster, "on", Ok("Success")), 1);
+    cluster.run(1_000);
+    assert_eq!(cluster.active_nodes("a"), [other]);
 }

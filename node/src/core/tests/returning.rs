@@ -455,7 +455,7 @@ fn boot_beside_an_absent_node() -> (Cluster, NodeId, NodeId) {
 }
 
 /// Ends the running agents that perform `action`, and returns how many there were.
-fn end_agents(cluster: &mut Cluster, action: &str, result: Result<&str, &str>) -> usize {
+pub(super) fn end_agents(cluster: &mut Cluster, action: &str, result: Result<&str, &str>) -> usize {
     let running = cluster.slow_agents.as_mut().unwrap();
     let ended: Vec<_> = running.extract_if(.., |(.., call)| call.action == action).collect();
     for (node, run, _) in &ended {
@@ -590,8 +590,8 @@ fn an_operator_cannot_unfence_a_serving_node_while_its_peer_may_serve() {
 
 #[test]
 fn a_node_whose_unfencing_ends_after_the_loss_of_its_peer_does_not_continue_alone() {
-    let (mut cluster, home) = with_shared_disks(2);
-    let peer = cluster.dc();
+    let (mut cluster, peer) = with_shared_disks(2);
+    let home = cluster.dc();
     describe_as_scsi(&mut cluster, home);
     describe_as_scsi(&mut cluster, peer);
     let has_met = |cluster: &Cluster| cluster.core(home).consensus().has_met(peer);
