@@ -54,7 +54,17 @@ impl Controller {
         let mut held = self.facts().held_for_remotes(now, runner.graph());
         held.extend(self.facts().starts_held_for_guests(runner));
         held.extend(self.facts().held_for_replicas(runner.graph()));
-        let delayed = &held | &self.precautionary_fencings(runner);
+        held.extend(self.held_for_operators(runner));
+        // A later plan repeats a failed fencing, and the moves that wait for it.
+        let failed = self.precautionary_fencings(runner, &[ActionState::Failed]);
+        runner.skip(
+            premature_stops(runner.graph(), &failed)
+                .into_iter()
+                .filter(|id| runner.state(*id) == Some(ActionState::Waiting))
+                .collect(),
+        );
+        let open = [ActionState::Waiting, ActionState::InFlight];
+        let delayed = &held | &self.precautionary_fencings(runner, &open);
         held.extend(premature_stops(runner.graph(), &delayed));
         held.extend(
             self.apply_remote_rule(now, out, |facts, requests| facts.list_starts(runner, requests)),
@@ -119,6 +129,27 @@ impl Controller {
                 self.begin(now, terms, action, load, status, out)
             });
         }
+    }
+
+    /// Returns the node on which an action makes its resource active, if it does so.
+    fn activated_node(&self, action: &GraphAction) -> Option<NodeId> {
+        let key = OperationKey::of_action(action)?;
+        match action.migration().filter(|_| key.is(&AgentAction::MigrateTo)) {
+            Some((_, name)) => self.cluster().member_named(name).or_else(|| self.remotes.id(name)),
+            None => (!key.is_cancellation && key.operation.may_activate()).then_some(key.node),
+        }
+    }
+
+    /// Returns the activations on nodes that an operator is unfencing.
+    fn held_for_operators(&self, runner: &Runner) -> BTreeSet<ActionId> {
+        let waiting = runner.actions_in(ActionState::Waiting);
+        waiting
+            .take_while(|_| self.doubts.has_unfencings())
+            .filter(|one| {
+                self.activated_node(one).is_some_and(|node| self.doubts.is_being_unfenced(node))
+            })
+            .map(|one| one.id)
+            .collect()
     }
 
     fn end_transition(&mut self, now: Now, transition: &Transition, out: &mut Vec<Effect>) {
@@ -276,13 +307,6 @@ impl Controller {
         if starts && resource.class != "stonith" && self.unknown_members().any(is_endangered) {
             return StartOutcome::NotYet;
         }
-        let activated = match action.migration().filter(|_| key.is(&AgentAction::MigrateTo)) {
-            Some((_, name)) => self.cluster().member_named(name).or_else(|| self.remotes.id(name)),
-            None => starts.then_some(key.node),
-        };
-        if activated.is_some_and(|node| self.doubts.is_being_unfenced(node)) {
-            return StartOutcome::NotYet;
-        }
         // A new connection displaces that of the other partition, which would then fence the remote node.
         if starts
             && self.remotes.id(base_id(&resource.id)).is_some()
@@ -316,8 +340,10 @@ impl Controller {
             return StartOutcome::Failed;
         }
         // The first half of a migration already activates the resource on its target.
-        let target = activated.filter(|_| key.is(&AgentAction::MigrateTo) && !unrecorded);
-        if target.is_some_and(|node| !self.cluster().may_start(node)) {
+        let is_departure = key.is(&AgentAction::MigrateTo) && !unrecorded;
+        if is_departure
+            && self.activated_node(action).is_some_and(|node| !self.cluster().may_start(node))
+        {
             return StartOutcome::NotYet;
         }
         // A start is held until the replicated log records that the node may run resources. Without

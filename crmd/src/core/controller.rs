@@ -191,7 +191,7 @@ impl Controller {
             Event::BootSeen { node, boot } => self.records.note_boot(node, boot),
             Event::Listen { until } => self.doubts.listen_until(until),
             Event::BeingFenced(nodes) => self.set_being_fenced(now, nodes, out),
-            Event::BeingUnfenced(nodes) => self.doubts.set_being_unfenced(nodes),
+            Event::BeingUnfenced(nodes) => self.set_being_unfenced(now, nodes, out),
             Event::Unfenced { node, boot } => self.unfenced(now, node, boot, out),
             Event::FencingFailed { node, boot, ends_boot, reason } => {
                 self.fencing_failed(now, node, (boot, ends_boot), reason, out);

@@ -139,18 +139,26 @@ impl Controller {
         }
     }
 
-    /// Returns the unfinished fencings of absent cluster nodes on which no resource is known.
+    /// Returns the fencings in any of `states` of absent cluster nodes without known resources.
     ///
     /// Starts wait for them, but no failover does. So healthy resources can wait, too.
-    pub(super) fn precautionary_fencings(&self, runner: &Runner) -> BTreeSet<ActionId> {
+    pub(super) fn precautionary_fencings(
+        &self,
+        runner: &Runner,
+        states: &[ActionState],
+    ) -> BTreeSet<ActionId> {
+        if self.nodes.nodelist().keys().all(|node| self.nodes.view().members.contains_key(node)) {
+            return BTreeSet::new();
+        }
         let is_empty = |node: NodeId| {
             self.nodes.nodelist().contains_key(&node)
                 && !self.nodes.view().members.contains_key(&node)
                 && !self.cluster().has_active_history(node)
         };
-        let open =
-            runner.actions_in(ActionState::Waiting).chain(runner.actions_in(ActionState::InFlight));
-        open.filter(|one| one.is_fencing() && executing_node(one).is_some_and(is_empty))
+        states
+            .iter()
+            .flat_map(|state| runner.actions_in(*state))
+            .filter(|one| one.is_fencing() && executing_node(one).is_some_and(is_empty))
             .map(|one| one.id)
             .collect()
     }

@@ -334,7 +334,7 @@ impl Controller {
     /// Sends the starts and promotions that were held back until the replicated log recorded that
     /// `node` may run resources.
     pub(super) fn send_held(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
-        if !self.cluster().may_start(node) {
+        if !self.cluster().may_start(node) || self.doubts.is_being_unfenced(node) {
             return;
         }
         let held: Vec<OperationKey> = self

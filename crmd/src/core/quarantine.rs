@@ -326,6 +326,21 @@ impl Controller {
         }
     }
 
+    /// Handles [`super::Event::BeingUnfenced`]. A power device undoes no fencing in this way.
+    pub(super) fn set_being_unfenced(
+        &mut self,
+        now: Now,
+        mut nodes: BTreeSet<NodeId>,
+        out: &mut Vec<Effect>,
+    ) {
+        nodes.retain(|_| self.config.options().unfencing);
+        for node in self.doubts.replace_being_unfenced(nodes) {
+            if self.decides() {
+                self.send_held(now, node, out);
+            }
+        }
+    }
+
     /// Returns `true` if a member must not be allowed to run resources yet. Either it is being
     /// fenced, or it has returned from a fencing without a reboot and its resources are not yet
     /// known to be stopped.

@@ -110,7 +110,9 @@ impl NodeCore {
         } else {
             // Another node may lose this one at any time, and cut it off before the agent has acted.
             let has_rival = self.settings.nodelist.len() > 1 || node != self.settings.me;
-            (applies && has_rival && self.controller.may_use_storage(node)).then(|| {
+            let is_in_use =
+                self.controller.may_use_storage(node) || self.controller.awaits_migration(node);
+            (applies && has_rival && is_in_use).then(|| {
                 format!(
                     "{name} runs resources, and unfencing it could undo a fencing that begins \
                      meanwhile; stop them with 'pcs node standby {name}' first, or reboot {name}"

@@ -29,8 +29,17 @@ impl Doubts {
         self.being_unfenced.contains(&node)
     }
 
-    pub(in crate::core) fn set_being_unfenced(&mut self, nodes: BTreeSet<NodeId>) {
-        self.being_unfenced = nodes;
+    /// Returns `true` if an operator is unfencing any node.
+    pub(in crate::core) fn has_unfencings(&self) -> bool {
+        !self.being_unfenced.is_empty()
+    }
+
+    /// Replaces the nodes that an operator is unfencing, and returns the former ones.
+    pub(in crate::core) fn replace_being_unfenced(
+        &mut self,
+        nodes: BTreeSet<NodeId>,
+    ) -> BTreeSet<NodeId> {
+        std::mem::replace(&mut self.being_unfenced, nodes)
     }
 
     /// Returns `true` while this node waits for missing nodes after regaining quorum.

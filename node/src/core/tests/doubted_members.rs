@@ -161,8 +161,15 @@ fn a_resource_does_not_stop_for_a_move_while_the_new_dc_waits_for_lost_nodes() {
     cluster.slow_agents = Some(Vec::new());
     cluster.run(DEADTIME_MS);
     assert_eq!(cluster.active_nodes("a"), [THREE], "the fence agents still run");
-    while end_agents(&mut cluster, "reboot", Ok("")) > 0 {}
-    cluster.run(1_000);
+    cluster.devices_work = false;
+    while end_agents(&mut cluster, "reboot", Err("no answer")) > 0 {}
+    cluster.slow_agents = None;
+    for _ in 0..60 {
+        cluster.run(500);
+        assert_eq!(cluster.active_nodes("a"), [THREE], "the fencings fail");
+    }
+    cluster.devices_work = true;
+    cluster.run(PATIENCE_MS);
     assert_eq!(cluster.active_nodes("a"), [TWO]);
 }
 
@@ -316,11 +323,13 @@ fn nothing_starts_on_a_member_while_an_operator_unfences_it() {
     let other = cluster.dc();
     cluster.slow_agents = Some(Vec::new());
     assert_eq!(unfence_at(&mut cluster, home, other), None);
-    let ban = format!("<rsc_location id='ban' rsc='a' node='n{home}' score='-INFINITY'/>");
-    cluster
-        .change(other, &format!("<configuration><constraints>{ban}</constraints></configuration>"));
+    let wish = format!("<rsc_location id='wish' rsc='a' node='n{other}' score='500'/>");
+    cluster.change(
+        other,
+        &format!("<configuration><constraints>{wish}</constraints></configuration>"),
+    );
     cluster.run(3_000);
-    assert_eq!(cluster.active_nodes("a"), []);
+    assert_eq!(cluster.active_nodes("a"), [home]);
     assert_eq!(end_agents(&mut cluster, "on", Ok("Success")), 1);
     cluster.run(1_000);
     assert_eq!(cluster.active_nodes("a"), [other]);
