@@ -23,6 +23,7 @@ use std::collections::BTreeSet;
 use crmd::core::Now;
 use membership::core::log_claim::Share;
 use membership::core::quorum::{EvenSplit, tie_winner};
+use membership::raft::LogRole;
 use model::{Monotonic, NodeId};
 
 use super::interface::Output;
@@ -155,6 +156,10 @@ impl NodeCore {
 
     fn must_withdraw(&self, is_port_open: bool) -> bool {
         let (me, mut voters) = (self.settings.me, self.consensus.voters());
+        if self.consensus.standing() == LogRole::Blank {
+            // A node can get resources before its copy of the log, which names the voters.
+            voters.extend(self.others());
+        }
         let silent: BTreeSet<NodeId> = self.peers.pings.silent_peers().collect();
         let present = voters.iter().copied().filter(|node| self.view.members.contains_key(node));
         let (mut theirs, ours): (BTreeSet<NodeId>, _) =

@@ -2,6 +2,7 @@
 
 use corosync_conf::TieBreaker;
 use membership::core::quorum::EvenSplit;
+use membership::raft::LogRole;
 use model::NodeId;
 use status::live::WayBack;
 
@@ -556,4 +557,24 @@ fn a_cluster_with_a_dc_advises_no_stop() {
     cut(&mut cluster, mute, true);
     cluster.run(DEADLINES_MS);
     assert_eq!(cluster.core(dc).advised_way_back(), None);
+}
+
+#[test]
+fn a_guarded_node_that_loses_its_connections_before_it_has_the_log_withdraws() {
+    let mut cluster = formed(3, FENCED);
+    let faulty = cluster.follower();
+    cluster.power_off(faulty);
+    cluster.host(faulty).disk = None;
+    cluster.start(faulty, false);
+    cluster.view(&[NodeId(1), NodeId(2), NodeId(3)], true);
+    while cluster.core(faulty).consensus().standing() != LogRole::Blank {
+        assert!(cluster.deliver_one());
+    }
+    cut(&mut cluster, faulty, true);
+    cluster.host(faulty).port_is_closed = true;
+    cluster.input(faulty, Input::Guarded { watchdog_ms: 2_000, ends_after_ms: 5_000 });
+    cluster.devices_work = false;
+    cluster.run(3 * DEADLINES_MS);
+    assert_eq!(cluster.core(faulty).consensus().standing(), LogRole::Blank);
+    assert!(cluster.host(faulty).heartbeats_suspended);
 }
