@@ -134,6 +134,7 @@ impl NodeCore {
             first_silent: self.peers.pings.silent_peers().next(),
             clock: Some(self.tickets.stamp(self.settings.incarnation)),
             knows_visits: true,
+            lacks_fencing: !self.policy.fencing,
         }
     }
 

@@ -156,11 +156,10 @@ impl NodeCore {
 
     fn must_withdraw(&self, is_port_open: bool) -> bool {
         let (me, mut voters) = (self.settings.me, self.consensus.voters());
-        if self.consensus.standing() == LogRole::Blank {
-            // A node can get resources before its copy of the log, which names the voters.
-            voters.extend(self.others());
-        }
         let silent: BTreeSet<NodeId> = self.peers.pings.silent_peers().collect();
+        if self.consensus.standing() == LogRole::Blank {
+            return !is_port_open && self.must_withdraw_without_log(&silent);
+        }
         let present = voters.iter().copied().filter(|node| self.view.members.contains_key(node));
         let (mut theirs, ours): (BTreeSet<NodeId>, _) =
             present.partition(|node| silent.contains(node));
@@ -198,6 +197,19 @@ impl NodeCore {
             && self.is_active_member(me)
             && !theirs.first().is_some_and(|peer| self.is_mute_for_majority(*peer))
             && theirs.iter().all(|node| self.peers.pings.unreachable_ms(*node) >= due_ms)
+    }
+
+    /// A node can get resources before its copy of the log, which has the voters and the options.
+    /// It then relies on the view and on the reports of the other members.
+    fn must_withdraw_without_log(&self, silent: &BTreeSet<NodeId>) -> bool {
+        let (others, pings) = (self.others(), &self.peers.pings);
+        let lacks_fencing =
+            |node: &NodeId| self.peers.reports.get(*node).is_some_and(|one| one.lacks_fencing);
+        self.fencer.is_guarded()
+            && 2 * silent.len() > others.len()
+            && pings.disconnected_ms(!pings.started().is_empty()).is_some()
+            && !others.iter().any(lacks_fencing)
+            && self.could_continue(silent, &BTreeSet::from([self.settings.me]))
     }
 
     /// Returns `true` if the log lists resources that this node has left running in its current boot.

@@ -6,9 +6,9 @@ use membership::raft::LogRole;
 use model::NodeId;
 use status::live::WayBack;
 
-use crate::core::Input;
 use crate::core::message::{Action, PeerMessage};
 use crate::core::testing::{Cluster, FENCED, UNFENCED};
+use crate::core::{Input, NodeCore};
 
 /// A duration longer than every timeout for an unresponsive executor or member, provided that it
 /// has responded before.
@@ -559,22 +559,59 @@ fn a_cluster_with_a_dc_advises_no_stop() {
     assert_eq!(cluster.core(dc).advised_way_back(), None);
 }
 
-#[test]
-fn a_guarded_node_that_loses_its_connections_before_it_has_the_log_withdraws() {
-    let mut cluster = formed(3, FENCED);
-    let faulty = cluster.follower();
+const GUARDED: Input = Input::Guarded { watchdog_ms: 2_000, ends_after_ms: 5_000 };
+
+/// Returns a cluster and its guarded node that has lost its connections before it had the log.
+fn disconnected_without_log(properties: &[(&str, &str)]) -> (Cluster, NodeId) {
+    let mut cluster = formed(3, properties);
+    let (dc, faulty) = (cluster.dc(), cluster.follower());
     cluster.power_off(faulty);
     cluster.host(faulty).disk = None;
     cluster.start(faulty, false);
     cluster.view(&[NodeId(1), NodeId(2), NodeId(3)], true);
-    while cluster.core(faulty).consensus().standing() != LogRole::Blank {
+    let is_ready = |core: &NodeCore| {
+        core.consensus().standing() == LogRole::Blank && core.level_of(dc).is_some()
+    };
+    while !is_ready(cluster.core(faulty)) {
         assert!(cluster.deliver_one());
     }
     cut(&mut cluster, faulty, true);
     cluster.host(faulty).port_is_closed = true;
-    cluster.input(faulty, Input::Guarded { watchdog_ms: 2_000, ends_after_ms: 5_000 });
+    cluster.input(faulty, GUARDED);
     cluster.devices_work = false;
+    (cluster, faulty)
+}
+
+fn withdraws_without_log(cluster: &mut Cluster, node: NodeId) -> bool {
     cluster.run(3 * DEADLINES_MS);
-    assert_eq!(cluster.core(faulty).consensus().standing(), LogRole::Blank);
-    assert!(cluster.host(faulty).heartbeats_suspended);
+    assert_eq!(cluster.core(node).consensus().standing(), LogRole::Blank);
+    cluster.host(node).heartbeats_suspended
+}
+
+#[test]
+fn a_guarded_node_without_the_log_withdraws_only_if_fencing_is_enabled() {
+    for (properties, withdraws) in [(FENCED, true), (UNFENCED, false)] {
+        let (mut cluster, faulty) = disconnected_without_log(properties);
+        assert_eq!(withdraws_without_log(&mut cluster, faulty), withdraws);
+    }
+}
+
+#[test]
+fn a_guarded_node_without_the_log_stays_if_the_rest_needs_its_vote() {
+    let (mut cluster, faulty) = disconnected_without_log(FENCED);
+    let dc = cluster.dc();
+    cluster.power_off(NodeId(6 - dc.0 - faulty.0));
+    cluster.view(&[dc.min(faulty), dc.max(faulty)], true);
+    assert!(!withdraws_without_log(&mut cluster, faulty));
+}
+
+#[test]
+fn a_guarded_node_without_the_log_withdraws_after_a_restart_of_its_daemon() {
+    let (mut cluster, faulty) = disconnected_without_log(FENCED);
+    cluster.run(2_000);
+    cluster.kill_daemon(faulty);
+    cluster.start(faulty, false);
+    cluster.view(&[NodeId(1), NodeId(2), NodeId(3)], true);
+    cluster.input(faulty, GUARDED);
+    assert!(withdraws_without_log(&mut cluster, faulty));
 }
