@@ -232,6 +232,10 @@ pub fn message_to_wire(message: PeerMessage) -> peer::message::Kind {
             let what = match what {
                 Ask::Change(change) => peer::message::ask::What::Change(change_to_wire(change)),
                 Ask::Act(action) => peer::message::ask::What::Action(action_to_wire(action)),
+                Ask::Unfence(caller, params) => peer::message::ask::What::Action(tools::Action {
+                    caller: Some(caller_to_wire(caller)),
+                    ..action_to_wire(Action::Fence(params))
+                }),
             };
             Kind::Ask(peer::message::Ask { id, what: Some(what) })
         }
@@ -284,11 +288,13 @@ pub fn message_from_wire(kind: peer::message::Kind) -> Result<PeerMessage, Unkno
                 Some(peer::message::ask::What::Change(change)) => {
                     Ask::Change(change_from_wire(change))
                 }
-                Some(peer::message::ask::What::Action(action)) => Ask::Act(
-                    action_from_wire(action)
-                        .map(|(_, action)| action)
-                        .ok_or_else(|| UnknownMessage("an action".to_owned()))?,
-                ),
+                Some(peer::message::ask::What::Action(action)) => match action_from_wire(action) {
+                    Some((caller, Action::Fence(params))) if !params.action.ends_boot() => {
+                        Ask::Unfence(caller, params)
+                    }
+                    Some((_, action)) => Ask::Act(action),
+                    None => return Err(UnknownMessage("an action".to_owned())),
+                },
                 None => return Err(UnknownMessage("an empty question".to_owned())),
             };
             PeerMessage::Ask { id: ask.id, what }
@@ -343,5 +349,15 @@ mod tests {
             let read = message_from_wire(writer.write(message.clone())).unwrap();
             assert_eq!(read, *message);
         }
+    }
+
+    #[test]
+    fn an_unfencing_reaches_the_dc_with_its_caller() {
+        let caller = Caller { user: "root".into(), client: "stonith_admin".into(), groups: vec![] };
+        let (target, action) = ("n2".to_owned(), stonithd::core::Action::On);
+        let params = FenceParams { target, action, timeout_ms: 9, delay_ms: None, tolerance_ms: 0 };
+        let message = PeerMessage::Ask { id: 7, what: Ask::Unfence(caller, params) };
+        let read = message_from_wire(MessageWriter::default().write(message.clone())).unwrap();
+        assert_eq!(read, message);
     }
 }

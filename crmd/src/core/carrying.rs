@@ -55,14 +55,7 @@ impl Controller {
         held.extend(self.facts().starts_held_for_guests(runner));
         held.extend(self.facts().held_for_replicas(runner.graph()));
         held.extend(self.held_for_operators(runner));
-        // A later plan repeats a failed fencing, and the moves that wait for it.
-        let failed = self.precautionary_fencings(runner, &[ActionState::Failed]);
-        runner.skip(
-            premature_stops(runner.graph(), &failed)
-                .into_iter()
-                .filter(|id| runner.state(*id) == Some(ActionState::Waiting))
-                .collect(),
-        );
+        self.skip_stops_behind_failed_fencings(runner);
         let open = [ActionState::Waiting, ActionState::InFlight];
         let delayed = &held | &self.precautionary_fencings(runner, &open);
         held.extend(premature_stops(runner.graph(), &delayed));
@@ -129,6 +122,14 @@ impl Controller {
                 self.begin(now, terms, action, load, status, out)
             });
         }
+    }
+
+    /// Skips the stops of healthy resources whose starts wait for a failed fencing. A later plan
+    /// repeats the fencing and those moves.
+    fn skip_stops_behind_failed_fencings(&self, runner: &mut Runner) {
+        let failed = self.precautionary_fencings(runner, &[ActionState::Failed]);
+        let stops = premature_stops(runner.graph(), &failed).into_iter();
+        runner.skip(stops.filter(|id| runner.state(*id) == Some(ActionState::Waiting)).collect());
     }
 
     /// Returns the node on which an action makes its resource active, if it does so.

@@ -68,7 +68,7 @@ impl Controller {
     }
 
     /// Returns `true` if a resource is migrating to `node`, whose history does not show that yet.
-    pub fn awaits_migration(&self, node: NodeId) -> bool {
+    pub(super) fn awaits_migration(&self, node: NodeId) -> bool {
         let sources = self.nodes.view().members.keys();
         let histories = sources.flat_map(|source| self.cluster().histories_on(*source));
         histories.filter_map(Element::id).any(|id| self.is_migration_target(node, &id.into()))

@@ -190,6 +190,16 @@ impl Controller {
         histories.any(|one| one.get("class") != Some("stonith") && histories::shows_activity(one))
     }
 
+    /// Returns `true` if a node may use the storage or is about to. Only the node that decides knows
+    /// all operations that are under way.
+    pub fn is_in_use(&self, node: NodeId) -> bool {
+        let is_activation = |key: &OperationKey| key.node == node && key.operation.may_activate();
+        self.may_use_storage(node)
+            || self.in_flight.keys().any(is_activation)
+            || self.awaits_migration(node)
+            || self.lock_holders.contains(node)
+    }
+
     /// Advances the readmission of each node that was fenced from its storage and has returned
     /// without a reboot. Its resources are stopped, then probed, and then it may be unfenced.
     pub(super) fn advance_quarantines(&mut self, now: Now, out: &mut Vec<Effect>) {

@@ -26,7 +26,7 @@ use super::{size, take_over};
 /// The interval at which the DC repeats its proposal of a new level.
 const RETRY_MS: u64 = 2_000;
 
-/// The level of the first version that checks the features of a change as the DC.
+/// The level of the first version that checks features and unfencings as the DC.
 const CHECKING_LEVEL: u32 = 4;
 
 impl NodeCore {
@@ -54,6 +54,12 @@ impl NodeCore {
         }
     }
 
+    /// Returns `true` if another node is the DC, and may not check what this version checks there.
+    pub(super) fn has_older_dc(&self) -> bool {
+        self.duty() == Duty::Member
+            && self.dc().is_some_and(|dc| self.level_of(dc) < Some(CHECKING_LEVEL))
+    }
+
     /// Routes a local tool's change. If the DC may not check its features and the cluster lacks one,
     /// the change is first tried on this node's configuration.
     pub(super) fn route_checked(
@@ -63,12 +69,10 @@ impl NodeCore {
         change: Change,
         out: &mut Vec<Output>,
     ) {
-        let has_older_dc = self.duty() == Duty::Member
-            && self.dc().is_some_and(|dc| self.level_of(dc) < Some(CHECKING_LEVEL));
         let is_edit = change.action != model::ticket::CHANGE_ACTION
             && change.action != take_over::ACTION
             && size::admit_text(&change.xml).is_ok();
-        if has_older_dc && is_edit && !self.levels().allow_all() {
+        if self.has_older_dc() && is_edit && !self.levels().allow_all() {
             self.with_store(now, StoreOperation::Check { id, change }, out);
         } else {
             self.route_request(now, id, Ask::Change(change), out);

@@ -17,7 +17,7 @@ use stonithd::core::{
 
 use super::alerts::AlertEvent;
 use super::interface::Output;
-use super::message::{Caller, FenceParams, Outcome, PeerMessage, ToolId};
+use super::message::{Ask, Caller, FenceParams, Outcome, PeerMessage, Requester, ToolId};
 use super::node_core::{NodeCore, QueuedEffect};
 
 /// The maximum age of a finished fencing that still triggers an alert.
@@ -73,7 +73,9 @@ impl NodeCore {
                     Ok(message) => Outcome { message, ..Outcome::done() },
                     Err(why) => Outcome::refused(ExitCode::Error, why),
                 };
-                out.push(Output::Reply { id: ToolId(client.0), outcome });
+                if let Some(requester) = self.pending_requests.end(client.0) {
+                    self.respond(requester, outcome, out);
+                }
             }
             Effect::Warn(text) => self.warn(now, ProblemKind::FencingIncident, text, out),
             Effect::Alarm(text) => out.push(Output::Warn(text)),
@@ -289,19 +291,41 @@ impl NodeCore {
         }
     }
 
-    /// Handles an operator's fencing request.
-    pub(super) fn fence_for_tool(
+    /// Handles a local tool's fencing request. The DC decides whether a member may get its storage
+    /// back, unless its version cannot.
+    pub(super) fn route_fencing(
         &mut self,
         now: Now,
         id: ToolId,
         caller: Caller,
         params: FenceParams,
+        out: &mut Vec<Output>,
+    ) {
+        let unfenced = self.target(&params.target).node.filter(|_| params.action == Action::On);
+        let asks_dc = self.policy.unfencing
+            && !self.has_older_dc()
+            && unfenced
+                .is_some_and(|node| self.is_here(node) && self.unfencing_refusal(node).is_none());
+        if asks_dc {
+            self.route_request(now, id, Ask::Unfence(caller, params), out);
+        } else {
+            self.fence_for_operator(now, Requester::Tool(id), caller, params, out);
+        }
+    }
+
+    /// Coordinates a fencing or unfencing that an operator has requested.
+    pub(super) fn fence_for_operator(
+        &mut self,
+        now: Now,
+        requester: Requester,
+        caller: Caller,
+        params: FenceParams,
+        out: &mut Vec<Output>,
     ) {
         let target = self.target(&params.target);
         let unfenced = target.node.filter(|_| params.action == Action::On);
         if let Some(why) = unfenced.and_then(|node| self.unfencing_refusal(node)) {
-            let (client, result) = (ClientId(id.0), Err(why));
-            return self.queue.push_back(QueuedEffect::Fencer(Effect::Answer { client, result }));
+            return self.respond(requester, Outcome::refused(ExitCode::Error, why), out);
         }
         let usual_ms = self.fencer.timeout_ms();
         let request = Request {
@@ -316,7 +340,8 @@ impl NodeCore {
             tolerance_ms: params.tolerance_ms,
         };
         self.publish_active_devices(now);
-        self.notify_fencer(now, Event::Fence { client: Some(ClientId(id.0)), request });
+        let client = Some(ClientId(self.pending_requests.begin(requester)));
+        self.notify_fencer(now, Event::Fence { client, request });
     }
 
     /// Handles an operator's confirmation that a node is off.

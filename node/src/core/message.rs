@@ -163,6 +163,8 @@ pub struct Caller {
 pub enum Ask {
     Change(Change),
     Act(Action),
+    /// An operator's unfencing of a member. Only the DC knows all starts that are under way.
+    Unfence(Caller, FenceParams),
 }
 
 /// A configuration change, expressed as a `cibadmin` operation.

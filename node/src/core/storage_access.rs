@@ -63,12 +63,17 @@ impl NodeCore {
         }
     }
 
+    /// Returns `true` if `node` is a member or a connected remote node.
+    pub(super) fn is_here(&self, node: NodeId) -> bool {
+        self.view.members.contains_key(&node)
+            || self.controller.remote_boots().any(|one| one.0 == node)
+    }
+
     /// Returns the reason why an operator must not unfence a node: a second copy of a resource could
     /// get the storage.
     pub(super) fn unfencing_refusal(&self, node: NodeId) -> Option<String> {
         let name = self.name_of(node);
-        let is_here = self.view.members.contains_key(&node)
-            || self.controller.remote_boots().any(|one| one.0 == node);
+        let is_here = self.is_here(node);
         let was_cut_off = format!(
             "{name} was cut off from its storage or network and may still run resources that are active \
              elsewhere; reboot {name}, and the cluster unfences it"
@@ -110,12 +115,10 @@ impl NodeCore {
         } else {
             // Another node may lose this one at any time, and cut it off before the agent has acted.
             let has_rival = self.settings.nodelist.len() > 1 || node != self.settings.me;
-            let is_in_use =
-                self.controller.may_use_storage(node) || self.controller.awaits_migration(node);
-            (applies && has_rival && is_in_use).then(|| {
+            (applies && has_rival && self.controller.is_in_use(node)).then(|| {
                 format!(
-                    "{name} runs resources, and unfencing it could undo a fencing that begins \
-                     meanwhile; stop them with 'pcs node standby {name}' first, or reboot {name}"
+                    "{name} is in use, and unfencing it could undo a fencing that begins \
+                     meanwhile; stop its resources with 'pcs node standby {name}' first, or reboot {name}"
                 )
             })
         }

@@ -478,14 +478,19 @@ impl Cluster {
                 return;
             }
             let is_idle = self.now >= self.last_work + BUSY_MS && self.now + IDLE_TICK_MS <= end;
-            self.now += if is_idle { IDLE_TICK_MS } else { TICK_MS };
-            for (_, id, incarnation, job) in self.jobs.extract_if(.., |job| job.0 <= self.now) {
-                self.own.push_back((id, incarnation, Input::JobFinished(Box::new(job.run()))));
-            }
-            for id in self.ids() {
-                if !self.host(id).stalled {
-                    self.input(id, Input::Tick);
-                }
+            self.tick(if is_idle { IDLE_TICK_MS } else { TICK_MS });
+        }
+    }
+
+    /// Advances the clock, and delivers no messages.
+    pub(super) fn tick(&mut self, ms: u64) {
+        self.now += ms;
+        for (_, id, incarnation, job) in self.jobs.extract_if(.., |job| job.0 <= self.now) {
+            self.own.push_back((id, incarnation, Input::JobFinished(Box::new(job.run()))));
+        }
+        for id in self.ids() {
+            if !self.host(id).stalled {
+                self.input(id, Input::Tick);
             }
         }
     }

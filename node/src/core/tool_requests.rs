@@ -50,7 +50,7 @@ impl NodeCore {
             }
             ToolRequest::Act { caller, action: Action::Fence(wish) } => {
                 self.record_fencing_request(now, &caller, &wish.target, wish.action.as_str(), out);
-                self.fence_for_tool(now, id, caller, wish);
+                self.route_fencing(now, id, caller, wish, out);
             }
             ToolRequest::Act { caller, action: Action::ConfirmOff { target } } => {
                 let outcome = self.confirm_off(now, caller.clone(), &target);
@@ -103,7 +103,7 @@ impl NodeCore {
                         Ask::Act(Action::WaitIdle { timeout_ms }) => {
                             Some(now.monotonic + *timeout_ms)
                         }
-                        Ask::Change(_) | Ask::Act(_) => None,
+                        Ask::Change(_) | Ask::Act(_) | Ask::Unfence(..) => None,
                     };
                     let id = self.pending_requests.forward(id, what.clone(), until);
                     self.send(dc, PeerMessage::Ask { id, what }, out);
@@ -111,7 +111,7 @@ impl NodeCore {
                 Some(_) | None => {
                     let outcome = match &what {
                         Ask::Change(change) => self.change_without_dc(now, change, out),
-                        Ask::Act(_) => self.no_dc_outcome(),
+                        Ask::Act(_) | Ask::Unfence(..) => self.no_dc_outcome(),
                     };
                     out.push(Output::Reply { id, outcome });
                 }
@@ -190,6 +190,9 @@ impl NodeCore {
         match what {
             Ask::Change(change) => {
                 self.with_store(now, StoreOperation::Change { requester, change, from }, out);
+            }
+            Ask::Unfence(caller, params) => {
+                self.fence_for_operator(now, requester, caller, params, out);
             }
             Ask::Act(Action::Leave { all }) => {
                 self.handle_leave_request(now, requester, from, all, out)
@@ -314,7 +317,7 @@ impl NodeCore {
         let operation =
             operation.map(|(action, ms)| OperationName::new(action, ms.unwrap_or_default()));
         let (resource, request) =
-            (target.resource.clone(), Some(self.pending_requests.begin_cleanup(requester)));
+            (target.resource.clone(), Some(self.pending_requests.begin(requester)));
         let cleanup = Cleanup { resource, node, operation, only_failed, request };
         self.notify_controller(now, controller::Event::Cleanup(cleanup));
     }
@@ -326,7 +329,7 @@ impl NodeCore {
         unconfirmed: &[NodeName],
         out: &mut Vec<Output>,
     ) {
-        let Some(requester) = self.pending_requests.end_cleanup(request) else { return };
+        let Some(requester) = self.pending_requests.end(request) else { return };
         let outcome = if unconfirmed.is_empty() {
             Outcome::done()
         } else {

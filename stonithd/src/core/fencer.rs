@@ -341,7 +341,7 @@ impl Fencer {
     }
 
     /// Returns the fencing that this node could not carry out with a device that needs its access to
-    /// the storage, unless such a device has worked since.
+    /// the storage, unless the device has confirmed that access or has worked since.
     pub fn refused_fencing(&self) -> Option<FencingId> {
         self.jobs.refused()
     }

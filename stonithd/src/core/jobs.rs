@@ -14,6 +14,7 @@ use std::collections::VecDeque;
 
 use model::{Incarnation, Monotonic};
 
+use super::access::Access;
 use super::context::Context;
 use super::device;
 use super::interface::{AgentCall, Call, CallOrigin, Effect, Message};
@@ -52,16 +53,6 @@ pub(super) struct Jobs {
     random: fastrand::Rng,
 }
 
-/// This node's access to the storage, as shown by the results of devices like `fence_scsi`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Access {
-    Working,
-    /// The device has failed on this node during the given fencing.
-    Refused(FencingId),
-    /// This node was unfenced after a refusal, so further failures have another cause.
-    Restored,
-}
-
 #[derive(Clone, Debug)]
 struct Job {
     device: String,
@@ -71,6 +62,8 @@ struct Job {
     deadline: Option<Monotonic>,
     attempts: u32,
     consent: Consent,
+    /// The error of the last attempt, while the agent checks this node's [`Access`].
+    failure: Option<String>,
 }
 
 /// Whether the node that requested a fence agent has confirmed that the next attempt is still
@@ -113,7 +106,8 @@ enum OnFailure {
 impl Job {
     fn new(device: &str, work: Work, state: JobState) -> Self {
         let consent = Consent::Given(Monotonic(0));
-        Self { device: device.to_owned(), work, state, deadline: None, attempts: 0, consent }
+        let device = device.to_owned();
+        Self { device, work, state, deadline: None, attempts: 0, consent, failure: None }
     }
 
     /// Returns the device requests that wait for this job's result.
@@ -169,7 +163,7 @@ impl Jobs {
             queue: Vec::new(),
             call_results: VecDeque::new(),
             check_results: Vec::new(),
-            access: Access::Working,
+            access: Access::default(),
             // Derive the first run number from the daemon's incarnation, so that it differs from
             // those used before a restart.
             last_run: incarnation.0 << 20,
@@ -311,7 +305,7 @@ impl Jobs {
         &self,
         is_orphaned: impl Fn(FencingId) -> bool,
     ) -> Option<(Call, Request)> {
-        self.queue.iter().filter(|job| job.is_running()).find_map(|job| {
+        self.queue.iter().filter(|job| job.is_running() && job.failure.is_none()).find_map(|job| {
             let Work::Call { origin: CallOrigin { call, request }, adopted: None } = &job.work
             else {
                 return None;
@@ -443,7 +437,14 @@ impl Jobs {
             JobState::Running { .. } | JobState::Queued { .. } => None,
         });
         let Some((index, on_failure)) = found else { return };
-        let job = self.queue.remove(index);
+        let mut job = self.queue.remove(index);
+        if let Some(why) = job.failure.take() {
+            let has_access = result.is_ok_and(|status| status != crate::agent::OFF);
+            if let Some(call) = job.calls().next().filter(|_| !has_access) {
+                self.access.note_failure(context, call);
+            }
+            return self.finish(job, Err(why), out);
+        }
         let not_before = context.now.monotonic + device::RETRY_PAUSE_MS;
         let state = JobState::Queued { not_before };
         match (result, on_failure) {
@@ -452,42 +453,40 @@ impl Jobs {
                 tracing::warn!("'{}' of {} is tried again: {why}", job.action().0, job.device);
                 self.queue.push(Job { state, ..job });
             }
-            (result, _) => {
-                self.note_access(context, &job, result.is_ok(), on_failure);
-                self.finish(job, result, out)
+            (Err(why), OnFailure::Retry) => self.fail(context, job, why, out),
+            (Err(why), OnFailure::Report) => self.finish(job, Err(why), out),
+            (Ok(output), _) => {
+                if let Some(call) = job.calls().next() {
+                    self.access.note_success(context, call);
+                }
+                self.finish(job, Ok(output), out)
             }
         }
     }
 
-    fn note_access(&mut self, context: &Context, job: &Job, is_ok: bool, on_failure: OnFailure) {
-        let catalog = &context.catalog;
-        let traits = catalog.device(&job.device).and_then(|one| catalog.traits(&one.agent)?.ok());
-        let needs_access = catalog.unfences(&job.device) && traits.is_some_and(|one| one.on_target);
-        let Some(call) = job.calls().next().filter(|_| needs_access) else { return };
-        self.access = match (call.action.ends_boot(), is_ok, self.access) {
-            (true, true, _) => Access::Working,
-            (false, true, Access::Refused(_)) => Access::Restored,
-            (true, false, Access::Working | Access::Refused(_))
-                if on_failure == OnFailure::Retry =>
-            {
-                Access::Refused(call.fencing)
-            }
-            (_, _, unchanged) => unchanged,
-        };
+    /// Reports that the last attempt of a job has failed. If this node may have been cut off, the
+    /// device is asked about that first, so that nobody acts on the failure without knowing.
+    fn fail(&mut self, context: &Context, job: Job, why: String, out: &mut Outbox<'_>) {
+        let Some(call) = job.calls().next() else { return self.finish(job, Err(why), out) };
+        let time_left_ms = job.deadline.map_or(0, |at| at.since(context.now.monotonic));
+        if let Some(call) = self.access.status_call(context, call, time_left_ms) {
+            self.last_run += 1;
+            out.push(Effect::Run { run: self.last_run, call });
+            let state = JobState::Running { run: self.last_run, on_failure: OnFailure::Report };
+            self.queue.push(Job { state, failure: Some(why), ..job });
+        } else {
+            self.access.note_failure(context, call);
+            self.finish(job, Err(why), out);
+        }
     }
 
-    /// Lets a refusal count again, because the node that could not be fenced may have returned.
+    /// See [`Access::forget_restoration`].
     pub(super) fn forget_restoration(&mut self) {
-        if self.access == Access::Restored {
-            self.access = Access::Working;
-        }
+        self.access.forget_restoration();
     }
 
     pub(super) fn refused(&self) -> Option<FencingId> {
-        match self.access {
-            Access::Refused(fencing) => Some(fencing),
-            Access::Working | Access::Restored => None,
-        }
+        self.access.refused()
     }
 
     fn finish(&mut self, job: Job, output: Result<String, String>, out: &mut Outbox<'_>) {

@@ -11,6 +11,7 @@
 //! | [`fencing`] | one fencing that this node coordinates, with its phase |
 //! | [`discovery`] | pending queries for the devices that can fence a target |
 //! | [`jobs`] | agents that wait or run on this node |
+//! | [`access`] | whether this node was cut off from its storage |
 //! | [`handover`] | requests to fence this node, which another member must coordinate |
 //! | [`clients`] | tools that wait for a result |
 //!
@@ -20,6 +21,7 @@
 
 #![warn(clippy::wildcard_enum_match_arm)]
 
+mod access;
 mod archive;
 mod catalog;
 mod clients;

@@ -37,6 +37,15 @@ fn a_migration_ends_before_the_next_one_begins() {
 }
 
 #[test]
+fn the_target_of_a_migration_is_in_use_from_its_first_step() {
+    let cluster = Cluster::new(&[&machine("vm")], &[("vm", "ser2")]);
+    assert!(!cluster.world.controller.is_in_use(NodeId(3)));
+    for step in 0..3 {
+        assert!(migrating(step).world.controller.is_in_use(NodeId(3)), "{}", STEPS[step]);
+    }
+}
+
+#[test]
 fn a_new_dc_completes_a_migration() {
     for step in 0..3 {
         let mut cluster = migrating(step);

@@ -23,8 +23,8 @@ pub(in crate::core) struct PendingRequests {
     last: u64,
     /// The `WaitIdle` requests handled on this node, with their deadlines.
     idle_waiters: Vec<(Requester, Monotonic)>,
-    /// The requesters of the cleanups that this node's controller carries out, by request ID.
-    cleanups: BTreeMap<u64, Requester>,
+    /// The requesters of the cleanups and fencings that this node carries out, by request ID.
+    under_way: BTreeMap<u64, Requester>,
     /// On the DC: the most recent responses to other nodes.
     recent_responses: VecDeque<(NodeId, u64, Outcome)>,
     /// The highest log index that the current DC has applied, according to its responses.
@@ -47,7 +47,7 @@ impl PendingRequests {
             forwarded: BTreeMap::new(),
             last: salt,
             idle_waiters: Vec::new(),
-            cleanups: BTreeMap::new(),
+            under_way: BTreeMap::new(),
             recent_responses: VecDeque::new(),
             dc_applied: 0,
         }
@@ -161,29 +161,29 @@ impl PendingRequests {
         ended.map(|(requester, _)| requester).collect()
     }
 
-    /// Records the requester of a cleanup, and returns the ID of the request.
-    pub(in crate::core) fn begin_cleanup(&mut self, requester: Requester) -> u64 {
+    /// Records the requester of a cleanup or fencing, and returns the ID of the request.
+    pub(in crate::core) fn begin(&mut self, requester: Requester) -> u64 {
         let id = self.number();
-        self.cleanups.insert(id, requester);
+        self.under_way.insert(id, requester);
         id
     }
 
-    /// Removes a cleanup and returns its requester, unless that is gone.
-    pub(in crate::core) fn end_cleanup(&mut self, id: u64) -> Option<Requester> {
-        self.cleanups.remove(&id)
+    /// Removes a cleanup or fencing and returns its requester, unless that is gone.
+    pub(in crate::core) fn end(&mut self, id: u64) -> Option<Requester> {
+        self.under_way.remove(&id)
     }
 
-    /// Returns `true` if `requester` has a cleanup or a `WaitIdle` request waiting on this node.
+    /// Returns `true` if `requester` waits for a cleanup, a fencing or an idle cluster on this node.
     pub(in crate::core) fn is_awaited_by(&self, requester: &Requester) -> bool {
         self.idle_waiters.iter().any(|(waiter, _)| waiter == requester)
-            || self.cleanups.values().any(|waiter| waiter == requester)
+            || self.under_way.values().any(|waiter| waiter == requester)
     }
 
     /// Discards the requests of a tool that has disconnected.
     pub(in crate::core) fn forget_tool(&mut self, tool: ToolId) {
         self.forwarded.retain(|_, asked| asked.tool != tool);
         self.idle_waiters.retain(|(requester, _)| *requester != Requester::Tool(tool));
-        self.cleanups.retain(|_, requester| *requester != Requester::Tool(tool));
+        self.under_way.retain(|_, requester| *requester != Requester::Tool(tool));
     }
 
     /// Discards the waiting requests and cached responses of lost nodes.
@@ -193,7 +193,7 @@ impl PendingRequests {
             Requester::Tool(_) | Requester::Controller => true,
         };
         self.idle_waiters.retain(|(requester, _)| remains(requester));
-        self.cleanups.retain(|_, requester| remains(requester));
+        self.under_way.retain(|_, requester| remains(requester));
         self.recent_responses.retain(|(node, ..)| !lost.contains(node));
     }
 

@@ -305,32 +305,3 @@ fn a_member_that_the_dc_has_cut_off_stops_its_resources_when_it_returns_without_
     assert_undisturbed(&mut cluster);
     assert_eq!(actions_on(&cluster, TWO), ["reboot"]);
 }
-
-#[test]
-fn an_operator_can_unfence_a_member_only_while_it_runs_nothing() {
-    let (mut cluster, home) = with_shared_disks(2);
-    let other = cluster.dc();
-    for at in [home, other] {
-        assert_eq!(unfence_at(&mut cluster, at, home), Some(ExitCode::Error), "asked on n{at}");
-        assert_eq!(unfence_at(&mut cluster, at, other), Some(ExitCode::Ok), "asked on n{at}");
-    }
-    assert_eq!(actions_on(&cluster, home), [""; 0]);
-}
-
-#[test]
-fn nothing_starts_on_a_member_while_an_operator_unfences_it() {
-    let (mut cluster, home) = with_shared_disks(2);
-    let other = cluster.dc();
-    cluster.slow_agents = Some(Vec::new());
-    assert_eq!(unfence_at(&mut cluster, home, other), None);
-    let wish = format!("<rsc_location id='wish' rsc='a' node='n{other}' score='500'/>");
-    cluster.change(
-        other,
-        &format!("<configuration><constraints>{wish}</constraints></configuration>"),
-    );
-    cluster.run(3_000);
-    assert_eq!(cluster.active_nodes("a"), [home]);
-    assert_eq!(end_agents(&mut cluster, "on", Ok("Success")), 1);
-    cluster.run(1_000);
-    assert_eq!(cluster.active_nodes("a"), [other]);
-}

@@ -13,6 +13,7 @@ mod remote_links;
 mod remote_visits;
 mod returning;
 mod standstill;
+mod storage_access;
 mod versions;
 mod watchdogs;
 mod way_back;

@@ -1,0 +1,111 @@
+//! Tests of unfencings that an operator requests, or that a failure of the device causes.
+
+use model::{ExitCode, NodeId};
+use stonithd::core::device::AgentTraits;
+
+use super::returning::{actions_on, end_agents, unfence_at, with_shared_disks};
+use crate::core::interface::Input;
+use crate::core::message::Action;
+use crate::core::testing::Cluster;
+
+#[test]
+fn an_operator_can_unfence_a_member_only_while_it_runs_nothing() {
+    let (mut cluster, home) = with_shared_disks(2);
+    let other = cluster.dc();
+    for at in [home, other] {
+        assert_eq!(unfence_at(&mut cluster, at, home), Some(ExitCode::Error), "asked on n{at}");
+        assert_eq!(unfence_at(&mut cluster, at, other), Some(ExitCode::Ok), "asked on n{at}");
+    }
+    assert_eq!(actions_on(&cluster, home), [""; 0]);
+}
+
+#[test]
+fn nothing_starts_on_a_member_while_an_operator_unfences_it() {
+    let (mut cluster, home) = with_shared_disks(2);
+    let other = cluster.dc();
+    cluster.slow_agents = Some(Vec::new());
+    assert_eq!(unfence_at(&mut cluster, home, other), None);
+    let wish = format!("<rsc_location id='wish' rsc='a' node='n{other}' score='500'/>");
+    cluster.change(
+        other,
+        &format!("<configuration><constraints>{wish}</constraints></configuration>"),
+    );
+    cluster.run(3_000);
+    assert_eq!(cluster.active_nodes("a"), [home]);
+    assert_eq!(end_agents(&mut cluster, "on", Ok("Success")), 1);
+    cluster.run(1_000);
+    assert_eq!(cluster.active_nodes("a"), [other]);
+}
+
+#[test]
+fn an_operator_cannot_unfence_a_member_whose_start_only_the_dc_knows() {
+    let (mut cluster, home) = with_shared_disks(3);
+    let dc = cluster.dc();
+    let idle = NodeId(6 - dc.0 - home.0);
+    let resource = "<primitive id='b' class='ocf' provider='sim' type='Thing'/>";
+    let wish = format!("<rsc_location id='wish' rsc='b' node='n{idle}' score='500'/>");
+    cluster.change(
+        dc,
+        &format!(
+            "<configuration><resources>{resource}</resources><constraints>{wish}</constraints>\
+             </configuration>"
+        ),
+    );
+    for _ in 0..10_000 {
+        if !cluster.core(dc).controller().is_in_use(idle) && !cluster.deliver_one() {
+            cluster.tick(10);
+        }
+    }
+    assert!(!cluster.core(home).controller().is_in_use(idle));
+    assert_eq!(unfence_at(&mut cluster, home, idle), Some(ExitCode::Error));
+    assert_eq!((cluster.active_nodes("b"), actions_on(&cluster, idle)), (vec![idle], vec![]));
+}
+
+/// Loses the node of resource `a` while the device fails, and confirms that it is off. `status` is
+/// the device's word on the survivor. Returns the cluster and the survivor.
+fn confirm_after_failed_fencing(status: Result<&str, &str>) -> (Cluster, NodeId) {
+    let (mut cluster, home) = with_shared_disks(2);
+    let survivor = cluster.dc();
+    let check = "<nvpair id='i-c' name='pcmk_host_check' value='none'/>";
+    let device = format!(
+        "<primitive id='device' class='stonith' type='fence_story'>\
+         <instance_attributes id='i'>{check}</instance_attributes></primitive>"
+    );
+    cluster.change(
+        survivor,
+        &format!("<configuration><resources>{device}</resources></configuration>"),
+    );
+    cluster.run(5_000);
+    let actions = ["on", "off", "status"].map(str::to_owned).into();
+    let traits = Ok(AgentTraits { on_target: true, actions, ..AgentTraits::default() });
+    cluster.input(survivor, Input::FenceAgentDescribed { agent: "fence_story".to_owned(), traits });
+    cluster.slow_agents = Some(Vec::new());
+    cluster.power_off(home);
+    cluster.view(&[survivor], true);
+    let fail = |cluster: &mut Cluster| {
+        cluster.run(1_000);
+        end_agents(cluster, "reboot", Err("no such key"));
+        end_agents(cluster, "status", status)
+    };
+    assert!((0..20).map(|_| fail(&mut cluster)).sum::<usize>() > 0, "the device was not asked");
+    cluster.act(survivor, Action::ConfirmOff { target: format!("n{home}") });
+    fail(&mut cluster);
+    cluster.run(1_000);
+    (cluster, survivor)
+}
+
+#[test]
+fn one_confirmation_suffices_if_the_failing_device_reports_that_the_survivor_has_access() {
+    let (mut cluster, survivor) = confirm_after_failed_fencing(Ok("Status: ON"));
+    assert_eq!(end_agents(&mut cluster, "on", Ok("Success")), 0);
+    assert_eq!(cluster.active_nodes("a"), [survivor]);
+}
+
+#[test]
+fn a_survivor_is_unfenced_first_unless_the_failing_device_reports_that_it_has_access() {
+    for status in [Ok("off"), Err("no route to the device")] {
+        let (mut cluster, _) = confirm_after_failed_fencing(status);
+        assert_eq!(cluster.active_nodes("a"), []);
+        assert_eq!(end_agents(&mut cluster, "on", Ok("Success")), 1);
+    }
+}
