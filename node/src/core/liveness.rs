@@ -134,7 +134,7 @@ impl NodeCore {
             first_silent: self.peers.pings.silent_peers().next(),
             clock: Some(self.tickets.stamp(self.settings.incarnation)),
             knows_visits: true,
-            lacks_fencing: !self.policy.fencing,
+            has_fencing: self.consensus.has_copy().then_some(self.policy.fencing),
         }
     }
 
@@ -163,6 +163,9 @@ impl NodeCore {
         self.peers.pings.peer_responded(from);
         self.cancel_needless_withdrawal(out);
         self.peers.reports.note(from, outcome);
+        if let Some(has_fencing) = self.peers.reports.get(from).and_then(|one| one.has_fencing) {
+            self.sightings.note_fencing_option(has_fencing);
+        }
         self.notify_tickets(now, tickets::Event::PeerResponded(from), out);
         self.notify_remotes(now, remotes::Event::PeerResponded(from), out);
         if outcome.code == ExitCode::Unavailable {

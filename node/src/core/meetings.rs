@@ -76,8 +76,18 @@ impl NodeCore {
         };
         let lost_access = self.sightings.lost_access().clone();
         let (boot, started) = (self.settings.boot, self.peers.pings.started().clone());
-        let met =
-            Met { boot, generation, nodes, followed, returns, lost_access, started, may_bridge };
+        let peers_have_fencing = !self.consensus.has_copy() && self.sightings.peers_have_fencing();
+        let met = Met {
+            boot,
+            generation,
+            nodes,
+            followed,
+            returns,
+            lost_access,
+            started,
+            may_bridge,
+            peers_have_fencing,
+        };
         out.extend(self.sightings.save(met).map(Output::KeepMet));
     }
 }

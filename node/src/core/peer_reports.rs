@@ -37,8 +37,8 @@ pub(super) struct PeerReport {
     pub(super) clock: Option<Stamp>,
     /// `true` if the node visits remote nodes on request, and allows for the leases of visitors.
     pub(super) knows_visits: bool,
-    /// `true` if the node's configuration disables fencing.
-    pub(super) lacks_fencing: bool,
+    /// The value of `stonith-enabled`, if the node has a copy of the log.
+    pub(super) has_fencing: Option<bool>,
 }
 
 /// The absent nodes of one view that cannot have started resources without a watchdog.

@@ -203,12 +203,10 @@ impl NodeCore {
     /// It then relies on the view and on the reports of the other members.
     fn must_withdraw_without_log(&self, silent: &BTreeSet<NodeId>) -> bool {
         let (others, pings) = (self.others(), &self.peers.pings);
-        let lacks_fencing =
-            |node: &NodeId| self.peers.reports.get(*node).is_some_and(|one| one.lacks_fencing);
         self.fencer.is_guarded()
             && 2 * silent.len() > others.len()
             && pings.disconnected_ms(!pings.started().is_empty()).is_some()
-            && !others.iter().any(lacks_fencing)
+            && self.sightings.peers_have_fencing()
             && self.could_continue(silent, &BTreeSet::from([self.settings.me]))
     }
 

@@ -1,15 +1,45 @@
 //! Tracks this node's access to the storage, as shown by the results of devices like `fence_scsi`.
 //!
 //! Such a device fails on a node that was cut off, but also for other reasons. So the agent's
-//! `status` action for this node decides whether a failure is a refusal.
+//! `status` action for this node decides whether a failure is a refusal. It runs for each disk,
+//! because an agent reports access if the node has any of them.
+
+use std::collections::VecDeque;
+
+use model::Monotonic;
 
 use super::context::Context;
 use super::device;
 use super::interface::{AgentCall, Call};
 use super::request::FencingId;
 
-/// The timeout of the `status` action. The result of the failed fencing waits for it.
-const STATUS_TIMEOUT_MS: u64 = 5_000;
+/// The time for all `status` actions of a check. The result of the failed fencing waits for them.
+const CHECK_TIMEOUT_MS: u64 = 5_000;
+
+/// The parameter that lists the disks of a device.
+const DISKS: &str = "devices";
+
+/// The `status` actions that follow a failed fencing.
+#[derive(Clone, Debug)]
+pub(super) struct AccessCheck {
+    /// The error of the fencing.
+    pub(super) failure: String,
+    calls: VecDeque<AgentCall>,
+    deadline: Monotonic,
+}
+
+impl AccessCheck {
+    /// Returns `true` if all actions have begun.
+    pub(super) fn is_complete(&self) -> bool {
+        self.calls.is_empty()
+    }
+
+    /// Takes the next action, unless the time is over.
+    pub(super) fn next_call(&mut self, now: Monotonic) -> Option<AgentCall> {
+        let timeout_ms = Some(self.deadline.since(now)).filter(|ms| *ms > 0)?;
+        Some(AgentCall { timeout_ms, ..self.calls.pop_front()? })
+    }
+}
 
 /// What is known about this node's access.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -23,31 +53,50 @@ pub(super) enum Access {
 }
 
 impl Access {
-    /// Returns the agent call that tells whether this node was cut off, after `call` has failed.
-    /// Returns `None` if that is known already, or cannot be found out within `time_left_ms`.
-    pub(super) fn status_call(
+    /// Returns the check that tells whether this node was cut off, after `call` has failed with
+    /// `failure`. Returns `None` if that does not matter, or if the agent cannot tell.
+    pub(super) fn check(
         self,
         context: &Context,
         call: &Call,
-        time_left_ms: u64,
-    ) -> Option<AgentCall> {
-        let device = context.local_device(&call.device)?;
+        failure: &str,
+        deadline: Monotonic,
+    ) -> Option<AccessCheck> {
+        let mut device = context.local_device(&call.device)?.into_owned();
         let traits = context.catalog.traits(&device.agent)?.ok()?;
-        let is_useful = self == Self::Working
-            && call.action.ends_boot()
-            && needs_access(context, call)
-            && device::can_read_with(&device, traits, "status")
-            && time_left_ms > 0;
-        let me = is_useful.then(|| context.cluster.name_of(context.cluster.me()))?;
-        Some(AgentCall {
-            device: device.id.clone(),
-            agent: device.agent.clone(),
-            action: "status".to_owned(),
-            parameters: device::agent_parameters(&device, traits, "status", Some(&me)).ok()?,
-            private: traits.private.clone(),
-            timeout_ms: time_left_ms.min(STATUS_TIMEOUT_MS),
-            origin: None,
-        })
+        if !self.may_be_refusal(context, call) || !device::can_read_with(&device, traits, "status")
+        {
+            return None;
+        }
+        let me = context.cluster.name_of(context.cluster.me());
+        let disks = device.parameters.get(DISKS)?.clone();
+        let status = |disk: &str| {
+            device.parameters.insert(DISKS.to_owned(), disk.to_owned());
+            Some(AgentCall {
+                device: device.id.clone(),
+                agent: device.agent.clone(),
+                action: "status".to_owned(),
+                parameters: device::agent_parameters(&device, traits, "status", Some(&me)).ok()?,
+                private: traits.private.clone(),
+                timeout_ms: 0,
+                origin: None,
+            })
+        };
+        let disks = disks.split([',', ' ']).filter(|disk| !disk.is_empty());
+        let calls: VecDeque<AgentCall> = disks.map(status).collect::<Option<_>>()?;
+        let deadline = deadline.min(context.now.monotonic + CHECK_TIMEOUT_MS);
+        (!calls.is_empty()).then(|| AccessCheck { failure: failure.to_owned(), calls, deadline })
+    }
+
+    fn may_be_refusal(self, context: &Context, call: &Call) -> bool {
+        needs_access(context, call) && call.action.ends_boot() && self != Self::Restored
+    }
+
+    /// Records that the device has reported access to all disks.
+    pub(super) fn note_confirmed(&mut self) {
+        if self.refused().is_some() {
+            *self = Self::Working;
+        }
     }
 
     pub(super) fn note_success(&mut self, context: &Context, call: &Call) {
@@ -63,7 +112,7 @@ impl Access {
 
     /// Records a failure that may be a refusal.
     pub(super) fn note_failure(&mut self, context: &Context, call: &Call) {
-        if needs_access(context, call) && call.action.ends_boot() && *self != Self::Restored {
+        if self.may_be_refusal(context, call) {
             *self = Self::Refused(call.fencing);
         }
     }

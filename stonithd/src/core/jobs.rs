@@ -14,7 +14,7 @@ use std::collections::VecDeque;
 
 use model::{Incarnation, Monotonic};
 
-use super::access::Access;
+use super::access::{Access, AccessCheck};
 use super::context::Context;
 use super::device;
 use super::interface::{AgentCall, Call, CallOrigin, Effect, Message};
@@ -62,8 +62,8 @@ struct Job {
     deadline: Option<Monotonic>,
     attempts: u32,
     consent: Consent,
-    /// The error of the last attempt, while the agent checks this node's [`Access`].
-    failure: Option<String>,
+    /// The check that runs after the last attempt has failed.
+    check: Option<AccessCheck>,
 }
 
 /// Whether the node that requested a fence agent has confirmed that the next attempt is still
@@ -107,7 +107,7 @@ impl Job {
     fn new(device: &str, work: Work, state: JobState) -> Self {
         let consent = Consent::Given(Monotonic(0));
         let device = device.to_owned();
-        Self { device, work, state, deadline: None, attempts: 0, consent, failure: None }
+        Self { device, work, state, deadline: None, attempts: 0, consent, check: None }
     }
 
     /// Returns the device requests that wait for this job's result.
@@ -305,7 +305,7 @@ impl Jobs {
         &self,
         is_orphaned: impl Fn(FencingId) -> bool,
     ) -> Option<(Call, Request)> {
-        self.queue.iter().filter(|job| job.is_running() && job.failure.is_none()).find_map(|job| {
+        self.queue.iter().filter(|job| job.is_running() && job.check.is_none()).find_map(|job| {
             let Work::Call { origin: CallOrigin { call, request }, adopted: None } = &job.work
             else {
                 return None;
@@ -438,12 +438,15 @@ impl Jobs {
         });
         let Some((index, on_failure)) = found else { return };
         let mut job = self.queue.remove(index);
-        if let Some(why) = job.failure.take() {
-            let has_access = result.is_ok_and(|status| status != crate::agent::OFF);
-            if let Some(call) = job.calls().next().filter(|_| !has_access) {
-                self.access.note_failure(context, call);
-            }
-            return self.finish(job, Err(why), out);
+        if let Some(check) = job.check.take() {
+            return match result.is_ok_and(|status| status != crate::agent::OFF) {
+                true if check.is_complete() => {
+                    self.access.note_confirmed();
+                    self.finish(job, Err(check.failure), out)
+                }
+                true => self.continue_check(context, job, check, out),
+                false => self.fail(context, job, check.failure, out),
+            };
         }
         let not_before = context.now.monotonic + device::RETRY_PAUSE_MS;
         let state = JobState::Queued { not_before };
@@ -453,7 +456,7 @@ impl Jobs {
                 tracing::warn!("'{}' of {} is tried again: {why}", job.action().0, job.device);
                 self.queue.push(Job { state, ..job });
             }
-            (Err(why), OnFailure::Retry) => self.fail(context, job, why, out),
+            (Err(why), OnFailure::Retry) => self.check_access(context, job, why, out),
             (Err(why), OnFailure::Report) => self.finish(job, Err(why), out),
             (Ok(output), _) => {
                 if let Some(call) = job.calls().next() {
@@ -464,20 +467,38 @@ impl Jobs {
         }
     }
 
-    /// Reports that the last attempt of a job has failed. If this node may have been cut off, the
-    /// device is asked about that first, so that nobody acts on the failure without knowing.
-    fn fail(&mut self, context: &Context, job: Job, why: String, out: &mut Outbox<'_>) {
-        let Some(call) = job.calls().next() else { return self.finish(job, Err(why), out) };
-        let time_left_ms = job.deadline.map_or(0, |at| at.since(context.now.monotonic));
-        if let Some(call) = self.access.status_call(context, call, time_left_ms) {
-            self.last_run += 1;
-            out.push(Effect::Run { run: self.last_run, call });
-            let state = JobState::Running { run: self.last_run, on_failure: OnFailure::Report };
-            self.queue.push(Job { state, failure: Some(why), ..job });
-        } else {
-            self.access.note_failure(context, call);
-            self.finish(job, Err(why), out);
+    /// Handles the failure of a job's last attempt. If this node may have been cut off, the device is
+    /// asked about that first, so that nobody acts on the failure without knowing.
+    fn check_access(&mut self, context: &Context, job: Job, why: String, out: &mut Outbox<'_>) {
+        let failed = job.calls().next().zip(job.deadline);
+        match failed.and_then(|(call, deadline)| self.access.check(context, call, &why, deadline)) {
+            Some(check) => self.continue_check(context, job, check, out),
+            None => self.fail(context, job, why, out),
         }
+    }
+
+    fn continue_check(
+        &mut self,
+        context: &Context,
+        job: Job,
+        mut check: AccessCheck,
+        out: &mut Outbox<'_>,
+    ) {
+        let Some(call) = check.next_call(context.now.monotonic) else {
+            return self.fail(context, job, check.failure, out);
+        };
+        self.last_run += 1;
+        out.push(Effect::Run { run: self.last_run, call });
+        let state = JobState::Running { run: self.last_run, on_failure: OnFailure::Report };
+        self.queue.push(Job { state, check: Some(check), ..job });
+    }
+
+    /// Reports a failure that may mean that this node was cut off.
+    fn fail(&mut self, context: &Context, job: Job, why: String, out: &mut Outbox<'_>) {
+        if let Some(call) = job.calls().next() {
+            self.access.note_failure(context, call);
+        }
+        self.finish(job, Err(why), out);
     }
 
     /// See [`Access::forget_restoration`].

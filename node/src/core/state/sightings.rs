@@ -25,6 +25,9 @@ pub(in crate::core) struct Met {
     /// `true` if the next daemon may extend the leases of remote nodes in a half.
     #[serde(default)]
     pub(in crate::core) may_bridge: bool,
+    /// `true` if the node lacks the log, and another one has reported that fencing is enabled.
+    #[serde(default)]
+    pub(in crate::core) peers_have_fencing: bool,
 }
 
 /// A boot or daemon of another node that is later than the one in its record.
@@ -58,6 +61,8 @@ pub(in crate::core) struct Sightings {
     lost_access: BTreeSet<FencingId>,
     /// The nodes that send heartbeats although corosync.conf does not list them.
     unlisted_senders: BTreeSet<NodeId>,
+    /// The last value of `stonith-enabled` that another node has reported.
+    peers_have_fencing: bool,
 }
 
 impl Sightings {
@@ -67,6 +72,14 @@ impl Sightings {
 
     pub(in crate::core) fn is_unlisted_sender(&self, node: NodeId) -> bool {
         self.unlisted_senders.contains(&node)
+    }
+
+    pub(in crate::core) fn note_fencing_option(&mut self, is_enabled: bool) {
+        self.peers_have_fencing = is_enabled;
+    }
+
+    pub(in crate::core) fn peers_have_fencing(&self) -> bool {
+        self.peers_have_fencing
     }
 
     pub(in crate::core) fn note_view(&mut self, view: &View, has_all_nodes: bool) {
@@ -181,6 +194,7 @@ impl Sightings {
         let seen = met.returns.iter().filter_map(|one| Some((one.node, one.incarnation?)));
         self.incarnations.extend(seen);
         self.lost_access.clone_from(&met.lost_access);
+        self.peers_have_fencing = met.peers_have_fencing;
         self.saved = Some(met);
     }
 

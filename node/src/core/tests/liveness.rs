@@ -606,12 +606,14 @@ fn a_guarded_node_without_the_log_stays_if_the_rest_needs_its_vote() {
 }
 
 #[test]
-fn a_guarded_node_without_the_log_withdraws_after_a_restart_of_its_daemon() {
-    let (mut cluster, faulty) = disconnected_without_log(FENCED);
-    cluster.run(2_000);
-    cluster.kill_daemon(faulty);
-    cluster.start(faulty, false);
-    cluster.view(&[NodeId(1), NodeId(2), NodeId(3)], true);
-    cluster.input(faulty, GUARDED);
-    assert!(withdraws_without_log(&mut cluster, faulty));
+fn a_guarded_node_without_the_log_decides_the_same_after_a_restart_of_its_daemon() {
+    for (properties, withdraws) in [(FENCED, true), (UNFENCED, false)] {
+        let (mut cluster, faulty) = disconnected_without_log(properties);
+        cluster.run(2_000);
+        cluster.kill_daemon(faulty);
+        cluster.start(faulty, false);
+        cluster.view(&[NodeId(1), NodeId(2), NodeId(3)], true);
+        cluster.input(faulty, GUARDED);
+        assert_eq!(withdraws_without_log(&mut cluster, faulty), withdraws);
+    }
 }

@@ -62,11 +62,12 @@ fn an_operator_cannot_unfence_a_member_whose_start_only_the_dc_knows() {
 }
 
 /// Loses the node of resource `a` while the device fails, and confirms that it is off. `status` is
-/// the device's word on the survivor. Returns the cluster and the survivor.
+/// the device's word on the survivor's second disk. Returns the cluster and the survivor.
 fn confirm_after_failed_fencing(status: Result<&str, &str>) -> (Cluster, NodeId) {
     let (mut cluster, home) = with_shared_disks(2);
     let survivor = cluster.dc();
-    let check = "<nvpair id='i-c' name='pcmk_host_check' value='none'/>";
+    let check = "<nvpair id='i-c' name='pcmk_host_check' value='none'/>\
+                 <nvpair id='i-d' name='devices' value='/dev/a,/dev/b'/>";
     let device = format!(
         "<primitive id='device' class='stonith' type='fence_story'>\
          <instance_attributes id='i'>{check}</instance_attributes></primitive>"
@@ -85,6 +86,10 @@ fn confirm_after_failed_fencing(status: Result<&str, &str>) -> (Cluster, NodeId)
     let fail = |cluster: &mut Cluster| {
         cluster.run(1_000);
         end_agents(cluster, "reboot", Err("no such key"));
+        end_agents(cluster, "status", Ok("Status: ON"));
+        let second_disk = ("devices".to_owned(), "/dev/b".to_owned());
+        let mut running = cluster.slow_agents.iter().flatten().map(|(.., call)| call);
+        assert!(running.all(|one| one.action != "status" || one.parameters.contains(&second_disk)));
         end_agents(cluster, "status", status)
     };
     assert!((0..20).map(|_| fail(&mut cluster)).sum::<usize>() > 0, "the device was not asked");
