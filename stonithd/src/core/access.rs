@@ -4,7 +4,7 @@
 //! `status` action for this node decides whether a failure is a refusal. It runs for each disk,
 //! because an agent reports access if the node has any of them.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 
 use model::Monotonic;
 
@@ -42,12 +42,12 @@ impl AccessCheck {
 }
 
 /// What is known about this node's access.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) enum Access {
     #[default]
     Working,
-    /// The device has failed on this node during the given fencing.
-    Refused(FencingId),
+    /// These devices have failed on this node, the last one during `fencing`.
+    Refused { fencing: FencingId, devices: BTreeSet<String> },
     /// This node was unfenced after a refusal, so further failures have another cause.
     Restored,
 }
@@ -56,7 +56,7 @@ impl Access {
     /// Returns the check that tells whether this node was cut off, after `call` has failed with
     /// `failure`. Returns `None` if that does not matter, or if the agent cannot tell.
     pub(super) fn check(
-        self,
+        &self,
         context: &Context,
         call: &Call,
         failure: &str,
@@ -69,7 +69,8 @@ impl Access {
             return None;
         }
         let me = context.cluster.name_of(context.cluster.me());
-        let disks = device.parameters.get(DISKS)?.clone();
+        let disks =
+            device.parameters.get(DISKS).filter(|list| *list != exec::secrets::MARK)?.clone();
         let status = |disk: &str| {
             device.parameters.insert(DISKS.to_owned(), disk.to_owned());
             Some(AgentCall {
@@ -88,13 +89,16 @@ impl Access {
         (!calls.is_empty()).then(|| AccessCheck { failure: failure.to_owned(), calls, deadline })
     }
 
-    fn may_be_refusal(self, context: &Context, call: &Call) -> bool {
-        needs_access(context, call) && call.action.ends_boot() && self != Self::Restored
+    fn may_be_refusal(&self, context: &Context, call: &Call) -> bool {
+        needs_access(context, call) && call.action.ends_boot() && *self != Self::Restored
     }
 
-    /// Records that the device has reported access to all disks.
-    pub(super) fn note_confirmed(&mut self) {
-        if self.refused().is_some() {
+    /// Records that `device` has reported access to all its disks.
+    pub(super) fn note_confirmed(&mut self, device: &str) {
+        if let Self::Refused { devices, .. } = self
+            && devices.remove(device)
+            && devices.is_empty()
+        {
             *self = Self::Working;
         }
     }
@@ -113,7 +117,11 @@ impl Access {
     /// Records a failure that may be a refusal.
     pub(super) fn note_failure(&mut self, context: &Context, call: &Call) {
         if self.may_be_refusal(context, call) {
-            *self = Self::Refused(call.fencing);
+            let mut devices = BTreeSet::from([call.device.clone()]);
+            if let Self::Refused { devices: earlier, .. } = self {
+                devices.append(earlier);
+            }
+            *self = Self::Refused { fencing: call.fencing, devices };
         }
     }
 
@@ -124,9 +132,9 @@ impl Access {
         }
     }
 
-    pub(super) fn refused(self) -> Option<FencingId> {
+    pub(super) fn refused(&self) -> Option<FencingId> {
         match self {
-            Self::Refused(fencing) => Some(fencing),
+            Self::Refused { fencing, .. } => Some(*fencing),
             Self::Working | Self::Restored => None,
         }
     }
@@ -137,4 +145,22 @@ fn needs_access(context: &Context, call: &Call) -> bool {
     let catalog = &context.catalog;
     let traits = catalog.device(&call.device).and_then(|one| catalog.traits(&one.agent)?.ok());
     catalog.unfences(&call.device) && traits.is_some_and(|one| one.on_target)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_refusal_ends_only_when_each_device_that_has_failed_confirms_the_access() {
+        let fencing = FencingId { by: model::NodeId(1), number: 7 };
+        let devices = ["a", "b"].map(str::to_owned).into();
+        let mut access = Access::Refused { fencing, devices };
+        for device in ["other", "b"] {
+            access.note_confirmed(device);
+            assert_eq!(access.refused(), Some(fencing));
+        }
+        access.note_confirmed("a");
+        assert_eq!(access, Access::Working);
+    }
 }

@@ -441,7 +441,7 @@ impl Jobs {
         if let Some(check) = job.check.take() {
             return match result.is_ok_and(|status| status != crate::agent::OFF) {
                 true if check.is_complete() => {
-                    self.access.note_confirmed();
+                    self.access.note_confirmed(&job.device);
                     self.finish(job, Err(check.failure), out)
                 }
                 true => self.continue_check(context, job, check, out),
