@@ -40,10 +40,20 @@ impl NodeCore {
         let before: BTreeSet<NodeId> = self.fencer.unfenced_by_hand().collect();
         self.fencer.handle(clocks, event, &mut effects);
         self.queue.extend(effects.into_iter().map(QueuedEffect::Fencer));
-        let unfenced = self.fencer.unfenced_by_hand().collect();
-        if before != unfenced {
-            self.notify_controller(now, controller::Event::BeingUnfenced(unfenced));
+        let after: BTreeSet<NodeId> = self.fencer.unfenced_by_hand().collect();
+        if !before.is_subset(&after) {
+            // Starts must stay held until the unfencing has voided the fencings of absent nodes.
+            self.queue.push_back(QueuedEffect::UnfencingEnded);
         }
+        if !after.is_subset(&before) {
+            self.publish_unfencings(now, before);
+        }
+    }
+
+    /// Tells the controller to hold the starts on `nodes` and on those that an operator is unfencing.
+    pub(super) fn publish_unfencings(&mut self, now: Now, mut nodes: BTreeSet<NodeId>) {
+        nodes.extend(self.fencer.unfenced_by_hand());
+        self.notify_controller(now, controller::Event::BeingUnfenced(nodes));
     }
 
     pub(super) fn handle_fencer_effect(&mut self, now: Now, effect: Effect, out: &mut Vec<Output>) {

@@ -5,7 +5,7 @@
 //! only routes events: the controller decides about resources, and consensus decides about
 //! leadership.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use cib::Element;
@@ -87,6 +87,8 @@ pub(super) enum QueuedEffect {
     Controller(crmd::core::Effect),
     Attributes(attributes::Effect),
     Fencer(stonithd::core::Effect),
+    /// An operator's unfencing has ended, and the effects of its result have been handled.
+    UnfencingEnded,
 }
 
 impl NodeCore {
@@ -342,6 +344,7 @@ impl NodeCore {
                         self.handle_attribute_effect(now, effect, out)
                     }
                     QueuedEffect::Fencer(effect) => self.handle_fencer_effect(now, effect, out),
+                    QueuedEffect::UnfencingEnded => self.publish_unfencings(now, BTreeSet::new()),
                 }
             }
             if self.start_next_queued(now, out) {

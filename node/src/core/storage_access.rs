@@ -13,22 +13,24 @@ use super::node_core::NodeCore;
 impl NodeCore {
     /// Deletes the marks of this node's unfencing, once for each sign that it was cut off.
     ///
-    /// A refusal by the device may have other causes, so it counts only while nothing runs here. It
-    /// must not help this node against an absent one that may be serving, either.
+    /// Unless the device names a missing disk, its refusal may have other causes, and counts only while
+    /// nothing runs here. It must never help this node against an absent one that may be serving.
     pub(super) fn check_storage_access(&mut self, now: Now) {
         if !self.policy.unfencing {
             return;
         }
         let me = self.settings.me;
         let refused = self.fencer.refused_fencing();
-        if let Some(id) =
-            refused.filter(|id| self.absent_nodes().is_empty() && self.fencer.is_done(*id))
+        let is_certain = self.fencer.lacks_disk();
+        if let Some(id) = refused
+            .filter(|id| !is_certain && self.absent_nodes().is_empty() && self.fencer.is_done(*id))
         {
             // Another member still had its access, and no node is left that could hide a fencing.
             self.sightings.note_lost_access(id);
         }
-        let refused = refused
-            .filter(|_| !self.controller.may_use_storage(me) && !self.may_absent_node_serve());
+        let refused = refused.filter(|_| {
+            (is_certain || !self.controller.may_use_storage(me)) && !self.may_absent_node_serve()
+        });
         let signs = [refused, self.fencer.late_cut(&self.target(&self.name_of(me)))];
         if !signs.into_iter().flatten().any(|id| self.sightings.note_lost_access(id)) {
             return;

@@ -46,8 +46,9 @@ impl AccessCheck {
 pub(super) enum Access {
     #[default]
     Working,
-    /// These devices have failed on this node, the last one during `fencing`.
-    Refused { fencing: FencingId, devices: BTreeSet<String> },
+    /// These devices have failed on this node, the last one during `fencing`. `is_certain` is set
+    /// if one has reported that this node lacks a disk.
+    Refused { fencing: FencingId, devices: BTreeSet<String>, is_certain: bool },
     /// This node was unfenced after a refusal, so further failures have another cause.
     Restored,
 }
@@ -115,13 +116,14 @@ impl Access {
     }
 
     /// Records a failure that may be a refusal.
-    pub(super) fn note_failure(&mut self, context: &Context, call: &Call) {
+    pub(super) fn note_failure(&mut self, context: &Context, call: &Call, mut is_certain: bool) {
         if self.may_be_refusal(context, call) {
             let mut devices = BTreeSet::from([call.device.clone()]);
-            if let Self::Refused { devices: earlier, .. } = self {
+            if let Self::Refused { devices: earlier, is_certain: was_certain, .. } = self {
                 devices.append(earlier);
+                is_certain |= *was_certain;
             }
-            *self = Self::Refused { fencing: call.fencing, devices };
+            *self = Self::Refused { fencing: call.fencing, devices, is_certain };
         }
     }
 
@@ -130,6 +132,10 @@ impl Access {
         if *self == Self::Restored {
             *self = Self::Working;
         }
+    }
+
+    pub(super) fn is_certainly_lost(&self) -> bool {
+        matches!(self, Self::Refused { is_certain: true, .. })
     }
 
     pub(super) fn refused(&self) -> Option<FencingId> {
@@ -155,7 +161,7 @@ mod tests {
     fn a_refusal_ends_only_when_each_device_that_has_failed_confirms_the_access() {
         let fencing = FencingId { by: model::NodeId(1), number: 7 };
         let devices = ["a", "b"].map(str::to_owned).into();
-        let mut access = Access::Refused { fencing, devices };
+        let mut access = Access::Refused { fencing, devices, is_certain: false };
         for device in ["other", "b"] {
             access.note_confirmed(device);
             assert_eq!(access.refused(), Some(fencing));

@@ -343,7 +343,12 @@ impl Fencer {
     /// Returns the fencing that this node could not carry out with a device that needs its access to
     /// the storage, unless the device has confirmed that access or has worked since.
     pub fn refused_fencing(&self) -> Option<FencingId> {
-        self.jobs.refused()
+        self.jobs.access().refused()
+    }
+
+    /// Returns `true` if the device has reported after that fencing that this node lacks a disk.
+    pub fn lacks_disk(&self) -> bool {
+        self.jobs.access().is_certainly_lost()
     }
 
     pub fn is_done(&self, id: FencingId) -> bool {

@@ -439,13 +439,14 @@ impl Jobs {
         let Some((index, on_failure)) = found else { return };
         let mut job = self.queue.remove(index);
         if let Some(check) = job.check.take() {
-            return match result.is_ok_and(|status| status != crate::agent::OFF) {
-                true if check.is_complete() => {
+            return match result.as_deref() {
+                Ok(crate::agent::OFF) => self.fail(context, job, check.failure, true, out),
+                Ok(_) if check.is_complete() => {
                     self.access.note_confirmed(&job.device);
                     self.finish(job, Err(check.failure), out)
                 }
-                true => self.continue_check(context, job, check, out),
-                false => self.fail(context, job, check.failure, out),
+                Ok(_) => self.continue_check(context, job, check, out),
+                Err(_) => self.fail(context, job, check.failure, false, out),
             };
         }
         let not_before = context.now.monotonic + device::RETRY_PAUSE_MS;
@@ -473,7 +474,7 @@ impl Jobs {
         let failed = job.calls().next().zip(job.deadline);
         match failed.and_then(|(call, deadline)| self.access.check(context, call, &why, deadline)) {
             Some(check) => self.continue_check(context, job, check, out),
-            None => self.fail(context, job, why, out),
+            None => self.fail(context, job, why, false, out),
         }
     }
 
@@ -485,7 +486,7 @@ impl Jobs {
         out: &mut Outbox<'_>,
     ) {
         let Some(call) = check.next_call(context.now.monotonic) else {
-            return self.fail(context, job, check.failure, out);
+            return self.fail(context, job, check.failure, false, out);
         };
         self.last_run += 1;
         out.push(Effect::Run { run: self.last_run, call });
@@ -493,10 +494,17 @@ impl Jobs {
         self.queue.push(Job { state, check: Some(check), ..job });
     }
 
-    /// Reports a failure that may mean that this node was cut off.
-    fn fail(&mut self, context: &Context, job: Job, why: String, out: &mut Outbox<'_>) {
+    /// Reports a failure that may mean that this node was cut off. `is_certain` says that it was.
+    fn fail(
+        &mut self,
+        context: &Context,
+        job: Job,
+        why: String,
+        is_certain: bool,
+        out: &mut Outbox<'_>,
+    ) {
         if let Some(call) = job.calls().next() {
-            self.access.note_failure(context, call);
+            self.access.note_failure(context, call, is_certain);
         }
         self.finish(job, Err(why), out);
     }
@@ -506,8 +514,8 @@ impl Jobs {
         self.access.forget_restoration();
     }
 
-    pub(super) fn refused(&self) -> Option<FencingId> {
-        self.access.refused()
+    pub(super) fn access(&self) -> &Access {
+        &self.access
     }
 
     fn finish(&mut self, job: Job, output: Result<String, String>, out: &mut Outbox<'_>) {

@@ -61,11 +61,11 @@ fn an_operator_cannot_unfence_a_member_whose_start_only_the_dc_knows() {
     assert_eq!((cluster.active_nodes("b"), actions_on(&cluster, idle)), (vec![idle], vec![]));
 }
 
-/// Loses the node of resource `a` while the device fails, and confirms that it is off. `status` is
+/// Loses a node of a pair while the device fails, and confirms that it is off. `status` is
 /// the device's word on the survivor's second disk. Returns the cluster and the survivor.
-fn confirm_after_failed_fencing(status: Result<&str, &str>) -> (Cluster, NodeId) {
+fn confirm_after_failed_fencing(is_busy: bool, status: Result<&str, &str>) -> (Cluster, NodeId) {
     let (mut cluster, home) = with_shared_disks(2);
-    let survivor = cluster.dc();
+    let (survivor, lost) = if is_busy { (home, cluster.dc()) } else { (cluster.dc(), home) };
     let check = "<nvpair id='i-c' name='pcmk_host_check' value='none'/>\
                  <nvpair id='i-d' name='devices' value='/dev/a,/dev/b'/>";
     let device = format!(
@@ -81,7 +81,7 @@ fn confirm_after_failed_fencing(status: Result<&str, &str>) -> (Cluster, NodeId)
     let traits = Ok(AgentTraits { on_target: true, actions, ..AgentTraits::default() });
     cluster.input(survivor, Input::FenceAgentDescribed { agent: "fence_story".to_owned(), traits });
     cluster.slow_agents = Some(Vec::new());
-    cluster.power_off(home);
+    cluster.power_off(lost);
     cluster.view(&[survivor], true);
     let fail = |cluster: &mut Cluster| {
         cluster.run(1_000);
@@ -93,7 +93,7 @@ fn confirm_after_failed_fencing(status: Result<&str, &str>) -> (Cluster, NodeId)
         end_agents(cluster, "status", status)
     };
     assert!((0..20).map(|_| fail(&mut cluster)).sum::<usize>() > 0, "the device was not asked");
-    cluster.act(survivor, Action::ConfirmOff { target: format!("n{home}") });
+    cluster.act(survivor, Action::ConfirmOff { target: format!("n{lost}") });
     fail(&mut cluster);
     cluster.run(1_000);
     (cluster, survivor)
@@ -101,7 +101,7 @@ fn confirm_after_failed_fencing(status: Result<&str, &str>) -> (Cluster, NodeId)
 
 #[test]
 fn one_confirmation_suffices_if_the_failing_device_reports_that_the_survivor_has_access() {
-    let (mut cluster, survivor) = confirm_after_failed_fencing(Ok("Status: ON"));
+    let (mut cluster, survivor) = confirm_after_failed_fencing(false, Ok("Status: ON"));
     assert_eq!(end_agents(&mut cluster, "on", Ok("Success")), 0);
     assert_eq!(cluster.active_nodes("a"), [survivor]);
 }
@@ -109,8 +109,40 @@ fn one_confirmation_suffices_if_the_failing_device_reports_that_the_survivor_has
 #[test]
 fn a_survivor_is_unfenced_first_unless_the_failing_device_reports_that_it_has_access() {
     for status in [Ok("off"), Err("no route to the device")] {
-        let (mut cluster, _) = confirm_after_failed_fencing(status);
+        let (mut cluster, _) = confirm_after_failed_fencing(false, status);
         assert_eq!(cluster.active_nodes("a"), []);
         assert_eq!(end_agents(&mut cluster, "on", Ok("Success")), 1);
     }
+}
+
+#[test]
+fn a_busy_survivor_stops_for_an_unfencing_only_if_the_device_reports_a_missing_disk() {
+    for (status, unfencings) in [(Ok("off"), 1), (Err("no route to the device"), 0)] {
+        let (mut cluster, _) = confirm_after_failed_fencing(true, status);
+        cluster.run(5_000);
+        assert_eq!(cluster.active_nodes("a").len(), 1 - unfencings);
+        assert_eq!(end_agents(&mut cluster, "on", Ok("Success")), unfencings);
+    }
+}
+
+#[test]
+fn a_start_that_waits_for_an_operators_unfencing_waits_for_the_repeated_fencing_too() {
+    let (mut cluster, home) = with_shared_disks(3);
+    let dc = cluster.dc();
+    let idle = NodeId(6 - dc.0 - home.0);
+    let ban = format!("<rsc_location id='ban' rsc='a' node='n{dc}' score='-INFINITY'/>");
+    cluster.change(dc, &format!("<configuration><constraints>{ban}</constraints></configuration>"));
+    cluster.slow_agents = Some(Vec::new());
+    assert_eq!(unfence_at(&mut cluster, dc, idle), None);
+    cluster.power_off(home);
+    cluster.view(&[dc.min(idle), dc.max(idle)], true);
+    cluster.run(1_000);
+    assert_eq!(end_agents(&mut cluster, "reboot", Ok("Success")), 1);
+    cluster.run(1_000);
+    assert_eq!(end_agents(&mut cluster, "on", Ok("Success")), 1);
+    cluster.run(10_000);
+    assert_eq!(cluster.active_nodes("a"), []);
+    assert_eq!(end_agents(&mut cluster, "reboot", Ok("Success")), 1);
+    cluster.run(1_000);
+    assert_eq!(cluster.active_nodes("a"), [idle]);
 }
