@@ -216,10 +216,12 @@ impl Controller {
             self.want_plan(now, Urgency::Now, format!("{} may be unfenced", self.name(node)));
         }
         let joined = self.members.all().filter(|(_, member)| member.has_joined());
-        let waiting: Vec<NodeId> = joined
-            .map(|(node, _)| node)
-            .filter(|node| self.cluster().is_quarantined(*node))
-            .collect();
+        let cluster = self.cluster();
+        let is_hidden = |node: &NodeId| {
+            cluster.is_quarantined(*node)
+                || (cluster.stops_for_quorum() && cluster.is_cut_off(*node))
+        };
+        let waiting: Vec<NodeId> = joined.map(|(node, _)| node).filter(is_hidden).collect();
         for node in waiting {
             // A partition without quorum only stops the resources, which its plans do not see.
             if is_dc || self.cluster().may_run_anything(node) {

@@ -5,7 +5,7 @@ use stonithd::core::device::AgentTraits;
 
 use super::returning::{actions_on, end_agents, unfence_at, with_shared_disks};
 use crate::core::interface::Input;
-use crate::core::message::Action;
+use crate::core::message::{Action, FenceParams};
 use crate::core::testing::Cluster;
 
 #[test]
@@ -145,4 +145,18 @@ fn a_start_that_waits_for_an_operators_unfencing_waits_for_the_repeated_fencing_
     assert_eq!(end_agents(&mut cluster, "reboot", Ok("Success")), 1);
     cluster.run(1_000);
     assert_eq!(cluster.active_nodes("a"), [idle]);
+}
+
+#[test]
+fn a_member_that_was_cut_off_stops_its_resources_when_it_loses_quorum() {
+    let (mut cluster, home) = with_shared_disks(3);
+    let (target, action) = (format!("n{home}"), stonithd::core::Action::Off);
+    let params = FenceParams { target, action, timeout_ms: 0, delay_ms: None, tolerance_ms: 0 };
+    cluster.act(cluster.dc(), Action::Fence(params));
+    cluster.run(5_000);
+    assert!(cluster.active_nodes("a").contains(&home), "the cluster takes it for off");
+    (1..=3).map(NodeId).filter(|node| *node != home).for_each(|node| cluster.power_off(node));
+    cluster.view(&[home], false);
+    cluster.run(5_000);
+    assert_eq!(cluster.active_nodes("a"), []);
 }
