@@ -4,12 +4,13 @@
 //! `status` action for this node decides whether a failure is a refusal. It runs for each disk,
 //! because an agent reports access if the node has any of them.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 
 use model::Monotonic;
+use pengine::FenceDevice;
 
 use super::context::Context;
-use super::device;
+use super::device::{self, AgentTraits};
 use super::interface::{AgentCall, Call};
 use super::request::FencingId;
 
@@ -46,9 +47,9 @@ impl AccessCheck {
 pub(super) enum Access {
     #[default]
     Working,
-    /// These devices have failed on this node, the last one during `fencing`. `is_certain` is set
-    /// if one has reported that this node lacks a disk.
-    Refused { fencing: FencingId, devices: BTreeSet<String>, is_certain: bool },
+    /// These devices have failed on this node, the last one during `fencing`. The value is `true` if
+    /// the device has reported that this node lacks a disk.
+    Refused { fencing: FencingId, devices: BTreeMap<String, bool> },
     /// This node was unfenced after a refusal, so further failures have another cause.
     Restored,
 }
@@ -70,6 +71,9 @@ impl Access {
             return None;
         }
         let me = context.cluster.name_of(context.cluster.me());
+        if !can_ask_about(&device, traits, &me, &call.target) {
+            return None;
+        }
         let disks =
             device.parameters.get(DISKS).filter(|list| *list != exec::secrets::MARK)?.clone();
         let status = |disk: &str| {
@@ -97,7 +101,7 @@ impl Access {
     /// Records that `device` has reported access to all its disks.
     pub(super) fn note_confirmed(&mut self, device: &str) {
         if let Self::Refused { devices, .. } = self
-            && devices.remove(device)
+            && devices.remove(device).is_some()
             && devices.is_empty()
         {
             *self = Self::Working;
@@ -116,14 +120,14 @@ impl Access {
     }
 
     /// Records a failure that may be a refusal.
-    pub(super) fn note_failure(&mut self, context: &Context, call: &Call, mut is_certain: bool) {
+    pub(super) fn note_failure(&mut self, context: &Context, call: &Call, is_certain: bool) {
         if self.may_be_refusal(context, call) {
-            let mut devices = BTreeSet::from([call.device.clone()]);
-            if let Self::Refused { devices: earlier, is_certain: was_certain, .. } = self {
-                devices.append(earlier);
-                is_certain |= *was_certain;
-            }
-            *self = Self::Refused { fencing: call.fencing, devices, is_certain };
+            let mut devices = match std::mem::take(self) {
+                Self::Refused { devices, .. } => devices,
+                Self::Working | Self::Restored => BTreeMap::new(),
+            };
+            *devices.entry(call.device.clone()).or_default() |= is_certain;
+            *self = Self::Refused { fencing: call.fencing, devices };
         }
     }
 
@@ -135,7 +139,7 @@ impl Access {
     }
 
     pub(super) fn is_certainly_lost(&self) -> bool {
-        matches!(self, Self::Refused { is_certain: true, .. })
+        matches!(self, Self::Refused { devices, .. } if devices.values().any(|is_certain| *is_certain))
     }
 
     pub(super) fn refused(&self) -> Option<FencingId> {
@@ -144,6 +148,14 @@ impl Access {
             Self::Working | Self::Restored => None,
         }
     }
+}
+
+/// Returns `true` if the agent's `status` action would refer to the node `me`. A device that serves
+/// only `target` may have a fixed plug, or no name for other nodes.
+fn can_ask_about(device: &FenceDevice, traits: &AgentTraits, me: &str, target: &str) -> bool {
+    let plug = |node| device::passed_plug(device, traits, node);
+    device::configured_coverage(device, me) != Some(false)
+        && plug(me).is_none_or(|own| Some(own) != plug(target))
 }
 
 /// Returns `true` if the device of `call` works only on a node that has access to the storage.
@@ -158,13 +170,27 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_device_that_serves_only_the_target_is_not_asked_about_this_node() {
+        let traits = AgentTraits { host_argument: Some("plug".into()), ..AgentTraits::default() };
+        for (name, value, is_asked) in [
+            ("pcmk_host_map", "n1:1;n2:2", true),
+            ("pcmk_host_map", "n2:2", false),
+            ("plug", "2", false),
+        ] {
+            let parameters = [(name.to_owned(), value.to_owned())].into();
+            let device = FenceDevice { parameters, ..FenceDevice::default() };
+            assert_eq!(can_ask_about(&device, &traits, "n1", "n2"), is_asked, "{name}={value}");
+        }
+    }
+
+    #[test]
     fn a_refusal_ends_only_when_each_device_that_has_failed_confirms_the_access() {
         let fencing = FencingId { by: model::NodeId(1), number: 7 };
-        let devices = ["a", "b"].map(str::to_owned).into();
-        let mut access = Access::Refused { fencing, devices, is_certain: false };
-        for device in ["other", "b"] {
+        let devices = [("a".to_owned(), false), ("b".to_owned(), true)].into();
+        let mut access = Access::Refused { fencing, devices };
+        for (device, is_certain) in [("other", true), ("b", false)] {
             access.note_confirmed(device);
-            assert_eq!(access.refused(), Some(fencing));
+            assert_eq!((access.refused(), access.is_certainly_lost()), (Some(fencing), is_certain));
         }
         access.note_confirmed("a");
         assert_eq!(access, Access::Working);
