@@ -59,7 +59,7 @@ impl Controller {
         has_joined: bool,
     ) -> bool {
         let is_empty = self.records.get(node).is_none_or(|one| one.boot != boot || !one.may_run());
-        let is_expected = self.cluster().has_watchdog_property()
+        let is_expected = self.expects_watchdogs()
             && (!self.remotes.contains(node) || self.facts().wants_watchdog(node));
         if !is_empty || !is_expected || self.watchdog_of(node).is_some() {
             return false;
@@ -67,10 +67,18 @@ impl Controller {
         self.watchdogs.wait_for(now.monotonic, node, boot, has_joined)
     }
 
+    /// At the first start with sbd, the property follows the report of this node's own watchdog.
+    fn expects_watchdogs(&self) -> bool {
+        self.cluster().has_watchdog_property() || self.watchdogs.expects_own()
+    }
+
     /// Makes the nodes active that have reported their watchdog, or evidently have none.
     pub(super) fn end_watchdog_waits(&mut self, now: Now, out: &mut Vec<Effect>) {
         for (node, wait) in self.watchdogs.waits() {
-            if wait.stage == WaitStage::Answered || self.watchdog_of(node).is_some() {
+            if wait.stage == WaitStage::Answered
+                || self.watchdog_of(node).is_some()
+                || !self.expects_watchdogs()
+            {
                 self.propose_active(now, node, wait.boot, wait.has_joined, out);
                 self.watchdogs.end_wait(node);
             } else if let WaitStage::Due(at) | WaitStage::Asked(at) = wait.stage

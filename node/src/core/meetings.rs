@@ -13,6 +13,21 @@ use super::interface::Output;
 use super::node_core::NodeCore;
 use super::state::{Met, Return};
 
+/// Returns the part of the saved meetings that holds on a node without a copy of the log.
+pub fn without_log(saved: &str) -> String {
+    let Ok(met) = serde_json::from_str::<Met>(saved) else { return String::new() };
+    let met = Met {
+        generation: 0,
+        nodes: BTreeSet::new(),
+        followed: None,
+        returns: Vec::new(),
+        lost_access: BTreeSet::new(),
+        may_bridge: false,
+        ..met
+    };
+    serde_json::to_string(&met).unwrap_or_default()
+}
+
 impl NodeCore {
     /// Takes over the voters that a crashed daemon has met. They continue without this node only
     /// after they have fenced it, so its restart changes nothing.

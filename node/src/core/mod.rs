@@ -50,7 +50,7 @@ mod leave;
 mod liveness;
 mod lockspace_adapter;
 mod lockspaces;
-mod meetings;
+pub mod meetings;
 pub mod message;
 mod names;
 pub mod node_core;

@@ -25,7 +25,7 @@ use membership::seal::AuthKey;
 use model::group::LinkId;
 use model::{NodeName, Paths};
 
-use crate::core::{Input, NodeCore, Settings};
+use crate::core::{Input, NodeCore, Settings, meetings};
 
 use super::alerts::Alerts;
 use super::bootstrap::Bootstrap;
@@ -335,7 +335,10 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
         // The file with changes made without quorum normally does not exist.
         decisions: fs::read_to_string(paths.cib_dir().join(DECISIONS)).unwrap_or_default(),
         attributes: attributes.unwrap_or_default(),
-        met: if is_written { quorum_memory.met() } else { String::new() },
+        met: match is_written {
+            true => quorum_memory.met(),
+            false => meetings::without_log(&quorum_memory.met()),
+        },
         may_go_alone: true,
         at_once_bytes: crate::core::work::AT_ONCE_BYTES,
     };

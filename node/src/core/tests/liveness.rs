@@ -8,7 +8,7 @@ use status::live::WayBack;
 
 use crate::core::message::{Action, PeerMessage};
 use crate::core::testing::{Cluster, FENCED, UNFENCED};
-use crate::core::{Input, NodeCore};
+use crate::core::{Input, NodeCore, meetings};
 
 /// A duration longer than every timeout for an unresponsive executor or member, provided that it
 /// has responded before.
@@ -611,6 +611,7 @@ fn a_guarded_node_without_the_log_decides_the_same_after_a_restart_of_its_daemon
         let (mut cluster, faulty) = disconnected_without_log(properties);
         cluster.run(2_000);
         cluster.kill_daemon(faulty);
+        cluster.host(faulty).met = meetings::without_log(&cluster.host(faulty).met);
         cluster.start(faulty, false);
         cluster.view(&[NodeId(1), NodeId(2), NodeId(3)], true);
         cluster.input(faulty, GUARDED);

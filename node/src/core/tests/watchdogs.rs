@@ -138,3 +138,26 @@ fn a_restarted_daemon_still_knows_that_a_lost_node_never_joined() {
         core.fencer().records().last()
     );
 }
+
+#[test]
+fn at_the_first_start_with_sbd_a_node_becomes_active_only_after_the_report_of_its_watchdog() {
+    // With shared disks, sbd gives no guarantee and nobody waits for one.
+    for (ends_after_ms, waits) in [(5_000, true), (u64::MAX, false)] {
+        let mut cluster = Cluster::switched_off(3);
+        let all = [1, 2, 3].map(NodeId);
+        for node in all {
+            cluster.start(node, true);
+            cluster.input(node, Input::WatchdogExpected);
+        }
+        cluster.view(&all, true);
+        cluster.run(500);
+        let (dc, other) = (cluster.dc(), cluster.follower());
+        let is_active = |cluster: &Cluster| cluster.core(dc).is_active_member(other);
+        cluster.input(dc, Input::Guarded { watchdog_ms: 2_000, ends_after_ms });
+        cluster.run(500);
+        assert_eq!(is_active(&cluster), !waits);
+        cluster.input(other, Input::Guarded { watchdog_ms: 2_000, ends_after_ms });
+        cluster.run(500);
+        assert!(is_active(&cluster));
+    }
+}
