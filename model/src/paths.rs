@@ -97,6 +97,8 @@ paths! {
     lrmd_socket = "run/systole/lrmd.sock";
     /// The IDs of the resources that the last stop of the cluster has left running, one on each line.
     left_running_file = "run/systole/left-running";
+    /// What the node daemon has seen of the other nodes, for its successor in the same boot.
+    met_file = "run/systole/met.json";
     /// The node daemon's socket for the agent `ocf:pacemaker:remote`.
     remotes_socket = "run/systole/remotes.sock";
     /// The directory with one file for each started connection to a remote node.

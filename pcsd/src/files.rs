@@ -172,6 +172,7 @@ pub(crate) fn destroy(paths: &Paths) -> Result<(), StoreError> {
         paths.pengine_dir(),
         paths.events_dir(),
         paths.remotes_dir(),
+        paths.met_file(),
         paths.pcsd_disaster_recovery(),
     ] {
         store::remove(&path)?;

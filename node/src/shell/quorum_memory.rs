@@ -20,6 +20,7 @@ pub(super) struct QuorumMemory {
     quorum: PathBuf,
     /// The same, while this node is the only member.
     alone: PathBuf,
+    met: PathBuf,
     left_running: PathBuf,
     executor: lrmd::Paths,
 }
@@ -29,6 +30,7 @@ impl QuorumMemory {
         Self {
             quorum: paths.run_dir().join("quorum"),
             alone: paths.run_dir().join("quorum-alone"),
+            met: paths.met_file(),
             left_running: paths.left_running_file(),
             executor: lrmd::Paths { run: paths.run_dir(), ..lrmd::Paths::default() },
         }
@@ -44,27 +46,22 @@ impl QuorumMemory {
         has_recent_time(&self.alone)
     }
 
-    fn met_file(&self) -> PathBuf {
-        self.quorum.with_file_name("met.json")
-    }
-
     /// Removes what an earlier daemon has saved about the other members. Released versions do not
     /// update those files, so they are outdated once such a version has run.
     pub(super) fn forget_companions(&self) -> io::Result<()> {
-        [&self.met_file(), &self.alone].into_iter().try_for_each(|path| remove_if_present(path))
+        [&self.met, &self.alone].into_iter().try_for_each(|path| remove_if_present(path))
     }
 
     /// Returns the voters that the previous daemon had met, in the form in which it saved them.
     pub(super) fn met(&self) -> String {
-        std::fs::read_to_string(self.met_file()).unwrap_or_default()
+        std::fs::read_to_string(&self.met).unwrap_or_default()
     }
 
     pub(super) fn save_met(&self, text: &str) {
-        let path = self.met_file();
-        if exec::files::replace(&path, text.as_bytes(), exec::files::FileOptions::RUNTIME).is_err()
-        {
+        let path = &self.met;
+        if exec::files::replace(path, text.as_bytes(), exec::files::FileOptions::RUNTIME).is_err() {
             // A missing file is safe, but an outdated one is not.
-            let _removed = std::fs::remove_file(&path);
+            let _removed = std::fs::remove_file(path);
         }
     }
 
