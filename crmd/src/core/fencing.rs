@@ -139,7 +139,8 @@ impl Controller {
         }
     }
 
-    /// Returns the fencings in any of `states` of absent cluster nodes without known resources.
+    /// Returns the fencings in any of `states` of absent cluster nodes without known resources, and
+    /// the unfencings that will cause such fencings.
     ///
     /// Starts wait for them, but no failover does. So healthy resources can wait, too.
     pub(super) fn precautionary_fencings(
@@ -158,7 +159,10 @@ impl Controller {
         states
             .iter()
             .flat_map(|state| runner.actions_in(*state))
-            .filter(|one| one.is_fencing() && executing_node(one).is_some_and(is_empty))
+            .filter(|one| match one.is_fencing() {
+                true => executing_node(one).is_some_and(is_empty),
+                false => one.task == Task::Fence,
+            })
             .map(|one| one.id)
             .collect()
     }

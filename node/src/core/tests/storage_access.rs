@@ -1,11 +1,13 @@
 //! Tests of unfencings that an operator requests, or that a failure of the device causes.
 
+use crmd::core::attributes::SetAttribute;
+use crmd::core::marks_unfencing;
 use model::{ExitCode, NodeId};
 use stonithd::core::device::AgentTraits;
 
 use super::returning::{actions_on, end_agents, unfence_at, with_shared_disks};
 use crate::core::interface::Input;
-use crate::core::message::{Action, FenceParams};
+use crate::core::message::{Action, Caller, FenceParams, ToolRequest};
 use crate::core::testing::Cluster;
 
 #[test]
@@ -159,4 +161,32 @@ fn a_member_that_was_cut_off_stops_its_resources_when_it_loses_quorum() {
     cluster.view(&[home], false);
     cluster.run(5_000);
     assert_eq!(cluster.active_nodes("a"), []);
+}
+
+#[test]
+fn a_resource_does_not_stop_for_a_move_to_a_member_whose_unfencing_voids_a_fencing() {
+    let (mut cluster, home) = with_shared_disks(5);
+    let dc = cluster.dc();
+    let absent = (1..=5).map(NodeId).find(|node| ![home, dc].contains(node)).unwrap();
+    cluster.power_off(absent);
+    cluster.view(&Vec::from_iter((1..=5).map(NodeId).filter(|node| *node != absent)), true);
+    cluster.run(5_000);
+    cluster.slow_agents = Some(Vec::new());
+    let marks = cluster.core(home).attributes().all().filter(|one| one.node == home);
+    let delete = |name: String| {
+        let (set, value, dampening_ms) = (None, None, None);
+        SetAttribute { node: home, set, name, value, dampening_ms, private: false }
+    };
+    let names = marks.map(|one| one.name.clone()).filter(|name| marks_unfencing(name));
+    let changes = names.map(delete).collect();
+    cluster.tool(home, ToolRequest::Attributes { caller: Caller::default(), changes });
+    cluster.run(5_000);
+    let refuge = cluster.active_nodes("a");
+    assert!(matches!(refuge[..], [node] if node != home), "{refuge:?}");
+    assert_eq!(end_agents(&mut cluster, "on", Ok("Success")), 1);
+    cluster.run(10_000);
+    assert_eq!(cluster.active_nodes("a"), refuge);
+    assert_eq!(end_agents(&mut cluster, "reboot", Ok("Success")), 1);
+    cluster.run(1_000);
+    assert_eq!(cluster.active_nodes("a"), [home]);
 }
