@@ -142,7 +142,7 @@ impl Controller {
     /// Returns the fencings in any of `states` of absent cluster nodes without known resources, and
     /// the unfencings that will cause such fencings.
     ///
-    /// Starts wait for them, but no failover does. So healthy resources can wait, too.
+    /// Starts wait for them, but they recover nothing. So healthy resources can wait, too.
     pub(super) fn precautionary_fencings(
         &self,
         runner: &Runner,

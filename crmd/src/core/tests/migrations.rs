@@ -40,8 +40,8 @@ fn a_migration_ends_before_the_next_one_begins() {
 fn the_target_of_a_migration_is_in_use_from_its_first_step() {
     let cluster = Cluster::new(&[&machine("vm")], &[("vm", "ser2")]);
     assert!(!cluster.world.controller.is_in_use(NodeId(3)));
-    for step in 0..3 {
-        assert!(migrating(step).world.controller.is_in_use(NodeId(3)), "{}", STEPS[step]);
+    for (step, name) in STEPS.iter().enumerate() {
+        assert!(migrating(step).world.controller.is_in_use(NodeId(3)), "{name}");
     }
 }
 
