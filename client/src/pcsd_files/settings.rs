@@ -16,7 +16,7 @@ pub const SESSION_LIFETIME_DEFAULT: Duration = Duration::from_secs(3600);
 
 const PORT: &str = "a port from 1 to 65535";
 const SECONDS: &str = "a positive number of seconds";
-const LIFETIME: &str = "a positive duration such as 3600, 12h or P30D";
+const LIFETIME: &str = "a positive duration such as 3600, 12h or P30D, or never";
 
 const FIXED_TLS: &str = "it always uses TLS 1.2 or 1.3 with forward secrecy and AEAD ciphers";
 const NO_PROXY: &str = "hosts always connect to each other directly";
@@ -122,9 +122,12 @@ fn parse(path: &Path, text: &str) -> (PcsdSettings, Vec<Finding>) {
         session_lifetime: file
             .number::<u64>("PCSD_SESSION_LIFETIME", SECONDS, Consequence::SettingIgnored)
             .map_or(SESSION_LIFETIME_DEFAULT, Duration::from_secs),
-        token_lifetime: file
-            .number::<Lifetime>("PCSD_TOKEN_LIFETIME", LIFETIME, Consequence::NoStart)
-            .map(|Lifetime(seconds)| Duration::from_secs(seconds)),
+        token_lifetime: match file.get("PCSD_TOKEN_LIFETIME") {
+            Some((_, "never")) => None,
+            Some(_) | None => file
+                .number::<Lifetime>("PCSD_TOKEN_LIFETIME", LIFETIME, Consequence::NoStart)
+                .map(|Lifetime(seconds)| Duration::from_secs(seconds)),
+        },
     };
     for (name, reason) in UNSUPPORTED {
         file.report_if_set(name, reason);

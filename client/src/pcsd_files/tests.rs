@@ -64,6 +64,7 @@ fn the_last_assignment_counts_and_a_comment_may_have_any_encoding() {
     assert!(consequences.is_empty());
     assert_eq!((settings.port, settings.token_lifetime), (3000, Some(Duration::from_secs(60))));
     assert_eq!(settings.bind, ["n1", "::1"]);
+    assert_eq!(settings_of(b"PCSD_TOKEN_LIFETIME=never"), settings_of(b""));
 }
 
 #[test]
