@@ -81,6 +81,20 @@ const STATUS_ATTRIBUTES: [&str; 8] = [
     "no-quorum-panic",
 ];
 
+/// Gives `to` the status section of `from`, and the attributes that the cluster maintains.
+pub fn copy_status(from: &Element, to: &mut Element) {
+    for name in STATUS_ATTRIBUTES {
+        match from.get(name) {
+            Some(value) => to.set(name, value),
+            None => drop(to.unset(name)),
+        }
+    }
+    to.retain_children(|section| section.name() != "status");
+    if let Some(status) = from.child("status") {
+        to.push(status.clone());
+    }
+}
+
 /// Returns the scope of the change from `old` to `new`.
 pub fn change_scope(old: &Element, new: &Element) -> ChangeScope {
     let attributes = |of: &Element, kept: bool| -> Vec<(String, String)> {

@@ -27,8 +27,16 @@ pub(super) fn apply_change(head: &Element, change: &Change) -> Result<Element, O
             ),
         ));
     }
-    let request = request(change)?;
-    let mut document = Permissions::of(head, &change.caller.user, &change.caller.groups)
+    let mut request = request(change)?;
+    let permissions = Permissions::of(head, &change.caller.user, &change.caller.groups);
+    // A saved CIB has the status of its time, which is not stored and so needs no permission.
+    if let Request::Replace { target: Target::Document, xml } = &mut request
+        && xml.name() == "cib"
+        && matches!(permissions, Permissions::Listed { .. })
+    {
+        cib::versions::copy_status(head, xml);
+    }
+    let mut document = permissions
         .apply(head, &request)
         .map_err(|error| Outcome::refused(error.code, error.message))?;
     guard_migration(head, &mut document, change)?;
@@ -168,6 +176,22 @@ mod tests {
         assert_eq!(made("ann", &[]), Ok(()));
         assert_eq!(made("bob", &["ops"]), Ok(()));
         assert_eq!(made("bob", &["haclient"]), Err(ExitCode::InsufficientPriv));
+
+        let replace = |section: &str, xml: &str| {
+            let mut saved = head.clone();
+            saved.set("have-quorum", "1");
+            saved.set("dc-uuid", "2");
+            saved.child_or_insert("status").push(cib::parse("<node_state id='1'/>").unwrap());
+            let configuration = saved.child_or_insert("configuration");
+            configuration.child_or_insert(section).push(cib::parse(xml).unwrap());
+            let mut change =
+                Change { action: "replace".into(), xml: saved.to_xml(), ..Change::default() };
+            change.caller.user = "ann".to_owned();
+            apply_change(&head, &change).map_err(|refused| refused.code)
+        };
+        assert!(replace("resources", DUMMY).unwrap().find_id("a").is_some());
+        let node = "<node id='7' uname='n7'/>";
+        assert_eq!(replace("nodes", node).unwrap_err(), ExitCode::InsufficientPriv);
     }
 
     #[test]
