@@ -52,6 +52,11 @@ impl Session {
         self.state_if_responsive().map(|(_, status, _)| status)
     }
 
+    /// Like [`Self::status_if_responsive`], but returns the node daemon's own state.
+    pub(crate) fn info_if_responsive(&self) -> Option<LiveInfo> {
+        self.state_if_responsive().and_then(|(.., info)| info)
+    }
+
     fn state_if_responsive(&self) -> Option<(Element, Status, Option<LiveInfo>)> {
         let (sender, receiver) = mpsc::channel();
         let endpoint = self.host().endpoint.clone();

@@ -171,7 +171,10 @@ impl LiveInfo {
         let (missing, command) = match self.missing_nodes() {
             // The log can still wait for voters that were removed from corosync.conf.
             nodes if nodes.is_empty() => (self.missing_voters(), "unblock".to_owned()),
-            nodes if matches!(way, WayBack::Fencing | WayBack::Unblock) => {
+            nodes
+                if matches!(way, WayBack::Fencing | WayBack::Unblock)
+                    || (self.awaits_configuration() && 2 * nodes.len() < self.nodes.len()) =>
+            {
                 (nodes, "unblock".to_owned())
             }
             nodes => (nodes.clone(), format!("recover {}", nodes.join(" "))),
@@ -187,6 +190,9 @@ impl LiveInfo {
             // The cluster fences by itself, and reports a fencing that fails.
             WayBack::Fencing if self.quorate => return None,
             WayBack::Fencing | WayBack::Unblock | WayBack::Recover => format!("{step}{note}"),
+            WayBack::Elsewhere { node } if self.awaits_configuration() => {
+                format!("{step} on {node}")
+            }
             WayBack::Elsewhere { node } => {
                 format!("{node} has newer changes than this node: {step} on {node}{note}")
             }
@@ -214,7 +220,7 @@ impl LiveInfo {
     fn note_on_stopped_nodes(&self) -> String {
         let is_stopped = |node: &&LiveNode| !node.member && node.runs_cluster == Some(false);
         let names: Vec<&str> = self.nodes.iter().filter(is_stopped).map(|one| &*one.name).collect();
-        if names.is_empty() {
+        if names.is_empty() || self.awaits_configuration() {
             return String::new();
         }
         format!(

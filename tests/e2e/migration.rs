@@ -28,6 +28,9 @@ pub(crate) const TESTS: &[Scenario] = &[
     scenario("a_move_without_preparation_stays_in_maintenance_mode", || {
         World::with_hosts(2, 1, unprepared)
     }),
+    scenario("a_move_ends_without_a_node_that_is_lost_for_ever", || {
+        World::with_hosts(3, 1, with_lost_node)
+    }),
 ];
 
 /// A shell prefix that makes a command use the distribution's tools.
@@ -373,4 +376,26 @@ fn unprepared(world: &mut World) -> TestResult {
     world.run_ok(1, "pcs property set maintenance-mode=false --force")?;
     world.until_output(0, "crm_resource -W -r ruled", &["NOT running"])?;
     world.until_absent(0, "pcs property", "systole-move")
+}
+
+fn with_lost_node(world: &mut World) -> TestResult {
+    world.cluster.set_up("mycluster")?;
+    world.cluster.start_all()?;
+    world.run_ok(0, "pcs property set stonith-enabled=false && pcs resource create kept ocf:test:journal --disabled")?;
+    world.run_ok(0, "pcs constraint location kept prefers ser2 && pcs resource enable kept")?;
+    world.wait_started_on(0, "kept", 1)?;
+    world.run_ok(0, "pcs property set maintenance-mode=true && pcs cluster stop --all")?;
+    for node in 0..3 {
+        world.run_ok(node, "rm -r /var/lib/pacemaker/cib/raft")?;
+    }
+    world.run_ok(0, "pcs cluster start ser1 ser2")?;
+    world.until_output(0, "pcs status", &["pcs quorum unblock"])?;
+    let remove = "pcs cluster node remove ser3 --skip-offline";
+    world.expect_failure(0, remove, &["pcs quorum unblock", "No node was removed"])?;
+    world.run_ok(0, "pcs quorum unblock --yes")?;
+    world.until_output(1, "pcs property", &["systole-move=\"arrived"])?;
+    world.until_output(1, "crm_resource -W -r kept", &["ser2"])?;
+    world.run_ok(0, remove)?;
+    world.run_ok(0, "pcs property set maintenance-mode=false")?;
+    world.wait_started_on(0, "kept", 1)
 }

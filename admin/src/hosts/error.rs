@@ -133,6 +133,11 @@ pub enum HostsError {
     )]
     LastCopy { nodes: Vec<String> },
     #[error(
+        "The cluster has not loaded its configuration, because it waits for missing nodes. Start \
+         them, or {advice}. No node was removed"
+    )]
+    NotLoaded { advice: String },
+    #[error(
         "The removed node '{node}' may still run resources, and the new node would get its ID; switch \
          it off and run 'pcs stonith confirm {node}' first"
     )]

@@ -147,6 +147,7 @@ impl Session {
         let mut listed = request.nodes.clone();
         listed.retain(|name| !half_removed.contains(name));
         self.validate(|reports| members::remove_nodes(&mut conf.clone(), &listed, reports))?;
+        self.require_loaded_configuration()?;
         if self.is_dry_run() {
             self.simulate_node_event(NodeEvent::Stop, &Nodes::Named(request.nodes.clone()))?;
             return Ok(NodeRemoval::default());
@@ -219,6 +220,19 @@ impl Session {
         let known = self.status_if_responsive().into_iter().flat_map(|status| status.nodes);
         let offline = known.filter(|one| one.kind.is_cluster_node() && !one.online);
         offline.map(|one| one.name).filter(|name| unlisted.contains(&name)).collect()
+    }
+
+    /// Fails while the first log waits for missing nodes. After their removal from corosync.conf,
+    /// the cluster would start although nobody has confirmed them off.
+    fn require_loaded_configuration(&self) -> Result<(), HostsError> {
+        let info = self.info_if_responsive();
+        match info
+            .filter(|info| info.awaits_configuration())
+            .and_then(|info| info.way_back_advice())
+        {
+            Some(advice) => Err(HostsError::NotLoaded { advice }),
+            None => Ok(()),
+        }
     }
 
     /// Fails if the new node `name` has the ID of a removed node that may still run resources. The

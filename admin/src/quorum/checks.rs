@@ -110,6 +110,11 @@ pub(super) enum Refusal {
     )]
     Unasked { node: String },
     #[error(
+        "{node} is up, and may still run resources that this cluster knows nothing about. Start the \
+         cluster there, or switch it off and repeat this command"
+    )]
+    Unprobed { node: String },
+    #[error(
         "the members of this partition have {present} votes, fewer cannot be expected; nothing was done"
     )]
     TooFewVotes { present: u32 },
@@ -128,6 +133,7 @@ impl Refusal {
             | Self::Alive { .. }
             | Self::Serving { .. }
             | Self::LeftRunning { .. }
+            | Self::Unprobed { .. }
             | Self::Unasked { .. } => ExitCode::Unsafe,
             _ => ExitCode::Error,
         }
@@ -193,6 +199,10 @@ pub(super) fn word(
     let is_up =
         |node: &str| info.nodes.iter().any(|one| one.name == node && one.pcsd == Some(true));
     for node in unfenced {
+        // pcsd does not know what Pacemaker has left running.
+        if info.awaits_configuration() && (is_up(node) || reports.contains_key(node)) {
+            return Err(Refusal::Unprobed { node: node.clone() });
+        }
         if is_up(node) && !reports.contains_key(node) && !is_confirmed(info, node) {
             return Err(Refusal::Unasked { node: node.clone() });
         }
@@ -228,6 +238,16 @@ pub(super) fn command(info: &LiveInfo) -> String {
     }
 }
 
+fn needs_recover(info: &LiveInfo) -> Refusal {
+    let missing = info.missing_nodes();
+    // Without a log, each node holds the configuration in its cib.xml.
+    let (voters, absent) = match info.awaits_configuration() {
+        true => (info.nodes.len(), missing.clone()),
+        false => (info.log.voters.len(), info.missing_voters()),
+    };
+    Refusal::NeedsRecover { voters, absent, missing }
+}
+
 /// Checks that the node daemon will accept the request once the missing nodes are off.
 pub(super) fn way(request: &RecoveryRequest, info: &LiveInfo) -> Result<(), Refusal> {
     let is_accepted = match (request, info.way_back()) {
@@ -238,9 +258,10 @@ pub(super) fn way(request: &RecoveryRequest, info: &LiveInfo) -> Result<(), Refu
         (RecoveryRequest::Unblock, Some(WayBack::Recover)) if info.has_most_voters() => {
             info.log.obstacle_kind != Some(ObstacleKind::ConfigurationMissing)
         }
-        (RecoveryRequest::Unblock, Some(WayBack::Recover)) if info.log.voters.len() > 2 => {
-            let (absent, missing) = (info.missing_voters(), info.missing_nodes());
-            return Err(Refusal::NeedsRecover { voters: info.log.voters.len(), absent, missing });
+        (RecoveryRequest::Unblock, Some(WayBack::Recover))
+            if info.log.voters.len() > 2 || info.awaits_configuration() =>
+        {
+            return Err(needs_recover(info));
         }
         // This command asks nothing, so it must not switch off what may be a healthy majority.
         (RecoveryRequest::ExpectedVotes(_), Some(WayBack::Recover))
@@ -248,8 +269,7 @@ pub(super) fn way(request: &RecoveryRequest, info: &LiveInfo) -> Result<(), Refu
                 && !info.has_most_voters()
                 && !info.missing_nodes().iter().all(|node| info.fenced_nodes().contains(node)) =>
         {
-            let (absent, missing) = (info.missing_voters(), info.missing_nodes());
-            return Err(Refusal::NeedsRecover { voters: info.log.voters.len(), absent, missing });
+            return Err(needs_recover(info));
         }
         // This command cannot ask for the operator's word on a removed voter.
         (

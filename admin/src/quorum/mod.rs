@@ -15,7 +15,6 @@ mod second_fencing;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use cib::Element;
 use client::live::LiveError;
 use model::ExitCode;
 use pcs::text::{plural, quoted};
@@ -54,7 +53,8 @@ pub struct CheckedRecovery {
     missing: Vec<String>,
     /// The missing voters that corosync.conf no longer lists.
     removed: Vec<String>,
-    has_device: bool,
+    /// The reason why no node can be fenced.
+    no_device: Option<&'static str>,
     /// `true` if the missing nodes cannot have quorum, so that their watchdogs reset them.
     trusts_watchdogs: bool,
 }
@@ -90,10 +90,10 @@ enum Switched {
     Not(String),
 }
 
-/// Returns the warning that the missing nodes may have a newer configuration than `cib`.
-fn age_warning(cib: &Element) -> String {
+/// Returns the warning that the missing nodes may have a configuration from after the time `written`.
+fn age_warning(written: Option<&str>) -> String {
     let lost = "changes that only the missing nodes have are given up";
-    match cib.get("cib-last-written") {
+    match written {
         Some(at) => {
             format!("The configuration of this node has all changes up to {at} (UTC); newer {lost}")
         }
@@ -163,10 +163,16 @@ impl Session {
         });
         checked.map_err(|why| request.refused(&why, "Nothing was done"))?;
         let cib = self.configuration()?;
-        self.warn(Progress::Action(format!("Warning: {}", age_warning(&cib))));
+        let written = cib.get("cib-last-written").filter(|_| !info.awaits_configuration());
+        self.warn(Progress::Action(format!("Warning: {}", age_warning(written))));
         // Access lists may hide a device.
         let has_device =
             self.is_filtered() || pcs::resource::primitives(&cib).any(pcs::resource::is_stonith);
+        let no_device = if info.awaits_configuration() {
+            Some("the configuration with its fence devices is not loaded yet")
+        } else {
+            (!has_device).then_some("the cluster has no fence device")
+        };
         let (view, checked_at) = (info.view, Instant::now());
         for node in &removed {
             self.warn(Progress::Action(format!(
@@ -184,7 +190,7 @@ impl Session {
             checked_at,
             missing,
             removed,
-            has_device,
+            no_device,
             trusts_watchdogs,
         })
     }
@@ -286,8 +292,8 @@ impl Session {
 
     /// Fences one node, unless the cluster cannot or must not.
     fn switch_off(&mut self, node: &str, checked: &CheckedRecovery) -> Result<Switched> {
-        if !checked.has_device {
-            return Ok(Switched::Not("the cluster has no fence device".to_owned()));
+        if let Some(reason) = checked.no_device {
+            return Ok(Switched::Not(reason.to_owned()));
         }
         if checked.removed.iter().any(|name| name == node) && !self.is_due_for_fencing(node)? {
             let reason = "its host may serve in another cluster by now";

@@ -181,7 +181,7 @@ mod tests {
             checked_at: Instant::now(),
             missing: names(missing),
             removed: Vec::new(),
-            has_device: true,
+            no_device: None,
             trusts_watchdogs: false,
         };
         FencedRecovery {

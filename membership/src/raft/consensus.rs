@@ -5,6 +5,7 @@
 //! the voters) and `snapshots` (compaction).
 
 mod attempt;
+mod creation;
 mod election;
 mod former_log;
 mod giving_way;

@@ -124,7 +124,8 @@ pub enum Event {
     /// the request on the new leader.
     Leave { id: RequestId, node: NodeId },
     /// Continue without the absent voters, which must be exactly half of the voters. With
-    /// `Licence::Promoted`, make this node the only voter. The response is `Done` or `Rejected`.
+    /// `Licence::Promoted`, make this node the only voter, of a new log if no member has one. The
+    /// response is `Done` or `Rejected`.
     GoAlone { id: RequestId, licence: Licence },
     /// Fencing of `node` has been requested. Its messages are ignored until this event is sent with
     /// `condemned: false`.

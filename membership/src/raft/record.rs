@@ -98,10 +98,10 @@ pub struct Base {
 }
 
 impl Base {
-    /// Returns `true` if the log contains no application data yet.
+    /// Returns `true` if the log contains no application data yet. Changes of the voters do not count.
     pub fn is_unwritten(&self) -> bool {
         self.snapshot.as_ref().is_none_or(|snapshot| snapshot.data.is_empty())
-            && self.entries.iter().all(|entry| entry.data.is_empty())
+            && self.entries.iter().all(|entry| entry.kind != 0 || entry.data.is_empty())
     }
 }
 

@@ -110,7 +110,9 @@ mod tests {
     use super::*;
     use model::NodeId;
 
-    use crate::core::message::Change;
+    use status::live::WayBack;
+
+    use crate::core::message::{Action, Change};
     use crate::core::testing::Cluster;
 
     fn configuration(epoch: u32, resource: &str) -> Element {
@@ -162,6 +164,120 @@ mod tests {
         assert_eq!(ask(&mut cluster, 3, &bad), ExitCode::DataErr);
         assert_eq!(ask(&mut cluster, 2, &good), ExitCode::TempFail, "node 1 has the same");
         assert_eq!(ask(&mut cluster, 1, &good), ExitCode::Ok);
+    }
+
+    /// Starts the `present` nodes of a cluster whose nodes all have `found`, but no log.
+    fn without_log(nodes: u32, present: &[NodeId], found: Option<&Element>) -> Cluster {
+        let mut cluster = Cluster::switched_off(nodes);
+        for node in 1..=nodes {
+            cluster.host(NodeId(node)).found = found.map(Version::of);
+        }
+        for node in present {
+            cluster.start(*node, false);
+        }
+        cluster.view(present, 2 * present.len() > cluster.hosts.len());
+        cluster.run(30_000);
+        assert!(!cluster.core(present[0]).has_dc());
+        cluster
+    }
+
+    #[test]
+    fn an_operator_can_give_up_the_nodes_for_which_the_first_log_waits() {
+        let found = configuration(40, "found");
+        let recover = Action::Recover { lost: vec!["n2".to_owned(), "n3".to_owned()] };
+        for (nodes, present, way, action) in [
+            (2, &[NodeId(1)][..], WayBack::Unblock, Action::Unblock),
+            (3, &[NodeId(1), NodeId(2)], WayBack::Unblock, Action::Unblock),
+            (3, &[NodeId(1)], WayBack::Recover, recover),
+        ] {
+            let mut cluster = without_log(nodes, present, Some(&found));
+            assert_eq!(cluster.core(NodeId(1)).way_back(), Some(way));
+            let id = cluster.act(NodeId(1), action);
+            cluster.run(100);
+            cluster.view(present, true);
+            cluster.run(2_000);
+            assert_eq!(cluster.code(id), Some(ExitCode::Ok));
+            assert_eq!(ask(&mut cluster, 1, &found), ExitCode::Ok);
+
+            let all = Vec::from_iter((1..=nodes).map(NodeId));
+            for node in all.iter().filter(|node| !present.contains(node)) {
+                cluster.start(*node, false);
+            }
+            cluster.view(&all, true);
+            cluster.run(5_000);
+            for node in &all {
+                assert!(cluster.core(*node).store().committed().find_id("found").is_some());
+                assert_eq!(cluster.core(*node).consensus.voters().len(), all.len());
+                assert!(cluster.host(*node).archives.is_empty());
+            }
+        }
+    }
+
+    #[test]
+    fn only_one_member_may_create_the_first_log() {
+        let found = configuration(40, "found");
+        let mut cluster = without_log(3, &[NodeId(1), NodeId(2)], Some(&found));
+        let way = cluster.core(NodeId(2)).way_back();
+        assert_eq!(way, Some(WayBack::Elsewhere { node: "n1".to_owned() }));
+        let id = cluster.act(NodeId(2), Action::Unblock);
+        cluster.run(100);
+        assert_eq!(cluster.code(id), Some(ExitCode::Quorum));
+    }
+
+    #[test]
+    fn a_crash_after_the_creation_of_the_first_log_keeps_the_way_back() {
+        let (found, present) = (configuration(40, "found"), [NodeId(1), NodeId(2)]);
+        let mut cluster = without_log(3, &present, Some(&found));
+        cluster.host(NodeId(1)).pending_writes = Some(Vec::new());
+        cluster.act(NodeId(1), Action::Unblock);
+        assert!(cluster.host(NodeId(1)).disk.is_some());
+        cluster.host(NodeId(1)).pending_writes = None;
+        cluster.start(NodeId(1), false);
+        cluster.view(&present, true);
+        cluster.run(2_000);
+        assert_eq!(cluster.core(NodeId(1)).way_back(), Some(WayBack::Unblock));
+    }
+
+    #[test]
+    fn the_promotion_of_the_first_log_does_not_count_as_a_configuration() {
+        let mut cluster = without_log(2, &[NodeId(1)], Some(&configuration(40, "found")));
+        cluster.act(NodeId(1), Action::Unblock);
+        assert!(cluster.core(NodeId(1)).consensus.is_sole_voter());
+        assert!(cluster.host(NodeId(1)).disk.as_ref().unwrap().is_unwritten());
+    }
+
+    #[test]
+    fn the_first_log_is_not_created_without_a_configuration_or_by_unblocking_a_minority() {
+        let found = configuration(40, "found");
+        for (nodes, found) in [(2, None), (3, Some(&found))] {
+            let mut cluster = without_log(nodes, &[NodeId(1)], found);
+            let id = cluster.act(NodeId(1), Action::Unblock);
+            cluster.run(100);
+            assert_eq!(cluster.code(id), Some(ExitCode::Quorum));
+            assert!(cluster.host(NodeId(1)).disk.is_none());
+        }
+    }
+
+    #[test]
+    fn a_log_that_was_created_without_a_node_outranks_the_log_of_that_node() {
+        let found = configuration(40, "found");
+        let mut cluster = Cluster::with(2, &[("stonith-enabled", "false")], &["former"]);
+        cluster.power_off(NodeId(1));
+        cluster.power_off(NodeId(2));
+        cluster.host(NodeId(1)).disk = None;
+        cluster.host(NodeId(1)).found = Some(Version::of(&found));
+        cluster.start(NodeId(1), false);
+        cluster.view(&[NodeId(1)], false);
+        cluster.act(NodeId(1), Action::Unblock);
+        cluster.run(100);
+        cluster.view(&[NodeId(1)], true);
+        cluster.run(2_000);
+        assert_eq!(ask(&mut cluster, 1, &found), ExitCode::Ok);
+        cluster.start(NodeId(2), false);
+        cluster.view(&[NodeId(1), NodeId(2)], true);
+        cluster.run(5_000);
+        let document = cluster.core(NodeId(2)).store().committed();
+        assert!(document.find_id("found").is_some() && document.find_id("former").is_none());
     }
 
     #[test]

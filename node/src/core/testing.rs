@@ -47,7 +47,7 @@ pub(super) struct Host {
     incarnation: u64,
     pub(super) disk: Option<Base>,
     /// The version of the `cib.xml` that the host had before the replicated log was created.
-    found: Option<Version>,
+    pub(super) found: Option<Version>,
     pub(super) executor: Executor,
     /// `true` if the executor ignores both commands and pings.
     pub(super) executor_hangs: bool,

@@ -19,13 +19,13 @@ const DC_TIMEOUT_MS: u64 = 20_000;
 
 impl NodeCore {
     /// Returns the way in which an operator can give this partition a DC. Returns `None` if it has
-    /// one, is about to elect one, or has never run.
+    /// one, is about to elect one, or has no configuration to continue with.
     pub fn way_back(&self) -> Option<WayBack> {
         let (consensus, quorate) = (&self.consensus, self.view.quorate);
         let members = self.view.members.len();
         let can_elect = match consensus.standing() {
             LogRole::Stopped => members > 1,
-            LogRole::Empty => return None,
+            LogRole::Empty => return self.way_to_first_log(),
             LogRole::Blank | LogRole::Learner | LogRole::Voter | LogRole::Outsider => {
                 consensus.has_voter_majority()
             }
@@ -80,6 +80,22 @@ impl NodeCore {
             }
             NewestCopy::Unknown(node) => WayBack::SilentMember { node: self.name_of(node) },
             NewestCopy::Nowhere => WayBack::NoCopy,
+        })
+    }
+
+    /// Returns the way for members that have a `cib.xml` but no log, as during a move from Pacemaker.
+    fn way_to_first_log(&self) -> Option<WayBack> {
+        let (nodes, members) = (self.settings.nodelist.len(), self.view.members.len());
+        self.consensus.creator_without_absent().map(|creator| {
+            if self.has_only_arbitrators() {
+                WayBack::OnlyArbitrators
+            } else if creator != self.settings.me {
+                WayBack::Elsewhere { node: self.name_of(creator) }
+            } else if nodes <= 2 || 2 * members > nodes {
+                WayBack::Unblock
+            } else {
+                WayBack::Recover
+            }
         })
     }
 
@@ -198,7 +214,8 @@ impl NodeCore {
     ) -> Option<Outcome> {
         let lost = self.absent_nodes();
         let way_back = self.way_back();
-        let is_pair_of_voters = self.consensus.voters().len() <= 2;
+        let is_pair_of_voters =
+            self.consensus.standing() != LogRole::Empty && self.consensus.voters().len() <= 2;
         if way_back == Some(WayBack::Recover)
             && !is_pair_of_voters
             && self.lost_voters().is_none()
@@ -271,7 +288,9 @@ impl NodeCore {
         mut request: ContinueRequest,
         out: &mut Vec<Output>,
     ) -> Option<Outcome> {
-        if matches!(self.consensus.standing(), LogRole::Empty | LogRole::Stopped) {
+        if matches!(self.consensus.standing(), LogRole::Empty | LogRole::Stopped)
+            && self.consensus.creator_without_absent() != Some(self.settings.me)
+        {
             let (_, why) = self.log_obstacle(false)?;
             return Some(Outcome::refused(ExitCode::Quorum, format!("{why}; nothing was done")));
         }

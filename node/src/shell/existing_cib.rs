@@ -29,6 +29,10 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(250);
 /// The maximum number of `cib-N.raw` backups that Pacemaker keeps.
 const BACKUPS_MAX: u64 = 100;
 
+/// The link to the backup of a file whose offer has had no response. The cluster's first writes
+/// replace `cib.xml`, so a daemon that restarts after them offers that backup.
+const OFFERED: &str = "cib-offered";
+
 /// The result of examining `cib.xml` at startup.
 #[derive(Debug, Default)]
 pub(super) struct ExistingCib {
@@ -64,7 +68,24 @@ pub(super) fn examine(cib_dir: &Path, has_log: bool) -> ExistingCib {
             return ExistingCib { offer: None, remarks };
         }
     };
-    if has_log { check_for_edits(cib_dir, &text) } else { read_for_import(cib_dir, text) }
+    if has_log {
+        return ExistingCib { offer: unanswered_offer(cib_dir), ..check_for_edits(cib_dir, &text) };
+    }
+    let mut found = read_for_import(cib_dir, text);
+    let link = cib_dir.join(OFFERED);
+    let _removed = std::fs::remove_file(&link);
+    if let Some(offer) = &found.offer
+        && let Err(error) = std::os::unix::fs::symlink(&offer.kept, &link)
+    {
+        found.remarks.push(format!("{} cannot be created ({error})", link.display()));
+    }
+    found
+}
+
+fn unanswered_offer(cib_dir: &Path) -> Option<Offer> {
+    let kept = std::fs::read_link(cib_dir.join(OFFERED)).ok()?;
+    let document = read(&std::fs::read(&kept).ok()?).ok()?;
+    Some(Offer { document, name: "cib.xml".to_owned(), kept })
 }
 
 /// Backs up `cib.xml` if its signature shows that it was edited manually. The edits are not
@@ -188,6 +209,7 @@ pub(super) async fn offer(offer: Offer, tools: &mpsc::Sender<ToolInput>, shown: 
         }
         tokio::time::sleep(RETRY_INTERVAL).await;
     };
+    let _removed = std::fs::remove_file(offer.kept.with_file_name(OFFERED));
     let (name, version, kept) = (&offer.name, offer.version(), offer.kept.display());
     // Count the offer as used if the cluster has an equal configuration. After a graceful stop all
     // nodes have the same file, so another node's copy may have been imported.
@@ -241,6 +263,15 @@ mod tests {
             std::fs::write(directory.path().join(name), text).unwrap();
         }
         directory
+    }
+
+    #[test]
+    fn an_offer_without_a_response_survives_a_restart() {
+        let directory = directory(&[("cib.xml", PACEMAKERS)]);
+        examine(directory.path(), false);
+        std::fs::write(directory.path().join("cib.xml"), "").unwrap();
+        let offer = examine(directory.path(), true).offer.unwrap();
+        assert_eq!(offer.version().to_string(), "0.40.2");
     }
 
     #[test]

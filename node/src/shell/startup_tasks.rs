@@ -86,6 +86,10 @@ impl StartupTasks {
                 offered.await;
             }
         }
+        // A node that joins after the move has outdated tickets.
+        if !self.is_moving() {
+            self.tickets.clear();
+        }
         // Restore the tickets before the probes, after which maintenance mode may end.
         let mut restored = std::pin::pin!(restore_tickets(self.tickets.clone(), &self.tools));
         let timeout = Duration::from_millis(TIMEOUT_MS);
@@ -114,11 +118,13 @@ impl StartupTasks {
             self.set_transient_standby(None).await;
         }
         drop(may_link);
-        let is_moving = || {
-            let document = self.shown.document.borrow();
-            is_unconfigured(&document) || cib::move_over::is_in_maintenance(&document)
-        };
-        retry_tickets(postponed, &self.tools, is_moving).await;
+        retry_tickets(postponed, &self.tools, || self.is_moving()).await;
+    }
+
+    /// Returns `true` until maintenance mode has ended after a move from Pacemaker.
+    fn is_moving(&self) -> bool {
+        let document = self.shown.document.borrow();
+        is_unconfigured(&document) || cib::move_over::is_in_maintenance(&document)
     }
 
     /// Returns the file that exists while the transient attribute `standby` stands for the start state.

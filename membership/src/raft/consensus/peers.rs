@@ -5,8 +5,6 @@
 //! greetings. They compare their logs' histories of forced voter changes (lineages) and decide
 //! whether one node must discard its log.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use model::{Monotonic, NodeId, View};
 use prost::Message as _;
 use raft::eraftpb;
@@ -710,59 +708,6 @@ impl Consensus {
     pub fn offer_of(&self, node: NodeId) -> Option<Option<Offer>> {
         let greeting = self.peers.get(&node).and_then(Replica::greeting);
         greeting.map(|greeting| greeting.offer)
-    }
-
-    /// Returns the nodes in corosync.conf that are not yet known to be present and without a log.
-    /// Creating the log waits for them, unless `pcs cluster setup` left its one-time marker.
-    pub(super) fn nodes_blocking_creation(&self) -> BTreeSet<NodeId> {
-        let me = self.config.node;
-        let ready = |node: &NodeId| {
-            let greeting = self.peers.get(node).and_then(Replica::greeting);
-            self.view.members.contains_key(node) && greeting.is_some_and(|g| g.lineage.is_empty())
-        };
-        let others = self.config.nodelist.iter().filter(|node| **node != me);
-        others.filter(|node| !ready(node)).copied().collect()
-    }
-
-    /// Returns the daemon run ID of every node in corosync.conf, if they are all present and none
-    /// has a log yet.
-    pub(super) fn creation_witnesses(&self) -> Option<BTreeMap<u32, u64>> {
-        if !self.is_listed() || !self.nodes_blocking_creation().is_empty() {
-            return None;
-        }
-        let me = self.config.node;
-        let life = |node: &NodeId| {
-            if *node == me {
-                return Some((node.0, self.config.incarnation.0));
-            }
-            Some((node.0, self.peers.get(node)?.incarnation()?))
-        };
-        self.config.nodelist.iter().map(life).collect()
-    }
-
-    /// Returns `true` if the log that this node created can never be created on all other nodes.
-    ///
-    /// This is the case if all nodes are present, none has used the log, and a node without a log
-    /// is not in the daemon run that was recorded at creation.
-    pub(super) fn is_creation_incomplete(&self) -> bool {
-        let me = self.config.node;
-        if !self.is_untouched() || self.config.nodelist.is_empty() {
-            return false;
-        }
-        let witnesses = self.own.lineage.first().map(|a| &a.witnesses);
-        let mut lost = false;
-        for node in self.config.nodelist.iter().filter(|node| **node != me) {
-            let Some(peer) = self.peers.get(node).filter(|_| self.is_present(*node)) else {
-                return false;
-            };
-            let Some(greeting) = peer.greeting() else { return false };
-            if !greeting.lineage.is_empty() && !greeting.untouched {
-                return false;
-            }
-            let counted = witnesses.and_then(|w| w.get(&node.0)).copied();
-            lost |= greeting.lineage.is_empty() && counted != peer.incarnation();
-        }
-        lost
     }
 }
 

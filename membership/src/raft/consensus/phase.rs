@@ -31,7 +31,15 @@ pub(super) struct Replacing {
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Replacement {
     Born,
-    Forced { licence: Licence, request: Option<RequestId> },
+    /// The log is created without the absent nodes, and promoted next.
+    BornAlone {
+        licence: Licence,
+        request: RequestId,
+    },
+    Forced {
+        licence: Licence,
+        request: Option<RequestId>,
+    },
     Adopted,
     Emptied,
 }

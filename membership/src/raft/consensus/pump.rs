@@ -315,6 +315,11 @@ impl Consensus {
                 out.push(Effect::Born);
                 self.greet_all(out);
             }
+            Replacement::BornAlone { licence, request } => {
+                self.start_raft(replacing.log, out);
+                out.push(Effect::Born);
+                self.force_sole_voter(licence, Some(request), out);
+            }
             Replacement::Adopted => {
                 self.start_raft(replacing.log, out);
                 self.greet_all(out);

@@ -1,7 +1,5 @@
-//! Manages the voters of the replicated log: creating the log, adding and removing nodes, and
-//! continuing as the only voter.
-
-use std::collections::BTreeMap;
+//! Manages the voters of the replicated log: adding and removing nodes, and continuing as the only
+//! voter.
 
 use model::NodeId;
 use prost::Message as _;
@@ -15,7 +13,7 @@ use crate::raft::convert;
 use crate::raft::event::{Effect, Licence, Rejection, RequestId, VoterChange};
 use crate::raft::lineage;
 use crate::raft::memory::MemoryLog;
-use crate::raft::record::{Ancestor, Base, Context, Hard, InternalState, Record, Snapshot, Voters};
+use crate::raft::record::{Ancestor, Base, Context, Record, Voters};
 use crate::raft::warning::LogWarning;
 
 /// The maximum number of entries by which a learner may lag when it is promoted to voter.
@@ -23,8 +21,6 @@ const CAUGHT_UP_ENTRIES: u64 = 16;
 /// If a node left cleanly but is still present after this many milliseconds, it is added to the log
 /// again.
 const READMIT_AFTER_MS: u64 = 10_000;
-/// The index of a new log's initial snapshot. Raft reserves index 0 for "no entry".
-const INITIAL_INDEX: u64 = 1;
 
 impl Consensus {
     /// Creates the log or changes its voters as needed. Returns `true` if anything changed.
@@ -52,16 +48,6 @@ impl Consensus {
             return true;
         }
         self.leadership.acting && (self.propose_licence_marker() || self.grow() || self.shrink())
-    }
-
-    /// Returns `true` if this node's log has not changed since it was created.
-    pub(super) fn is_untouched(&self) -> bool {
-        let Some(raw) = self.phase.raw() else { return false };
-        !self.blank
-            && self.own.lineage.len() == 1
-            && raw.raft.raft_log.last_index() == INITIAL_INDEX
-            && raw.raft.term == INITIAL_INDEX
-            && raw.raft.vote == 0
     }
 
     pub(super) fn make_store(&mut self) -> u64 {
@@ -94,54 +80,6 @@ impl Consensus {
         let seq = self.persist(records, true, out);
         self.phase = Phase::Replacing(Box::new(Replacing { seq, log: MemoryLog::new(base), kind }));
         self.leader_lost = true;
-    }
-
-    /// Creates the log, with all nodes of corosync.conf as voters.
-    ///
-    /// `witnesses` holds each founding node's daemon run ID. Nodes with the same nodelist and
-    /// `witnesses` create identical logs.
-    pub(super) fn create_log(&mut self, witnesses: BTreeMap<u32, u64>, out: &mut Vec<Effect>) {
-        self.config.marked = false;
-        let mut salt: Vec<Ancestor> = Vec::new();
-        for node in &self.config.nodelist {
-            let life = witnesses.get(&node.0).copied().unwrap_or(0);
-            salt.push(Ancestor { by: node.0, salt: life, ..Ancestor::default() });
-        }
-        let ancestor = Ancestor {
-            generation: 1,
-            salt: lineage::digest(&salt),
-            witnesses,
-            ..Ancestor::default()
-        };
-        // Set `marker`, which states that every voter holds all earlier entries. That is trivially
-        // true for an empty log.
-        let own = InternalState { lineage: vec![ancestor], marker: 1, ..InternalState::default() };
-        let voters = self.config.nodelist.iter().map(|node| u64::from(node.0)).collect();
-        let base = Base {
-            hard: Some(Hard { term: INITIAL_INDEX, commit: INITIAL_INDEX, ..Hard::default() }),
-            snapshot: Some(Snapshot {
-                index: INITIAL_INDEX,
-                term: INITIAL_INDEX,
-                voters: Some(Voters { voters, ..Voters::default() }),
-                own: Some(own),
-                data: Vec::new(),
-            }),
-            start_index: INITIAL_INDEX,
-            start_term: INITIAL_INDEX,
-            entries: Vec::new(),
-            store: self.make_store(),
-            blank: false,
-        };
-        self.replace(base.clone(), vec![Record::base(base)], Replacement::Born, out);
-    }
-
-    /// Discards a newly created log because its creation did not complete on all nodes.
-    fn discard_new_log(&mut self, out: &mut Vec<Effect>) {
-        tracing::info!(
-            "the first start of the cluster did not include all nodes; this node waits for them again"
-        );
-        let records = vec![Record::base(Base::default())];
-        self.replace(Base::default(), records, Replacement::Emptied, out);
     }
 
     /// Validates and proposes the voter changes that the caller requested.
@@ -433,7 +371,7 @@ impl Consensus {
     /// it may.
     pub fn why_not_alone(&self, licence: Licence) -> Option<String> {
         if matches!(licence, Licence::Promoted { .. }) {
-            return self.why_not_promoted();
+            return self.why_not_promoted().filter(|_| !self.may_create_without_absent());
         }
         let Some(other) = self.other_of_pair() else { return self.why_not_half(licence) };
         if self.is_present(other) {
@@ -480,6 +418,8 @@ impl Consensus {
             out.push(Effect::Rejected { id, reason: Rejection::Busy });
         } else if let Some(why) = self.why_not_alone(licence) {
             Self::refuse(id, why, out);
+        } else if self.may_create_without_absent() {
+            self.create_without_absent(id, licence, out);
         } else if matches!(licence, Licence::Promoted { .. }) {
             self.begin_recovery(id, licence, out);
         } else if self.other_of_pair().is_none() {
