@@ -226,7 +226,8 @@ impl Effect {
 /// is removed.
 ///
 /// Each cluster node restores its saved state from its own file. A remote node has no such file, so
-/// the list of its resources stays in the CIB for [`may_run_on`].
+/// the list of its resources stays in the CIB for [`may_run_on`]. The tickets stay too, because
+/// they are restored only when all nodes have started.
 pub fn mark_arrived(document: &mut Element) {
     // A finished move back has no saved state, although its marker keeps the time.
     let mark = Mark::of(document).filter(|mark| mark.phase != Phase::Left);
@@ -237,6 +238,7 @@ pub fn mark_arrived(document: &mut Element) {
         .filter(|node| node.id == node.name && !node.running.is_empty())
         .map(|node| SavedNode { attributes: Vec::new(), ..node })
         .collect();
+    let tickets = saved_tickets(document);
     remove_properties(document, &[MARK, SAVED]);
     if !is_in_maintenance(document) {
         return;
@@ -250,8 +252,8 @@ pub fn mark_arrived(document: &mut Element) {
         |set: &&mut Element| set.children().any(|pair| pair.get("name") == Some(MAINTENANCE));
     if let Some(set) = sets.and_then(|sets| sets.children_mut().find(is_the_set)) {
         set.push(pair(MARK, Mark { phase: Phase::Arrived, time }.to_string()));
-        if !busy_remotes.is_empty() {
-            set.push(pair(SAVED, encode(&busy_remotes, &[])));
+        if !busy_remotes.is_empty() || !tickets.is_empty() {
+            set.push(pair(SAVED, encode(&busy_remotes, &tickets)));
         }
     }
 }

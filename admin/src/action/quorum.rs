@@ -36,6 +36,11 @@ impl Session {
         self.check_missing(nodes)?;
         let checked = self.check_recovery(request)?;
         if self.is_dry_run() {
+            if self.cluster()?.info()?.awaits_configuration() {
+                let text = "The cluster has not loaded its configuration yet, so it cannot fence or \
+                            show a plan. Switch the missing nodes off first.";
+                self.warn(crate::Progress::Action(format!("Warning: {text}")));
+            }
             return self.simulate_quorum(nodes);
         }
         let fenced = self.fence_missing(checked)?;

@@ -463,7 +463,9 @@ impl Partition for Session {
             match checked {
                 Ok(()) => return Ok(()),
                 // The host may have been switched off since the node daemon last tried it.
-                Err(Refusal::Unasked { .. }) if start.elapsed() < HOST_CHECK_TIMEOUT => {
+                Err(Refusal::Unasked { .. } | Refusal::Unprobed { .. })
+                    if start.elapsed() < HOST_CHECK_TIMEOUT =>
+                {
                     self.cluster()?.pause(10 * POLL_INTERVAL);
                 }
                 Err(why) => return Err(fenced.refused(&why, &info)),

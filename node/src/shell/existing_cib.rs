@@ -31,7 +31,7 @@ const BACKUPS_MAX: u64 = 100;
 
 /// The link to the backup of a file whose offer has had no response. The cluster's first writes
 /// replace `cib.xml`, so a daemon that restarts after them offers that backup.
-const OFFERED: &str = "cib-offered";
+pub(super) const OFFERED: &str = "cib-offered";
 
 /// The result of examining `cib.xml` at startup.
 #[derive(Debug, Default)]

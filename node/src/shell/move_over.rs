@@ -12,14 +12,20 @@ use model::ticket::TicketEdit;
 use model::{BootId, NodeId};
 
 use super::disk::DECISIONS;
+use super::existing_cib::OFFERED;
 
 /// The file that records the last migration from Pacemaker for which the old replicated log was
 /// moved aside.
 const HANDLED: &str = "moved-over";
 
-/// Reads `cib.xml` if it contains the cluster property that marks a migration from Pacemaker.
+/// Reads `cib.xml`, or the file that awaits its import, if it contains the cluster property that
+/// marks a migration from Pacemaker.
 pub(super) fn marked_file(cib_dir: &Path) -> Option<(Element, Mark)> {
-    let text = cib::decode(fs::read(cib_dir.join("cib.xml")).ok()?).ok()?;
+    ["cib.xml", OFFERED].into_iter().find_map(|name| read_marked(&cib_dir.join(name)))
+}
+
+fn read_marked(path: &Path) -> Option<(Element, Mark)> {
+    let text = cib::decode(fs::read(path).ok()?).ok()?;
     // Search the text first, so that a normal start does not parse a large file.
     let document = text.contains(move_over::MARK).then(|| cib::parse(&text).ok())??;
     Mark::of(&document).map(|mark| (document, mark))
@@ -64,7 +70,9 @@ fn has_saved_state((document, mark): &(Element, Mark)) -> bool {
 /// since cannot tell whether the site has kept running, and returns none.
 pub(super) fn tickets(file: &(Element, Mark), booted_secs: Option<i64>) -> Vec<TicketEdit> {
     let is_same_boot = booted_secs.is_some_and(|booted| booted <= file.1.time);
-    if has_saved_state(file) && is_same_boot {
+    // Tickets are restored after the import, and only when all nodes have started.
+    let has_arrived = file.1.phase == Phase::Arrived && move_over::is_in_maintenance(&file.0);
+    if (has_saved_state(file) || has_arrived) && is_same_boot {
         move_over::saved_tickets(&file.0)
     } else {
         Vec::new()
@@ -141,6 +149,19 @@ mod tests {
         };
         assert_eq!((count(2, Some(400)), count(1, Some(400))), (Ok(1), Ok(0)));
         assert_eq!((count(2, Some(501)), count(2, None)), (Err(Rebooted), Err(Rebooted)));
+    }
+
+    #[test]
+    fn saved_tickets_survive_a_restart_before_and_after_the_import() {
+        let directory = tempfile::tempdir().unwrap();
+        let (mut document, _) = prepared(directory.path(), 500);
+        let count = || tickets(&marked_file(directory.path()).unwrap(), Some(400)).len();
+        let file = directory.path().join("cib.xml");
+        fs::rename(&file, directory.path().join(OFFERED)).unwrap();
+        assert_eq!(count(), 1);
+        move_over::mark_arrived(&mut document);
+        fs::write(file, document.to_xml()).unwrap();
+        assert_eq!(count(), 1);
     }
 
     #[test]

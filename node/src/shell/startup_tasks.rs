@@ -124,7 +124,9 @@ impl StartupTasks {
     /// Returns `true` until maintenance mode has ended after a move from Pacemaker.
     fn is_moving(&self) -> bool {
         let document = self.shown.document.borrow();
-        is_unconfigured(&document) || cib::move_over::is_in_maintenance(&document)
+        is_unconfigured(&document)
+            || (cib::move_over::Mark::of(&document).is_some()
+                && cib::move_over::is_in_maintenance(&document))
     }
 
     /// Returns the file that exists while the transient attribute `standby` stands for the start state.
