@@ -449,14 +449,14 @@ impl Settings {
 
     /// Returns the health check of `server` when it serves the virtual address `address`.
     pub fn probe(&self, address: &VirtualAddress, server: &Server) -> Probe {
-        let port = server.port.or(address.port());
+        let port = server.check_port.or(server.port).or(address.port());
         let check = server.check.clone().or_else(|| self.check.clone());
         let check = check.unwrap_or_else(|| Check::default_for(self.protocol, port));
         let is_http = matches!(check, Check::Http(_));
         let has_answer = is_http || matches!(check, Check::Smtp | Check::Command(_));
         Probe {
             ip: server.ip,
-            port: server.check_port.or(port),
+            port,
             host: self.virtual_host.clone().filter(|_| is_http),
             expect: self.expect.clone().filter(|_| has_answer),
             status: self.status.clone().filter(|_| is_http).unwrap_or(Status::Good),

@@ -116,5 +116,6 @@ fn port_zero_needs_persistence_and_a_port_to_check() {
     assert!(parse(&[("sorry", "10.0.0.9:0")]).unwrap_err().contains("port 0 is only for"));
     let servers = ("server", "10.0.0.11,checkport=80");
     let settings = parse(&[all, persistent, servers, ("sorry", "10.0.0.9:0")]).unwrap();
-    assert_eq!(settings.probe(&settings.virtuals[0], &settings.servers[0]).port, Some(80));
+    let probe = settings.probe(&settings.virtuals[0], &settings.servers[0]);
+    assert_eq!((probe.check, probe.port), (Check::Tcp, Some(80)));
 }
