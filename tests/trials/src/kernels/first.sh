@@ -18,6 +18,8 @@ share "$shared" $root/lab
 # the lab's power switch, where it has one, and the fence agent that uses it
 power=$(word power)
 mkdir -p "$root$power"
+# Debian 13 would hide that directory below a new /tmp.
+ln -sf /dev/null $root/etc/systemd/system/tmp.mount
 if share "$power" "$root$power" 2>/dev/null; then
     ln -sf "$power/agent/upper/fence_lab" $root/usr/sbin/
 fi
