@@ -83,7 +83,7 @@ impl<'a> Scripts<'a> {
             return plan.remark(RemarkKind::NotUnderstood, place, text);
         }
         // Only the program is shown, because the command may contain a password.
-        let program = program(&script.text);
+        let program = wrapped_program(&script.text);
         if files().next().is_none() && is_custom_script(program) {
             let program = if has_secret(program) { "the script" } else { program };
             let text = format!(
@@ -122,6 +122,13 @@ fn is_custom_script(program: &str) -> bool {
 /// Returns the program of one shell command.
 fn program(command: &str) -> &str {
     command.split_whitespace().find(|word| !PREFIXES.contains(&base_name(word))).unwrap_or_default()
+}
+
+/// Like [`program`], but returns the custom script that a program such as `timeout` runs.
+fn wrapped_program(command: &str) -> &str {
+    let program = program(command);
+    let wrapped = command.split_whitespace().find(|word| is_custom_script(word));
+    wrapped.filter(|_| RUNNERS.contains(&base_name(program))).unwrap_or(program)
 }
 
 /// Splits a line of shell code into its commands. A command substitution is a command of its own,
@@ -189,7 +196,13 @@ fn is_keepalived(word: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::names_keepalived;
+    use super::{names_keepalived, wrapped_program};
+
+    #[test]
+    fn a_script_is_found_behind_a_program_that_runs_it() {
+        assert_eq!(wrapped_program("/usr/bin/timeout 5 /opt/check.sh now"), "/opt/check.sh");
+        assert_eq!(wrapped_program("test -e /etc/down"), "test");
+    }
 
     #[test]
     fn every_way_to_stop_or_find_keepalived_is_found() {
