@@ -365,6 +365,10 @@ pub(super) fn restart(call: &mut Invocation) -> Result<CommandOutput, ToolOutput
     let element = call.element(&document)?;
     let resource = element.id().unwrap_or(&id).to_owned();
     let node = call.node().map(str::to_owned);
+    if resource != id && node.is_none() {
+        let text = format!("'{id}' is one instance of '{resource}'. Select its node with --node");
+        return Err(fail(ExitCode::InvalidParam, text));
+    }
     let place = node.as_ref().map_or_else(|| "anywhere".to_owned(), |node| format!("on {node}"));
     let not_active = format!("'{id}' is not running {place} and so cannot be restarted");
     let status = call.seen(&document)?.status;
