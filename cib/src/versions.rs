@@ -81,17 +81,13 @@ const STATUS_ATTRIBUTES: [&str; 8] = [
     "no-quorum-panic",
 ];
 
-/// Gives `to` the status section of `from`, and the attributes that the cluster maintains.
-pub fn copy_status(from: &Element, to: &mut Element) {
+/// Gives `to` the attributes of `from` that the cluster maintains.
+pub fn copy_status_attributes(from: &Element, to: &mut Element) {
     for name in STATUS_ATTRIBUTES {
         match from.get(name) {
             Some(value) => to.set(name, value),
             None => drop(to.unset(name)),
         }
-    }
-    to.retain_children(|section| section.name() != "status");
-    if let Some(status) = from.child("status") {
-        to.push(status.clone());
     }
 }
 

@@ -4,7 +4,7 @@ use cib::Element;
 use cib::acl::Permissions;
 use cib::edit::{Request, Target};
 use cib::move_over::{self, Effect};
-use cib::versions::Version;
+use cib::versions::{Version, copy_status_attributes};
 use model::ExitCode;
 use model::feature::Levels;
 
@@ -29,18 +29,33 @@ pub(super) fn apply_change(head: &Element, change: &Change) -> Result<Element, O
     }
     let mut request = request(change)?;
     let permissions = Permissions::of(head, &change.caller.user, &change.caller.groups);
-    // A saved CIB has the status of its time, which is not stored and so needs no permission.
-    if let Request::Replace { target: Target::Document, xml } = &mut request
-        && xml.name() == "cib"
-        && matches!(permissions, Permissions::Listed { .. })
-    {
-        cib::versions::copy_status(head, xml);
+    if matches!(permissions, Permissions::Listed { .. }) {
+        keep_status(head, &mut request);
     }
     let mut document = permissions
         .apply(head, &request)
         .map_err(|error| Outcome::refused(error.code, error.message))?;
     guard_migration(head, &mut document, change)?;
     Ok(document)
+}
+
+/// Removes the status that a request brings along from a saved CIB. It is not stored, and so needs no
+/// permission.
+fn keep_status(head: &Element, request: &mut Request) {
+    if let Request::Replace { target: Target::Document, xml } = request
+        && xml.name() == "cib"
+    {
+        copy_status_attributes(head, xml);
+        xml.retain_children(|section| section.name() != "status");
+        if let Some(status) = head.child("status") {
+            xml.push(status.clone());
+        }
+    } else if let Request::Patch(patch) = request {
+        let of_root = patch.children_mut().filter(|change| change.get("path") == Some("/cib"));
+        for result in of_root.filter_map(|change| change.at_mut(&["change-result", "cib"])) {
+            copy_status_attributes(head, result);
+        }
+    }
 }
 
 /// Rejects a change from `head` to `document` that adds a use of a feature which a node lacks.
@@ -190,6 +205,14 @@ mod tests {
             apply_change(&head, &change).map_err(|refused| refused.code)
         };
         assert!(replace("resources", DUMMY).unwrap().find_id("a").is_some());
+        let shown = head.clone().with("have-quorum", "1");
+        let mut edited = shown.clone().with("epoch", "1");
+        let resources = edited.child_or_insert("configuration").child_or_insert("resources");
+        resources.push(cib::parse(DUMMY).unwrap());
+        let xml = cib::patch::diff_unversioned(&shown, &edited).to_xml();
+        let mut patch = Change { action: "patch".into(), xml, ..Change::default() };
+        patch.caller.user = "ann".to_owned();
+        assert!(apply_change(&head, &patch).unwrap().find_id("a").is_some());
         let node = "<node id='7' uname='n7'/>";
         assert_eq!(replace("nodes", node).unwrap_err(), ExitCode::InsufficientPriv);
     }
