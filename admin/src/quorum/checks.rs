@@ -199,8 +199,7 @@ pub(super) fn word(
     let is_up =
         |node: &str| info.nodes.iter().any(|one| one.name == node && one.pcsd == Some(true));
     for node in unfenced {
-        // pcsd does not know what Pacemaker has left running.
-        if info.awaits_configuration() && (is_up(node) || reports.contains_key(node)) {
+        if info.awaits_configuration() && is_up(node) {
             return Err(Refusal::Unprobed { node: node.clone() });
         }
         if is_up(node) && !reports.contains_key(node) && !is_confirmed(info, node) {
@@ -218,6 +217,11 @@ pub(super) fn nothing_left_running(
     info: &LiveInfo,
     reports: &BTreeMap<String, HostReport>,
 ) -> Result<(), Refusal> {
+    // pcsd does not know what Pacemaker has left running.
+    let is_moving = info.awaits_configuration() && info.way_back().is_some();
+    if let Some(node) = reports.keys().next().filter(|_| is_moving) {
+        return Err(Refusal::Unprobed { node: node.clone() });
+    }
     match reports.iter().find(|(_, report)| !report.left_running.is_empty()) {
         Some((node, report)) => Err(Refusal::LeftRunning {
             node: node.clone(),

@@ -214,6 +214,18 @@ mod tests {
     }
 
     #[test]
+    fn maintenance_mode_cannot_be_ended_before_the_import() {
+        let mut cluster = without_log(2, &[NodeId(1)], Some(&configuration(40, "found")));
+        for (value, code) in [("true", ExitCode::Ok), ("false", ExitCode::Quorum)] {
+            let subject = Subject { node: None, name: decisions::CLUSTER_PROPERTY.to_owned() };
+            let id =
+                cluster.act(NodeId(1), Action::Decide(vec![(subject, Some(value.to_owned()))]));
+            cluster.run(100);
+            assert_eq!(cluster.code(id), Some(code), "{value}");
+        }
+    }
+
+    #[test]
     fn only_one_member_may_create_the_first_log() {
         let found = configuration(40, "found");
         let mut cluster = without_log(3, &[NodeId(1), NodeId(2)], Some(&found));

@@ -562,7 +562,7 @@ impl NodeCore {
     /// Returns the version of the `cib.xml` that a node had before the replicated log was created.
     /// Returns `None` if the node has not reported this yet, and `Some(None)` if it has no file to
     /// offer.
-    fn offer_of(&self, node: NodeId) -> Option<Option<Offer>> {
+    pub(super) fn offer_of(&self, node: NodeId) -> Option<Option<Offer>> {
         if node == self.settings.me {
             return Some(self.settings.existing_cib_version.map(take_over::offer));
         }

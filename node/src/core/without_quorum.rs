@@ -20,6 +20,7 @@ use super::decisions::{
 use super::interface::Output;
 use super::message::{Outcome, PeerMessage, Requester};
 use super::node_core::NodeCore;
+use super::take_over;
 use super::work::StoreOperation;
 
 impl NodeCore {
@@ -56,6 +57,19 @@ impl NodeCore {
                 subject.node.as_deref().unwrap_or("the cluster")
             );
             return self.respond(requester, Outcome::refused(ExitCode::Usage, text), out);
+        }
+        let ends_maintenance = |(subject, value): &(Subject, Option<String>)| {
+            subject.node.is_none() && !value.as_deref().is_some_and(model::is_true)
+        };
+        let has_offer = |node: &NodeId| self.offer_of(*node).flatten().is_some();
+        // The import would take this decision, and so end a move without the check of its plan.
+        if wanted.iter().any(ends_maintenance)
+            && take_over::awaits_import(self.store.committed())
+            && self.view.members.keys().any(has_offer)
+        {
+            let text = "maintenance mode cannot end before the cluster has loaded its \
+                        configuration; see 'pcs status'";
+            return self.respond(requester, Outcome::refused(ExitCode::Quorum, text), out);
         }
         let (base, at) =
             (base_of(self.store.committed()), self.unwritten.decisions.time_after(now.wall.0));
