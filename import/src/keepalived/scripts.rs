@@ -124,11 +124,21 @@ fn program(command: &str) -> &str {
     command.split_whitespace().find(|word| !PREFIXES.contains(&base_name(word))).unwrap_or_default()
 }
 
-/// Like [`program`], but returns the custom script that a program such as `timeout` runs.
+/// Like [`program`], but returns the program that a wrapper such as `timeout` runs.
 fn wrapped_program(command: &str) -> &str {
-    let program = program(command);
-    let wrapped = command.split_whitespace().find(|word| is_custom_script(word));
-    wrapped.filter(|_| RUNNERS.contains(&base_name(program))).unwrap_or(program)
+    // `true` before a lock file, a directory, a user or the value of an option.
+    let mut awaits_operand = false;
+    for word in command.split_whitespace() {
+        let name = base_name(word);
+        if RUNNERS.contains(&name) || PREFIXES.contains(&name) {
+            awaits_operand = matches!(name, "flock" | "chroot" | "su" | "runuser");
+        } else if word.starts_with(|c: char| c == '-' || c.is_ascii_digit()) || word.contains('=') {
+            awaits_operand |= matches!(word, "-s" | "-u" | "-g");
+        } else if !std::mem::take(&mut awaits_operand) {
+            return word;
+        }
+    }
+    program(command)
 }
 
 /// Splits a line of shell code into its commands. A command substitution is a command of its own,
@@ -201,6 +211,12 @@ mod tests {
     #[test]
     fn a_script_is_found_behind_a_program_that_runs_it() {
         assert_eq!(wrapped_program("/usr/bin/timeout 5 /opt/check.sh now"), "/opt/check.sh");
+        for wrapper in
+            ["flock -w 2 /run/x.lock", "timeout -s KILL 5", "runuser -u nagios --", "su nobody -c"]
+        {
+            assert_eq!(wrapped_program(&format!("{wrapper} /opt/check.sh")), "/opt/check.sh");
+        }
+        assert_eq!(wrapped_program("timeout 2 curl -o /dev/null localhost"), "curl");
         assert_eq!(wrapped_program("test -e /etc/down"), "test");
     }
 
