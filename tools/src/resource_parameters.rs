@@ -365,8 +365,11 @@ pub(super) fn restart(call: &mut Invocation) -> Result<CommandOutput, ToolOutput
     let element = call.element(&document)?;
     let resource = element.id().unwrap_or(&id).to_owned();
     let node = call.node().map(str::to_owned);
-    if resource != id && node.is_none() {
-        let text = format!("'{id}' is one instance of '{resource}'. Select its node with --node");
+    if resource != id
+        && node.is_none()
+        && let Some(whole) = replicated(&document, &element).and_then(Element::id)
+    {
+        let text = format!("'{id}' is one instance. Restart '{whole}' with --node");
         return Err(fail(ExitCode::InvalidParam, text));
     }
     let place = node.as_ref().map_or_else(|| "anywhere".to_owned(), |node| format!("on {node}"));
