@@ -180,6 +180,16 @@ pub fn is_in_maintenance(document: &Element) -> bool {
     property(document, MAINTENANCE).is_some_and(model::is_true)
 }
 
+/// Returns `true` from the import of Pacemaker's configuration until the move has ended.
+pub fn is_arriving(document: &Element) -> bool {
+    Mark::of(document).is_some_and(|mark| mark.phase == Phase::Arrived)
+}
+
+/// Removes the attributes and tickets that were saved for a move.
+pub fn remove_saved_state(document: &mut Element) {
+    remove_properties(document, &[SAVED]);
+}
+
 /// Returns a copy of the CIB without the `maintenance-mode` property.
 pub fn without_maintenance(document: &Element) -> Element {
     let mut document = document.clone();
@@ -226,8 +236,7 @@ impl Effect {
 /// is removed.
 ///
 /// Each cluster node restores its saved state from its own file. A remote node has no such file, so
-/// the list of its resources stays in the CIB for [`may_run_on`]. The tickets stay too, because
-/// they are restored only when all nodes have started.
+/// the list of its resources stays in the CIB for [`may_run_on`].
 pub fn mark_arrived(document: &mut Element) {
     // A finished move back has no saved state, although its marker keeps the time.
     let mark = Mark::of(document).filter(|mark| mark.phase != Phase::Left);
@@ -238,7 +247,6 @@ pub fn mark_arrived(document: &mut Element) {
         .filter(|node| node.id == node.name && !node.running.is_empty())
         .map(|node| SavedNode { attributes: Vec::new(), ..node })
         .collect();
-    let tickets = saved_tickets(document);
     remove_properties(document, &[MARK, SAVED]);
     if !is_in_maintenance(document) {
         return;
@@ -252,8 +260,8 @@ pub fn mark_arrived(document: &mut Element) {
         |set: &&mut Element| set.children().any(|pair| pair.get("name") == Some(MAINTENANCE));
     if let Some(set) = sets.and_then(|sets| sets.children_mut().find(is_the_set)) {
         set.push(pair(MARK, Mark { phase: Phase::Arrived, time }.to_string()));
-        if !busy_remotes.is_empty() || !tickets.is_empty() {
-            set.push(pair(SAVED, encode(&busy_remotes, &tickets)));
+        if !busy_remotes.is_empty() {
+            set.push(pair(SAVED, encode(&busy_remotes, &[])));
         }
     }
 }

@@ -50,7 +50,10 @@ fn keep_status(head: &Element, request: &mut Request) {
         if let Some(status) = head.child("status") {
             xml.push(status.clone());
         }
-    } else if let Request::Patch(patch) = request {
+    } else if let Request::Patch(patch) = request
+        // A digest covers the result as the patch has it.
+        && patch.get("digest").is_none()
+    {
         let of_root = patch.children_mut().filter(|change| change.get("path") == Some("/cib"));
         for result in of_root.filter_map(|change| change.at_mut(&["change-result", "cib"])) {
             copy_status_attributes(head, result);

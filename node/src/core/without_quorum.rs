@@ -61,7 +61,9 @@ impl NodeCore {
         let ends_maintenance = |(subject, value): &(Subject, Option<String>)| {
             subject.node.is_none() && !value.as_deref().is_some_and(model::is_true)
         };
-        let has_offer = |node: &NodeId| self.offer_of(*node).flatten().is_some();
+        let has_offer = |node: &NodeId| {
+            !self.offers.is_refused(*node) && self.offer_of(*node).flatten().is_some()
+        };
         // The import would take this decision, and so end a move without the check of its plan.
         if wanted.iter().any(ends_maintenance)
             && take_over::awaits_import(self.store.committed())

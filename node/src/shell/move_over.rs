@@ -2,17 +2,19 @@
 
 use std::fs;
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use cib::Element;
 use cib::move_over::{self, Mark, Phase};
 use crmd::core::attributes::{AttributeChange, Stamp};
 use exec::files::{self, FileOptions};
 use model::ticket::TicketEdit;
-use model::{BootId, NodeId};
+use model::{BootId, NodeId, Paths};
+use serde::{Deserialize, Serialize};
 
 use super::disk::DECISIONS;
 use super::existing_cib::OFFERED;
+use crate::core::take_over::is_unconfigured;
 
 /// The file that records the last migration from Pacemaker for which the old replicated log was
 /// moved aside.
@@ -68,14 +70,52 @@ fn has_saved_state((document, mark): &(Element, Mark)) -> bool {
 
 /// Returns the edits that recreate the tickets saved during a migration. A host that has rebooted
 /// since cannot tell whether the site has kept running, and returns none.
-pub(super) fn tickets(file: &(Element, Mark), booted_secs: Option<i64>) -> Vec<TicketEdit> {
+fn tickets(file: &(Element, Mark), booted_secs: Option<i64>) -> Vec<TicketEdit> {
     let is_same_boot = booted_secs.is_some_and(|booted| booted <= file.1.time);
-    // Tickets are restored after the import, and only when all nodes have started.
-    let has_arrived = file.1.phase == Phase::Arrived && move_over::is_in_maintenance(&file.0);
-    if (has_saved_state(file) || has_arrived) && is_same_boot {
+    if has_saved_state(file) && is_same_boot {
         move_over::saved_tickets(&file.0)
     } else {
         Vec::new()
+    }
+}
+
+/// The tickets that this node has yet to restore. That needs all nodes to have started, so a file in
+/// `/run` keeps them for the next daemon of this boot.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct PendingTickets {
+    /// The time of the marker with which they were saved.
+    time: i64,
+    pub(super) edits: Vec<TicketEdit>,
+}
+
+impl PendingTickets {
+    pub(super) fn path(paths: &Paths) -> PathBuf {
+        paths.run_dir().join("moved-tickets.json")
+    }
+
+    /// Returns the tickets that `file` has saved, or else those that an earlier daemon left at `path`.
+    pub(super) fn load(
+        path: &Path,
+        file: Option<&(Element, Mark)>,
+        booted_secs: Option<i64>,
+    ) -> Self {
+        let Some(file) = file.filter(|file| has_saved_state(file)) else {
+            let left = fs::read(path).ok().and_then(|text| serde_json::from_slice(&text).ok());
+            return left.unwrap_or_default();
+        };
+        let pending = Self { time: file.1.time, edits: tickets(file, booted_secs) };
+        let text = serde_json::to_vec(&pending).unwrap_or_default();
+        if let Err(error) = files::replace(path, &text, FileOptions::RUNTIME) {
+            tracing::warn!("a restart of the node daemon would lose the saved tickets: {error}");
+        }
+        pending
+    }
+
+    /// Returns `false` once the move has ended, or if it was prepared again with other tickets.
+    pub(super) fn belongs_to(&self, document: &Element) -> bool {
+        is_unconfigured(document)
+            || (Mark::of(document).is_some_and(|mark| mark.time == self.time)
+                && move_over::is_in_maintenance(document))
     }
 }
 
@@ -155,13 +195,21 @@ mod tests {
     fn saved_tickets_survive_a_restart_before_and_after_the_import() {
         let directory = tempfile::tempdir().unwrap();
         let (mut document, _) = prepared(directory.path(), 500);
-        let count = || tickets(&marked_file(directory.path()).unwrap(), Some(400)).len();
+        let path = directory.path().join("pending");
+        let load =
+            || PendingTickets::load(&path, marked_file(directory.path()).as_ref(), Some(400));
+        let count = || load().edits.len();
         let file = directory.path().join("cib.xml");
         fs::rename(&file, directory.path().join(OFFERED)).unwrap();
         assert_eq!(count(), 1);
         move_over::mark_arrived(&mut document);
         fs::write(file, document.to_xml()).unwrap();
         assert_eq!(count(), 1);
+        assert!(load().belongs_to(&document));
+        let prepared_again = prepared(tempfile::tempdir().unwrap().path(), 600).0;
+        assert!(!load().belongs_to(&prepared_again));
+        fs::remove_file(&path).unwrap();
+        assert_eq!(count(), 0);
     }
 
     #[test]

@@ -290,12 +290,14 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
         existing_cib::examine(&paths.cib_dir(), is_written || bootstrap.configuration.is_some());
     let ticket_files = super::ticket_files::TicketFiles::new(paths);
     let saved_tickets = ticket_files.read();
-    let moved_tickets = match &marked_file {
-        Some(file) if saved_tickets.leases.is_empty() || pacemakers_mark.is_some() => {
-            move_over::tickets(file, move_over::booted_secs())
-        }
-        Some(_) | None => Vec::new(),
-    };
+    let tickets_file = move_over::PendingTickets::path(paths);
+    let moved_tickets = move_over::PendingTickets::load(
+        &tickets_file,
+        marked_file
+            .as_ref()
+            .filter(|_| saved_tickets.leases.is_empty() || pacemakers_mark.is_some()),
+        move_over::booted_secs(),
+    );
     // Restore the saved transient attributes, unless they belong to a former cluster. Otherwise use
     // those saved during a migration from Pacemaker, if there are any.
     let kept = fs::read_to_string(&attributes_file).ok();
@@ -374,6 +376,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
         name: me.name.clone(),
         found,
         tickets: moved_tickets,
+        tickets_file,
         state,
         mark: startup_tasks::mark(paths),
         tools: tool_sender.clone(),

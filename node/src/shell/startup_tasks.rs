@@ -15,10 +15,11 @@ use tokio::sync::{mpsc, oneshot};
 
 use crate::core::host_facts::Incident;
 use crate::core::message::{Caller, Change, ToolRequest};
-use crate::core::take_over::{TIMEOUT_MS, is_unconfigured};
+use crate::core::take_over::TIMEOUT_MS;
 use crate::core::tickets::ticket_change;
 
 use super::existing_cib::{self, ExistingCib, INTERNAL_TOOL_ID};
+use super::move_over::PendingTickets;
 use super::publisher::Published;
 use super::tools::ToolInput;
 
@@ -34,8 +35,9 @@ pub(super) struct StartupTasks {
     pub(super) me: NodeId,
     pub(super) name: NodeName,
     pub(super) found: ExistingCib,
-    /// The edits that recreate the tickets that the site had before a migration.
-    pub(super) tickets: Vec<TicketEdit>,
+    /// The tickets that the site had before a migration.
+    pub(super) tickets: PendingTickets,
+    pub(super) tickets_file: PathBuf,
     pub(super) state: StartState,
     /// The marker file that is created once `PCMK_node_start_state` has been applied.
     pub(super) mark: PathBuf,
@@ -87,11 +89,14 @@ impl StartupTasks {
             }
         }
         // A node that joins after the move has outdated tickets.
-        if !self.is_moving() {
-            self.tickets.clear();
+        if !self.tickets.edits.is_empty() {
+            self.shown.caught_up.wait().await;
+            if !self.is_moving() {
+                self.tickets.edits.clear();
+            }
         }
         // Restore the tickets before the probes, after which maintenance mode may end.
-        let mut restored = std::pin::pin!(restore_tickets(self.tickets.clone(), &self.tools));
+        let mut restored = std::pin::pin!(restore_tickets(self.tickets.edits.clone(), &self.tools));
         let timeout = Duration::from_millis(TIMEOUT_MS);
         let postponed = match tokio::time::timeout(timeout, &mut restored).await {
             Ok(postponed) => postponed,
@@ -119,14 +124,13 @@ impl StartupTasks {
         }
         drop(may_link);
         retry_tickets(postponed, &self.tools, || self.is_moving()).await;
+        // The file is usually missing. If it remains, the DC refuses its tickets.
+        let _removed = std::fs::remove_file(&self.tickets_file);
     }
 
     /// Returns `true` until maintenance mode has ended after a move from Pacemaker.
     fn is_moving(&self) -> bool {
-        let document = self.shown.document.borrow();
-        is_unconfigured(&document)
-            || (cib::move_over::Mark::of(&document).is_some()
-                && cib::move_over::is_in_maintenance(&document))
+        self.tickets.belongs_to(&self.shown.document.borrow())
     }
 
     /// Returns the file that exists while the transient attribute `standby` stands for the start state.
@@ -204,6 +208,8 @@ async fn restore_tickets(
         let Some(outcome) = existing_cib::submit_with_retry(change, tools).await else { break };
         if outcome.code == ExitCode::UnimplementFeature {
             postponed.push(edit);
+        } else if outcome.code == ExitCode::Old {
+            tracing::debug!("ticket {} was restored already, or the move has ended", edit.ticket);
         } else if outcome.code != ExitCode::Ok {
             tracing::warn!("ticket {} is not restored: {}", edit.ticket, outcome.message);
         }

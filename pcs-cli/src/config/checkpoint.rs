@@ -148,5 +148,9 @@ fn restore(context: &mut Context, number: &str) -> Cli {
     let before = context.cib()?;
     let mut after = before.clone();
     *after.child_or_insert("configuration") = configuration.clone();
+    // The tickets of an earlier move may have been revoked since.
+    if cib::move_over::Mark::of(&before).is_none() {
+        cib::move_over::remove_saved_state(&mut after);
+    }
     context.push(&before, &after)
 }

@@ -4,10 +4,11 @@ use serde::{Deserialize, Serialize};
 
 use cib::Element;
 use cib::acl::{self, Permissions};
+use cib::move_over::{self, Mark};
 use crmd::core::Now;
 use crmd::core::entry::Entry;
 use crmd::core::interface::Duty;
-use crmd::core::ticket_entry::{LeaseId, TicketEntry};
+use crmd::core::ticket_entry::{LeaseEnd, LeaseId, TicketEntry};
 use model::ticket::{CHANGE_ACTION, EXPIRES, GRANTED, TicketEdit};
 use model::{ExitCode, NodeId, WallTime};
 
@@ -19,6 +20,7 @@ use crate::core::interface::DocumentParts;
 use crate::core::message::{Caller, Change, Outcome, Requester, ToolId};
 use crate::core::state::Pending;
 use crate::core::store;
+use crate::core::take_over::is_unconfigured;
 
 /// The maximum size of one change of a ticket, as JSON.
 const EDIT_BYTES_MAX: usize = 64 << 10;
@@ -222,6 +224,7 @@ impl Tickets {
         let Prepared { edit, lease } = parse(change)?;
         let (leases, record) = (self.leases(), facts.store.tickets().get(&edit.ticket));
         let ended = record.and_then(|one| Some((one.lease, leases.end_of(one, now.monotonic)?)));
+        facts.check_move(&edit, record.is_some(), ended.as_ref().map(|(_, end)| end))?;
         let is_open = ended.as_ref().is_some_and(|(_, end)| !facts.is_certain(now, end));
         let needs_state = edit.only_if_new || !edit.touches(GRANTED);
         if !leases.knows(lease) || (is_open && needs_state) {
@@ -240,6 +243,29 @@ impl Tickets {
 }
 
 impl Facts<'_> {
+    /// Makes sure that a move restores each ticket only once, however late a node asks for that.
+    ///
+    /// The record of a ticket shows that it was restored, so it stays until the move has ended.
+    fn check_move(
+        &self,
+        edit: &TicketEdit,
+        has_record: bool,
+        end: Option<&LeaseEnd>,
+    ) -> Result<(), Outcome> {
+        let head = self.store.head();
+        let is_kept = has_record && move_over::is_arriving(head);
+        if edit.only_if_new && (is_kept || (Mark::of(head).is_none() && !is_unconfigured(head))) {
+            return Err(Outcome::refused(ExitCode::Old, "its saved state is outdated"));
+        }
+        let removes = edit.cleanup || (end == Some(&LeaseEnd::Forgotten) && edit.set.is_empty());
+        if is_kept && removes {
+            let text = "the state of a ticket cannot be removed until the move from Pacemaker has \
+                        ended; leave maintenance mode first";
+            return Err(Outcome::refused(ExitCode::Error, text));
+        }
+        Ok(())
+    }
+
     /// Parses a tool's change of a ticket, and checks that the caller and the cluster may make it.
     fn check_ticket_change(
         &self,
@@ -254,6 +280,10 @@ impl Facts<'_> {
         let edit: TicketEdit = parse(change)?;
         edit.validate().map_err(|error| Outcome::refused(ExitCode::Usage, error.to_string()))?;
         self.check_ticket_access(now, document, &change.caller, &edit)?;
+        // A cleanup takes effect here, before the DC can refuse it.
+        if edit.cleanup {
+            self.check_move(&edit, self.store.tickets().get(&edit.ticket).is_some(), None)?;
+        }
         if self.store.tickets().is_empty() {
             self.roster().require_feature(model::feature::Feature::Tickets)?;
         }

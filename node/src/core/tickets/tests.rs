@@ -435,17 +435,56 @@ fn an_arbitrator_learns_a_grant_again_from_nodes_that_have_kept_it() {
     assert!(NODES.into_iter().all(|node| cluster.is_granted(node)));
 }
 
+/// Returns the edit that restores a grant of `T`.
+fn saved_grant() -> TicketEdit {
+    TicketEdit { only_if_new: true, ..TicketEdit::setting("T", &[(GRANTED, "true")]) }
+}
+
+/// Sets the cluster properties of a move in `phase`.
+fn begin_move(cluster: &mut Cluster, phase: &str) {
+    let change = format!(
+        "<cluster_property_set id='p'><nvpair id='m' name='maintenance-mode' value='true'/>\
+         <nvpair id='s' name='systole-move' value='{phase} 7'/></cluster_property_set>"
+    );
+    let id = cluster.change(cluster.dc(), &change);
+    cluster.run(1_000);
+    assert_eq!(cluster.code(id), Some(ExitCode::Ok));
+}
+
+#[test]
+fn a_move_restores_a_ticket_only_once() {
+    let mut cluster = site(UNFENCED, "stop");
+    let submit = |cluster: &mut Cluster, edit: &TicketEdit| {
+        let id = cluster.submit_ticket(NODES[0], "root", edit);
+        cluster.run(1_000);
+        (cluster.code(id).unwrap(), cluster.is_granted(NODES[0]))
+    };
+    assert_eq!(submit(&mut cluster, &saved_grant()), (ExitCode::Old, false));
+    begin_move(&mut cluster, "arrived");
+    assert_eq!(submit(&mut cluster, &saved_grant()), (ExitCode::Ok, true));
+    let cleanup = TicketEdit { cleanup: true, ..TicketEdit::setting("T", &[]) };
+    assert_eq!(submit(&mut cluster, &cleanup), (ExitCode::Error, true));
+    let revoke = TicketEdit::setting("T", &[(GRANTED, "false")]);
+    assert_eq!(submit(&mut cluster, &revoke), (ExitCode::Ok, false));
+    assert_eq!(submit(&mut cluster, &saved_grant()), (ExitCode::Old, false));
+    NODES.into_iter().for_each(|node| cluster.power_off(node));
+    cluster.start_all();
+    cluster.run(10_000);
+    assert_eq!(submit(&mut cluster, &saved_grant()), (ExitCode::Old, false));
+}
+
 #[test]
 fn a_restored_grant_waits_until_the_former_one_is_known_to_be_forgotten() {
     let mut cluster = site(UNFENCED, "stop");
     cluster.grant(cluster.dc());
+    let edit = saved_grant();
+    begin_move(&mut cluster, "leaving");
     for node in NODES {
         cluster.power_off(node);
         cluster.host(node).executor_ignores_commands = true;
     }
     cluster.start_all();
     cluster.run(1_000);
-    let edit = TicketEdit { only_if_new: true, ..TicketEdit::setting("T", &[(GRANTED, "true")]) };
     let early = cluster.submit_ticket(NODES[0], "root", &edit);
     cluster.run(100);
     assert_ne!(cluster.code(early), Some(ExitCode::Ok));
@@ -456,7 +495,7 @@ fn a_restored_grant_waits_until_the_former_one_is_known_to_be_forgotten() {
     cluster.run(5_000);
     cluster.submit_ticket(NODES[0], "root", &edit);
     cluster.run(1_000);
-    assert!(cluster.runs());
+    assert!(NODES.into_iter().all(|node| cluster.is_granted(node)));
 }
 
 #[test]

@@ -126,7 +126,11 @@ impl Tickets {
             return;
         }
         for (ticket, record) in table.iter() {
-            if let Some(end) = self.leases().end_of(record, now.monotonic) {
+            // During a move, the record keeps a late node from restoring the ticket again.
+            if let Some(end) = self.leases().end_of(record, now.monotonic)
+                && !(record.after(&end).is_none()
+                    && cib::move_over::is_arriving(facts.store.head()))
+            {
                 self.conclude_lease(now, facts, ticket, (record.lease, end), out);
             }
         }
