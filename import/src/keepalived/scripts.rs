@@ -126,15 +126,24 @@ fn program(command: &str) -> &str {
 
 /// Like [`program`], but returns the program that a wrapper such as `timeout` runs.
 fn wrapped_program(command: &str) -> &str {
-    // `true` before a lock file, a directory, a user or the value of an option.
-    let mut awaits_operand = false;
-    for word in command.split_whitespace() {
+    let mut words = command.split_whitespace();
+    // `awaits_operand` is `true` before a lock file, a directory or a user.
+    let (mut wrapper, mut awaits_operand) = ("", false);
+    while let Some(word) = words.next() {
         let name = base_name(word);
         if RUNNERS.contains(&name) || PREFIXES.contains(&name) {
-            awaits_operand = matches!(name, "flock" | "chroot" | "su" | "runuser");
-        } else if word.starts_with(|c: char| c == '-' || c.is_ascii_digit()) || word.contains('=') {
-            awaits_operand |= matches!(word, "-s" | "-u" | "-g");
-        } else if !std::mem::take(&mut awaits_operand) {
+            (wrapper, awaits_operand) =
+                (name, matches!(name, "flock" | "chroot" | "su" | "runuser"));
+        } else if let ("timeout" | "su" | "runuser", "-s")
+        | ("sudo" | "su" | "runuser", "-g")
+        | ("sudo" | "env" | "runuser", "-u") = (wrapper, word)
+        {
+            words.next();
+            awaits_operand &= word != "-u";
+        } else if !word.starts_with(|c: char| c == '-' || c.is_ascii_digit())
+            && !word.contains('=')
+            && !std::mem::take(&mut awaits_operand)
+        {
             return word;
         }
     }
@@ -211,9 +220,15 @@ mod tests {
     #[test]
     fn a_script_is_found_behind_a_program_that_runs_it() {
         assert_eq!(wrapped_program("/usr/bin/timeout 5 /opt/check.sh now"), "/opt/check.sh");
-        for wrapper in
-            ["flock -w 2 /run/x.lock", "timeout -s KILL 5", "runuser -u nagios --", "su nobody -c"]
-        {
+        for wrapper in [
+            "flock -w 2 /run/x.lock",
+            "timeout -s KILL 5",
+            "runuser -u nagios --",
+            "su nobody -c",
+            "python3 -u",
+            "sudo -u 1000",
+            "su -s /bin/sh nobody -c",
+        ] {
             assert_eq!(wrapped_program(&format!("{wrapper} /opt/check.sh")), "/opt/check.sh");
         }
         assert_eq!(wrapped_program("timeout 2 curl -o /dev/null localhost"), "curl");
