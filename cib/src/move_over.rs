@@ -180,14 +180,9 @@ pub fn is_in_maintenance(document: &Element) -> bool {
     property(document, MAINTENANCE).is_some_and(model::is_true)
 }
 
-/// Returns `true` from the import of Pacemaker's configuration until the move has ended.
-pub fn is_arriving(document: &Element) -> bool {
-    Mark::of(document).is_some_and(|mark| mark.phase == Phase::Arrived)
-}
-
-/// Removes the attributes and tickets that were saved for a move.
-pub fn remove_saved_state(document: &mut Element) {
-    remove_properties(document, &[SAVED]);
+/// Removes the migration marker, and the attributes and tickets that were saved with it.
+pub fn remove_mark(document: &mut Element) {
+    remove_properties(document, &[MARK, SAVED]);
 }
 
 /// Returns a copy of the CIB without the `maintenance-mode` property.
@@ -238,16 +233,25 @@ impl Effect {
 /// Each cluster node restores its saved state from its own file. A remote node has no such file, so
 /// the list of its resources stays in the CIB for [`may_run_on`].
 pub fn mark_arrived(document: &mut Element) {
+    let (mark, nodes) = (Mark::of(document), saved(document));
+    write_arrival(document, mark, nodes);
+}
+
+/// Like [`mark_arrived`], for a `document` that replaces `before` and lacks its marker.
+pub fn carry_mark(before: &Element, document: &mut Element) {
+    write_arrival(document, Mark::of(before), saved(before));
+}
+
+fn write_arrival(document: &mut Element, mark: Option<Mark>, nodes: Vec<SavedNode>) {
     // A finished move back has no saved state, although its marker keeps the time.
-    let mark = Mark::of(document).filter(|mark| mark.phase != Phase::Left);
-    let time = mark.map_or(0, |mark| mark.time);
+    let time = mark.filter(|mark| mark.phase != Phase::Left).map_or(0, |mark| mark.time);
     // The ID of a remote node is its name.
-    let busy_remotes: Vec<SavedNode> = saved(document)
+    let busy_remotes: Vec<SavedNode> = nodes
         .into_iter()
         .filter(|node| node.id == node.name && !node.running.is_empty())
         .map(|node| SavedNode { attributes: Vec::new(), ..node })
         .collect();
-    remove_properties(document, &[MARK, SAVED]);
+    remove_mark(document);
     if !is_in_maintenance(document) {
         return;
     }
@@ -370,6 +374,13 @@ mod tests {
         let mut moving = document(&[(MAINTENANCE, "true"), (MARK, "left 7")]);
         mark_arrived(&mut moving);
         assert!(may_run_on(&moving, "ser3"));
+    }
+
+    #[test]
+    fn a_replaced_configuration_keeps_the_time_of_the_move() {
+        let mut pushed = document(&[(MAINTENANCE, "true")]);
+        carry_mark(&document(&[(MAINTENANCE, "true"), (MARK, "arrived 7")]), &mut pushed);
+        assert_eq!(Mark::of(&pushed), Some(Mark { phase: Phase::Arrived, time: 7 }));
     }
 
     #[test]

@@ -101,7 +101,7 @@ fn guard_migration(head: &Element, document: &mut Element, change: &Change) -> R
     let code = match Effect::of(head, document) {
         Effect::None => return Ok(()),
         Effect::DropsMark => {
-            move_over::mark_arrived(document);
+            move_over::carry_mark(head, document);
             return Ok(());
         }
         Effect::Ends | Effect::EndsAndChanges if change.ends_migration => return Ok(()),

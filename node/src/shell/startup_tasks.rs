@@ -124,7 +124,13 @@ impl StartupTasks {
         }
         drop(may_link);
         retry_tickets(postponed, &self.tools, || self.is_moving()).await;
-        // The file is usually missing. If it remains, the DC refuses its tickets.
+        // Until the move ends, the next daemon of this boot restores the tickets again.
+        while !self.tickets.edits.is_empty() && self.is_moving() {
+            if self.shown.document.changed().await.is_err() {
+                return;
+            }
+        }
+        // The file is usually missing.
         let _removed = std::fs::remove_file(&self.tickets_file);
     }
 
@@ -209,7 +215,7 @@ async fn restore_tickets(
         if outcome.code == ExitCode::UnimplementFeature {
             postponed.push(edit);
         } else if outcome.code == ExitCode::Old {
-            tracing::debug!("ticket {} was restored already, or the move has ended", edit.ticket);
+            tracing::debug!("ticket {} was revoked since, or the move has ended", edit.ticket);
         } else if outcome.code != ExitCode::Ok {
             tracing::warn!("ticket {} is not restored: {}", edit.ticket, outcome.message);
         }

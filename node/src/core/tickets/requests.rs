@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use cib::Element;
 use cib::acl::{self, Permissions};
-use cib::move_over::{self, Mark};
+use cib::move_over::Mark;
 use crmd::core::Now;
 use crmd::core::entry::Entry;
 use crmd::core::interface::Duty;
@@ -15,7 +15,7 @@ use model::{ExitCode, NodeId, WallTime};
 use super::interface::{Effect, Event, Facts, ticket_event};
 use super::leases::LeaseReport;
 use super::state::{TicketFile, Tickets};
-use super::table::differences;
+use super::table::{TicketRecord, differences};
 use crate::core::interface::DocumentParts;
 use crate::core::message::{Caller, Change, Outcome, Requester, ToolId};
 use crate::core::state::Pending;
@@ -224,7 +224,8 @@ impl Tickets {
         let Prepared { edit, lease } = parse(change)?;
         let (leases, record) = (self.leases(), facts.store.tickets().get(&edit.ticket));
         let ended = record.and_then(|one| Some((one.lease, leases.end_of(one, now.monotonic)?)));
-        facts.check_move(&edit, record.is_some(), ended.as_ref().map(|(_, end)| end))?;
+        let is_forgotten = matches!(ended, Some((_, LeaseEnd::Forgotten)));
+        facts.check_move(&edit, edit.cleanup || (is_forgotten && edit.set.is_empty()))?;
         let is_open = ended.as_ref().is_some_and(|(_, end)| !facts.is_certain(now, end));
         let needs_state = edit.only_if_new || !edit.touches(GRANTED);
         if !leases.knows(lease) || (is_open && needs_state) {
@@ -243,24 +244,26 @@ impl Tickets {
 }
 
 impl Facts<'_> {
-    /// Makes sure that a move restores each ticket only once, however late a node asks for that.
+    /// Returns `true` if `record` must stay in the log although its lease is forgotten.
     ///
-    /// The record of a ticket shows that it was restored, so it stays until the move has ended.
-    fn check_move(
-        &self,
-        edit: &TicketEdit,
-        has_record: bool,
-        end: Option<&LeaseEnd>,
-    ) -> Result<(), Outcome> {
+    /// During a move, each start of a daemon restores the saved tickets. Only the record of a
+    /// ticket that has been revoked since keeps it from being granted again.
+    pub(super) fn outlasts_lease(&self, record: &TicketRecord) -> bool {
+        !record.attributes.is_granted() && Mark::of(self.store.head()).is_some()
+    }
+
+    /// Refuses an outdated restore, and an edit that `removes` a state that may prevent one.
+    fn check_move(&self, edit: &TicketEdit, removes: bool) -> Result<(), Outcome> {
         let head = self.store.head();
-        let is_kept = has_record && move_over::is_arriving(head);
-        if edit.only_if_new && (is_kept || (Mark::of(head).is_none() && !is_unconfigured(head))) {
+        let is_moving = Mark::of(head).is_some();
+        let record = self.store.tickets().get(&edit.ticket);
+        let is_revoked = record.is_some_and(|record| self.outlasts_lease(record));
+        if edit.only_if_new && (is_revoked || !(is_moving || is_unconfigured(head))) {
             return Err(Outcome::refused(ExitCode::Old, "its saved state is outdated"));
         }
-        let removes = edit.cleanup || (end == Some(&LeaseEnd::Forgotten) && edit.set.is_empty());
-        if is_kept && removes {
-            let text = "the state of a ticket cannot be removed until the move from Pacemaker has \
-                        ended; leave maintenance mode first";
+        if is_moving && removes {
+            let text = "the state of a ticket cannot be removed while the cluster is moving \
+                        between Pacemaker and Systole; leave maintenance mode first";
             return Err(Outcome::refused(ExitCode::Error, text));
         }
         Ok(())
@@ -280,10 +283,8 @@ impl Facts<'_> {
         let edit: TicketEdit = parse(change)?;
         edit.validate().map_err(|error| Outcome::refused(ExitCode::Usage, error.to_string()))?;
         self.check_ticket_access(now, document, &change.caller, &edit)?;
-        // A cleanup takes effect here, before the DC can refuse it.
-        if edit.cleanup {
-            self.check_move(&edit, self.store.tickets().get(&edit.ticket).is_some(), None)?;
-        }
+        // Leases change here, before the DC can refuse the edit.
+        self.check_move(&edit, edit.cleanup)?;
         if self.store.tickets().is_empty() {
             self.roster().require_feature(model::feature::Feature::Tickets)?;
         }

@@ -452,24 +452,35 @@ fn begin_move(cluster: &mut Cluster, phase: &str) {
 }
 
 #[test]
-fn a_move_restores_a_ticket_only_once() {
+fn a_move_does_not_restore_a_revoked_ticket() {
+    ["arrived", "leaving"].into_iter().for_each(restore_and_revoke);
+}
+
+fn restore_and_revoke(phase: &str) {
     let mut cluster = site(UNFENCED, "stop");
+    let restart = |cluster: &mut Cluster| {
+        NODES.into_iter().for_each(|node| cluster.power_off(node));
+        cluster.start_all();
+        cluster.run(10_000);
+    };
     let submit = |cluster: &mut Cluster, edit: &TicketEdit| {
         let id = cluster.submit_ticket(NODES[0], "root", edit);
         cluster.run(1_000);
         (cluster.code(id).unwrap(), cluster.is_granted(NODES[0]))
     };
     assert_eq!(submit(&mut cluster, &saved_grant()), (ExitCode::Old, false));
-    begin_move(&mut cluster, "arrived");
-    assert_eq!(submit(&mut cluster, &saved_grant()), (ExitCode::Ok, true));
+    begin_move(&mut cluster, phase);
     let cleanup = TicketEdit { cleanup: true, ..TicketEdit::setting("T", &[]) };
+    assert_eq!(submit(&mut cluster, &cleanup), (ExitCode::Error, false));
+    assert_eq!(submit(&mut cluster, &saved_grant()), (ExitCode::Ok, true));
+    restart(&mut cluster);
+    assert!(!cluster.is_granted(NODES[0]));
+    assert_eq!(submit(&mut cluster, &saved_grant()), (ExitCode::Ok, true));
     assert_eq!(submit(&mut cluster, &cleanup), (ExitCode::Error, true));
     let revoke = TicketEdit::setting("T", &[(GRANTED, "false")]);
     assert_eq!(submit(&mut cluster, &revoke), (ExitCode::Ok, false));
     assert_eq!(submit(&mut cluster, &saved_grant()), (ExitCode::Old, false));
-    NODES.into_iter().for_each(|node| cluster.power_off(node));
-    cluster.start_all();
-    cluster.run(10_000);
+    restart(&mut cluster);
     assert_eq!(submit(&mut cluster, &saved_grant()), (ExitCode::Old, false));
 }
 

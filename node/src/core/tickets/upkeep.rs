@@ -126,10 +126,8 @@ impl Tickets {
             return;
         }
         for (ticket, record) in table.iter() {
-            // During a move, the record keeps a late node from restoring the ticket again.
             if let Some(end) = self.leases().end_of(record, now.monotonic)
-                && !(record.after(&end).is_none()
-                    && cib::move_over::is_arriving(facts.store.head()))
+                && !facts.outlasts_lease(record)
             {
                 self.conclude_lease(now, facts, ticket, (record.lease, end), out);
             }
