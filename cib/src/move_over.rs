@@ -233,29 +233,33 @@ impl Effect {
 /// Each cluster node restores its saved state from its own file. A remote node has no such file, so
 /// the list of its resources stays in the CIB for [`may_run_on`].
 pub fn mark_arrived(document: &mut Element) {
-    let (mark, nodes) = (Mark::of(document), saved(document));
-    write_arrival(document, mark, nodes);
-}
-
-/// Like [`mark_arrived`], for a `document` that replaces `before` and lacks its marker.
-pub fn carry_mark(before: &Element, document: &mut Element) {
-    write_arrival(document, Mark::of(before), saved(before));
-}
-
-fn write_arrival(document: &mut Element, mark: Option<Mark>, nodes: Vec<SavedNode>) {
     // A finished move back has no saved state, although its marker keeps the time.
-    let time = mark.filter(|mark| mark.phase != Phase::Left).map_or(0, |mark| mark.time);
+    let mark = Mark::of(document).filter(|mark| mark.phase != Phase::Left);
+    let time = mark.map_or(0, |mark| mark.time);
     // The ID of a remote node is its name.
-    let busy_remotes: Vec<SavedNode> = nodes
+    let busy_remotes: Vec<SavedNode> = saved(document)
         .into_iter()
         .filter(|node| node.id == node.name && !node.running.is_empty())
         .map(|node| SavedNode { attributes: Vec::new(), ..node })
         .collect();
+    let state = (!busy_remotes.is_empty()).then(|| encode(&busy_remotes, &[]));
+    set_mark(document, Mark { phase: Phase::Arrived, time }, state.as_deref());
+}
+
+/// Copies the migration marker and the saved state of `before` to the `document` that replaces it.
+pub fn carry_mark(before: &Element, document: &mut Element) {
+    if let Some(mark) = Mark::of(before) {
+        set_mark(document, mark, property(before, SAVED));
+    }
+}
+
+/// Replaces the migration marker and the saved `state`. Removes both outside maintenance mode.
+fn set_mark(document: &mut Element, mark: Mark, state: Option<&str>) {
     remove_mark(document);
     if !is_in_maintenance(document) {
         return;
     }
-    let pair = |name: &str, value: String| {
+    let pair = |name: &str, value: &str| {
         let id = format!("cib-bootstrap-options-{name}");
         Element::new("nvpair").with("id", id).with("name", name).with("value", value)
     };
@@ -263,9 +267,9 @@ fn write_arrival(document: &mut Element, mark: Option<Mark>, nodes: Vec<SavedNod
     let is_the_set =
         |set: &&mut Element| set.children().any(|pair| pair.get("name") == Some(MAINTENANCE));
     if let Some(set) = sets.and_then(|sets| sets.children_mut().find(is_the_set)) {
-        set.push(pair(MARK, Mark { phase: Phase::Arrived, time }.to_string()));
-        if !busy_remotes.is_empty() {
-            set.push(pair(SAVED, encode(&busy_remotes, &[])));
+        set.push(pair(MARK, &mark.to_string()));
+        if let Some(state) = state {
+            set.push(pair(SAVED, state));
         }
     }
 }
@@ -377,10 +381,12 @@ mod tests {
     }
 
     #[test]
-    fn a_replaced_configuration_keeps_the_time_of_the_move() {
+    fn a_replaced_configuration_keeps_the_state_of_the_move() {
         let mut pushed = document(&[(MAINTENANCE, "true")]);
-        carry_mark(&document(&[(MAINTENANCE, "true"), (MARK, "arrived 7")]), &mut pushed);
-        assert_eq!(Mark::of(&pushed), Some(Mark { phase: Phase::Arrived, time: 7 }));
+        let before = document(&[(MAINTENANCE, "true"), (MARK, "leaving 7"), (SAVED, "<nodes/>")]);
+        carry_mark(&before, &mut pushed);
+        assert_eq!(Mark::of(&pushed), Some(Mark { phase: Phase::Leaving, time: 7 }));
+        assert_eq!(property(&pushed, SAVED), Some("<nodes/>"));
     }
 
     #[test]

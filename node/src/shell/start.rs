@@ -293,9 +293,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
     let tickets_file = move_over::PendingTickets::path(paths);
     let moved_tickets = move_over::PendingTickets::load(
         &tickets_file,
-        marked_file
-            .as_ref()
-            .filter(|_| saved_tickets.leases.is_empty() || pacemakers_mark.is_some()),
+        marked_file.as_ref(),
         move_over::booted_secs(),
     );
     // Restore the saved transient attributes, unless they belong to a former cluster. Otherwise use

@@ -149,8 +149,7 @@ fn restore(context: &mut Context, number: &str) -> Cli {
     let mut after = before.clone();
     *after.child_or_insert("configuration") = configuration.clone();
     // The tickets of an earlier move may have been revoked since.
-    if cib::move_over::Mark::of(&before).is_none() {
-        cib::move_over::remove_mark(&mut after);
-    }
+    cib::move_over::remove_mark(&mut after);
+    cib::move_over::carry_mark(&before, &mut after);
     context.push(&before, &after)
 }

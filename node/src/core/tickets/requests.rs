@@ -257,7 +257,7 @@ impl Facts<'_> {
         let head = self.store.head();
         let is_moving = Mark::of(head).is_some();
         let record = self.store.tickets().get(&edit.ticket);
-        let is_revoked = record.is_some_and(|record| self.outlasts_lease(record));
+        let is_revoked = edit.grants() && record.is_some_and(|record| self.outlasts_lease(record));
         if edit.only_if_new && (is_revoked || !(is_moving || is_unconfigured(head))) {
             return Err(Outcome::refused(ExitCode::Old, "its saved state is outdated"));
         }
