@@ -4,6 +4,11 @@ cat >/etc/systemd/system/kernel-log.service <<END
 [Service]
 ExecStart=/bin/sh -c "exec dmesg --follow >> /lab/kernel-log"
 END
+# A fenced host loses the end of its journal, which has the cause.
+cat >/etc/systemd/system/journal-copy.service <<END
+[Service]
+ExecStart=/bin/sh -c "exec journalctl --follow --output=short-precise >> /lab/journal"
+END
 
 # DRBD notices a dead link after ping-int and ping-timeout: 2 s and 2 s.
 cat >/etc/drbd.d/global_common.conf <<END
@@ -73,9 +78,9 @@ END
 printf '%0256d' 0 >/etc/corosync/authkey
 chmod 400 /etc/corosync/authkey
 
-ln -s ../kernel-log.service /etc/systemd/system/multi-user.target.wants/
+ln -s ../kernel-log.service ../journal-copy.service /etc/systemd/system/multi-user.target.wants/
 systemctl enable corosync pacemaker
-systemctl start --no-block kernel-log corosync pacemaker
+systemctl start --no-block kernel-log journal-copy corosync pacemaker
 modprobe drbd
 drbdadm create-md --force data
 drbdadm up data
