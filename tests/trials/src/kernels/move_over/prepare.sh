@@ -40,9 +40,11 @@ END
 for unit in rpcbind.service rpcbind.socket rpc-statd.service rpc-statd-notify.service; do
     ln -sf /dev/null /etc/systemd/system/$unit
 done
-# Debian 12's agent leaves nfsdcld running, which makes its own stop fail.
-mkdir -p /etc/systemd/system/nfsdcld.service.d
-printf '[Unit]\nPartOf=nfs-server.service\n' >/etc/systemd/system/nfsdcld.service.d/stop.conf
+# As docs/agents.md says: the agent leaves these daemons running, which makes its own stop fail.
+for unit in nfsdcld fsidd; do
+    mkdir -p /etc/systemd/system/$unit.service.d
+    printf '[Unit]\nPartOf=nfs-server.service\n' >/etc/systemd/system/$unit.service.d/stop.conf
+done
 mkdir -p /srv/data
 
 # The original pcsd is too slow for these hosts, so the cluster is formed without it.
