@@ -126,7 +126,7 @@ fn program(command: &str) -> &str {
 
 /// Like [`program`], but returns the program that a wrapper such as `timeout` runs.
 fn wrapped_program(command: &str) -> &str {
-    let mut words = command.split_whitespace();
+    let mut words = command.split_whitespace().map(|word| word.trim_matches(['"', '\'']));
     // `awaits_operand` is `true` before a lock file, a directory or a user.
     let (mut wrapper, mut awaits_operand) = ("", false);
     while let Some(word) = words.next() {
@@ -135,6 +135,7 @@ fn wrapped_program(command: &str) -> &str {
             (wrapper, awaits_operand) =
                 (name, matches!(name, "flock" | "chroot" | "su" | "runuser"));
         } else if let ("timeout" | "su" | "runuser", "-s")
+        | ("python" | "python3", "-W" | "-X")
         | ("sudo" | "su" | "runuser", "-g")
         | ("sudo" | "env" | "runuser", "-u") = (wrapper, word)
         {
@@ -230,6 +231,13 @@ mod tests {
             "su -s /bin/sh nobody -c",
         ] {
             assert_eq!(wrapped_program(&format!("{wrapper} /opt/check.sh")), "/opt/check.sh");
+        }
+        for quoted in [
+            "/bin/su -c '/opt/check.sh now' nobody",
+            "flock /run/x.lock -c \"/opt/check.sh\"",
+            "bash -c 'timeout 3 python3 -W ignore /opt/check.sh'",
+        ] {
+            assert_eq!(wrapped_program(quoted), "/opt/check.sh");
         }
         assert_eq!(wrapped_program("timeout 2 curl -o /dev/null localhost"), "curl");
         assert_eq!(wrapped_program("test -e /etc/down"), "test");

@@ -96,7 +96,11 @@ pub(super) fn read(
         }
     }
     let addresses = addresses(&block.values, groups, &block.place, plan);
-    let port = addresses.first().map(|(_, port)| port.clone()).unwrap_or_default();
+    let port = addresses
+        .first()
+        .filter(|(ip, _)| ip.is_some())
+        .map(|(_, port)| port.clone())
+        .unwrap_or_default();
     for real in entries.iter().filter(|entry| entry.key == "real_server") {
         real_server(&mut server, real, &port, &timers, script_user, plan);
     }

@@ -130,6 +130,15 @@ fn a_virtual_server_for_all_ports_keeps_the_ports_of_its_checks() {
 }
 
 #[test]
+fn a_firewall_mark_is_not_taken_for_the_port_of_its_servers() {
+    let file = "virtual_server fwmark 80 {;protocol TCP;lb_kind DR;\
+                real_server 192.0.2.1 80 {;TCP_CHECK {;connect_timeout 3;};};}";
+    let plan = pair([file, file], "true");
+    let wanted = " fwmark:80 server=192.0.2.1,port=80 check=tcp ";
+    assert_eq!(commands(&plan, wanted).len(), 1, "{}", plan.to_text());
+}
+
+#[test]
 fn a_network_namespace_is_reported_as_a_known_key() {
     let address = instance("a", "eth0", 7, "virtual_ipaddress {;192.0.2.50;}");
     let file = format!("net_namespace blue;use_pid_dir;{address}");

@@ -58,6 +58,9 @@ pub(super) fn add(
         }
         server.set("forward", real.forward);
         let (all, port) = range(hosts, place, plan);
+        // The number of a firewall mark may happen to equal the port.
+        let is_mark = server.ip().is_none();
+        let own = port.clone().filter(|port| port != "0" && (is_mark || port != checks.port));
         let port = port.unwrap_or_else(|| checks.port.to_owned());
         for ip in all {
             let (request, receive) = (real.texts.first(), real.texts.get(1));
@@ -75,7 +78,7 @@ pub(super) fn add(
             };
             server.servers.push(Server {
                 ip,
-                port: Some(port.clone()).filter(|port| port != checks.port),
+                port: own.clone(),
                 weight: real.weight.clone(),
                 max: real.max.clone(),
                 check,
