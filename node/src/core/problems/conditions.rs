@@ -14,6 +14,7 @@ use crate::core::decisions::Decision;
 use crate::core::host_facts::{HostFacts, WriteFailure};
 use crate::core::node_core::NodeCore;
 use crate::core::state::Condition;
+use crate::core::take_over;
 
 /// The number of fencings of one node within [`REPEAT_WINDOW_MS`] from which a problem is reported.
 const REPEATED_FENCINGS: usize = 3;
@@ -80,6 +81,11 @@ impl NodeCore {
 
     fn executor_problem(&self, me: &str) -> Option<Problem> {
         let message = if !self.executor.is_connected() {
+            // The node connects to its executor late while its `cib.xml` awaits the import.
+            let has_offer = self.settings.existing_cib_version.is_some();
+            if has_offer && take_over::awaits_import(self.store.committed()) {
+                return None;
+            }
             "this node's executor (lrmd) is not running, so nothing can be started or stopped here"
         } else if self.peers.pings.is_executor_late() {
             "this node's executor (lrmd) does not respond, so the state of its resources is unknown"
