@@ -8,7 +8,7 @@
 use std::fmt;
 
 use cib::Element;
-use cib::move_over::without_maintenance;
+use cib::move_over::{Mark, Phase, without_maintenance};
 use pcs::plan::{Baseline, Consequence};
 use status::clock;
 
@@ -21,6 +21,11 @@ pub enum Objection {
     Absent(String),
     /// The first transition after maintenance mode would contain this disruptive action.
     Action(Consequence),
+    /// This start or promotion relies on a restored ticket, which may have been revoked since it was
+    /// saved.
+    NeedsTicket(Consequence),
+    /// The saved tickets are not restored while a node is absent.
+    TicketsPending,
 }
 
 impl fmt::Display for Objection {
@@ -28,6 +33,14 @@ impl fmt::Display for Objection {
         match self {
             Self::Busy => f.write_str("the cluster is still looking at what runs where"),
             Self::Absent(node) => write!(f, "{node} is not online, so what runs there is unknown"),
+            Self::TicketsPending => f.write_str(
+                "saved tickets are restored only when every node has started or is removed",
+            ),
+            Self::NeedsTicket(Consequence { verb, subject, details, .. }) => write!(
+                f,
+                "{verb} {subject} ({details}): it needs a ticket that was saved for the move; make \
+                 sure that no other site holds that ticket now"
+            ),
             Self::Action(Consequence { verb, subject, details, reason, .. }) => {
                 write!(f, "{verb} {subject}")?;
                 if !details.is_empty() {
@@ -66,13 +79,36 @@ pub fn is_absent(document: &Element, node: &pengine::status::NodeStatus) -> bool
 }
 
 /// Returns the reasons why leaving maintenance mode could disrupt a service. Starts and promotions
-/// are not disruptive.
+/// are not disruptive, unless they need a ticket.
 pub fn objections(document: &Element) -> Vec<Objection> {
     let absent = state(document).nodes.into_iter().filter(|node| is_absent(document, node));
-    let harmful = first_plan(document)
-        .into_iter()
-        .filter(|action| !action.blocked && !["Start", "Promote"].contains(&&*action.verb));
-    absent.map(|node| Objection::Absent(node.name)).chain(harmful.map(Objection::Action)).collect()
+    let mut all: Vec<Objection> = absent.map(|node| Objection::Absent(node.name)).collect();
+    let prepared = Mark::of(document).filter(|mark| mark.time != 0);
+    let has_states = cib::tickets::states(document).next().is_some();
+    let needs_tickets = document
+        .at(&["configuration", "constraints"])
+        .is_some_and(|constraints| constraints.child("rsc_ticket").is_some());
+    let has_arrived = prepared.is_some_and(|mark| mark.phase == Phase::Arrived);
+    if has_arrived && needs_tickets && !has_states && !all.is_empty() {
+        all.push(Objection::TicketsPending);
+    }
+    let unticketed = (prepared.is_some() && has_states).then(|| plan_without_tickets(document));
+    for action in first_plan(document).into_iter().filter(|action| !action.blocked) {
+        let is_same =
+            |other: &Consequence| other.verb == action.verb && other.subject == action.subject;
+        if !["Start", "Promote"].contains(&&*action.verb) {
+            all.push(Objection::Action(action));
+        } else if unticketed.as_ref().is_some_and(|plan| !plan.iter().any(is_same)) {
+            all.push(Objection::NeedsTicket(action));
+        }
+    }
+    all
+}
+
+fn plan_without_tickets(document: &Element) -> Vec<Consequence> {
+    let mut document = document.clone();
+    document.child_or_insert("status").retain_children(|child| child.name() != "tickets");
+    first_plan(&document)
 }
 
 /// Formats the error message that lists the reasons to stay in maintenance mode. `forced` is the
@@ -109,6 +145,34 @@ mod tests {
             <node_state id="2" uname="b" in_ccm="{member}" crmd="{crmd}" join="{join}" expected="{join}"/></status></cib>"#
         );
         cib::parse(&text).unwrap()
+    }
+
+    /// Returns the objections during a prepared move in which the stopped resource `new` needs a ticket.
+    fn objections_with_ticket(is_granted: bool, second_is_up: bool) -> Vec<Objection> {
+        let state = r#"<tickets><ticket_state id="T" granted="true"/></tickets></status>"#;
+        let text = cluster("link", second_is_up)
+            .to_xml()
+            .replace("</constraints>", r#"<rsc_ticket id="k" rsc="new" ticket="T"/></constraints>"#)
+            .replace("</status>", if is_granted { state } else { "</status>" })
+            .replace(
+                "</cluster_property_set>",
+                r#"<nvpair id="s" name="systole-move" value="arrived 7"/></cluster_property_set>"#,
+            );
+        objections(&cib::parse(&text).unwrap())
+    }
+
+    #[test]
+    fn a_restored_ticket_starts_nothing_without_confirmation() {
+        let found = objections_with_ticket(true, true);
+        assert!(
+            matches!(&found[..], [Objection::NeedsTicket(start)] if start.subject == "new"),
+            "{found:?}"
+        );
+        assert_eq!(objections_with_ticket(false, true), []);
+        assert_eq!(
+            objections_with_ticket(false, false),
+            [Objection::Absent("b".to_owned()), Objection::TicketsPending]
+        );
     }
 
     #[test]
