@@ -392,6 +392,8 @@ fn with_lost_node(world: &mut World) -> TestResult {
     world.until_output(0, "pcs status", &["pcs quorum unblock"])?;
     let remove = "pcs cluster node remove ser3 --skip-offline";
     world.expect_failure(0, remove, &["pcs quorum unblock", "No node was removed"])?;
+    world.expect_failure(0, "pcs quorum unblock --yes", &["ser3 is up"])?;
+    world.crash(2)?;
     world.run_ok(0, "pcs quorum unblock --yes")?;
     world.until_output(1, "pcs property", &["systole-move=\"arrived"])?;
     world.until_output(1, "crm_resource -W -r kept", &["ser2"])?;
