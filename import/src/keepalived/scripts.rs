@@ -126,12 +126,12 @@ fn program(command: &str) -> &str {
 
 /// Like [`program`], but returns the program that a wrapper such as `timeout` runs.
 fn wrapped_program(command: &str) -> &str {
-    let mut words = command.split_whitespace().map(|word| word.trim_matches(['"', '\'']));
+    let mut words = command.split_whitespace().map(|word| word.trim_matches(['"', '\'', ';']));
     // `awaits_operand` is `true` before a lock file, a directory or a user.
     let (mut wrapper, mut awaits_operand) = ("", false);
     while let Some(word) = words.next() {
         let name = base_name(word);
-        if RUNNERS.contains(&name) || PREFIXES.contains(&name) {
+        if RUNNERS.contains(&name) || PREFIXES.contains(&name) || word == "exec" {
             (wrapper, awaits_operand) =
                 (name, matches!(name, "flock" | "chroot" | "su" | "runuser"));
         } else if let ("timeout" | "su" | "runuser", "-s")
@@ -234,6 +234,7 @@ mod tests {
         }
         for quoted in [
             "/bin/su -c '/opt/check.sh now' nobody",
+            "sh -c 'exec /opt/check.sh; true'",
             "flock /run/x.lock -c \"/opt/check.sh\"",
             "bash -c 'timeout 3 python3 -W ignore /opt/check.sh'",
         ] {
