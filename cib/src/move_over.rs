@@ -231,7 +231,8 @@ impl Effect {
 /// is removed.
 ///
 /// Each cluster node restores its saved state from its own file. A remote node has no such file, so
-/// the list of its resources stays in the CIB for [`may_run_on`].
+/// the list of its resources stays in the CIB for [`may_run_on`]. The tickets stay for the check
+/// at the end of the move; no node restores them from there.
 pub fn mark_arrived(document: &mut Element) {
     // A finished move back has no saved state, although its marker keeps the time.
     let mark = Mark::of(document).filter(|mark| mark.phase != Phase::Left);
@@ -242,7 +243,9 @@ pub fn mark_arrived(document: &mut Element) {
         .filter(|node| node.id == node.name && !node.running.is_empty())
         .map(|node| SavedNode { attributes: Vec::new(), ..node })
         .collect();
-    let state = (!busy_remotes.is_empty()).then(|| encode(&busy_remotes, &[]));
+    let tickets = saved_tickets(document);
+    let state =
+        (!busy_remotes.is_empty() || !tickets.is_empty()).then(|| encode(&busy_remotes, &tickets));
     set_mark(document, Mark { phase: Phase::Arrived, time }, state.as_deref());
 }
 

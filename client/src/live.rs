@@ -28,6 +28,10 @@ use wire::tools::{
 const ELECTION_RETRIES: u32 = 15;
 const ELECTION_PAUSE: Duration = Duration::from_millis(200);
 
+/// The number of checks for the restored tickets of a move, and the time between them.
+const TICKET_POLLS: u32 = 25;
+const TICKET_PAUSE: Duration = Duration::from_millis(200);
+
 /// The maximum time for which a grant with an expiry time waits for a DC.
 const RENEWAL_PATIENCE_MAX: Duration = Duration::from_secs(60);
 
@@ -217,6 +221,9 @@ impl Live {
     pub fn change(&mut self, change: Change) -> Result<Outcome, LiveError> {
         self.writable()?;
         let change = Change { caller: Some(self.caller.clone()), ends_move: self.force, ..change };
+        if change.ends_move {
+            self.await_tickets();
+        }
         let outcome = self.apply_when_elected(change.clone())?;
         if ExitCode::from_code(outcome.code) != ExitCode::Unsafe || change.ends_move {
             return Ok(outcome);
@@ -224,6 +231,7 @@ impl Live {
         // The change would end maintenance mode after a migration from Pacemaker. The DC allows
         // that only after a check that the resulting transition disrupts nothing, so run that check
         // now.
+        self.await_tickets();
         let objections = if self.wait_idle(PROBES_TIMEOUT)? {
             let document = self.query(None).map_err(|error| LiveError::Failed(error.chain()))?;
             move_over::objections(&document)
@@ -236,6 +244,26 @@ impl Live {
         let message =
             move_over::refusal(&objections, "pcs property set maintenance-mode=false --force");
         Ok(Outcome { message, ..outcome })
+    }
+
+    /// Waits briefly for the tickets that the nodes restore during a move, because its end would
+    /// discard them.
+    fn await_tickets(&mut self) {
+        let was_filtered = self.is_filtered;
+        // The properties are cheap to read, and usually show that there is no move.
+        let section = "crm_config".to_owned();
+        let request = QueryRequest { section, at_once: true, ..QueryRequest::default() };
+        let is_moving = self.query_document(request).is_ok_and(|properties| {
+            properties.descendants().any(|pair| pair.get("name") == Some(cib::move_over::SAVED))
+        });
+        for _ in 0..TICKET_POLLS {
+            if !is_moving || !self.query_at_once().is_ok_and(|cib| move_over::awaits_tickets(&cib))
+            {
+                break;
+            }
+            self.pause(TICKET_PAUSE);
+        }
+        self.is_filtered = was_filtered;
     }
 
     fn apply_when_elected(&mut self, change: Change) -> Result<Outcome, LiveError> {

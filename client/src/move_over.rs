@@ -9,6 +9,7 @@ use std::fmt;
 
 use cib::Element;
 use cib::move_over::{Mark, Phase, without_maintenance};
+use model::ticket::TicketEdit;
 use pcs::plan::{Baseline, Consequence};
 use status::clock;
 
@@ -23,9 +24,9 @@ pub enum Objection {
     Action(Consequence),
     /// This start or promotion relies on a restored ticket, which may have been revoked since it was
     /// saved.
-    NeedsTicket(Consequence),
-    /// The saved tickets are not restored while a node is absent.
-    TicketsPending,
+    NeedsTicket { action: Consequence, ticket: String },
+    /// This ticket was granted under Pacemaker, and has no state yet.
+    Unrestored(String),
 }
 
 impl fmt::Display for Objection {
@@ -33,14 +34,18 @@ impl fmt::Display for Objection {
         match self {
             Self::Busy => f.write_str("the cluster is still looking at what runs where"),
             Self::Absent(node) => write!(f, "{node} is not online, so what runs there is unknown"),
-            Self::TicketsPending => f.write_str(
-                "saved tickets are restored only when every node has started or is removed",
-            ),
-            Self::NeedsTicket(Consequence { verb, subject, details, .. }) => write!(
+            Self::Unrestored(ticket) => write!(
                 f,
-                "{verb} {subject} ({details}): it needs a ticket that was saved for the move; make \
-                 sure that no other site holds that ticket now"
+                "ticket {ticket} is not restored yet, and is lost if the move ends now. Start or \
+                 remove each missing node; if none is missing, grant or revoke the ticket"
             ),
+            Self::NeedsTicket { action: Consequence { verb, subject, details, .. }, ticket } => {
+                write!(
+                    f,
+                    "{verb} {subject} ({details}): it needs ticket {ticket}, which was granted \
+                     before the move. If another site holds it now, revoke it here"
+                )
+            }
             Self::Action(Consequence { verb, subject, details, reason, .. }) => {
                 write!(f, "{verb} {subject}")?;
                 if !details.is_empty() {
@@ -83,32 +88,47 @@ pub fn is_absent(document: &Element, node: &pengine::status::NodeStatus) -> bool
 pub fn objections(document: &Element) -> Vec<Objection> {
     let absent = state(document).nodes.into_iter().filter(|node| is_absent(document, node));
     let mut all: Vec<Objection> = absent.map(|node| Objection::Absent(node.name)).collect();
-    let prepared = Mark::of(document).filter(|mark| mark.time != 0);
-    let has_states = cib::tickets::states(document).next().is_some();
-    let needs_tickets = document
-        .at(&["configuration", "constraints"])
-        .is_some_and(|constraints| constraints.child("rsc_ticket").is_some());
-    let has_arrived = prepared.is_some_and(|mark| mark.phase == Phase::Arrived);
-    if has_arrived && needs_tickets && !has_states && !all.is_empty() {
-        all.push(Objection::TicketsPending);
-    }
-    let unticketed = (prepared.is_some() && has_states).then(|| plan_without_tickets(document));
+    all.extend(unrestored_tickets(document).into_iter().map(Objection::Unrestored));
+    let plans: Vec<_> = saved_grants(document)
+        .map(|ticket| (first_plan(&without_ticket(document, &ticket)), ticket))
+        .collect();
     for action in first_plan(document).into_iter().filter(|action| !action.blocked) {
         let is_same =
             |other: &Consequence| other.verb == action.verb && other.subject == action.subject;
         if !["Start", "Promote"].contains(&&*action.verb) {
             all.push(Objection::Action(action));
-        } else if unticketed.as_ref().is_some_and(|plan| !plan.iter().any(is_same)) {
-            all.push(Objection::NeedsTicket(action));
+        } else if let Some((_, ticket)) = plans.iter().find(|(plan, _)| !plan.iter().any(is_same)) {
+            all.push(Objection::NeedsTicket { ticket: ticket.clone(), action });
         }
     }
     all
 }
 
-fn plan_without_tickets(document: &Element) -> Vec<Consequence> {
+/// Returns `true` if the nodes may be about to restore a ticket.
+pub(crate) fn awaits_tickets(document: &Element) -> bool {
+    !unrestored_tickets(document).is_empty()
+        && !state(document).nodes.iter().any(|node| node.kind.is_cluster_node() && !node.online)
+}
+
+/// Returns the tickets that were granted under Pacemaker and have no state yet.
+fn unrestored_tickets(document: &Element) -> Vec<String> {
+    let has_arrived = Mark::of(document).is_some_and(|mark| mark.phase == Phase::Arrived);
+    saved_grants(document)
+        .filter(|ticket| has_arrived && cib::tickets::find(document, ticket).is_none())
+        .collect()
+}
+
+fn saved_grants(document: &Element) -> impl Iterator<Item = String> {
+    let saved = cib::move_over::saved_tickets(document).into_iter();
+    saved.filter(TicketEdit::grants).map(|edit| edit.ticket)
+}
+
+fn without_ticket(document: &Element, ticket: &str) -> Element {
     let mut document = document.clone();
-    document.child_or_insert("status").retain_children(|child| child.name() != "tickets");
-    first_plan(&document)
+    if let Some(states) = document.at_mut(&["status", "tickets"]) {
+        states.retain_children(|state| state.id() != Some(ticket));
+    }
+    document
 }
 
 /// Formats the error message that lists the reasons to stay in maintenance mode. `forced` is the
@@ -147,8 +167,8 @@ mod tests {
         cib::parse(&text).unwrap()
     }
 
-    /// Returns the objections during a prepared move in which the stopped resource `new` needs a ticket.
-    fn objections_with_ticket(is_granted: bool, second_is_up: bool) -> Vec<Objection> {
+    /// Returns the CIB during a prepared move in which the stopped resource `new` needs a ticket.
+    fn with_ticket(is_granted: bool, second_is_up: bool) -> Element {
         let state = r#"<tickets><ticket_state id="T" granted="true"/></tickets></status>"#;
         let text = cluster("link", second_is_up)
             .to_xml()
@@ -156,23 +176,33 @@ mod tests {
             .replace("</status>", if is_granted { state } else { "</status>" })
             .replace(
                 "</cluster_property_set>",
-                r#"<nvpair id="s" name="systole-move" value="arrived 7"/></cluster_property_set>"#,
+                r#"<nvpair id="s" name="systole-move" value="prepared 7"/></cluster_property_set>"#,
             );
-        objections(&cib::parse(&text).unwrap())
+        let mut document = cib::parse(&text).unwrap();
+        let saved =
+            cib::move_over::encode(&[], &[TicketEdit::setting("T", &[("granted", "true")])]);
+        let set =
+            document.at_mut(&["configuration", "crm_config", "cluster_property_set"]).unwrap();
+        set.push(Element::new("nvpair").with("name", cib::move_over::SAVED).with("value", saved));
+        cib::move_over::mark_arrived(&mut document);
+        document
     }
 
     #[test]
     fn a_restored_ticket_starts_nothing_without_confirmation() {
-        let found = objections_with_ticket(true, true);
+        let found = objections(&with_ticket(true, true));
         assert!(
-            matches!(&found[..], [Objection::NeedsTicket(start)] if start.subject == "new"),
+            matches!(&found[..], [Objection::NeedsTicket { action, ticket }] if action.subject == "new" && ticket == "T"),
             "{found:?}"
         );
-        assert_eq!(objections_with_ticket(false, true), []);
-        assert_eq!(
-            objections_with_ticket(false, false),
-            [Objection::Absent("b".to_owned()), Objection::TicketsPending]
-        );
+    }
+
+    #[test]
+    fn a_move_does_not_end_before_its_tickets_are_restored() {
+        assert_eq!(objections(&with_ticket(false, true)), [Objection::Unrestored("T".to_owned())]);
+        assert!(awaits_tickets(&with_ticket(false, true)));
+        assert!(!awaits_tickets(&with_ticket(true, true)));
+        assert!(!awaits_tickets(&with_ticket(false, false)));
     }
 
     #[test]

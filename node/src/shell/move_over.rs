@@ -79,8 +79,8 @@ fn tickets(file: &(Element, Mark), booted_secs: Option<i64>) -> Vec<TicketEdit> 
     }
 }
 
-/// The tickets that this node restores at each start until the move has ended. The import removes
-/// them from the configuration, so a file in `/run` keeps them for the next daemon of this boot.
+/// The tickets that this node restores at each start until the move has ended. The import replaces
+/// Pacemaker's file, so a file in `/run` keeps them for the next daemon of this boot.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct PendingTickets {
     /// The time of the marker with which they were saved.
