@@ -40,12 +40,9 @@ pub enum Permissions {
     },
 }
 
-/// The users who are exempt from ACLs because they own the CIB files.
-const EXEMPT_USERS: [&str; 2] = ["root", "hacluster"];
-
 /// Returns `true` if ACLs never apply to this user.
 pub fn is_exempt(user: &str) -> bool {
-    EXEMPT_USERS.contains(&user)
+    model::PRIVILEGED_USERS.contains(&user)
 }
 
 /// The access levels of one user, keyed by the child indices that lead from the root to an element.

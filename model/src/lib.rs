@@ -1,5 +1,5 @@
-//! Types shared by all crates: identifiers, time, scores, OCF codes, membership views and
-//! operations.
+//! Types shared by all crates: identifiers, time, scores, OCF codes, membership views,
+//! operations, the journal's events and the members of lockspaces.
 //!
 //! The crate also has small helpers that must behave the same everywhere, such as boolean parsing,
 //! "did you mean" suggestions and error formatting.
@@ -17,7 +17,9 @@ pub mod grant;
 pub mod group;
 pub mod identity;
 pub mod interval;
+pub mod journal;
 pub mod known_hosts;
+pub mod lockspace;
 pub mod mail;
 mod nearest;
 pub mod operation;
@@ -56,6 +58,9 @@ pub use view::{Member, View};
 pub fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
+
+/// The users who own the CIB files, and are therefore exempt from ACLs.
+pub const PRIVILEGED_USERS: [&str; 2] = ["root", "hacluster"];
 
 /// The Pacemaker feature set that Systole supports. It determines the format of the operation
 /// history, and some agents and clients change their behavior based on it.

@@ -1,7 +1,7 @@
 //! Checks quorum, links, and the states in which nodes cannot take over.
 
 use corosync_conf::ShortToken;
-use crmd::core::journal::list_within;
+use model::journal::list_within;
 use model::quorum_device::DeviceVote;
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 

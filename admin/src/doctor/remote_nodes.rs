@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crmd::core::journal::list_within;
+use model::journal::list_within;
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 use status::remote_nodes::{RemoteKind, RemoteNode};
 

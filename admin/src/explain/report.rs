@@ -3,7 +3,7 @@
 use std::cell::LazyCell;
 
 use cib::Element;
-use crmd::core::journal::base_id;
+use model::journal::base_id;
 use pengine::explain::{Cause, Explanation};
 use pengine::{ActionCause, PlannedAction};
 use schemars::JsonSchema;

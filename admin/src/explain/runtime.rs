@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use cib::Element;
-use crmd::core::journal::{JournalEvent, base_id, mentions};
+use model::journal::{JournalEvent, base_id, mentions};
 use pcs::cluster::protocol::Request;
 use status::durations::{Durations, RecurringOperation};
 use status::live::{LiveInfo, Wait};

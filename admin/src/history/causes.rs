@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use crmd::core::journal::{
+use model::journal::{
     CONFIGURATION_CHANGED, CONTINUED, JournalEvent, PlannedAction, base_id, list_within,
 };
 

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crmd::core::journal::JournalEvent;
+use model::journal::JournalEvent;
 use model::{BootId, NodeName, OcfCode, ResourceId};
 use status::events::Observer;
 use status::time::Time;

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crmd::core::journal::{JournalEvent, list_within};
+use model::journal::{JournalEvent, list_within};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize, Serializer};
 use serde_json::{Map, Value, json};

@@ -17,7 +17,7 @@ use std::io;
 use std::path::Path;
 
 use cib::Element;
-use crmd::core::journal::JournalEvent;
+use model::journal::JournalEvent;
 use serde_json::{Value, json};
 use status::event_files;
 use status::events::Event;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crmd::core::journal::JournalEvent;
+use model::journal::JournalEvent;
 
 use super::entry::{Entry, Repetition};
 

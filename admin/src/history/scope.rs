@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Element;
 use cib::resources::is_resource;
-use crmd::core::journal::{JournalEvent, LockspaceChange, base_id, mentions};
+use model::journal::{JournalEvent, LockspaceChange, base_id, mentions};
 use pcs::shared_storage::Role;
 
 use super::entry::Entry;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crmd::core::journal::JournalEvent;
+use model::journal::JournalEvent;
 use status::events::Observer;
 
 use super::entry::{Entry, Side};

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use model::journal::{CONTINUED, JournalEvent};
 use model::{AgentAction, NodeId, ResourceId};
 use pengine::status::Status;
 
@@ -10,7 +11,6 @@ use super::graph::{ActionId, ActionKind, GraphAction};
 use super::histories::newest;
 use super::in_flight::{OperationKey, executing_node};
 use super::interface::{Duty, Effect, Now};
-use super::journal::{CONTINUED, JournalEvent};
 use super::left_running::base_id;
 use super::limits::Load;
 use super::planning::describe;

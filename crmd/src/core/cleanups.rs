@@ -3,13 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Element;
+use model::journal::base_id;
 use model::{AgentAction, ExecutorCommand, NodeId, ResourceId};
 
 use super::controller::Controller;
 use super::graph::GraphAction;
 use super::histories::is_active;
 use super::interface::{Cleanup, Effect, Now};
-use super::journal::base_id;
 use super::remotes::Remote;
 use super::runner::StartOutcome;
 use super::shutdown_locks::is_locked;

@@ -8,6 +8,7 @@
 use std::sync::Arc;
 
 use cib::Element;
+use model::journal::{CONFIGURATION_CHANGED, JournalEntry, JournalEvent};
 use model::{Authority, ExecutorCommand, ExecutorReport, Member, Monotonic, NodeId, NodeName};
 
 use super::attributes::{Changed, SetAttribute};
@@ -16,7 +17,6 @@ use super::cluster::Treatment;
 use super::entry::{NodeRecord, RecordState};
 use super::in_flight::Operations;
 use super::interface::{Duty, Effect, Event, Identity, Now, RequiredEntry};
-use super::journal::{CONFIGURATION_CHANGED, JournalEntry, JournalEvent};
 use super::remotes::{self, Facts, Remotes};
 use super::state::{
     CleanupRequests, Configuration, Doubts, Fencings, LockHolders, Mandate, Members, Migrations,

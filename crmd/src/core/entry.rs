@@ -24,7 +24,7 @@ pub enum Entry {
     /// A change of a ticket. It needs feature level 3.
     Ticket(TicketEntry),
     /// A change of the members of a lockspace. It needs feature level 3.
-    Lockspace(dlm::core::table::Entry),
+    Lockspace(model::lockspace::Entry),
 }
 
 /// A configuration change, validated on a copy of the CIB before it was proposed.

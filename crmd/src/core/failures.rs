@@ -1,6 +1,7 @@
 //! Counts and clears operation failures.
 
 use cib::Element;
+use model::journal::JournalEvent;
 use model::{
     AgentAction, BootId, ExecutorCommand, NodeId, OcfCode, OpRecord, OperationName, ResourceId,
 };
@@ -11,7 +12,6 @@ use super::histories::is_active;
 use super::history;
 use super::in_flight::executing_node;
 use super::interface::{Effect, Now};
-use super::journal::JournalEvent;
 use super::remotes::FailureWeight;
 use super::runner::StartOutcome;
 use super::shutdown_locks::is_locked;
@@ -218,7 +218,7 @@ impl Controller {
         by: &str,
         out: &mut Vec<Effect>,
     ) {
-        let id = super::journal::base_id(resource.as_str());
+        let id = model::journal::base_id(resource.as_str());
         let deleted = self.config.document().is_some_and(|config| {
             !cib::resources::primitives(config).into_iter().any(|one| one.id() == Some(id))
                 && !pengine::all_history_ids(config).iter().any(|other| other == id)

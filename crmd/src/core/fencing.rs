@@ -6,6 +6,7 @@
 
 use std::collections::BTreeSet;
 
+use model::journal::JournalEvent;
 use model::{BootId, Member, NodeId, Safeguard};
 
 use super::controller::Controller;
@@ -13,7 +14,6 @@ use super::entry::{NodeRecord, RecordState};
 use super::graph::{ActionId, ActionKind, ActionRef, GraphAction, TransitionGraph};
 use super::in_flight::executing_node;
 use super::interface::{Duty, Effect, Now};
-use super::journal::JournalEvent;
 use super::remotes;
 use super::runner::{ActionState, Runner, StartOutcome};
 use super::state::{MemberState, PendingFencing, TERMINATE, Urgency};

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use cib::Element;
+use model::journal::JournalEntry;
 use model::{
     BootId, ExecutorCommand, ExecutorReport, Generation, Monotonic, NodeId, NodeName,
     OperationName, ResourceId, Term, View, WallTime,
@@ -13,7 +14,6 @@ use model::{
 
 use super::attributes::{Changed, SetAttribute};
 use super::entry::{NodeRecord, Watchdog};
-use super::journal::JournalEntry;
 use super::link::Links;
 use super::status::StatusUpdate;
 

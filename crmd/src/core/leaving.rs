@@ -12,13 +12,13 @@
 
 use std::collections::BTreeSet;
 
+use model::journal::JournalEvent;
 use model::{BootId, NodeId, Safeguard};
 use pengine::status::Status;
 
 use super::controller::Controller;
 use super::entry::{NodeRecord, RecordState};
 use super::interface::{Duty, Effect, Now};
-use super::journal::JournalEvent;
 use super::state::{LeaveRequest, MemberState, SHUTDOWN, TERMINATE, Urgency};
 
 impl Controller {

@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::journal::JournalEvent;
 use model::{
     BootId, ExecutorCommand, ExecutorId, Generation, Member, Monotonic, NodeId, NodeName, OpRecord,
     Term, View, WallTime,
@@ -12,7 +13,6 @@ use super::attributes::Changed;
 use super::controller::Controller;
 use super::entry::{NodeRecord, RecordState};
 use super::interface::{Duty, Effect, Now};
-use super::journal::JournalEvent;
 use super::remotes;
 use super::state::{Fencings, MemberState, Migrations, Quarantines, Reunion, SHUTDOWN, Urgency};
 use super::status::{self, Presence, StatusChange};

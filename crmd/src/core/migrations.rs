@@ -12,6 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cib::Element;
+use model::journal::base_id;
 use model::{AgentAction, NodeId, ResourceId};
 
 use super::controller::Controller;
@@ -21,7 +22,6 @@ use super::histories::{is_active, may_be_active, newest};
 use super::history::{call_id, is_last_failure, is_pending, is_probe_entry};
 use super::in_flight::{OperationKey, executing_node};
 use super::interface::{Effect, Now};
-use super::journal::base_id;
 use super::state::Urgency;
 use super::status;
 use super::transitions::Occupant;

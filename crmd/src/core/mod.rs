@@ -29,7 +29,6 @@ mod histories;
 pub mod history;
 mod in_flight;
 pub mod interface;
-pub mod journal;
 mod leaving;
 mod left_running;
 mod limits;

@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 
 use cib::Element;
 use model::AgentAction;
+use model::journal::base_id;
 
 use super::controller::Controller;
 use super::graph::{ActionId, GraphAction, TransitionGraph};
 use super::histories::may_be_active;
 use super::in_flight::{InFlight, OperationKey};
 use super::interface::Now;
-use super::journal::base_id;
 use super::state::{MemberState, QuarantineStage};
 use super::transitions::{Busy, Occupant, PlanFacts, RemoteNode};
 use super::waiting::{LONG_OPERATION_MS, Waiting};

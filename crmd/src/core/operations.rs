@@ -1,6 +1,7 @@
 //! Sends operations to the executors, withdraws them, and compares them with the executors' reports.
 
 use cib::Element;
+use model::journal::base_id;
 use model::operation::UNPLANNED_TRANSITION_KEY;
 use model::{
     AgentAction, AgentSpec, ExecStatus, ExecutorCommand, Interval, Monotonic, NodeId, OpRecord,
@@ -12,7 +13,6 @@ use super::graph::{ActionRef, GraphAction};
 use super::history;
 use super::in_flight::{InFlight, OperationKey, Withdrawal, pending_record};
 use super::interface::{Effect, Now};
-use super::journal::base_id;
 use super::remotes;
 use super::remotes::Remote;
 use super::state::{MemberState, Urgency};

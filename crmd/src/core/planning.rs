@@ -20,13 +20,13 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use cib::Element;
+use model::journal::{CONTINUED, JournalEvent, PlannedAction};
 use model::{AgentAction, Monotonic, NodeId, NodeName, WallTime};
 
 use super::controller::Controller;
 use super::entry::NodeRecord;
 use super::graph::{ActionKind, GraphAction, TransitionGraph};
 use super::interface::{Effect, Now, Severity};
-use super::journal::{CONTINUED, JournalEvent, PlannedAction};
 use super::remotes;
 use super::runner::{ActionState, Runner};
 use super::state::Urgency;

@@ -1,5 +1,6 @@
 //! Processes executor reports: records results, matches them to the plan and counts failures.
 
+use model::journal::{JournalEvent, base_id};
 use model::operation::UNPLANNED_TRANSITION_KEY;
 use model::{
     AgentAction, Authority, ExecStatus, ExecutorCommand, ExecutorReport, NodeId, OcfCode, OpRecord,
@@ -10,7 +11,6 @@ use super::failures::is_good_probe;
 use super::history;
 use super::in_flight::{InFlight, OperationKey};
 use super::interface::{Duty, Effect, Now};
-use super::journal::{JournalEvent, base_id};
 use super::migrations::ends;
 use super::state::Urgency;
 

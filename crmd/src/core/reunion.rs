@@ -9,12 +9,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Element;
 use cib::resources::is_resource;
+use model::journal::JournalEvent;
 use model::{ExecutorCommand, NodeId, ResourceId};
 
 use super::controller::Controller;
 use super::history::is_pending;
 use super::interface::{Duty, Effect, Now};
-use super::journal::JournalEvent;
 
 /// The state of an active resource on one node, derived from its history.
 #[derive(Clone, Copy, Debug)]

@@ -1,6 +1,4 @@
-//! The entry of the replicated log that changes a ticket, and its event in the journal.
-
-use std::fmt;
+//! The entry of the replicated log that changes a ticket.
 
 use serde::{Deserialize, Serialize};
 
@@ -37,57 +35,4 @@ pub struct TicketEntry {
     pub client: String,
     /// The time at which the change was proposed.
     pub time: WallTime,
-}
-
-/// A change of a ticket that the journal records. A renewal is none.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum TicketEvent {
-    Granted,
-    Revoked,
-    Standby,
-    Activated,
-    /// The whole state of the ticket was deleted.
-    CleanedUp,
-    /// The attributes with these names were set or deleted.
-    Attributes(Vec<String>),
-    /// The grant ended because it was not renewed.
-    Expired,
-    /// The grant ended because all nodes had stopped.
-    Forgotten,
-}
-
-impl TicketEvent {
-    /// Describes the event. `client` is the originating node and tool.
-    pub(super) fn describe(
-        &self,
-        f: &mut fmt::Formatter<'_>,
-        ticket: &str,
-        (user, client): (&str, &str),
-    ) -> fmt::Result {
-        match self {
-            Self::Granted => write!(f, "{user} granted ticket {ticket}"),
-            Self::Revoked => write!(f, "{user} revoked ticket {ticket}"),
-            Self::Standby => write!(f, "{user} put ticket {ticket} in standby"),
-            Self::Activated => write!(f, "{user} took ticket {ticket} out of standby"),
-            Self::CleanedUp => write!(f, "{user} deleted the state of ticket {ticket}"),
-            Self::Attributes(names) => {
-                write!(f, "{user} changed {} of ticket {ticket}", names.join(", "))
-            }
-            Self::Expired => {
-                return write!(
-                    f,
-                    "ticket {ticket} has expired, because it was not renewed; is boothd running?"
-                );
-            }
-            Self::Forgotten => {
-                return write!(
-                    f,
-                    "ticket {ticket} is no longer granted, because all nodes have stopped"
-                );
-            }
-        }?;
-        let (host, tool) = client.split_once('/').unwrap_or((client, ""));
-        write!(f, ", on {host} with {tool}")
-    }
 }

@@ -15,6 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cib::Element;
+use model::journal::base_id;
 use model::{AgentAction, Generation, NodeId, Term};
 use serde::{Deserialize, Serialize};
 
@@ -23,7 +24,6 @@ use super::graph::{ActionKind, GraphAction, TransitionGraph};
 use super::histories::{has_history, history, newest, show_success, shows_activity};
 use super::in_flight::executing_node;
 use super::interface::{Duty, Effect};
-use super::journal::base_id;
 use super::status::state_of;
 use super::tickets::LostGrant;
 

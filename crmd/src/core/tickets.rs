@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cib::Element;
+use model::journal::base_id;
 use model::ticket::LAST_GRANTED;
 use model::{Monotonic, NodeId};
 use pengine::relations::constrained_by;
@@ -15,7 +16,6 @@ use serde::{Deserialize, Serialize};
 use super::controller::Controller;
 use super::histories::shows_activity;
 use super::interface::{Duty, Now};
-use super::journal::base_id;
 use super::state::Urgency;
 use super::ticket_constraints::{has_policy, is_about_promotion, lost_constraints, state_of};
 

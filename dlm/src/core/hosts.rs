@@ -5,12 +5,12 @@
 //! that is outdated.
 
 use model::NodeId;
+use model::lockspace::Host;
 
 use super::interface::Effect;
 use super::link::Cluster;
 use super::report::Phase;
 use super::saved::{Saved, SavedLockspace};
-use super::table::Host;
 
 /// Updates the hosts. All lockspaces that contain a removed or replaced host must be stopped.
 ///

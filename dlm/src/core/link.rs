@@ -9,10 +9,10 @@ use std::net::IpAddr;
 
 use serde::{Deserialize, Serialize};
 
+use model::lockspace::{Instance, Request, Table};
 use model::{BootId, NodeId};
 
 use super::report::Report;
-use super::table::{Instance, Request, Table};
 
 /// The state of the cluster as the local node daemon knows it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -7,13 +7,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::lockspace::{Action, Instance, Lockspace, Request};
 use model::{Monotonic, NodeId, Safeguard};
 
 use super::interface::{Effect, Event};
 use super::link::{Cluster, FromNode, Message, Refusal, ToNode};
 use super::report::{LocalLockspace, Pause, Phase, Report, StaleVolume};
 use super::saved::{Saved, SavedLockspace};
-use super::table::{Action, Instance, Lockspace, Request};
 use super::withdrawals::{Admission, Departure};
 use super::{hosts, lockspace_id};
 

@@ -1,6 +1,6 @@
 //! The decisions of `dlm_controld`.
 //!
-//! The members of all lockspaces are in a [`table::Table`] in the replicated log. On each node,
+//! The members of all lockspaces are in a [`model::lockspace::Table`] in the replicated log. On each node,
 //! [`Lockspaces`] brings the kernel into line with that table.
 
 mod hosts;
@@ -11,7 +11,6 @@ pub mod plock;
 pub mod refresh;
 pub mod report;
 pub mod saved;
-pub mod table;
 #[cfg(test)]
 mod tests;
 mod vanished;

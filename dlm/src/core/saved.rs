@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use model::NodeId;
+use model::lockspace::{Host, Instance};
 
 use super::report::Phase;
-use super::table::{Host, Instance};
 use super::vanished::Vanished;
 use super::withdrawals::{Withdrawal, Withdrawals};
 

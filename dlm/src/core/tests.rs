@@ -5,13 +5,13 @@ mod withdrawals;
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr};
 
+use model::lockspace::{Action, Entry, Instance, Request, Table};
 use model::{BootId, Monotonic, NodeId};
 
 use super::interface::{Effect, Event};
 use super::link::{Cluster, FromNode, Message, Refusal, ToNode};
 use super::report::Pause;
 use super::saved::Saved;
-use super::table::{Action, Entry, Instance, Request, Table};
 use super::{Departure, Lockspaces, lockspace_id};
 
 const ME: NodeId = NodeId(1);

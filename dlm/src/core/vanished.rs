@@ -5,8 +5,9 @@
 
 use serde::{Deserialize, Serialize};
 
+use model::lockspace::{Action, Instance, Request};
+
 use super::link::Cluster;
-use super::table::{Action, Instance, Request};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Membership {

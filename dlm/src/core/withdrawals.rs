@@ -19,9 +19,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use model::NodeId;
+use model::lockspace::{Action, Instance, Request};
 
 use super::link::{Cluster, Message};
-use super::table::{Action, Instance, Request};
 
 /// The manner in which a program has released a lockspace.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

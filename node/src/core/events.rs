@@ -5,7 +5,7 @@ use crmd::core::Now;
 use crmd::core::attributes::Changed;
 use crmd::core::entry::RecordState;
 use crmd::core::interface::Duty;
-use crmd::core::journal::{JournalEntry, JournalEvent};
+use model::journal::{JournalEntry, JournalEvent};
 use model::real_server::{self, Server};
 use model::{NodeId, NodeName};
 use status::events::{Departure, Event, Observer};

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use cib::Element;
 use cib::versions::Version;
 use crmd::core::interface::Severity;
-use crmd::core::journal::{JournalEntry, JournalEvent};
 use membership::raft::record::Record;
+use model::journal::{JournalEntry, JournalEvent};
 use model::{
     BootId, ExecutorCommand, ExecutorReport, Incarnation, NodeId, NodeName, View, WallTime,
 };

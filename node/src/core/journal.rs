@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use cib::secrets::{Masking, PrivateParameters};
 use cib::{Element, patch_words};
-use crmd::core::journal::{JournalEntry, JournalEvent};
+use model::journal::{JournalEntry, JournalEvent};
 use model::{NodeId, View, WallTime};
 use serde::{Deserialize, Serialize};
 use status::events::{Departure, Event, Observer};

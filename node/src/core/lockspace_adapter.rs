@@ -5,12 +5,12 @@ use std::net::IpAddr;
 
 use crmd::core::entry::Entry;
 use crmd::core::interface::Duty;
-use crmd::core::journal::{JournalEntry, JournalEvent};
 use crmd::core::{self as controller, Now};
 use dlm::core::report::Report;
 use membership::core::quorum::EvenSplit;
 use membership::raft;
 use model::NodeId;
+use model::journal::{JournalEntry, JournalEvent};
 use model::quorum_device::DeviceVote;
 use status::lockspaces::Lockspace;
 

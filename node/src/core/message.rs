@@ -8,7 +8,8 @@ use serde::{Deserialize, Serialize};
 use crmd::core::attributes::{AttributeChange, SetAttribute};
 use crmd::core::link::Links;
 use crmd::core::status::StatusUpdate;
-use dlm::core::{link, table};
+use dlm::core::link;
+use model::lockspace;
 use model::remote::ToRemote;
 use model::{
     BootId, ExecutorCommand, ExecutorReport, ExitCode, Incarnation, Monotonic, NodeId, NodeName,
@@ -109,9 +110,9 @@ pub enum LockspaceMessage {
     /// A message of the sender's `dlm_controld` for the receiver's.
     Daemon(link::Message),
     /// A request of the sender's `dlm_controld` to the DC.
-    Request { boot: BootId, request: table::Request },
+    Request { boot: BootId, request: lockspace::Request },
     /// The DC's refusal of a request.
-    Refused { boot: BootId, request: table::Request, reason: link::Refusal },
+    Refused { boot: BootId, request: lockspace::Request, reason: link::Refusal },
     /// The DC's permission to leave for a node that will be fenced, such as one that has a lockspace.
     MayLeaveAsLost,
 }

@@ -253,7 +253,7 @@ impl NodeCore {
                 self.handle_alert_result(now, &id, path, result, out)
             }
             Input::Observed(what) => {
-                self.record_event(crmd::core::journal::JournalEntry { time: now.wall, what }, out);
+                self.record_event(model::journal::JournalEntry { time: now.wall, what }, out);
             }
             Input::Peer { from, message } => self.handle_peer_message(now, from, message, out),
             Input::PeerUp(node) => self.handle_peer_up(now, node, out),

@@ -20,8 +20,8 @@ use serde::{Deserialize, Serialize};
 use cib::Element;
 use cib::tree_digest::{TreeDigests, is_tree_digest};
 use crmd::core::entry::{ConfigPatch, Entry, NodeRecord, RecordState};
-use dlm::core::table::{self as lockspaces, Table as LockspaceTable};
 use model::NodeId;
+use model::lockspace::{self as lockspaces, Table as LockspaceTable};
 
 use super::tickets::{TicketTable, TicketTransition};
 

@@ -2,8 +2,8 @@
 
 use crmd::core::Now;
 use crmd::core::entry::Entry;
-use crmd::core::journal::JournalEntry;
 use membership::raft;
+use model::journal::JournalEntry;
 use model::remote::ToRemote;
 use model::{ExecutorCommand, Monotonic, NodeId};
 

@@ -193,7 +193,7 @@ pub(super) async fn offer(offer: Offer, tools: &mpsc::Sender<ToolInput>, shown: 
         xml: offer.document.to_xml(),
         caller: Caller {
             user: "root".to_owned(),
-            client: crmd::core::journal::TAKE_OVER_CLIENT.to_owned(),
+            client: model::journal::TAKE_OVER_CLIENT.to_owned(),
             ..Caller::default()
         },
         ..Change::default()

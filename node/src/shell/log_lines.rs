@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use crmd::core::journal::JournalEvent;
-use crmd::core::ticket_entry::TicketEvent;
+use model::journal::JournalEvent;
+use model::journal::TicketEvent;
 use model::{AgentAction, ExecStatus, ExecutorReport, OcfCode, View};
 
 /// The maximum number of characters for the list of a transition's reasons or actions in one log

@@ -2,7 +2,7 @@
 //! corosync.conf has a device.
 
 use corosync_conf::Conf;
-use crmd::core::journal::{DeviceEvent, JournalEvent};
+use model::journal::{DeviceEvent, JournalEvent};
 use model::quorum_device::{DeviceQuestion, DeviceStatus, DeviceVote};
 use model::{NodeId, NodeName, Paths};
 use qdevice::core::{Notice, Settings};

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use cib::Element;
 use cib::acl::Permissions;
 use cib::secrets::{self, Masking};
-use crmd::core::journal::JournalEvent;
+use model::journal::JournalEvent;
 use model::{NodeId, WallTime};
 use serde_json::Value;
 use status::events::Event;

@@ -7,7 +7,7 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 
-use crmd::core::journal::JournalEvent;
+use model::journal::JournalEvent;
 
 use crate::core::host_facts::{FACTS_INTERVAL_MS, HostFacts, Incident};
 use crate::core::message::{Action, Caller, Outcome, ToolId, ToolRequest};

@@ -125,7 +125,7 @@ fn read_event(input: &[u8]) -> bool {
 
 /// Calls every accessor that is used to display an event.
 pub(crate) fn show_event(event: &Event) {
-    let known = serde_json::from_str::<crmd::core::journal::JournalEvent>(&event.line).ok();
+    let known = serde_json::from_str::<model::journal::JournalEvent>(&event.line).ok();
     let shown = (event.text(), known.map(|known| (known.brief(20), known.concerns("web"))));
     std::hint::black_box((shown, event.membership_change(), event.operation()));
 }

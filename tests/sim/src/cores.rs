@@ -2,9 +2,9 @@
 //! out the outputs.
 
 use crmd::core::interface::Duty;
-use crmd::core::journal::JournalEvent;
 use membership::core::log_claim::Share;
 use membership::core::{Event, Group, Identity};
+use model::journal::JournalEvent;
 use model::remote::ToRemote;
 use model::{ExecutorCommand, Incarnation, Monotonic, NodeId};
 use node::core::host_facts::{FACTS_INTERVAL_MS, HostFacts, Links, NeededVoters};

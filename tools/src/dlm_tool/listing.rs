@@ -277,8 +277,8 @@ impl Daemon {
 #[cfg(test)]
 mod tests {
     use dlm::core::report::LocalLockspace;
-    use dlm::core::table::{Action, Entry, Instance, Request, Table};
     use model::BootId;
+    use model::lockspace::{Action, Entry, Instance, Request, Table};
 
     use super::*;
 

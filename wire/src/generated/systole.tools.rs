@@ -525,7 +525,7 @@ pub mod cluster_client {
                 .insert(GrpcMethod::new("systole.tools.Cluster", "Info"));
             self.inner.unary(req, path, codec).await
         }
-        /// Streams cluster events, one line of JSON (`crmd::core::journal`) per event.
+        /// Streams cluster events, one line of JSON (`model::journal`) per event.
         pub async fn watch(
             &mut self,
             request: impl tonic::IntoRequest<super::WatchRequest>,
@@ -597,7 +597,7 @@ pub mod cluster_server {
             >
             + std::marker::Send
             + 'static;
-        /// Streams cluster events, one line of JSON (`crmd::core::journal`) per event.
+        /// Streams cluster events, one line of JSON (`model::journal`) per event.
         async fn watch(
             &self,
             request: tonic::Request<super::WatchRequest>,

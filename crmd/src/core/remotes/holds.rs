@@ -10,6 +10,7 @@
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::journal::base_id;
 use model::{AgentAction, NodeId, NodeName, ResourceId, Safeguard};
 
 use super::facts::Facts;
@@ -20,7 +21,6 @@ use crate::core::graph::{ActionId, ActionKind, GraphAction, TransitionGraph};
 use crate::core::histories::is_active;
 use crate::core::in_flight::{OperationKey, executing_node};
 use crate::core::interface::Now;
-use crate::core::journal::base_id;
 use crate::core::runner::ActionState;
 use crate::core::status::RemoteMark;
 use crate::core::task::Task;

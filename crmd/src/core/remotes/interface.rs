@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use model::journal::JournalEvent;
 use model::{Member, NodeId, NodeName, OpRecord, OperationName, ResourceId, View};
 
 use crate::core::entry::NodeRecord;
 use crate::core::graph::GraphAction;
-use crate::core::journal::JournalEvent;
 use crate::core::state::Urgency;
 use crate::core::status::StatusChange;
 

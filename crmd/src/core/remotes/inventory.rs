@@ -8,6 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Element;
+use model::journal::base_id;
 use model::{AgentAction, NodeId};
 
 use super::facts::Facts;
@@ -18,7 +19,6 @@ use crate::core::graph::{ActionId, GraphAction};
 use crate::core::histories::shows_activity;
 use crate::core::in_flight::executing_node;
 use crate::core::interface::{Duty, UnknownContents};
-use crate::core::journal::base_id;
 use crate::core::runner::{ActionState, Runner};
 use crate::core::state::Urgency;
 

@@ -1,12 +1,12 @@
 //! Records in the journal that a remote node has gone, or that its connection has moved.
 
+use model::journal::JournalEvent;
 use model::{NodeId, View};
 
 use super::facts::Facts;
 use super::interface::Request;
 use super::state::Remotes;
 use crate::core::cluster::Cluster;
-use crate::core::journal::JournalEvent;
 
 impl Remotes {
     /// Records each remote node of the next view that has another router in the same boot.

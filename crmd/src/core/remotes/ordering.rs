@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use model::journal::base_id;
 use model::{AgentAction, NodeId, ResourceId};
 
 use super::facts::Facts;
@@ -9,7 +10,6 @@ use super::state::Remote;
 use crate::core::graph::{ActionId, GraphAction, TransitionGraph};
 use crate::core::histories::{has_history, is_active};
 use crate::core::in_flight::{OperationKey, executing_node};
-use crate::core::journal::base_id;
 use crate::core::runner::{ActionState, Runner};
 use crate::core::task::Task;
 

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use cib::Element;
+use model::journal::CONTINUED;
 use model::{Monotonic, WallTime};
 
 use crate::core::interface::Now;
-use crate::core::journal::CONTINUED;
 use crate::core::relations::Relations;
 
 /// The maximum time for which plans are discarded because the cluster changed while they were

@@ -235,7 +235,7 @@ fn log(options: &str, story: Story) -> Vec<String> {
 }
 
 fn describe(effect: &Effect) -> Option<String> {
-    use crate::core::journal::JournalEvent::Plan;
+    use model::journal::JournalEvent::Plan;
     Some(match effect {
         Effect::Executor { command: ExecutorCommand::Execute { operation: one, .. }, .. } => {
             let parameters = one.parameters.iter().map(|(name, value)| format!("{name}={value}"));

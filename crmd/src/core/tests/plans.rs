@@ -4,12 +4,12 @@
 
 use std::sync::Arc;
 
+use model::journal::JournalEvent;
 use model::{ExecStatus, ExecutorCommand, NodeId};
 
 use crate::core::attributes::Changed;
 use crate::core::histories::is_active;
 use crate::core::interface::{Cleanup, Effect, Event, RequiredEntry, Severity};
-use crate::core::journal::JournalEvent;
 use crate::core::testing::{CONFIG, World, graph, operation, record};
 use crate::core::waiting::Waiting;
 

@@ -1,11 +1,11 @@
 //! Tests of what follows the loss of a remote node, of its router, or of a guest's host.
 
 use model::NodeId;
+use model::journal::JournalEvent;
 
 use super::remote_cluster::{Cluster, FAR, GUEST, WEB};
 use crate::core::entry::RecordState;
 use crate::core::interface::{Cleanup, Duty, Effect, Event};
-use crate::core::journal::JournalEvent;
 use crate::core::link::LinkState;
 use crate::core::status::{RemoteMark, StatusChange};
 use crate::core::waiting::Waiting;

@@ -1,10 +1,10 @@
 //! Tests of remote nodes that only some members reach.
 
 use model::NodeId;
+use model::journal::JournalEvent;
 
 use super::remote_cluster::{Cluster, FAR, WEB};
 use crate::core::interface::Effect;
-use crate::core::journal::JournalEvent;
 
 /// The default of `dc-deadtime`.
 const DEADTIME_MS: u64 = 20_000;

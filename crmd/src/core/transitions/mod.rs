@@ -24,6 +24,7 @@ mod transition;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::journal::base_id;
 use model::{AgentAction, NodeId, ResourceId};
 
 pub(super) use busy::{Busy, Occupant, PlanFacts, RemoteNode};
@@ -31,7 +32,6 @@ pub(super) use transition::{Terms, Transition};
 
 use super::graph::{ActionId, ActionRef, GraphAction, TransitionGraph};
 use super::in_flight::{OperationKey, executing_node};
-use super::journal::base_id;
 use super::runner::{ABORT_ALL, ActionState, Runner};
 use super::task::Task;
 

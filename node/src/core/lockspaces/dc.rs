@@ -6,7 +6,7 @@
 use crmd::core::entry::RecordState;
 use crmd::core::{Now, TERMINATE};
 use dlm::core::link::Refusal;
-use dlm::core::table::{Action, Entry, Request, Table};
+use model::lockspace::{Action, Entry, Request, Table};
 use model::{BootId, NodeId, Safeguard};
 
 use super::Lockspaces;

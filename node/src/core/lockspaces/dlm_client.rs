@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use dlm::core::report::Report;
-use dlm::core::table::Table;
+use model::lockspace::Table;
 use model::{BootId, Monotonic, NodeId, View};
 
 /// The interval at which the DC repeats an expulsion that the log has rejected.

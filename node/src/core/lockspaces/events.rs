@@ -2,9 +2,9 @@
 
 use crmd::core::Now;
 use crmd::core::interface::Duty;
-use crmd::core::journal::{LockspaceChange, LockspaceEvent};
 use dlm::core::link::Refusal;
-use dlm::core::table::{Request, Transition};
+use model::journal::{LockspaceChange, LockspaceEvent};
+use model::lockspace::{Request, Transition};
 use model::{Monotonic, NodeId};
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 use status::time::Time;

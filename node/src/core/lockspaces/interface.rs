@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use crmd::core::Controller;
 use crmd::core::attributes::Attributes;
 use crmd::core::interface::Duty;
-use crmd::core::journal::LockspaceEvent;
 use dlm::core::link::FromNode;
-use dlm::core::table::{Entry, Request, Transition};
 use membership::raft::Consensus;
+use model::journal::LockspaceEvent;
+use model::lockspace::{Entry, Request, Transition};
 use model::{BootId, NodeId, View};
 use stonithd::core::Fencer;
 

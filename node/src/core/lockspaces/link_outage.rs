@@ -11,7 +11,7 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 
 use crmd::core::Now;
-use dlm::core::table::Table;
+use model::lockspace::Table;
 use model::{Monotonic, NodeId};
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 

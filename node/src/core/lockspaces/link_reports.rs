@@ -6,7 +6,7 @@
 
 use std::sync::Arc;
 
-use dlm::core::table::{Action, Request, Table};
+use model::lockspace::{Action, Request, Table};
 use model::{BootId, Incarnation, NodeId};
 use serde::{Deserialize, Serialize};
 

@@ -24,7 +24,7 @@ use crmd::core::Now;
 use crmd::core::interface::Duty;
 use dlm::core::link::{Cluster, FromNode, Refusal, ToNode};
 use dlm::core::report::Report;
-use dlm::core::table::{Action, Entry, Request};
+use model::lockspace::{Action, Entry, Request};
 use model::{BootId, NodeId};
 
 use super::interface::Settings;

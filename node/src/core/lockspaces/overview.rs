@@ -10,8 +10,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crmd::core::Now;
 use dlm::core::report::{Pause, Phase, Report};
-use dlm::core::table;
 use model::NodeId;
+use model::lockspace;
 use status::lockspaces::{
     AwaitedNode, FencingState, Lockspace, LockspaceMember, LockspaceState, MemberState,
 };
@@ -54,7 +54,7 @@ impl Lockspaces {
         let logged = facts.store.lockspaces().lockspaces();
         let reported = reports.values().flat_map(|report| report.lockspaces.keys());
         let names: BTreeSet<&String> = logged.keys().chain(reported).collect();
-        let unlogged = table::Lockspace::default();
+        let unlogged = lockspace::Lockspace::default();
         let describe = |name: &String| {
             let logged = logged.get(name).unwrap_or(&unlogged);
             Some((self.describe_lockspace(now, facts, name, logged, &reports)?, logged.change))
@@ -67,7 +67,7 @@ impl Lockspaces {
         now: Now,
         facts: &Facts<'_>,
         name: &str,
-        logged: &table::Lockspace,
+        logged: &lockspace::Lockspace,
         reports: &Reports,
     ) -> Option<Lockspace> {
         let mut lost = facts.lost_lock_holders();
@@ -164,7 +164,7 @@ impl Facts<'_> {
 /// kernels have it.
 fn member_states(
     name: &str,
-    logged: &table::Lockspace,
+    logged: &lockspace::Lockspace,
     lost: &[NodeId],
     reports: &Reports,
 ) -> Vec<(NodeId, MemberState)> {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crmd::core::Now;
-use crmd::core::journal::{LockspaceChange, LockspaceEvent};
+use model::journal::{LockspaceChange, LockspaceEvent};
 use model::{Monotonic, NodeId, NodeName};
 use status::lockspaces::{Lockspace, LockspaceState, MemberState};
 

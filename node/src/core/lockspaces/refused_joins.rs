@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use dlm::core::table::Instance;
 use model::Monotonic;
+use model::lockspace::Instance;
 use status::problem::Problem;
 
 use crate::core::state::EVENT_SHOWN_MS;

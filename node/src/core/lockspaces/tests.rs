@@ -4,8 +4,8 @@ use std::net::{IpAddr, Ipv4Addr};
 
 use dlm::core::link::{FromNode, Refusal, ToNode};
 use dlm::core::report::{LocalLockspace, Phase, Report};
-use dlm::core::table::{Action, Entry, Instance, Request};
 use model::NodeId;
+use model::lockspace::{Action, Entry, Instance, Request};
 
 use crate::core::message::Action as ToolAction;
 use crate::core::store::{Applied, Store, encode};

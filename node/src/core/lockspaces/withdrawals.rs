@@ -3,7 +3,7 @@
 
 use crmd::core::TERMINATE;
 use crmd::core::entry::RecordState;
-use crmd::core::journal::LockspaceChange;
+use model::journal::LockspaceChange;
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 
 use super::Lockspaces;

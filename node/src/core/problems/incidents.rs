@@ -1,9 +1,9 @@
 //! Records one-off incidents on this host as problems for `pcs status`.
 
 use crmd::core::Now;
-use crmd::core::journal::{JournalEntry, JournalEvent};
 use membership::core::Warning;
 use membership::raft::LogWarning;
+use model::journal::{JournalEntry, JournalEvent};
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 use status::time::Time;
 

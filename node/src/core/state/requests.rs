@@ -26,7 +26,7 @@ pub(in crate::core) enum Pending {
     /// A higher feature level.
     FeatureLevel,
     /// A change of the members of a lockspace.
-    Lockspace(dlm::core::table::Entry),
+    Lockspace(model::lockspace::Entry),
     /// A node's graceful departure.
     Leave(NodeId, Option<Incarnation>),
     /// A leadership transfer before this node leaves.
@@ -115,7 +115,7 @@ impl LogRequests {
     /// Returns the proposed changes of lockspaces, oldest first.
     pub(in crate::core) fn lockspace_entries(
         &self,
-    ) -> impl Iterator<Item = &dlm::core::table::Entry> {
+    ) -> impl Iterator<Item = &model::lockspace::Entry> {
         self.open.values().filter_map(|pending| {
             let Pending::Lockspace(entry) = pending else { return None };
             Some(entry)

@@ -202,7 +202,7 @@ fn a_node_that_was_cut_off_from_the_disks_is_unfenced_only_when_it_runs_nothing(
 #[test]
 fn a_node_that_was_cut_off_with_a_lockspace_is_unfenced_only_after_a_reboot() {
     use dlm::core::link::ToNode;
-    use dlm::core::table::{Action as LockspaceAction, Instance, Request};
+    use model::lockspace::{Action as LockspaceAction, Instance, Request};
 
     use crate::core::{DlmInput, Input};
 

@@ -6,10 +6,11 @@ use cib::Element;
 use crmd::core::Controller;
 use crmd::core::attributes::Attributes;
 use crmd::core::interface::Duty;
-use crmd::core::journal::JournalEvent;
-use crmd::core::ticket_entry::{TicketEntry, TicketEvent};
+use crmd::core::ticket_entry::TicketEntry;
 use membership::raft::Consensus;
 use model::grant::Grants;
+use model::journal::JournalEvent;
+use model::journal::TicketEvent;
 use model::ticket::TicketEdit;
 use model::{Monotonic, NodeId, View};
 

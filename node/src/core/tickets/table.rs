@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use crmd::core::ticket_entry::{LeaseEnd, LeaseId, TicketEntry, TicketEvent};
+use crmd::core::ticket_entry::{LeaseEnd, LeaseId, TicketEntry};
 use model::WallTime;
+use model::journal::TicketEvent;
 use model::ticket::{EXPIRED, EXPIRES, GRANTED, LAST_GRANTED, STANDBY, TicketAttributes};
 
 /// The attributes that have events of their own, or that booth rewrites with each renewal.

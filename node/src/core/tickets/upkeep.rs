@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use crmd::core::Now;
 use crmd::core::interface::Duty;
-use crmd::core::ticket_entry::{LeaseEnd, LeaseId, TicketEntry, TicketEvent};
+use crmd::core::ticket_entry::{LeaseEnd, LeaseId, TicketEntry};
+use model::journal::TicketEvent;
 use model::ticket::TicketEdit;
 use model::{NodeId, View};
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};

@@ -1,9 +1,9 @@
 //! Tables of events.
 
 use admin::history::{Entry, HistoryError};
-use crmd::core::journal::JournalEvent;
-use crmd::core::ticket_entry::TicketEvent;
 use maud::{Markup, html};
+use model::journal::JournalEvent;
+use model::journal::TicketEvent;
 use status::time::Time;
 
 use crate::context::Context;

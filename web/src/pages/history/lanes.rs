@@ -6,7 +6,7 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 
 use admin::history::Entry;
-use crmd::core::journal::{JournalEvent, base_id};
+use model::journal::{JournalEvent, base_id};
 use model::{BootId, ExecStatus, OcfCode};
 use status::time::Time;
 

@@ -4,7 +4,7 @@ use std::net::Ipv4Addr;
 
 use dlm::core::link::ToNode;
 use dlm::core::report::{LocalLockspace, StaleCause, StaleVolume};
-use dlm::core::table::{Action, Instance, Request};
+use model::lockspace::{Action, Instance, Request};
 use status::problem::{ProblemKind, Subject};
 
 use super::*;
@@ -40,7 +40,7 @@ impl Cluster {
     fn report(&mut self, nodes: &[NodeId], pause: Option<&Pause>) {
         for node in nodes {
             let table = self.core(*node).store().lockspaces().lockspaces();
-            let local = |(name, logged): (&String, &table::Lockspace)| {
+            let local = |(name, logged): (&String, &lockspace::Lockspace)| {
                 let (change, pause) = (logged.change, pause.cloned());
                 let local = LocalLockspace { phase: Phase::Joined, change, members: vec![], pause };
                 (name.clone(), local)

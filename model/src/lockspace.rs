@@ -8,7 +8,7 @@ use std::net::IpAddr;
 
 use serde::{Deserialize, Serialize};
 
-use model::{BootId, NodeId};
+use crate::{BootId, NodeId};
 
 /// Identifies one creation of a lockspace in the kernel of a node. It grows during a boot.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

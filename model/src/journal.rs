@@ -4,18 +4,18 @@
 mod lockspace;
 mod quorum_device;
 mod text;
+mod ticket;
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use model::{BootId, ExecStatus, NodeName, ResourceId, WallTime};
-
-use super::ticket_entry::TicketEvent;
+use crate::{BootId, ExecStatus, NodeName, ResourceId, WallTime};
 
 pub use lockspace::{LockspaceChange, LockspaceEvent};
 pub use quorum_device::DeviceEvent;
 pub use text::list_within;
+pub use ticket::TicketEvent;
 
 /// The reason given for a plan that a configuration change ([`JournalEvent::Changed`]) triggered.
 /// This text is stored in the journal's files.

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use model::{ExecStatus, OcfCode};
+use crate::{ExecStatus, OcfCode};
 
 use super::{JournalEvent, TAKE_OVER_CLIENT};
 
@@ -62,7 +62,7 @@ impl JournalEvent {
 /// daemon made as a privileged user is attributed to the cluster.
 fn author(user: &str, client: &str) -> String {
     let (host, tool) = client.split_once('/').unwrap_or((client, ""));
-    let is_privileged = user.is_empty() || cib::acl::is_exempt(user);
+    let is_privileged = user.is_empty() || crate::PRIVILEGED_USERS.contains(&user);
     match tool {
         TAKE_OVER_CLIENT if is_privileged => {
             format!("the cluster took over the configuration that it found on {host}")
@@ -183,7 +183,7 @@ impl fmt::Display for JournalEvent {
             }
             Self::MayLeave { node } => write!(f, "{node} has nothing running and may leave"),
             Self::SplitHealed { node, peer, resources } => {
-                let names: Vec<&str> = resources.iter().map(model::ResourceId::as_str).collect();
+                let names: Vec<&str> = resources.iter().map(crate::ResourceId::as_str).collect();
                 let names = list_within(&names, ", ", NAMES_CHARS_MAX, 0);
                 write!(
                     f,

@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use model::NodeName;
+use crate::NodeName;
 
 use super::list_within;
 
