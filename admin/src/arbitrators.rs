@@ -22,7 +22,7 @@ impl Session {
     ///
     /// # Errors
     /// Returns [`Error::Arbitrator`] for the first one that is.
-    pub fn refuse_arbitrators(&mut self, nodes: &[String]) -> Result {
+    pub(crate) fn refuse_arbitrators(&mut self, nodes: &[String]) -> Result {
         if nodes.is_empty() {
             return Ok(());
         }
@@ -30,6 +30,23 @@ impl Session {
             Some(name) => Err(Error::Arbitrator(name)),
             None => Ok(()),
         }
+    }
+
+    /// Turns the attribute `standby` or `maintenance` of nodes on or off.
+    ///
+    /// # Errors
+    /// Returns [`Error::Arbitrator`] if it would be turned on for an arbitrator.
+    pub fn switch_nodes(
+        &mut self,
+        nodes: &[String],
+        attribute: &'static str,
+        is_on: bool,
+    ) -> Result {
+        if is_on {
+            self.refuse_arbitrators(nodes)?;
+        }
+        let value = if is_on { "on" } else { "" };
+        self.change(|env| pcs::node::set_attribute(env, nodes, attribute, value))
     }
 
     /// Warns of each new setting that names an arbitrator and therefore has no effect.

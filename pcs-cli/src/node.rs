@@ -59,10 +59,10 @@ pub(crate) fn switch(
     if !value.is_empty() && context.has("--all") {
         let arbitrators = context.call(|session| session.arbitrators())?;
         names.retain(|name| !arbitrators.contains(name));
-    } else if !value.is_empty() {
-        context.call(|session| session.refuse_arbitrators(&names))?;
     }
-    context.change(|env| node::set_attribute(env, &names, attribute, value))?;
+    // As in `Context::change`, the session then edits a cached copy.
+    context.configuration()?;
+    context.call(|session| session.switch_nodes(&names, attribute, !value.is_empty()))?;
     context.wait_until_done(wait)
 }
 

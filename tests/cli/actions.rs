@@ -123,6 +123,40 @@ fn an_action_and_its_commands_give_the_same_configuration() {
 }
 
 #[test]
+fn a_shown_command_validates_as_strictly_as_its_action() {
+    with_agents(|| {
+        let home = home();
+        let update = |ip: &str| json!({"action": "resource.update", "resource": "a", "parameters": {"ip": ip}});
+        let check = |action: &dyn Fn(&str) -> Value| {
+            let shown = plan(&home, action("10.0.0.9")).unwrap().commands.join(" && ");
+            assert!(apply(&home, action("banana")).is_err());
+            let output =
+                home.shell(&format!("{} && echo accepted", shown.replace("10.0.0.9", "banana")));
+            assert!(!output.contains("accepted"), "{output}");
+        };
+        check(&|ip| address("a", ip));
+        apply(&home, address("a", "10.0.0.1")).unwrap();
+        check(&update);
+    });
+}
+
+#[test]
+fn neither_an_action_nor_a_command_switches_an_arbitrator() {
+    let home = home();
+    let mut document = cib::parse(&home.document()).unwrap();
+    let state = cib::Element::new("node_state").with("id", "2").with("uname", "ser2");
+    document.child_or_insert("status").push(state.with(pengine::ARBITRATOR_MARK, "true"));
+    home.write("cib.xml", &document.to_xml());
+    for mode in ["standby", "maintenance"] {
+        let action = json!({"action": format!("node.{mode}"), "node": "ser2"});
+        let refusal = "is an arbitrator";
+        assert!(plan(&home, action.clone()).unwrap_err().to_string().contains(refusal));
+        assert!(apply(&home, action).unwrap_err().to_string().contains(refusal));
+        assert!(home.pcs(&format!("node {mode} ser2")).contains(refusal));
+    }
+}
+
+#[test]
 fn edits_are_one_change_of_the_required_version() {
     with_agents(|| {
         let home = home();
@@ -330,7 +364,11 @@ fn the_command_of_a_remedy_survives_the_round_trip() {
             let change = Change { actions: vec![action(line).expect(line)], force };
             let plan = session(&home).plan_change(&change).expect(line);
             assert_eq!(
-                plan.commands.join(";").trim_end_matches(" --wait").trim_end_matches(" --force"),
+                plan.commands
+                    .join(";")
+                    .trim_end_matches(" --wait")
+                    .trim_end_matches(" --force")
+                    .trim_end_matches(" --agent-validation"),
                 line
             );
         }

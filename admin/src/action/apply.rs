@@ -39,6 +39,8 @@ impl Session {
                 Action::ResourceMove { node: None, .. }
                     | Action::ResourceBan { node: None, .. }
                     | Action::ClusterApply { .. }
+                    | Action::NodeStandby { .. }
+                    | Action::NodeMaintenance { .. }
             )
         };
         let before =

@@ -189,11 +189,15 @@ impl<'a> Commands<'a> {
                     with_operation(command.keyword("op"), "operations", one)
                 });
                 let command = command.section("meta", meta).flag("--disabled", *disabled);
-                in_group(command, agent, group.as_deref()).flag("--force", force)
+                in_group(command, agent, group.as_deref())
+                    .flag("--agent-validation", true)
+                    .flag("--force", force)
             }
-            Action::ResourceUpdate { resource, parameters } => {
-                self.on("update", resource).pairs(parameters).flag("--force", force)
-            }
+            Action::ResourceUpdate { resource, parameters } => self
+                .on("update", resource)
+                .pairs(parameters)
+                .flag("--agent-validation", true)
+                .flag("--force", force),
             Action::ResourceMeta { resource, meta } => {
                 self.on("meta", resource).pairs(meta).flag("--force", force)
             }

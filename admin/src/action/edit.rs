@@ -53,6 +53,12 @@ impl Session {
             |text| syntax::level_target(text).map_err(|error| ActionError::field("target", error));
         match action {
             _ if action.is_empty() => Ok(()),
+            Action::NodeStandby { node } => self.switch_nodes(one(node), "standby", true),
+            Action::NodeUnstandby { node } => self.switch_nodes(one(node), "standby", false),
+            Action::NodeMaintenance { node } => self.switch_nodes(one(node), "maintenance", true),
+            Action::NodeUnmaintenance { node } => {
+                self.switch_nodes(one(node), "maintenance", false)
+            }
             Action::ClusterProperties { properties } => {
                 let pairs = pairs(properties);
                 let sbd = self.host().sbd_mode(&pairs, self.is_live());
@@ -163,12 +169,7 @@ impl Session {
 /// Performs an action that needs nothing but the configuration and the agents.
 fn edit(env: &mut Environment<'_>, action: &Action, force: bool) -> Outcome {
     let holder = |is_group: &bool| if *is_group { SubjectKind::Group } else { SubjectKind::User };
-    let mut switch = |node, name, value| node::set_attribute(env, one(node), name, value);
     match action {
-        Action::NodeStandby { node } => switch(node, "standby", "on"),
-        Action::NodeUnstandby { node } => switch(node, "standby", ""),
-        Action::NodeMaintenance { node } => switch(node, "maintenance", "on"),
-        Action::NodeUnmaintenance { node } => switch(node, "maintenance", ""),
         Action::NodeAttributes { node, attributes } => {
             node::change_attributes(env, node, &pairs(attributes), force)
         }
