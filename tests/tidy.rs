@@ -50,20 +50,20 @@ const BANNED_IN_CORES: &[(&str, &str)] = &[
 
 /// The source directories of pure logic ("cores"), which must do no I/O.
 const CORES: &[&str] = &[
-    "model/src",
+    "base/model/src",
     "cib/src",
-    "corosync-conf/src",
-    "import/src",
+    "base/corosync-conf/src",
+    "manage/import/src",
     "pengine/src",
     "membership/src/core",
-    "crmd/src/core",
+    "daemons/crmd/src/core",
     "lrmd/src/core",
-    "stonithd/src/core",
-    "sbd/src/core",
-    "qdevice/src/core",
-    "dlm/src/core",
-    "node/src/core",
-    "director/src/core",
+    "daemons/stonithd/src/core",
+    "daemons/sbd/src/core",
+    "daemons/qdevice/src/core",
+    "daemons/dlm/src/core",
+    "daemons/node/src/core",
+    "daemons/director/src/core",
 ];
 
 fn root() -> PathBuf {
@@ -111,11 +111,11 @@ fn dependencies_of(manifest: &str) -> Vec<String> {
 }
 
 fn directory_of(name: &str) -> PathBuf {
-    match name {
-        "systole" => root(),
-        "sim" | "ladder" | "models" | "parsers" | "trials" => root().join("tests").join(name),
-        name => root().join(name),
-    }
+    let places =
+        ["", "base", "daemons", "manage", "tests"].map(|group| root().join(group).join(name));
+    let found = places.into_iter().find(|place| place.join("Cargo.toml").exists());
+    assert!(found.is_some() || name == "systole", "there is no crate {name}");
+    found.unwrap_or_else(root)
 }
 
 #[test]
@@ -378,7 +378,9 @@ fn is_test_file(path: &Path) -> bool {
 fn cores_do_no_io() {
     let mut wrong = Vec::new();
     for core in CORES {
-        for path in rust_files(&root().join(core)) {
+        let files = rust_files(&root().join(core));
+        assert!(!files.is_empty(), "no files found in {core}");
+        for path in files {
             if is_test_file(&path) {
                 continue;
             }
@@ -402,10 +404,10 @@ fn cores_do_no_io() {
 /// The folders that get facts and return effects, each with the type and the module that route its
 /// events.
 const INNER_STATE_MACHINES: &[(&str, [&str; 2])] = &[
-    ("crmd/src/core/remotes", ["Controller", "controller::"]),
-    ("node/src/core/lockspaces", ["NodeCore", "node_core"]),
-    ("node/src/core/remotes", ["NodeCore", "node_core"]),
-    ("node/src/core/tickets", ["NodeCore", "node_core"]),
+    ("daemons/crmd/src/core/remotes", ["Controller", "controller::"]),
+    ("daemons/node/src/core/lockspaces", ["NodeCore", "node_core"]),
+    ("daemons/node/src/core/remotes", ["NodeCore", "node_core"]),
+    ("daemons/node/src/core/tickets", ["NodeCore", "node_core"]),
 ];
 
 #[test]
@@ -450,7 +452,7 @@ const BANNED_IN_LIBRARY: &[(&str, &str)] = &[
 
 #[test]
 fn the_library_does_not_print_leak_exit_or_read_the_environment() {
-    let files = rust_files(&root().join("admin/src"));
+    let files = rust_files(&root().join("manage/admin/src"));
     assert!(files.len() > 10, "only {} files found", files.len());
     let mut wrong = Vec::new();
     for path in files.iter().filter(|path| !is_test_file(path)) {
@@ -487,7 +489,7 @@ fn only_the_raft_module_uses_the_raft_crate() {
     }
     // Exempt `node` and the simulator. They import our `membership::raft`, so `use raft::` there
     // does not refer to the `raft` crate.
-    wrong.retain(|place| !place.starts_with("node/") && !place.starts_with("tests/sim/"));
+    wrong.retain(|place| !place.starts_with("daemons/node/") && !place.starts_with("tests/sim/"));
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
@@ -534,7 +536,10 @@ const UNESCAPED: &[&str] = &["PreEscaped", "fn render_to"];
 #[test]
 fn no_text_reaches_a_page_unescaped() {
     let mut wrong = Vec::new();
-    for path in ["web/src", "pcsd/src"].iter().flat_map(|name| rust_files(&root().join(name))) {
+    for path in ["manage/web/src", "daemons/pcsd/src"]
+        .iter()
+        .flat_map(|name| rust_files(&root().join(name)))
+    {
         let text = fs::read_to_string(&path).unwrap();
         for (number, line) in code_lines(&text) {
             for word in UNESCAPED.iter().filter(|word| line.contains(**word)) {
@@ -582,22 +587,22 @@ fn log_lines_have_no_debug_output() {
 /// Code patterns that indicate a duplicated helper, each with the files that may contain it.
 const UNIQUE_HELPERS: &[(&str, &[&str])] = &[
     ("Error::source(", &[]),
-    ("strsim::", &["model/src/nearest.rs"]),
+    ("strsim::", &["base/model/src/nearest.rs"]),
     // Three of these files replace a path and sync its directory. The others rename files that need
     // not survive a power loss.
     (
         "fs::rename(",
         &[
-            "exec/src/files.rs",
-            "client/src/replace.rs",
-            "qdevice/src/certificates/mod.rs",
+            "base/exec/src/files.rs",
+            "manage/client/src/replace.rs",
+            "daemons/qdevice/src/certificates/mod.rs",
             "membership/src/raft/log_store.rs",
-            "node/src/shell/bootstrap.rs",
-            "exec/src/log/file.rs",
-            "node/src/shell/event_writer.rs",
+            "daemons/node/src/shell/bootstrap.rs",
+            "base/exec/src/log/file.rs",
+            "daemons/node/src/shell/event_writer.rs",
             "lrmd/src/shell.rs",
             "lrmd/src/state_files.rs",
-            "node/src/shell/move_over.rs",
+            "daemons/node/src/shell/move_over.rs",
         ],
     ),
 ];
@@ -629,7 +634,7 @@ fn no_build_needs_protoc() {
 
 #[test]
 fn the_unit_of_the_node_daemon_has_the_name_that_agents_order_themselves_by() {
-    let link = fs::read_link(root().join("pcsd/units/corosync.service")).unwrap();
+    let link = fs::read_link(root().join("daemons/pcsd/units/corosync.service")).unwrap();
     assert_eq!(link, Path::new("pacemaker.service"));
 }
 

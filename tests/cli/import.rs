@@ -1,4 +1,4 @@
-//! Tests `pcs import`. The expected result for each file type is in `import/tests/samples`.
+//! Tests `pcs import`. The expected result for each file type is in `manage/import/tests/samples`.
 
 use crate::home::TestDir;
 

@@ -1,5 +1,5 @@
 //! Tests that `pcs import --apply` gives the same configuration as running the commands that
-//! `pcs import` prints, for each directory in `import/tests/samples`.
+//! `pcs import` prints, for each directory in `manage/import/tests/samples`.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -77,7 +77,7 @@ fn secrets(sources: &[Source]) -> String {
 /// Checks, for each sample of `format`, that applying the import directly and running its printed
 /// commands give the same configuration. Returns the number of commands that ran.
 fn compare(format: &str) -> usize {
-    let samples = list(&Path::new(env!("CARGO_MANIFEST_DIR")).join("import/tests/samples"));
+    let samples = list(&Path::new(env!("CARGO_MANIFEST_DIR")).join("manage/import/tests/samples"));
     let mut count = 0;
     for sample in samples.iter().filter(|sample| name_of(sample).starts_with(format)) {
         let name = name_of(sample);

@@ -129,7 +129,7 @@ fn built_in_agents(world: &mut World) -> TestResult {
 }
 
 fn under_systemd(world: &mut World) -> TestResult {
-    let units = format!("{SOURCES}/pcsd/units");
+    let units = format!("{SOURCES}/daemons/pcsd/units");
     // Check that no unit uses a dependency type through which systemd would propagate an automatic
     // restart to another unit. corosync-qdevice.service has no process that a restart could end.
     let strict = "^(Requires|RequiredBy|Requisite|BindsTo|PartOf|PropagatesStopTo)=";

@@ -114,7 +114,7 @@ fn samples(format: &str) -> Vec<Vec<u8>> {
         };
         files.into_iter().map(part).collect::<Vec<_>>().join(SEPARATOR)
     };
-    let all = list(repository().join("import/tests/samples")).into_iter();
+    let all = list(repository().join("manage/import/tests/samples")).into_iter();
     all.filter(|(name, _)| name.starts_with(format))
         .map(|(_, path)| sample(path))
         .filter(|seed| import_files(seed))

@@ -1,6 +1,6 @@
 //! Entry points and seed inputs of the parsers that read the network, a disk or foreign files.
 //!
-//! The fuzz targets in `fuzz/` and the property tests of this crate run the same functions. Each function
+//! The fuzz targets in `tests/fuzz` and the property tests of this crate run the same functions. Each function
 //! panics if the parser panics or if a property does not hold, for example a round trip through the writer.
 
 #![allow(clippy::expect_used, clippy::panic, reason = "a panic reports a finding")]
@@ -62,7 +62,7 @@ impl Target {
 
     /// Writes the seeds to the directory in which `cargo fuzz run` keeps the corpus of this target.
     pub fn write_seeds(&self) {
-        let corpus = repository().join("fuzz/corpus").join(self.name);
+        let corpus = repository().join("tests/fuzz/corpus").join(self.name);
         fs::create_dir_all(&corpus).expect("the corpus directory can be created");
         for (selector, parser) in (0..=u8::MAX).zip(self.parsers) {
             for (number, seed) in (parser.seeds)().iter().enumerate() {
