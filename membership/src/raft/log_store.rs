@@ -159,8 +159,7 @@ pub struct Extent {
 #[derive(Debug)]
 pub struct LogStore {
     dir: PathBuf,
-    /// The lock file, kept open to hold the lock.
-    _lock: File,
+    _lock: Lock,
     segment: Option<Segment>,
     number: u64,
     /// `true` if a write has failed. All later batches are rejected.
@@ -506,13 +505,25 @@ fn append_error(what: &'static str, path: PathBuf, source: io::Error) -> AppendE
     }
 }
 
-fn lock(dir: &Path) -> Result<File, OpenError> {
+/// The open lock file of a log.
+#[derive(Debug)]
+struct Lock(File);
+
+impl Drop for Lock {
+    fn drop(&mut self) {
+        // Closing is not enough, because a forked child shares the lock until it calls `exec`. After
+        // an error, the lock ends then.
+        let _unlocked = self.0.unlock();
+    }
+}
+
+fn lock(dir: &Path) -> Result<Lock, OpenError> {
     let path = dir.join("lock");
     let mut options = OpenOptions::new();
     let file = options.create(true).write(true).truncate(false).mode(0o600).open(&path);
     let file = file.map_err(|source| OpenError::Io { what: "open", path: path.clone(), source })?;
     match file.try_lock() {
-        Ok(()) => Ok(file),
+        Ok(()) => Ok(Lock(file)),
         Err(std::fs::TryLockError::WouldBlock) => Err(OpenError::Locked { path: dir.to_owned() }),
         Err(std::fs::TryLockError::Error(source)) => {
             Err(OpenError::Io { what: "lock", path, source })

@@ -259,6 +259,16 @@ fn a_full_disk_is_named_as_one() {
 }
 
 #[test]
+fn an_inherited_descriptor_does_not_keep_a_closed_log_locked() {
+    let dir = scratch();
+    let held = lock(dir.path()).expect("the lock");
+    let _inherited = held.0.try_clone().expect("a copy");
+    assert!(matches!(lock(dir.path()), Err(OpenError::Locked { .. })));
+    drop(held);
+    lock(dir.path()).expect("the lock again");
+}
+
+#[test]
 fn peeking_needs_no_lock_and_changes_nothing() {
     let dir = tempfile::tempdir().expect("a directory");
     write_log(dir.path(), 3);
