@@ -37,7 +37,8 @@ impl fmt::Display for Objection {
             Self::Unrestored(ticket) => write!(
                 f,
                 "ticket {ticket} is not restored yet, and is lost if the move ends now. Start or \
-                 remove each missing node; if none is missing, grant or revoke the ticket"
+                 remove each missing node; if none is missing, grant or revoke the ticket. If \
+                 another site holds it now, revoke it here before you use --force"
             ),
             Self::NeedsTicket { action: Consequence { verb, subject, details, .. }, ticket } => {
                 write!(
