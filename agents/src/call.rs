@@ -7,7 +7,7 @@ use std::process::{Command, Stdio};
 use std::str::FromStr;
 use std::time::Duration;
 
-use model::OcfCode;
+use model::{OcfCode, base_id};
 
 /// An OCF error code and the exit reason that the cluster status displays.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -122,7 +122,7 @@ impl Call {
 
     /// Returns the resource's id without the number of a clone instance.
     pub(crate) fn resource(&self) -> &str {
-        self.instance().split(':').next().unwrap_or_default()
+        base_id(self.instance())
     }
 
     /// Returns the local node's name in the cluster. Falls back to the host name.

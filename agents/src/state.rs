@@ -5,7 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use exec::files::{self, FileOptions};
-use model::OcfCode;
+use model::{OcfCode, base_id};
 
 use crate::call::{Call, Failure, fail, with_context};
 
@@ -25,7 +25,7 @@ impl State {
                 let instance = if call.is_true("CRM_meta_globally_unique") {
                     call.instance()
                 } else {
-                    call.instance().split(':').next().unwrap_or_default()
+                    base_id(call.instance())
                 };
                 PathBuf::from(format!("{prefix}-{instance}{suffix}"))
             }

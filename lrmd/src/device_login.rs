@@ -9,6 +9,7 @@ use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use model::base_id;
 use tokio::time::{sleep, timeout};
 
 /// The pause between two attempts to take a lock.
@@ -29,7 +30,7 @@ pub struct DeviceLogin {
 impl DeviceLogin {
     /// Returns the locks of a device. `run` is the directory of the executor's socket.
     pub fn new(run: &Path, device: &str) -> Self {
-        let name = device.split(':').next().unwrap_or(device).replace('/', "_");
+        let name = base_id(device).replace('/', "_");
         let file = |user: &str| run.join("fence-devices").join(format!("{name}.{user}"));
         Self { fencer: file("fencer"), monitor: file("monitor") }
     }

@@ -37,6 +37,17 @@ const UNITS: [&str; 21] = [
 ];
 
 impl Interval {
+    /// Formats the duration for a reader, such as `340 ms`, `2.4 s` or `1 min 20 s`. Unlike
+    /// `Display`, it rounds down, and the result cannot be parsed.
+    pub fn readable(self) -> String {
+        let ms = self.0;
+        match ms {
+            0..1_000 => format!("{ms} ms"),
+            1_000..60_000 => format!("{}.{} s", ms / 1_000, ms % 1_000 / 100),
+            _ => format!("{} min {} s", ms / 60_000, ms % 60_000 / 1_000),
+        }
+    }
+
     /// Returns `true` if parsing `text` ignores or misreads no part of it.
     ///
     /// As in Pacemaker, the parser reads `5m30s` as 5 minutes and `10milliseconds` as 10 minutes,

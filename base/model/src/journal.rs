@@ -8,6 +8,7 @@ mod ticket;
 
 use std::collections::BTreeMap;
 
+pub use crate::base_id;
 use serde::{Deserialize, Serialize};
 
 use crate::{BootId, ExecStatus, NodeName, ResourceId, WallTime};
@@ -242,11 +243,6 @@ fn split_unlisted(actions: &[String]) -> (&[String], usize) {
         }
         _ => (actions, 0),
     }
-}
-
-/// Removes the instance number from a resource ID such as `db:1`.
-pub fn base_id(resource: &str) -> &str {
-    resource.split(':').next().unwrap_or(resource)
 }
 
 /// Returns `true` if `text` has `name` as a word, possibly with an instance number or a port.

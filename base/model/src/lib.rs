@@ -16,6 +16,7 @@ pub mod fence_agent;
 pub mod grant;
 pub mod group;
 pub mod identity;
+mod instance;
 pub mod interval;
 pub mod journal;
 pub mod known_hosts;
@@ -31,6 +32,7 @@ pub mod remote_token;
 pub mod safeguard;
 pub mod score;
 pub mod secret;
+pub mod shell;
 pub mod ticket;
 pub mod time;
 pub mod version;
@@ -43,6 +45,7 @@ pub use codes::{ExecStatus, ExitCode, OcfCode};
 pub use identity::{
     Authority, BootId, ExecutorId, Generation, Incarnation, NodeId, NodeName, ResourceId, Term,
 };
+pub use instance::{base_id, split_instance};
 pub use interval::Interval;
 pub use nearest::nearest;
 pub use operation::{
@@ -51,7 +54,7 @@ pub use operation::{
 pub use paths::Paths;
 pub use safeguard::Safeguard;
 pub use score::{Score, leading_number};
-pub use time::{Monotonic, WallTime};
+pub use time::{Monotonic, Now, WallTime};
 pub use view::{Member, View};
 
 /// Returns `true` if `value` is its type's default. Serialized formats omit such values.

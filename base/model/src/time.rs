@@ -71,3 +71,12 @@ impl Add<u64> for WallTime {
         Self(self.0.saturating_add_unsigned(ms))
     }
 }
+
+/// The current time on both clocks.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Now {
+    /// The time for deadlines.
+    pub monotonic: Monotonic,
+    /// The time for histories, fail counts and rules.
+    pub wall: WallTime,
+}

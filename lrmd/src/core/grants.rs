@@ -10,7 +10,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use model::grant::{GRACE_MS, GrantEnd, Grants, Release, Step};
-use model::{AgentAction, Monotonic, Operation, ResourceId};
+use model::{AgentAction, Monotonic, Operation, ResourceId, base_id};
 
 use super::gate::Refusal;
 use super::lane::Job;
@@ -98,14 +98,9 @@ pub(super) struct GrantWatch {
     review_due: Option<Monotonic>,
 }
 
-/// Returns the ID of a resource without its instance number.
-pub(super) fn base_id(resource: &ResourceId) -> &str {
-    resource.as_str().split(':').next().unwrap_or_default()
-}
-
 /// Returns `true` if a step acts on `resource`.
 pub(super) fn covers(step: &Step, resource: &ResourceId) -> bool {
-    step.resources.iter().any(|id| id.as_str() == base_id(resource))
+    step.resources.iter().any(|id| id.as_str() == base_id(resource.as_str()))
 }
 
 /// Returns the action that gives a resource the role which `release` ends.

@@ -10,9 +10,9 @@ use std::sync::Arc;
 use model::grant::{Grants, Release, Step};
 use model::operation::UNPLANNED_TRANSITION_KEY;
 use model::remote::is_connection;
-use model::{AgentAction, ExecStatus, ExecutorReport, Monotonic, Operation, ResourceId};
+use model::{AgentAction, ExecStatus, ExecutorReport, Monotonic, Operation, ResourceId, base_id};
 
-use super::grants::{Due, Holder, Presence, activation, base_id, covers};
+use super::grants::{Due, Holder, Presence, activation, covers};
 use super::lane::{Activity, Job, Lane};
 use super::{Effect, Executor, KillReason, Level, Now, Outcome, Running, Token};
 
@@ -75,7 +75,7 @@ impl Executor {
     }
 
     pub(super) fn set_grants(&mut self, now: Now, grants: Grants, out: &mut Vec<Effect>) {
-        self.grants.replace(now.at, grants);
+        self.grants.replace(now.monotonic, grants);
         let grants = self.grants.grants();
         let lanes = grants.steps.iter().flat_map(|step| self.lanes_of(step));
         let covered: BTreeSet<ResourceId> = lanes.map(|(resource, _)| resource.clone()).collect();
@@ -89,7 +89,7 @@ impl Executor {
     /// Handles the node daemon's statement whether it keeps the grants current. If it does not, a
     /// renewal would never arrive.
     pub(super) fn expect_grants(&mut self, now: Now, has_grants: bool, out: &mut Vec<Effect>) {
-        self.grants.set_clock_wanted(now.at, has_grants);
+        self.grants.set_clock_wanted(now.monotonic, has_grants);
         if has_grants {
             self.report_clock(now, out);
         } else {
@@ -98,8 +98,8 @@ impl Executor {
     }
 
     pub(super) fn report_clock(&mut self, now: Now, out: &mut Vec<Effect>) {
-        if self.grants.take_clock_due(now.at) {
-            out.push(Effect::Report(ExecutorReport::Clock(now.at)));
+        if self.grants.take_clock_due(now.monotonic) {
+            out.push(Effect::Report(ExecutorReport::Clock(now.monotonic)));
         }
     }
 
@@ -141,7 +141,7 @@ impl Executor {
         for id in &step.resources {
             let similar = self.lanes.range(id.clone()..);
             let similar = similar.take_while(|(other, _)| other.as_str().starts_with(id.as_str()));
-            found.extend(similar.filter(|(other, _)| base_id(other) == id.as_str()));
+            found.extend(similar.filter(|(other, _)| base_id(other.as_str()) == id.as_str()));
         }
         found.retain(|(_, lane)| {
             let latest = lane.latest.as_ref().map(|operation| &operation.agent);
@@ -186,12 +186,12 @@ impl Executor {
     /// Returns the first due entry of `requested` for an active resource whose grant has ended.
     /// These resources have the limit on agents to themselves, so that no other one delays them.
     pub(super) fn next_urgent(&self, now: Now) -> Option<&(Monotonic, u64, ResourceId)> {
-        self.grants.ended(now.at).next()?;
+        self.grants.ended(now.monotonic).next()?;
         let is_urgent = |resource: &ResourceId| {
             self.lanes.get(resource).is_some_and(Lane::may_be_active)
-                && self.grants.ended(now.at).any(|step| covers(step, resource))
+                && self.grants.ended(now.monotonic).any(|step| covers(step, resource))
         };
-        let mut due = self.requested.iter().take_while(|(at, _, _)| *at <= now.at);
+        let mut due = self.requested.iter().take_while(|(at, _, _)| *at <= now.monotonic);
         let next = due.find(|(_, _, resource)| is_urgent(resource))?;
         let once = self.running.values().filter(|one| !one.repeat);
         let taken = once.filter(|one| is_urgent(&one.job.operation.resource)).count();
@@ -202,9 +202,9 @@ impl Executor {
     pub(super) fn enforce_grants(&mut self, now: Now, out: &mut Vec<Effect>) {
         self.withdraw_activations(now, out);
         let presence: Vec<Presence> =
-            self.grants.ended(now.at).map(|step| self.presence(step)).collect();
+            self.grants.ended(now.monotonic).map(|step| self.presence(step)).collect();
         let grants = self.grants.grants();
-        for (position, due) in self.grants.review(now.at, &presence) {
+        for (position, due) in self.grants.review(now.monotonic, &presence) {
             let Some(step) = grants.steps.get(position) else { continue };
             let resources: Vec<ResourceId> =
                 self.lanes_of(step).into_iter().map(|(resource, _)| resource.clone()).collect();
@@ -230,7 +230,7 @@ impl Executor {
     /// Removes the starts and promotions that have lost their ticket from the queues.
     fn withdraw_activations(&mut self, now: Now, out: &mut Vec<Effect>) {
         let mut queued: Vec<Arc<Operation>> = Vec::new();
-        for step in self.grants.ended(now.at) {
+        for step in self.grants.ended(now.monotonic) {
             let jobs = self.lanes_of(step).into_iter().flat_map(|(_, lane)| &lane.queue);
             let operations = jobs.map(|job| Arc::clone(&job.operation));
             queued.extend(operations.filter(|one| one.action == activation(step.release)));
@@ -253,7 +253,7 @@ impl Executor {
             return;
         }
         running.ending = Some(KillReason::TicketLost(step.release, step.timeout_ms));
-        running.deadline = now.at;
+        running.deadline = now.monotonic;
         self.grants.note_abort(&running.job, (step.release, step.timeout_ms));
         let (label, tickets) = (running.job.operation.label(), step.tickets.join(" or "));
         let text = format!("the {label} is aborted, because it has lost ticket {tickets}");
@@ -267,7 +267,7 @@ impl Executor {
         let Some(running) = self.running.get_mut(&token) else { return };
         let Some((release, timeout_ms)) = self.grants.undo_for(&running.job) else { return };
         running.ending = Some(KillReason::TicketLost(release, timeout_ms));
-        running.deadline = now.at;
+        running.deadline = now.monotonic;
         out.push(Effect::Kill { token });
     }
 
@@ -334,8 +334,8 @@ impl Executor {
         let job = Job {
             operation: Arc::new(Operation { action, timeout_ms, ..operation }),
             call_id: self.next_call,
-            queued_at: now.at,
-            not_before: now.at,
+            queued_at: now.monotonic,
+            not_before: now.monotonic,
             arrival: self.arrivals,
         };
         self.next_call += 1;

@@ -29,7 +29,7 @@ use std::sync::Arc;
 
 use model::grant::Release;
 use model::{
-    AgentSpec, Authority, ExecStatus, ExecutorCommand, ExecutorReport, Monotonic, OcfCode,
+    AgentSpec, Authority, ExecStatus, ExecutorCommand, ExecutorReport, Monotonic, Now, OcfCode,
     OpRecord, Operation, OperationName, ResourceId, Safeguard, WallTime,
 };
 
@@ -74,13 +74,6 @@ struct Running {
     started_wall: WallTime,
     deadline: Monotonic,
     ending: Option<KillReason>,
-}
-
-/// The current monotonic and wall-clock time.
-#[derive(Clone, Copy, Debug)]
-struct Now {
-    at: Monotonic,
-    wall: WallTime,
 }
 
 /// The state machine that queues and tracks the resource operations of one node.
@@ -134,7 +127,7 @@ impl Executor {
 
     /// Advances the executor by one event and appends what the caller must now do to `out`.
     pub fn handle(&mut self, now: Monotonic, wall: WallTime, event: Event, out: &mut Vec<Effect>) {
-        let now = Now { at: now, wall };
+        let now = Now { monotonic: now, wall };
         match event {
             Event::Connected => {
                 self.gate.set_quorate(false);
@@ -144,7 +137,7 @@ impl Executor {
             }
             Event::Disconnected => {
                 self.gate.set_quorate(false);
-                self.without_daemon.disconnected(now.at);
+                self.without_daemon.disconnected(now.monotonic);
                 self.grants.set_connected(false);
             }
             Event::Command(command) => {
@@ -163,7 +156,7 @@ impl Executor {
                     self.gate.restore(authority);
                 }
             }
-            Event::StoredGrants(saved) => self.grants.restore(now.at, saved),
+            Event::StoredGrants(saved) => self.grants.restore(now.monotonic, saved),
             Event::StoredHolder(holder) => self.restore_holder(holder),
             Event::Exited { token, outcome } => self.exited(now, token, outcome, out),
             Event::Described { agent, traits } => {
@@ -231,7 +224,7 @@ impl Executor {
                 ),
             },
             ExecutorCommand::Execute { authority, operation } => {
-                let admitted = self.grants.admit(now.at, &operation);
+                let admitted = self.grants.admit(now.monotonic, &operation);
                 match admitted.and_then(|()| self.gate.execute(authority, &operation.name())) {
                     Ok(()) => self.execute(now, Arc::new(operation), out),
                     Err(refusal) => {
@@ -416,8 +409,8 @@ impl Executor {
         self.arrivals += 1;
         let job = Job {
             call_id,
-            queued_at: now.at,
-            not_before: now.at + operation.start_delay_ms,
+            queued_at: now.monotonic,
+            not_before: now.monotonic + operation.start_delay_ms,
             arrival: self.arrivals,
             operation,
         };
@@ -523,7 +516,7 @@ impl Executor {
             return false;
         }
         running.ending = Some(KillReason::Cancelled(transition_key));
-        running.deadline = now.at;
+        running.deadline = now.monotonic;
         out.push(Effect::Kill { token });
         true
     }
@@ -618,7 +611,7 @@ impl Executor {
         self.next_call = self.next_call.max(call_id.saturating_add(1));
         self.arrivals += 1;
         let timeout_ms = operation.timeout_ms;
-        let began = now.at - ran_ms;
+        let began = now.monotonic - ran_ms;
         let job =
             Job { operation, call_id, queued_at: began, not_before: began, arrival: self.arrivals };
         let text = format!(
@@ -631,7 +624,7 @@ impl Executor {
         // succeeded long ago and its result must still be read. Its supervising process enforced
         // the real deadline while the executor was down.
         let left = timeout_ms.saturating_sub(ran_ms).max(RECOVERY_GRACE_MS);
-        let token = self.run(job, false, began, now.wall, now.at + left);
+        let token = self.run(job, false, began, now.wall, now.monotonic + left);
         if let Some(running) = self.running.get_mut(&token) {
             running.started_wall = WallTime(now.wall.0.saturating_sub_unsigned(ran_ms));
         }
@@ -685,7 +678,7 @@ impl Executor {
     /// Starts due operations, up to the concurrency limits.
     fn dispatch(&mut self, now: Now, out: &mut Vec<Effect>) {
         loop {
-            let due = |(at, _, _): &&(Monotonic, u64, ResourceId)| *at <= now.at;
+            let due = |(at, _, _): &&(Monotonic, u64, ResourceId)| *at <= now.monotonic;
             let requested =
                 self.requested.first().filter(due).filter(|_| self.can_start_requested());
             let next = requested
@@ -703,8 +696,8 @@ impl Executor {
             let (Turn::Once(mut job) | Turn::Repeat(mut job)) = turn;
             job.operation = lane.with_start_parameters(&job.operation);
             let (call_id, operation) = (job.call_id, Arc::clone(&job.operation));
-            let deadline = now.at + operation.timeout_ms.max(1);
-            let token = self.run(job, repeat, now.at, now.wall, deadline);
+            let deadline = now.monotonic + operation.timeout_ms.max(1);
+            let token = self.run(job, repeat, now.monotonic, now.wall, deadline);
             if !repeat {
                 let text = format!("running {} (call {call_id})", operation.key());
                 out.push(Effect::Log { level: Level::Debug, resource: Some(resource), text });
@@ -759,7 +752,7 @@ fn unknown_job(now: Now, resource: &ResourceId, name: OperationName) -> Job {
         transition_key: String::new(),
         node: String::new(),
     });
-    Job { operation, call_id: -1, queued_at: now.at, not_before: now.at, arrival: 0 }
+    Job { operation, call_id: -1, queued_at: now.monotonic, not_before: now.monotonic, arrival: 0 }
 }
 
 #[cfg(test)]

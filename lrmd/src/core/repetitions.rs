@@ -1,6 +1,6 @@
 //! Lists the recurring operations of a resource with their timing statistics.
 
-use model::{Monotonic, WallTime};
+use model::{Monotonic, WallTime, base_id};
 
 use super::{Executor, Repetition};
 
@@ -10,7 +10,7 @@ impl Executor {
     ///
     /// An empty `resource` selects all resources.
     pub fn repetitions(&self, now: Monotonic, wall: WallTime, resource: &str) -> Vec<Repetition> {
-        let base = |id: &str| id.split(':').next().unwrap_or_default().to_owned();
+        let base = |id: &str| base_id(id).to_owned();
         let wanted = base(resource);
         let lanes =
             self.lanes.iter().filter(|(id, _)| wanted.is_empty() || base(id.as_str()) == wanted);

@@ -82,7 +82,7 @@ impl Executor {
             }
             recurring.runs += 1;
             recurring.pace.record_run(now.wall, record.exec_time_ms);
-            recurring.next_at = now.at + pause_ms(operation, recurring.runs);
+            recurring.next_at = now.monotonic + pause_ms(operation, recurring.runs);
             let result = (record.status, record.rc);
             let should_report = recurring.last_reported != Some(result)
                 || (failed && self.settings.repeat_failures);
@@ -109,11 +109,11 @@ impl Executor {
         let mut stuck = Vec::new();
         for (token, running) in &mut self.running {
             match running.ending {
-                None if running.deadline <= now.at => {
+                None if running.deadline <= now.monotonic => {
                     running.ending = Some(KillReason::TimedOut);
                     out.push(Effect::Kill { token: *token });
                 }
-                Some(_) if running.deadline + STUCK_MS <= now.at => stuck.push(*token),
+                Some(_) if running.deadline + STUCK_MS <= now.monotonic => stuck.push(*token),
                 None | Some(_) => {}
             }
         }
@@ -127,7 +127,7 @@ impl Executor {
             );
             let resource = Some(operation.resource.clone());
             out.push(Effect::Log { level: Level::Error, resource, text });
-            let ran_ms = now.at.since(running.started);
+            let ran_ms = now.monotonic.since(running.started);
             let mut outcome = timed_out(operation.timeout_ms, ran_ms);
             outcome.exit_reason.push_str(", and does not die");
             self.exited(now, token, outcome, out);

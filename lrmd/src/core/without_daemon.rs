@@ -117,7 +117,7 @@ impl Executor {
     /// Begins stopping all resources if the node daemon has been gone for too long, and advances
     /// the stops one resource at a time.
     pub(super) fn stop_without_daemon(&mut self, now: Now, out: &mut Vec<Effect>) {
-        if self.without_daemon.due().is_some_and(|due| due <= now.at) {
+        if self.without_daemon.due().is_some_and(|due| due <= now.monotonic) {
             let policy_ms = self.without_daemon.policy_ms.unwrap_or_default();
             let why =
                 format!("the node daemon has been gone for {policy_ms} ms and fencing is disabled");
@@ -215,8 +215,8 @@ impl Executor {
         let job = Job {
             operation,
             call_id,
-            queued_at: now.at,
-            not_before: now.at,
+            queued_at: now.monotonic,
+            not_before: now.monotonic,
             arrival: self.arrivals,
         };
         self.enqueue(now, job, out);

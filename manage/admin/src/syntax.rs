@@ -1,5 +1,6 @@
 //! The parts of the syntax of `pcs` that actions share with the command line.
 
+pub use model::shell::quote;
 use pcs::cluster::known_hosts::{DEFAULT_PORT, Destination};
 use pcs::nvset::Pairs;
 use pcs::stonith::level::Target;
@@ -20,16 +21,6 @@ pub enum SyntaxError {
     Port(String),
     #[error("Empty address set for a host, an address cannot be empty")]
     EmptyAddress,
-}
-
-/// Quotes a word for the shell, if necessary.
-pub fn quote(text: &str) -> String {
-    let plain = |c: char| c.is_ascii_alphanumeric() || "@%+=:,./-_".contains(c);
-    if !text.is_empty() && text.chars().all(plain) {
-        text.to_owned()
-    } else {
-        format!("'{}'", text.replace('\'', "'\"'\"'"))
-    }
 }
 
 /// Normalizes the case of `role` and `on-fail` values, and replaces deprecated role and option

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use admin::director::{DirectorReport, ServerState};
 use admin::status::{ClusterState, ClusterStatus};
 use cib::Element;
+use model::base_id;
 use model::quorum_device::{DeviceConnection, DeviceStatus, DeviceVote, HeuristicsResult};
 use serde_json::json;
 use status::history_text::primitive_limit_ms;
@@ -170,7 +171,7 @@ impl<'a> Run<'a> {
     fn read(history: &'a Element, entry: &'a Element) -> Option<Self> {
         let number = |name| entry.get(name)?.parse::<i64>().ok();
         let run = Self {
-            resource: history.id()?.split(':').next()?,
+            resource: base_id(history.id()?),
             action: entry.get("operation")?,
             interval_ms: entry.get("interval")?.parse().ok()?,
             order: (number("last-rc-change")?, number("call-id").filter(|id| *id >= 0)?),

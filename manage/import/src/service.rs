@@ -327,10 +327,7 @@ pub(crate) fn milliseconds(text: &str, unit_ms: f64) -> Option<u64> {
 
 /// Formats milliseconds as a pcs duration.
 pub(crate) fn duration(ms: u64) -> String {
-    match ms.is_multiple_of(1_000) {
-        true => format!("{}s", ms / 1_000),
-        false => format!("{ms}ms"),
-    }
+    model::Interval(ms).to_string()
 }
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
 //! Formats clones as `crm_simulate` and `crm_mon` do. Nodes are grouped by state, and only
 //! instances in an unusual state get their own line.
 
+use model::base_id;
 use pengine::status::{ResourceKind, ResourceStatus, Status};
 
 use crate::remote_nodes::{UNKNOWN_ROLE, is_remote};
@@ -34,10 +35,7 @@ pub(crate) fn lines(
         words.push("unique".to_owned());
     }
     words.extend(collective_flags(resource));
-    let child = resource
-        .children
-        .first()
-        .map_or("", |child| child.id.split(':').next().unwrap_or_default());
+    let child = resource.children.first().map_or("", |child| base_id(&child.id));
     let (words, about) = (flags(&words), scope.remark(resource));
     let mut lines = vec![format!("* Clone Set: {} [{child}]{words}{about}:", resource.id)];
     let (mut promoted, mut started) = (Vec::new(), Vec::new());
@@ -150,6 +148,6 @@ fn inactive(resource: &ResourceStatus, status: &Status, scope: Scope<'_>, lines:
 fn matches_name(resource: &ResourceStatus, name: &str) -> bool {
     resource.name == name
         || resource.id == name
-        || resource.id.split(':').next() == Some(name) && resource.children.is_empty()
+        || base_id(&resource.id) == name && resource.children.is_empty()
         || resource.children.iter().any(|child| matches_name(child, name))
 }

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::Score;
+use model::{Score, base_id};
 use pengine::explain::{
     BuiltIn, Cause, Explanation, InactionReason, NodeScoreBreakdown, Promotion, Unavailable,
 };
@@ -16,7 +16,7 @@ use crate::indexed_cib::IndexedCib;
 use crate::last_operation::describe_failures;
 use crate::problem::Remedy;
 use crate::promotion::MissingPromotion;
-use crate::remedies::{self, base_id, is_failure};
+use crate::remedies::{self, is_failure};
 use crate::root_cause::remedy_lines;
 
 /// The placement of the instances of an anonymous clone, or of the resource in a bundle.

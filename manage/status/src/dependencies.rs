@@ -2,12 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::Score;
+use model::{Score, base_id};
 use pengine::explain::{Explanation, InactionReason, NodeScoreBreakdown};
 use pengine::{ActionCause, PlannedAction};
 
 use crate::explain_text::partner;
-use crate::remedies::base_id;
 
 /// An index of the resources that will not run and of those that move. Each name that a constraint
 /// can use, such as a group's ID, maps to the first such resource that it covers.

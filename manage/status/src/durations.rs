@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use model::Interval;
+use model::{Interval, base_id};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -101,7 +101,7 @@ impl Durations {
 /// Computes duration statistics for a resource's non-recurring operations from `events`.
 pub fn durations(id: &str, events: &[Event]) -> Vec<Durations> {
     let own = events.iter().filter_map(Event::operation).filter(|operation| {
-        let base = operation.resource.split(':').next().unwrap_or_default();
+        let base = base_id(&operation.resource);
         (operation.resource == id || base == id)
             && operation.expected
             && operation.interval_ms == 0

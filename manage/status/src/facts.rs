@@ -7,7 +7,7 @@ use crate::live::LiveInfo;
 use crate::scope::Scope;
 use crate::seen::ClusterSnapshot;
 use cib::Element;
-use model::Score;
+use model::{Score, base_id};
 use pengine::status::{NodeStatus, ResourceKind, ResourceStatus, Status};
 
 use crate::clock;
@@ -165,7 +165,7 @@ fn expected_ping_value(cib: &Element, node: &NodeStatus, attribute: &str) -> Opt
     let parameter =
         |primitive: &Element, name: &str| effective(cib, primitive, "instance_attributes", name);
     let is_here = |primitive: &Element| {
-        let bases = node.running.iter().map(|id| id.split(':').next().unwrap_or_default());
+        let bases = node.running.iter().map(|id| base_id(id));
         primitive.id().is_some_and(|id| bases.into_iter().any(|base| base == id))
     };
     let ping = cib::resources::primitives(cib).find(|primitive| {
@@ -257,8 +257,7 @@ impl<'a> ResourceIndex<'a> {
     /// Returns the `migration-threshold` of a resource.
     fn threshold(&self, id: &str) -> i64 {
         let instance = || {
-            let (base, number) = id.rsplit_once(':')?;
-            number.parse::<u32>().ok()?;
+            let (base, _) = model::split_instance(id)?;
             self.configured.get(base)
         };
         let parent = |of: &str| self.configured.get(of).and_then(|(_, parent)| *parent);

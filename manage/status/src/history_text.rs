@@ -6,14 +6,14 @@ use std::fmt;
 use std::time::Duration;
 
 use cib::Element;
-use model::{ExecStatus, Interval, OcfCode, Score};
+use model::{ExecStatus, Interval, OcfCode, Score, base_id};
 use pengine::explain::{Explanation, NodeScoreBreakdown};
 use pengine::status::Status;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::effective::{OPERATION_TIMEOUT, effective, own, timeout_of, with_template};
-use crate::remedies::{base_id, is_failure};
+use crate::remedies::is_failure;
 use crate::summary_text::time;
 use crate::time::Time;
 
@@ -113,7 +113,7 @@ impl fmt::Display for NodeFailures {
 
 /// Returns the timeout of a resource's operation.
 pub fn limit_ms(document: &Element, id: &str, name: &str, interval_ms: u64) -> u64 {
-    let base = id.split(':').next().unwrap_or(id);
+    let base = base_id(id);
     let Some(resource) = find_resource(document, base) else {
         let of_guest = connect_limit_ms(document, base).filter(|_| name == "start");
         return of_guest.unwrap_or_else(|| millis(OPERATION_TIMEOUT));

@@ -4,11 +4,11 @@ use std::cell::OnceCell;
 use std::collections::BTreeMap;
 
 use cib::Element;
-use model::{NodeName, ResourceId, Score};
+use model::{NodeName, ResourceId, Score, base_id};
 use pengine::explain::Explanation;
 
 use crate::live::Hold;
-use crate::remedies::{base_id, value};
+use crate::remedies::value;
 use crate::tickets::Ticket;
 
 /// A map from a resource ID to pairs of a node name and a value.

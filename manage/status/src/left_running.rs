@@ -1,5 +1,6 @@
 //! Resources that keep running on a node on which the cluster is stopped.
 
+use model::base_id;
 use pengine::status::{NodeKind, NodeStatus, ResourceKind, ResourceStatus, Status};
 
 use crate::names::abridged;
@@ -78,7 +79,7 @@ pub(crate) fn remedy(node: &str) -> String {
 }
 
 fn list<'a>(ids: impl Iterator<Item = &'a str>) -> Option<String> {
-    let names: Vec<&str> = ids.map(|id| id.split(':').next().unwrap_or(id)).collect();
+    let names: Vec<&str> = ids.map(|id| base_id(id)).collect();
     (!names.is_empty()).then(|| abridged(&names))
 }
 

@@ -2,11 +2,12 @@
 //! change that.
 
 use cib::Element;
+use model::base_id;
 use pengine::explain::{Explanation, NodeScoreBreakdown, Unavailable};
 
 use crate::indexed_cib::IndexedCib;
 use crate::problem::Remedy;
-use crate::remedies::{self, base_id, configured_id, family};
+use crate::remedies::{self, configured_id, family};
 use crate::root_cause::{RootCause, Verdict};
 
 /// A meta attribute of a resource or of one of its ancestors.

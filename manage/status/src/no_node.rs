@@ -1,13 +1,13 @@
 //! Explains why no node can run a resource.
 
-use model::Score;
+use model::{Score, base_id};
 use pengine::explain::{Cause, Explanation, InactionReason, NodeScoreBreakdown};
 
 use crate::explain_text::{self, clauses_against, why_unavailable};
 use crate::indexed_cib::IndexedCib;
 use crate::last_operation::describe_failures;
 use crate::problem::Remedy;
-use crate::remedies::{self, base_id, is_failure};
+use crate::remedies::{self, is_failure};
 use crate::root_cause::{RootCause, Verdict};
 
 /// Returns the reason why no node can run a resource.

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use cib::Element;
 use cib::resources::{is_resource, members, primitives};
+use model::base_id;
 use pengine::PlannedAction;
 use pengine::explain::Explanation;
 
@@ -39,7 +40,7 @@ pub(crate) fn verdict<'a, 'b: 'a>(
     if !explanation.actions.first().is_some_and(will_begin) {
         return None;
     }
-    let constraints = orders().cycle_through(base_name(&explanation.resource))?;
+    let constraints = orders().cycle_through(base_id(&explanation.resource))?;
     let text = format!(
         "{} cannot start: order constraints make it wait for itself: {}",
         explanation.resource,
@@ -86,15 +87,11 @@ pub fn find_cycles(document: &Element) -> Vec<OrderCycle> {
     found
 }
 
-fn base_name(id: &str) -> &str {
-    id.split(':').next().unwrap_or(id)
-}
-
 impl<'a> OrderGraph<'a> {
     /// Builds the ordering graph of the planned actions.
     pub(crate) fn of_plan(document: &'a Element, planned: &[PlannedAction]) -> Self {
         let begins = planned.iter().filter(|action| will_begin(action));
-        Self::of(document, &begins.map(|action| base_name(&action.subject)).collect())
+        Self::of(document, &begins.map(|action| base_id(&action.subject)).collect())
     }
 
     /// Builds the ordering graph. `begins` holds the primitives that have yet to be started or

@@ -1,6 +1,6 @@
 //! Explains why a promotable clone runs without a promoted instance.
 
-use model::Score;
+use model::{Score, base_id};
 use pengine::explain::{BuiltIn, Cause, ExplainScope, Explanation, InactionReason};
 
 use crate::dependencies::Dependencies;
@@ -8,7 +8,7 @@ use crate::effective::effective;
 use crate::indexed_cib::IndexedCib;
 use crate::names::joined;
 use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
-use crate::remedies::{self, base_id};
+use crate::remedies;
 use crate::root_cause::{PromotionObstacle, RootCause, Verdict};
 use crate::{explain_text, meta_verdict};
 

@@ -1,7 +1,7 @@
 //! Suggests commands that remove whatever keeps a resource off a node.
 
 use cib::Element;
-use model::Score;
+use model::{Score, base_id};
 use pengine::explain::{
     BuiltIn, Cause, Condition, Contribution, Explanation, NodeScoreBreakdown, Shortage, Unavailable,
 };
@@ -29,11 +29,6 @@ impl ConstraintOrigin {
             Self::Other
         }
     }
-}
-
-/// Returns the id of a resource without the number of its clone instance.
-pub(crate) fn base_id(id: &str) -> &str {
-    id.split(':').next().unwrap_or(id)
 }
 
 /// Returns the ids of a resource and of its ancestors, innermost first and without instance numbers.

@@ -5,7 +5,7 @@ use std::cell::OnceCell;
 use std::collections::BTreeMap;
 
 use cib::Element;
-use model::Score;
+use model::{Score, base_id};
 use pengine::explain::{
     Cause, Contribution, ExplainScope, Explained, Explanation, InactionReason, NodeScoreBreakdown,
     Prerequisite, Unavailable,
@@ -20,7 +20,7 @@ use crate::no_node::{is_displaced_by_failure, is_excluded_by_failures, no_node};
 use crate::order_cycle::{self, OrderGraph};
 use crate::problem::Remedy;
 use crate::promotion::MissingPromotion;
-use crate::remedies::{self, base_id};
+use crate::remedies;
 use crate::root_cause::{RootCause, Verdict};
 use crate::{explain_text, meta_verdict, needed_clone};
 

@@ -217,8 +217,7 @@ pub(super) fn check_node_exists(status: &Status, node: Option<&str>) -> Result<(
 /// Finds a resource by its id or by the id of one of its instances.
 pub(super) fn find<'a>(document: &'a Element, id: &str) -> Option<&'a Element> {
     pcs::resource::find(document, id).or_else(|| {
-        let (base, number) = id.rsplit_once(':')?;
-        number.parse::<u32>().ok()?;
+        let (base, _) = model::split_instance(id)?;
         pcs::resource::find(document, base)
     })
 }

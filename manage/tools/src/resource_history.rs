@@ -98,10 +98,7 @@ fn by_name(all: &[ResourceStatus]) -> HashMap<&str, &ResourceStatus> {
 
 /// Returns a resource's status line without its node, used as the prefix of each of its operations.
 fn headline(named: &HashMap<&str, &ResourceStatus>, id: &str, status: &Status) -> String {
-    let of_instance = id.rsplit_once(':').and_then(|(base, number)| {
-        number.parse::<u32>().ok()?;
-        named.get(base)
-    });
+    let of_instance = model::split_instance(id).and_then(|(base, _)| named.get(base));
     let primitive = of_instance.or_else(|| named.get(id));
     primitive.map_or_else(|| id.to_owned(), |one| status::status_text::state_line(one, status))
 }

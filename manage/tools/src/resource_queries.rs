@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 
 use admin::explain::ExplainRequest;
 use cib::Element;
-use model::ExitCode;
+use model::{ExitCode, base_id};
 use pengine::status::{NodeStatus, ResourceKind, ResourceStatus, Status};
 use status::effective::{effective, expanded};
 use status::facts;
@@ -236,7 +236,7 @@ pub(super) fn xml(call: &mut Invocation, is_expanded: bool) -> Result<CommandOut
 
 /// Returns the number of a clone instance, or `None` if the resource is not cloned.
 fn instance_number(resource: &ResourceStatus) -> Option<u32> {
-    resource.id.rsplit_once(':')?.1.parse().ok()
+    model::split_instance(&resource.id).map(|(_, number)| number)
 }
 
 /// Runs `--why`.
@@ -354,7 +354,7 @@ pub(super) fn check(
     node: Option<&str>,
     text: &mut String,
 ) -> Element {
-    let mut top = id.split(':').next().unwrap_or_default();
+    let mut top = base_id(id);
     while let Some(parent) = pcs::resource::parent(document, top).and_then(Element::id) {
         top = parent;
     }

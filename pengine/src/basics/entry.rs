@@ -228,13 +228,8 @@ fn parse_key(text: &str) -> Option<(TransitionKey, &str)> {
 }
 
 /// Strips the clone instance suffix, such as `:0`, from a resource id.
+///
+/// Unlike [`model::base_id`], it keeps a suffix that is not a number, as a history may have one.
 pub(crate) fn base_name(id: &str) -> &str {
-    match id.rsplit_once(':') {
-        Some((base, number))
-            if !number.is_empty() && number.bytes().all(|b| b.is_ascii_digit()) =>
-        {
-            base
-        }
-        _ => id,
-    }
+    model::split_instance(id).map_or(id, |(base, _)| base)
 }

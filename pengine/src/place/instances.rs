@@ -341,8 +341,7 @@ pub(crate) type ColocationScores = BTreeMap<ResourceIx, Score>;
 
 /// Returns the instance number at the end of an instance's id, or 0 if there is none.
 fn number_of(cluster: &Cluster, instance: ResourceIx) -> u64 {
-    let id = &cluster[instance].id;
-    id.rsplit(':').next().and_then(|number| number.parse().ok()).unwrap_or(0)
+    model::split_instance(&cluster[instance].id).map_or(0, |(_, number)| number.into())
 }
 
 /// Sorts instances by instance number.

@@ -14,6 +14,7 @@ use std::cmp::Ordering;
 use model::Score;
 
 use crate::basics::built_in::BuiltIn;
+use crate::basics::entry::base_name;
 use crate::basics::index::{NodeIx, ResourceIx};
 use crate::basics::list_sort::list_sort;
 use crate::basics::role::Role;
@@ -22,7 +23,7 @@ use crate::constraints::constrained::{Colocation, Location};
 use crate::place::instances::ColocationScores;
 use crate::place::placing::Placing;
 use crate::place::preferences::MergeFlags;
-use crate::state::cluster::{Cluster, QuorumPolicy};
+use crate::state::cluster::QuorumPolicy;
 use crate::state::decision::{RecordedScore, ScoreKind};
 use crate::state::ledger::{Cause, Cell};
 
@@ -393,7 +394,7 @@ impl Placing {
         let agents = family.filter(|part| self.cluster[*part].children.is_empty());
         let attributes = agents.map(|rsc| {
             let name = self.cluster[rsc].history_id();
-            let base = base_name(&self.cluster, rsc);
+            let base = base_name(&self.cluster[rsc].id);
             let shared = self.cluster.anonymous(rsc) && base != name;
             let attribute = |name: &str| ["master-", name].concat();
             PromotionAttributes {
@@ -468,10 +469,10 @@ impl Placing {
         if self.cluster[instance].parent == Some(clone) {
             return self.cluster[clone].children.as_slice().into();
         }
-        let base = base_name(&self.cluster, instance);
+        let base = base_name(&self.cluster[instance].id);
         let mut family: Vec<_> = self.cluster.family(clone).into_iter().collect();
         family.retain(|part| {
-            self.cluster[*part].is_primitive() && base_name(&self.cluster, *part) == base
+            self.cluster[*part].is_primitive() && base_name(&self.cluster[*part].id) == base
         });
         family.into()
     }
@@ -582,14 +583,5 @@ impl Placing {
                     self.colocation_value(other, attribute, primary),
                 )
             })
-    }
-}
-
-/// Returns a resource's id without its instance number.
-fn base_name(cluster: &Cluster, rsc: ResourceIx) -> &str {
-    let id = &cluster[rsc].id;
-    match id.rsplit_once(':') {
-        Some((base, number)) if number.bytes().all(|b| b.is_ascii_digit()) => base,
-        _ => id,
     }
 }

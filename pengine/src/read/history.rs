@@ -447,9 +447,7 @@ fn find(unpacked: &mut Unpacked, node: NodeIx, id: &str) -> Option<ResourceIx> {
     match rsc {
         None => {
             // The id may belong to a clone instance whose number is missing or out of range.
-            let base = id.rsplit_once(':').map_or(id, |(base, number)| {
-                if number.bytes().all(|b| b.is_ascii_digit()) { base } else { id }
-            });
+            let base = base_name(id);
             let zero = cluster.resource_by_id.get(&format!("{base}:0")).copied()?;
             if cluster[zero].unique {
                 return None;

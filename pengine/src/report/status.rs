@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use cib::Element;
-use model::{Score, WallTime};
+use model::{Score, WallTime, base_id};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -181,7 +181,7 @@ pub struct ResourceStatus {
 impl ResourceStatus {
     /// Returns the id as configured in the CIB, without an instance number.
     pub fn configured_id(&self) -> &str {
-        self.id.split(':').next().unwrap_or_default()
+        base_id(&self.id)
     }
 
     /// Clears the pending operation of the resource and its descendants.

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use model::journal::{CONTINUED, JournalEvent};
-use model::{AgentAction, NodeId, ResourceId};
+use model::{AgentAction, NodeId, ResourceId, base_id};
 use pengine::status::Status;
 
 use super::controller::Controller;
@@ -11,7 +11,6 @@ use super::graph::{ActionId, ActionKind, GraphAction};
 use super::histories::newest;
 use super::in_flight::{OperationKey, executing_node};
 use super::interface::{Duty, Effect, Now};
-use super::left_running::base_id;
 use super::limits::Load;
 use super::planning::describe;
 use super::remotes;

@@ -3,8 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Element;
-use model::journal::base_id;
-use model::{AgentAction, ExecutorCommand, NodeId, ResourceId};
+use model::{AgentAction, ExecutorCommand, NodeId, ResourceId, base_id};
 
 use super::controller::Controller;
 use super::graph::GraphAction;

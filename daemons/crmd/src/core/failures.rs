@@ -218,7 +218,7 @@ impl Controller {
         by: &str,
         out: &mut Vec<Effect>,
     ) {
-        let id = model::journal::base_id(resource.as_str());
+        let id = model::base_id(resource.as_str());
         let deleted = self.config.document().is_some_and(|config| {
             !cib::resources::primitives(config).into_iter().any(|one| one.id() == Some(id))
                 && !pengine::all_history_ids(config).iter().any(|other| other == id)

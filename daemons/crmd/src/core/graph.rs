@@ -84,7 +84,7 @@ impl GraphAction {
 
     /// Returns the ID of the action's resource without an instance number.
     pub fn base_id(&self) -> Option<&str> {
-        self.resource.as_ref()?.id.split(':').next()
+        Some(model::base_id(&self.resource.as_ref()?.id))
     }
 
     /// Returns `true` if an executor runs `action` for this.

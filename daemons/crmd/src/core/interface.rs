@@ -6,6 +6,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use cib::Element;
+pub use model::Now;
 use model::journal::JournalEntry;
 use model::{
     BootId, ExecutorCommand, ExecutorReport, Generation, Monotonic, NodeId, NodeName,
@@ -20,15 +21,6 @@ use super::status::StatusUpdate;
 /// The retry interval for requests to the replicated log, the DC or the configuration, in
 /// milliseconds.
 pub(super) const RETRY_MS: u64 = 2_000;
-
-/// The current time on both the monotonic clock and the wall clock.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Now {
-    /// The time used for deadlines.
-    pub monotonic: Monotonic,
-    /// The time used for history entries, fail counts and rules.
-    pub wall: WallTime,
-}
 
 /// The IDs and names of a controller, which do not change while it runs.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -11,6 +11,7 @@ use std::collections::BTreeSet;
 use cib::Element;
 use model::{
     AgentAction, AgentSpec, BootId, ExecStatus, ExecutorId, NodeId, OcfCode, OpRecord, Safeguard,
+    base_id,
 };
 use pengine::status::Status;
 
@@ -222,11 +223,6 @@ impl Controller {
         }
         found
     }
-}
-
-/// Returns a resource ID without its clone instance number.
-pub(super) fn base_id(id: &str) -> &str {
-    id.split_once(':').map_or(id, |(base, _)| base)
 }
 
 /// Returns the action and exit code of each history entry, newest first.

@@ -12,8 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cib::Element;
-use model::journal::base_id;
-use model::{AgentAction, NodeId, ResourceId};
+use model::{AgentAction, NodeId, ResourceId, base_id};
 
 use super::controller::Controller;
 use super::entry::{NodeRecord, RecordState};

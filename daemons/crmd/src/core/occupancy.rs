@@ -3,8 +3,7 @@
 use std::collections::BTreeSet;
 
 use cib::Element;
-use model::AgentAction;
-use model::journal::base_id;
+use model::{AgentAction, base_id};
 
 use super::controller::Controller;
 use super::graph::{ActionId, GraphAction, TransitionGraph};

@@ -1,11 +1,10 @@
 //! Sends operations to the executors, withdraws them, and compares them with the executors' reports.
 
 use cib::Element;
-use model::journal::base_id;
 use model::operation::UNPLANNED_TRANSITION_KEY;
 use model::{
     AgentAction, AgentSpec, ExecStatus, ExecutorCommand, Interval, Monotonic, NodeId, OpRecord,
-    Operation, OperationName, ResourceId, WallTime,
+    Operation, OperationName, ResourceId, WallTime, base_id,
 };
 
 use super::controller::Controller;

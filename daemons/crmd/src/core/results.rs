@@ -1,9 +1,10 @@
 //! Processes executor reports: records results, matches them to the plan and counts failures.
 
-use model::journal::{JournalEvent, base_id};
+use model::journal::JournalEvent;
 use model::operation::UNPLANNED_TRANSITION_KEY;
 use model::{
     AgentAction, Authority, ExecStatus, ExecutorCommand, ExecutorReport, NodeId, OcfCode, OpRecord,
+    base_id,
 };
 
 use super::controller::Controller;

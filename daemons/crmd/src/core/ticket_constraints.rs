@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use cib::Element;
+use model::base_id;
 use model::ticket::TicketAttributes;
 
 use super::histories::may_be_active;
@@ -64,7 +65,7 @@ pub(super) fn needs_stop(
 /// Returns `true` if an instance or a member of `resource` may be active according to `lrm`.
 fn may_run(resource: &Element, lrm: &Element) -> bool {
     let is_part = |history: &&Element| {
-        let id = history.id().and_then(|id| id.split(':').next());
+        let id = history.id().map(base_id);
         history.name() == "lrm_resource" && id.is_some_and(|id| resource.find_id(id).is_some())
     };
     lrm.descendants().filter(is_part).any(may_be_active)

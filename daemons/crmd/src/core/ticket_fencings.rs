@@ -15,8 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cib::Element;
-use model::journal::base_id;
-use model::{AgentAction, Generation, NodeId, Term};
+use model::{AgentAction, Generation, NodeId, Term, base_id};
 use serde::{Deserialize, Serialize};
 
 use super::controller::Controller;

@@ -7,9 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cib::Element;
-use model::journal::base_id;
 use model::ticket::LAST_GRANTED;
-use model::{Monotonic, NodeId};
+use model::{Monotonic, NodeId, base_id};
 use pengine::relations::constrained_by;
 use serde::{Deserialize, Serialize};
 

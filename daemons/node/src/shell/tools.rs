@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
+use model::base_id;
 use tokio::net::{UnixListener, UnixStream};
 use tokio::sync::{mpsc, oneshot};
 use tokio_stream::wrappers::{ReceiverStream, UnixListenerStream};
@@ -120,7 +121,7 @@ async fn serve_remote_tools(
 fn keep_histories(document: &mut Element, primitives: &[String]) {
     let is_meant = |history: &Element| {
         let id = history.id().unwrap_or_default();
-        primitives.iter().any(|name| id == name || id.split(':').next() == Some(name))
+        primitives.iter().any(|name| id == name || base_id(id) == *name)
     };
     for node in document.child_mut("status").into_iter().flat_map(Element::children_mut) {
         if let Some(histories) = node.at_mut(&["lrm", "lrm_resources"]) {

@@ -2,7 +2,7 @@
 
 use cib::Element;
 use cib::acl::{self, Grant, Permissions};
-use model::Paths;
+use model::{Paths, base_id};
 use pcs::cluster::protocol::Request;
 use tokio::sync::Semaphore;
 
@@ -142,7 +142,7 @@ impl Restriction {
     /// Keeps only the items for which the user may read the resource and its operation history.
     pub(crate) fn retain_visible<T>(&self, items: &mut Vec<T>, resource: impl Fn(&T) -> &str) {
         let readable = self.permissions.readable(&self.document);
-        let base = |id: &str| id.split(':').next().unwrap_or_default().to_owned();
+        let base = |id: &str| base_id(id).to_owned();
         let has = |kind: &str, id: &str| {
             let mut elements = readable.iter().flat_map(Element::descendants);
             elements

@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cib::Element;
-use model::{BootId, Monotonic, NodeId, NodeName, View, WallTime};
+pub use model::Now;
+use model::{BootId, Monotonic, NodeId, NodeName, View};
 use serde::{Deserialize, Serialize};
 
 use super::archive::Archive;
@@ -90,15 +91,6 @@ pub enum Event {
     HoldWatchdogs { ms: u64 },
     /// Time passed.
     Tick,
-}
-
-/// The current time on the monotonic clock and on the wall clock.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct Now {
-    /// The time used for deadlines.
-    pub monotonic: Monotonic,
-    /// The time used in the fencing history.
-    pub wall: WallTime,
 }
 
 /// One run of a fence agent.

@@ -111,11 +111,6 @@ impl Facts {
     }
 }
 
-/// Returns a resource's id without its instance number.
-pub(super) fn configured_id(id: &str) -> &str {
-    id.split(':').next().unwrap_or(id)
-}
-
 /// Returns the full name of a primitive's agent, such as `ocf:heartbeat:IPaddr2`.
 pub(super) fn agent_name(cib: &Element, primitive: &Element) -> String {
     let primitive = status::effective::expanded(cib, primitive);

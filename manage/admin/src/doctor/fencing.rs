@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use cib::Element;
-use model::{Interval, Score};
+use model::{Interval, Score, base_id};
 use pengine::FenceDevice;
 use pengine::explain::Explanation;
 use pengine::status::NodeKind;
@@ -11,7 +11,7 @@ use status::fencings::Outcome;
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 use stonithd::core::{Method, device};
 
-use super::facts::{Facts, configured_id};
+use super::facts::Facts;
 use crate::fencing::{Forecasts, members};
 
 /// The smallest difference between two nodes' fencing delays that reliably decides which one fences
@@ -223,7 +223,7 @@ fn node_priority(facts: &Facts, node: &str) -> i64 {
     let primitives: BTreeMap<&str, &Element> =
         cib::resources::primitives(&facts.cib).filter_map(|one| Some((one.id()?, one))).collect();
     let priority = |one: &Explanation| {
-        let element = primitives.get(configured_id(&one.resource))?;
+        let element = primitives.get(base_id(&one.resource))?;
         let text =
             status::effective::effective(&facts.cib, element, "meta_attributes", "priority")?;
         let priority = i64::from(text.parse::<Score>().ok()?.value());

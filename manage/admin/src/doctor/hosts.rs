@@ -1,9 +1,10 @@
 //! Checks each host's clock, disks, agents, firewall and SELinux domains, and whether it starts the
 //! cluster at boot.
 
+use model::base_id;
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 
-use super::facts::{Facts, HostReport, Unchecked, configured_id};
+use super::facts::{Facts, HostReport, Unchecked};
 use crate::hosts::PcsdError;
 use crate::votes::Votes;
 
@@ -153,7 +154,7 @@ fn director_firewalls(facts: &Facts) -> Vec<Problem> {
     let problem = |director: pcs::director::Director| {
         let id = director.id;
         let mut nodes = facts.status.nodes.iter();
-        let node = nodes.find(|node| node.running.iter().any(|one| configured_id(one) == id))?;
+        let node = nodes.find(|node| node.running.iter().any(|one| base_id(one) == id))?;
         let chain = node.attributes.get(&director::service::firewall_attribute(&id))?;
         let message = format!("the firewall of {} blocks director {id}: {chain}", node.name);
         let (kind, subject) = (ProblemKind::DirectorBlocked, Subject::Resource(id));

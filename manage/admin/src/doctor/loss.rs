@@ -4,13 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Element;
 use crmd::simulation;
+use model::base_id;
 use pengine::explain::{
     Cause, ExplainScope, Explanation, NodeScoreBreakdown, Shortage, explain_into,
 };
 use status::explain_text::action_reason;
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 
-use super::facts::{Facts, configured_id};
+use super::facts::Facts;
 use super::resources::possible_nodes;
 use crate::votes::Votes;
 
@@ -35,7 +36,7 @@ pub(super) fn check(facts: &Facts) -> Vec<Problem> {
 /// Returns the configured ids of the resources that have an instance which passes `test`.
 fn with_instance(all: &[Explanation], test: impl Fn(&Explanation) -> bool) -> BTreeSet<&str> {
     let selected = all.iter().filter(|one| one.will_run() && test(one));
-    selected.map(|one| configured_id(&one.resource)).collect()
+    selected.map(|one| base_id(&one.resource)).collect()
 }
 
 fn after_loss(facts: &Facts, node: &str) -> Vec<Problem> {
@@ -50,13 +51,13 @@ fn after_loss(facts: &Facts, node: &str) -> Vec<Problem> {
     // not started anywhere.
     let devices: BTreeSet<&str> = devices.filter_map(Element::id).collect();
     let is_free = |one: &Explanation| {
-        let is_instance = configured_id(&one.resource) != one.resource;
+        let is_instance = base_id(&one.resource) != one.resource;
         is_instance || possible_nodes(one).len() > 1
     };
     let (running, still_running) =
         (with_instance(&facts.placements, is_free), with_instance(&after, |_| true));
     let by_id: BTreeMap<&str, &Explanation> =
-        after.iter().rev().map(|one| (configured_id(&one.resource), one)).collect();
+        after.iter().rev().map(|one| (base_id(&one.resource), one)).collect();
     let stopped = running.difference(&still_running).filter(|id| !devices.contains(*id));
     let stopped = stopped.filter_map(|id| Some((*id, *by_id.get(id)?)));
     let mut problems: Vec<Problem> =

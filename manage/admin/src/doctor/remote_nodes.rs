@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use model::base_id;
 use model::journal::list_within;
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 use status::remote_nodes::{RemoteKind, RemoteNode};
 
-use super::facts::{Facts, HostReport, Unchecked, configured_id};
+use super::facts::{Facts, HostReport, Unchecked};
 use super::hosts::{clock_and_disks, unchecked};
 use super::resources::possible_nodes;
 
@@ -159,7 +160,7 @@ fn missing_agents(facts: &Facts, name: &str, report: &HostReport) -> Vec<Problem
         let mut accounts = one.nodes.iter().filter(|account| account.node == name);
         accounts.any(super::resources::is_allowed_by_configuration)
     });
-    let allowed: Vec<&str> = allowed.map(|one| configured_id(&one.resource)).collect();
+    let allowed: Vec<&str> = allowed.map(|one| base_id(&one.resource)).collect();
     let mut users: BTreeMap<String, Vec<&str>> = BTreeMap::new();
     for primitive in cib::resources::primitives(&facts.cib) {
         let agent = super::facts::agent_name(&facts.cib, primitive);

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use cib::Element;
-use model::Interval;
+use model::{Interval, base_id};
 use status::history_text::limit_ms;
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 
-use super::facts::{Facts, configured_id};
+use super::facts::Facts;
 
 /// The percentage of its timeout that an operation may use before it is reported.
 const CLOSE_PERCENT: u64 = 70;
@@ -47,14 +47,14 @@ pub(super) fn check(facts: &Facts) -> Vec<Problem> {
 fn longest_runs(facts: &Facts) -> BTreeMap<Key<'_>, u64> {
     let mut runs: BTreeMap<Key<'_>, Vec<u64>> = BTreeMap::new();
     for one in facts.operations.iter().rev().filter(|one| one.expected) {
-        let key = (configured_id(&one.resource), one.action.as_str(), one.interval_ms);
+        let key = (base_id(&one.resource), one.action.as_str(), one.interval_ms);
         runs.entry(key).or_default().push(one.exec_time_ms);
     }
     runs.values_mut().for_each(|durations| durations.truncate(RECENT_RUNS));
     // Add the durations that the executors have measured. The event history has a monitor's result
     // only when it changes.
     for one in facts.reports().flat_map(|(_, host)| &host.facts.slow_operations) {
-        let key = (configured_id(&one.resource), one.action.as_str(), one.interval_ms);
+        let key = (base_id(&one.resource), one.action.as_str(), one.interval_ms);
         runs.entry(key).or_default().push(one.longest_ms);
     }
     let status = facts.cib.child("status").into_iter().flat_map(Element::descendants);
@@ -70,7 +70,7 @@ fn longest_runs(facts: &Facts) -> BTreeMap<Key<'_>, u64> {
 /// Returns the duration of a successful operation in the status section.
 fn recorded_run<'a>(history: &'a Element, entry: &'a Element) -> Option<(Key<'a>, u64)> {
     let interval_ms = entry.get("interval")?.parse().ok()?;
-    let key = (configured_id(history.id()?), entry.get("operation")?, interval_ms);
+    let key = (base_id(history.id()?), entry.get("operation")?, interval_ms);
     let has_succeeded = entry.get("rc-code") == Some("0") && entry.get("op-status") == Some("0");
     Some((key, entry.get("exec-time").filter(|_| has_succeeded)?.parse().ok()?))
 }

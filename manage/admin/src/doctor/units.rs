@@ -1,9 +1,10 @@
 //! Finds systemd units that start or stop a daemon that an OCF resource manages.
 
+use model::base_id;
 use pcs::daemon_units::{DaemonUnits, Overlap};
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 
-use super::facts::{Facts, HostReport, agent_name, configured_id};
+use super::facts::{Facts, HostReport, agent_name};
 use super::resources::is_allowed_by_configuration;
 
 pub(super) fn check(facts: &Facts) -> Vec<Problem> {
@@ -39,7 +40,7 @@ fn unit_of(agent: &str) -> Option<&str> {
 
 /// Returns `true` unless location constraints keep a resource off a node.
 fn may_run(facts: &Facts, id: &str, node: &str) -> bool {
-    let instances = facts.placements.iter().filter(|one| configured_id(&one.resource) == id);
+    let instances = facts.placements.iter().filter(|one| base_id(&one.resource) == id);
     let scores: Vec<_> =
         instances.flat_map(|one| &one.nodes).filter(|one| one.node == node).collect();
     scores.is_empty() || scores.into_iter().any(is_allowed_by_configuration)

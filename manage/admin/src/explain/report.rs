@@ -3,7 +3,7 @@
 use std::cell::LazyCell;
 
 use cib::Element;
-use model::journal::base_id;
+use model::base_id;
 use pengine::explain::{Cause, Explanation};
 use pengine::{ActionCause, PlannedAction};
 use schemars::JsonSchema;
@@ -247,7 +247,7 @@ impl ResourceReport {
 
     /// Returns the resource's id without the number of its clone instance.
     pub fn base_id(&self) -> &str {
-        self.explanation.resource.split(':').next().unwrap_or_default()
+        model::base_id(&self.explanation.resource)
     }
 
     /// Makes a restart loop the root cause, if the resource keeps failing on its node.

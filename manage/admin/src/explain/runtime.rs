@@ -4,7 +4,8 @@
 use std::time::Duration;
 
 use cib::Element;
-use model::journal::{JournalEvent, base_id, mentions};
+use model::base_id;
+use model::journal::{JournalEvent, mentions};
 use pcs::cluster::protocol::Request;
 use status::durations::{Durations, RecurringOperation};
 use status::live::{LiveInfo, Wait};

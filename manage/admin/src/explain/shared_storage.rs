@@ -1,6 +1,7 @@
 //! Adds the lockspaces and file systems for which a resource waits to its explanation.
 
 use cib::Element;
+use model::base_id;
 use pcs::shared_storage::{Locking, Mismatch, Role, Superblock};
 use status::live::LiveInfo;
 use status::lockspaces::Lockspace;
@@ -56,8 +57,7 @@ impl ExplainReport {
         let has_failed = |id: &str| {
             self.resources.iter().any(|one| {
                 let is_affected = one.base_id() == id && !one.failures.is_empty();
-                is_affected
-                    || one.depends_on.iter().any(|other| other.split(':').next() == Some(id))
+                is_affected || one.depends_on.iter().any(|other| base_id(other) == id)
             })
         };
         let kinds = [ProblemKind::LockspaceRefused, ProblemKind::FileSystemWithdrawn];

@@ -2,6 +2,7 @@
 //! fenced, and if not, why.
 
 use cib::Element;
+use model::base_id;
 use pengine::FenceDevice;
 use pengine::status::{NodeKind, Status};
 use status::clock;
@@ -160,8 +161,7 @@ impl<'a> Forecasts<'a> {
     }
 
     fn lacks_agent(&self, member: &str, device: &FenceDevice) -> bool {
-        let is_own =
-            |id: &str, node: &str| node == member && id.split(':').next() == Some(&device.id);
+        let is_own = |id: &str, node: &str| node == member && base_id(id) == device.id;
         let mut failed = self.status.failed_operations.iter();
         self.facts.missing_agents.contains(&(member.to_owned(), device.agent.clone()))
             || self.status.not_installed.iter().any(|(id, node)| is_own(id, node))
@@ -177,7 +177,7 @@ impl<'a> Forecasts<'a> {
         others: &[String],
     ) -> Option<(Severity, String, Remedy)> {
         let id = device.id.as_str();
-        let is_own = |name: &str| name.split(':').next() == Some(id);
+        let is_own = |name: &str| base_id(name) == id;
         let query = Remedy::run("Test the device", ["stonith_admin", "--query", id]);
         let runs = self.status.nodes.iter().flat_map(|node| &node.running).any(|one| is_own(one));
         let failed = self.status.failed_operations.iter().filter(|one| is_own(&one.resource));

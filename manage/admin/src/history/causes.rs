@@ -5,9 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use model::journal::{
-    CONFIGURATION_CHANGED, CONTINUED, JournalEvent, PlannedAction, base_id, list_within,
-};
+use model::base_id;
+use model::journal::{CONFIGURATION_CHANGED, CONTINUED, JournalEvent, PlannedAction, list_within};
 
 use super::entry::{Cause, Entry};
 use super::scope::Scope;

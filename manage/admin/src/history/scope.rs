@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Element;
 use cib::resources::is_resource;
-use model::journal::{JournalEvent, LockspaceChange, base_id, mentions};
+use model::base_id;
+use model::journal::{JournalEvent, LockspaceChange, mentions};
 use pcs::shared_storage::Role;
 
 use super::entry::Entry;

@@ -1,5 +1,6 @@
 //! Formats the output of `--plan` as text.
 
+use model::Interval;
 use pcs::plan::{ChangeKind, Consequence, ElementChange, Stage};
 use pcs::plan_time::Timing;
 
@@ -89,7 +90,7 @@ fn consequence(one: &Consequence) -> String {
         details => format!("{} {} ({details})", one.verb, one.subject),
     };
     if let Some(ms) = one.down_ms {
-        line.push_str(&format!(", away for about {}", seconds(ms)));
+        line.push_str(&format!(", away for about {}", Interval(ms).readable()));
     }
     if one.blocked {
         line.push_str(", but that can't be done now");
@@ -104,19 +105,10 @@ fn consequence(one: &Consequence) -> String {
 pub fn time(timing: &Timing) -> String {
     let known = match timing.ms {
         0 if !timing.unknown.is_empty() => "How long it takes is not known yet".to_owned(),
-        ms => format!("It takes about {}", seconds(ms)),
+        ms => format!("It takes about {}", Interval(ms).readable()),
     };
     match timing.unknown.as_slice() {
         [] => known,
         names => format!("{known}; no time is recorded for: {}", names.join(", ")),
-    }
-}
-
-/// Formats a duration, such as `340 ms`, `2.4 s` or `1 min 20 s`.
-pub fn seconds(ms: u64) -> String {
-    match ms {
-        0..1_000 => format!("{ms} ms"),
-        1_000..60_000 => format!("{}.{} s", ms / 1_000, ms % 1_000 / 100),
-        _ => format!("{} min {} s", ms / 60_000, ms % 60_000 / 1_000),
     }
 }

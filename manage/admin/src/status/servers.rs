@@ -2,6 +2,7 @@
 
 use director::core::Settings;
 use director::service::{ATTRIBUTE, Server, State};
+use model::base_id;
 use pcs::director::Director;
 use pengine::status::NodeStatus;
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
@@ -19,9 +20,8 @@ pub(super) fn problems(state: &ClusterState) -> Vec<Problem> {
     for node in state.snapshot.status.nodes.iter().filter(has_servers) {
         // Consider only load balancers that run on this node, because one that was killed can leave
         // its node attributes behind.
-        let is_here = |director: &&Director| {
-            node.running.iter().any(|id| id.split(':').next() == Some(&director.id))
-        };
+        let is_here =
+            |director: &&Director| node.running.iter().any(|id| base_id(id) == director.id);
         for director in pcs::director::directors(&state.cib).iter().filter(is_here) {
             problems.extend(of_director(director, node));
         }

@@ -298,8 +298,8 @@ fn check(block: &Block, port: &str, plan: &mut Plan) -> Check {
         let Some(expected) = expect else { return Check::new(format!("command:{program}")) };
         // Compare the program's whole output with the `expect` text, because Piranha required an
         // exact match.
-        let quoted = expected.replace('\'', "'\"'\"'");
-        return Check::new(format!("command:test \"$({program})\" = '{quoted}'"));
+        let quoted = model::shell::single_quoted(expected);
+        return Check::new(format!("command:test \"$({program})\" = {quoted}"));
     }
     let send = block.get("send").unwrap_or_default();
     let is_udp = block.get("protocol") == Some("udp");

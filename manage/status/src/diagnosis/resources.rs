@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use model::{Interval, Score};
+use model::{Interval, Score, base_id};
 use pengine::status::{FailCountStatus, FailedOperation, ResourceKind, ResourceStatus, Status};
 
 use crate::exit_codes::exit_status;
@@ -62,10 +62,6 @@ pub(super) fn problems(status: &Status, now: Time) -> Vec<Problem> {
         });
     }
     failed.iter().filter_map(|(id, failures)| failures.problem(id, status, now)).collect()
-}
-
-fn base_id(id: &str) -> &str {
-    id.split(':').next().unwrap_or(id)
 }
 
 fn is_at_threshold(count: &FailCountStatus) -> bool {

@@ -1,12 +1,12 @@
 //! Explains a resource that a ticket keeps from running, or has frozen.
 
+use model::base_id;
 use pengine::explain::{BuiltIn, Cause, Explanation};
 
 use super::dependents::DependencyGraph;
 use super::{Ticket, TicketState};
 use crate::indexed_cib::IndexedCib;
 use crate::problem::Remedy;
-use crate::remedies::base_id;
 use crate::root_cause::{RootCause, Verdict};
 
 /// Returns the verdict for a resource that has no node because of a ticket, or `None` if no ticket

@@ -8,6 +8,7 @@ use cib::Element;
 use cib::move_over::{self, Mark, Phase, SavedNode};
 use client::live::Live;
 use corosync_conf::{Conf, NodeEntry};
+use model::base_id;
 use model::ticket::TicketEdit;
 
 use super::error::MoveError;
@@ -157,9 +158,9 @@ pub(super) fn nodes(document: &Element) -> Vec<SavedNode> {
         let running =
             state.nodes.iter().filter(|known| known.id == node.id).flat_map(|known| &known.running);
         // Skip fence devices, because probes do not find them running after the daemons restart.
-        let running = running.filter(|id| !devices.contains(&id.split(':').next()));
+        let running = running.filter(|id| !devices.contains(&Some(base_id(id))));
         // Strip the instance numbers of clones, because they are reassigned.
-        node.running = running.filter_map(|id| id.split(':').next()).map(str::to_owned).collect();
+        node.running = running.map(|id| base_id(id).to_owned()).collect();
     }
     nodes
 }

@@ -144,7 +144,9 @@ fn consequences(all: &[Consequence], restarted: &BTreeSet<&str>) -> Markup {
 fn outage(action: &Consequence, is_restarted: bool) -> Markup {
     match (action.blocked, action.down_ms, action.verb.as_str()) {
         (true, ..) => State::Failed.label("cannot be done now"),
-        (_, Some(ms), _) => State::Warning.label(&format!("about {}", text::seconds(ms))),
+        (_, Some(ms), _) => {
+            State::Warning.label(&format!("about {}", model::Interval(ms).readable()))
+        }
         (_, None, "Stop") if is_restarted => State::Warning.label("until it has started again"),
         // Only the id of a clone instance has a colon.
         (_, None, "Stop") if action.subject.contains(':') => State::Warning.label("this instance"),

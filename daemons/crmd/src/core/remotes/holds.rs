@@ -10,8 +10,7 @@
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::journal::base_id;
-use model::{AgentAction, NodeId, NodeName, ResourceId, Safeguard};
+use model::{AgentAction, NodeId, NodeName, ResourceId, Safeguard, base_id};
 
 use super::facts::Facts;
 use super::premature_stops::{activates, premature_stops};

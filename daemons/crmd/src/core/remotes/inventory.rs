@@ -8,8 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Element;
-use model::journal::base_id;
-use model::{AgentAction, NodeId};
+use model::{AgentAction, NodeId, base_id};
 
 use super::facts::Facts;
 use super::interface::Request;

@@ -2,8 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use model::journal::base_id;
-use model::{AgentAction, NodeId, ResourceId};
+use model::{AgentAction, NodeId, ResourceId, base_id};
 
 use super::facts::Facts;
 use super::state::Remote;

@@ -24,8 +24,7 @@ mod transition;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::journal::base_id;
-use model::{AgentAction, NodeId, ResourceId};
+use model::{AgentAction, NodeId, ResourceId, base_id};
 
 pub(super) use busy::{Busy, Occupant, PlanFacts, RemoteNode};
 pub(super) use transition::{Terms, Transition};
