@@ -30,23 +30,23 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
         "reload-agent" => to_ocf_result(service::change(id, &parameters())),
         "validate-all" => {
             to_ocf_result(service::validate(&parameters()).map(drop))?;
-            match service::validate_here(&parameters()) {
-                // Return `NotInstalled`, which bans only the local node, because the parameters may
-                // work on another node.
-                Err(DirectorError::Parameters(why)) => fail(OcfCode::NotInstalled, why),
-                other => to_ocf_result(other.map(drop)),
-            }
+            // `NotInstalled` bans only the local node. The parameters may work on another one.
+            let here = service::validate_here(&parameters());
+            here.map(|_| OcfCode::Ok)
+                .or_else(|error| fail(OcfCode::NotInstalled, error.to_string()))
         }
         _ => Ok(OcfCode::UnimplementFeature),
     }
 }
 
 fn to_ocf_result(result: Result<(), DirectorError>) -> Result<OcfCode, Failure> {
-    match result {
-        Ok(()) => Ok(OcfCode::Ok),
-        Err(DirectorError::Parameters(why)) => fail(OcfCode::NotConfigured, why),
-        Err(DirectorError::Failure(why)) => fail(OcfCode::UnknownError, why),
-    }
+    let Err(error) = result else { return Ok(OcfCode::Ok) };
+    let code = match error {
+        DirectorError::Parameters(_) => OcfCode::NotConfigured,
+        DirectorError::NftMissing => OcfCode::NotInstalled,
+        DirectorError::Failure(_) => OcfCode::UnknownError,
+    };
+    fail(code, error.to_string())
 }
 
 #[cfg(test)]

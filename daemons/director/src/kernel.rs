@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::{fs, io};
 
-use crate::core::{Balancer, Forward, Rates, ServerAddress, Settings, Table};
+use crate::core::{Balancer, Forward, Rates, ServerAddress, Settings, SettingsError, Table};
 use crate::ipvs::{self, Ipvs};
 use crate::nftables::{self, Nftables};
 
@@ -48,15 +48,15 @@ impl ActiveBalancer {
 }
 
 /// Returns the backend, IPVS or nftables, to use for these settings on this host.
-pub(crate) fn balancer(settings: &Settings) -> Result<Balancer, String> {
-    settings.balancer(ipvs::is_available()).map_err(|error| error.to_string())
+pub(crate) fn balancer(settings: &Settings) -> Result<Balancer, SettingsError> {
+    settings.balancer(ipvs::is_available())
 }
 
 impl Kernel {
     /// Selects IPVS or nftables and enables IP forwarding if needed. Does not install any rules
     /// yet.
     pub(crate) fn new(id: &str, settings: &Settings) -> Result<Self, String> {
-        let balancer = balancer(settings)?;
+        let balancer = balancer(settings).map_err(|error| error.to_string())?;
         enable_forwarding(settings, balancer)?;
         Ok(Self { id: id.to_owned(), balancer, active: ActiveBalancer::new(balancer, id) })
     }
@@ -64,7 +64,7 @@ impl Kernel {
     /// Selects IPVS or nftables for new settings. The settings take effect with the next
     /// [`Kernel::apply`].
     pub(crate) fn change(&mut self, settings: &Settings) -> Result<(), String> {
-        self.balancer = balancer(settings)?;
+        self.balancer = balancer(settings).map_err(|error| error.to_string())?;
         enable_forwarding(settings, self.balancer)
     }
 

@@ -13,8 +13,4 @@ pub mod service;
 
 pub use checks::{HttpRequest, check_once, replies};
 pub use ipvs::{SyncError, Synchronisation};
-
-/// Returns `true` if the program `nft` is installed on this host.
-pub fn has_nftables() -> bool {
-    nftables::check_installed().is_ok()
-}
+pub use nftables::is_installed as has_nftables;

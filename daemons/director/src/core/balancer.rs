@@ -30,15 +30,17 @@ impl Settings {
             (!has_ipvs).then_some(IpvsObstacle::NotInKernel)
         };
         match (self.backend, self.ipvs_only_feature(), obstacle) {
-            (Backend::Nftables, Some(feature), _) => {
-                Err(SettingsError::NeedsIpvs { feature, obstacle: IpvsObstacle::NftablesRequested })
+            (Backend::Nftables, Some((parameter, feature)), _) => {
+                let obstacle = IpvsObstacle::NftablesRequested;
+                Err(SettingsError::NeedsIpvs { parameter, feature, obstacle })
             }
             (Backend::Nftables, None, _) | (Backend::Auto, None, Some(_)) => Ok(Balancer::Nftables),
             (Backend::Auto, None, None) => self.with_ipvs().or(Ok(Balancer::Nftables)),
             (Backend::Auto | Backend::Ipvs, _, None) => self.with_ipvs(),
             (Backend::Auto | Backend::Ipvs, feature, Some(obstacle)) => {
-                let feature = feature.unwrap_or_else(|| "backend=ipvs".to_owned());
-                Err(SettingsError::NeedsIpvs { feature, obstacle })
+                let (parameter, feature) =
+                    feature.unwrap_or_else(|| ("backend", "backend=ipvs".to_owned()));
+                Err(SettingsError::NeedsIpvs { parameter, feature, obstacle })
             }
         }
     }
@@ -48,8 +50,8 @@ impl Settings {
         matches!(self.forward, Forward::Direct | Forward::Tunnel)
     }
 
-    /// Returns a description of the first setting that nftables cannot implement.
-    fn ipvs_only_feature(&self) -> Option<String> {
+    /// Returns the parameter and a description of the first setting that nftables cannot implement.
+    fn ipvs_only_feature(&self) -> Option<(&'static str, String)> {
         let is_known = matches!(
             self.scheduler,
             Scheduler::RoundRobin
@@ -60,14 +62,14 @@ impl Settings {
         );
         let mark = self.virtuals.iter().find(|a| matches!(a, VirtualAddress::Mark(_)));
         match mark {
-            _ if self.forward == Forward::Tunnel => Some("forward=tun".to_owned()),
-            _ if !is_known => Some(format!("scheduler={}", self.scheduler)),
-            _ if self.one_packet => Some("ops=yes".to_owned()),
+            _ if self.forward == Forward::Tunnel => Some(("forward", "forward=tun".to_owned())),
+            _ if !is_known => Some(("scheduler", format!("scheduler={}", self.scheduler))),
+            _ if self.one_packet => Some(("ops", "ops=yes".to_owned())),
             _ if self.servers.iter().any(|s| s.max.is_some()) => {
-                Some("max= of a server".to_owned())
+                Some(("server", "max= of a server".to_owned()))
             }
             Some(mark) if self.forward == Forward::Direct => {
-                Some(format!("forward=dr with {mark}"))
+                Some(("forward", format!("forward=dr with {mark}")))
             }
             _ => None,
         }
@@ -92,15 +94,16 @@ impl Settings {
     fn check_ports(&self, is_unchanged: impl Fn(IpAddr) -> bool) -> Result<(), SettingsError> {
         for address in self.virtuals.iter().filter(|address| !address.has_all_ports()) {
             let VirtualAddress::Socket(address) = address else { continue };
-            let servers = self.servers.iter().map(|server| (server.ip, server.port));
-            let sorry = self.sorry.map(|sorry| (sorry.ip(), Some(sorry.port())));
-            let wrong = servers.chain(sorry).find(|(ip, port)| {
+            let servers = self.servers.iter().map(|server| ("server", server.ip, server.port));
+            let sorry = self.sorry.map(|sorry| ("sorry", sorry.ip(), Some(sorry.port())));
+            let wrong = servers.chain(sorry).find(|(_, ip, port)| {
                 ip.is_ipv4() == address.is_ipv4()
                     && port.is_some_and(|port| port != address.port())
                     && is_unchanged(*ip)
             });
-            if let Some((ip, _)) = wrong {
+            if let Some((parameter, ip, _)) = wrong {
                 return Err(SettingsError::PortMismatch {
+                    parameter,
                     forward: self.forward.to_string(),
                     server: ip,
                     port: address.port(),
@@ -168,7 +171,7 @@ mod tests {
                 false,
                 "forward=tun needs the kernel's balancer IPVS, which this kernel",
             ),
-            (&[tunnel, ("backend", "nftables")], true, "leave out backend=nftables"),
+            (&[tunnel, ("backend", "nftables")], true, "remove backend=nftables"),
             (
                 &[direct, ("virtual", "fwmark:7"), ("check", "none")],
                 false,
@@ -177,11 +180,11 @@ mod tests {
             (
                 &[("scheduler", "sed")],
                 true,
-                "scheduler=sed needs the kernel's balancer IPVS, which has no",
+                "scheduler=sed needs the kernel's balancer IPVS, which does not support",
             ),
             (&[("backend", "ipvs")], true, "add forward=nat, dr or tun"),
-            (&[("server", "10.0.0.1,port=81"), direct], true, "packets to 10.0.0.1 as they are"),
-            (&[("sorry", "10.0.0.9:81"), direct], false, "it must have port 80"),
+            (&[("server", "10.0.0.1,port=81"), direct], true, "port of packets to 10.0.0.1"),
+            (&[("sorry", "10.0.0.9:81"), direct], false, "must have port 80"),
             (
                 &[("sorry", "127.0.0.1:81"), ("forward", "nat"), ("scheduler", "sed")],
                 true,

@@ -6,38 +6,58 @@ use std::net::IpAddr;
 /// host's kernel does not support.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SettingsError {
+    /// A value is invalid. If the parameter is a list, `entry` is the invalid item as it was given.
     #[error("{parameter}: {reason}")]
-    Invalid { parameter: &'static str, reason: String },
-    #[error("{parameter}={value}: there are {}", choices.join(", "))]
+    Invalid { parameter: &'static str, entry: Option<String>, reason: String },
+    #[error("{parameter}={value} is not valid; use one of {}", choices.join(", "))]
     UnknownChoice { parameter: &'static str, value: String, choices: &'static [&'static str] },
     /// A setting requires IPVS, which cannot be used. `feature` is that setting, such as
     /// `forward=tun`.
     #[error("{feature} needs the kernel's balancer IPVS{obstacle}")]
-    NeedsIpvs { feature: String, obstacle: IpvsObstacle },
-    /// A real server's port differs from the virtual port, although the forwarding method does not
-    /// translate ports.
+    NeedsIpvs { parameter: &'static str, feature: String, obstacle: IpvsObstacle },
+    /// The port of a real server or of the sorry server differs from the virtual port, although the
+    /// forwarding method does not translate ports.
     #[error(
-        "forward={forward} leaves packets to {server} as they are: it must have port {port}, like the virtual address"
+        "forward={forward} cannot change the port of packets to {server}; the server must have \
+         port {port}, like the virtual address"
     )]
-    PortMismatch { forward: String, server: IpAddr, port: u16 },
+    PortMismatch { parameter: &'static str, forward: String, server: IpAddr, port: u16 },
 }
 
 /// The reason why a load balancer cannot use IPVS.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum IpvsObstacle {
-    #[error(": leave out backend=nftables")]
+    #[error("; remove backend=nftables")]
     NftablesRequested,
-    #[error(", which has no forward=fullnat: add forward=nat, dr or tun")]
+    #[error(", which does not support forward=fullnat; add forward=nat, dr or tun")]
     FullNat,
     #[error(
-        ", which this kernel does not have. Without it there are forward=nat, fullnat and dr with the \
-         schedulers rr, wrr, lc, wlc and sh"
+        ", which this kernel does not have. Without IPVS, use forward=nat, fullnat or dr, and the \
+         scheduler rr, wrr, lc, wlc or sh"
     )]
     NotInKernel,
 }
 
 impl SettingsError {
+    /// Returns the name of the parameter at fault, which is one of [`NAMES`](super::NAMES).
+    pub fn parameter(&self) -> &'static str {
+        let (Self::Invalid { parameter, .. }
+        | Self::UnknownChoice { parameter, .. }
+        | Self::NeedsIpvs { parameter, .. }
+        | Self::PortMismatch { parameter, .. }) = self;
+        parameter
+    }
+
+    /// Returns the item of the list `virtual` or `server` that is at fault, as it was given.
+    pub fn entry(&self) -> Option<&str> {
+        if let Self::Invalid { entry, .. } = self { entry.as_deref() } else { None }
+    }
+
     pub(super) fn invalid(parameter: &'static str, reason: impl Into<String>) -> Self {
-        Self::Invalid { parameter, reason: reason.into() }
+        Self::Invalid { parameter, entry: None, reason: reason.into() }
+    }
+
+    pub(super) fn invalid_entry(parameter: &'static str, entry: &str, reason: String) -> Self {
+        Self::Invalid { parameter, entry: Some(entry.to_owned()), reason }
     }
 }

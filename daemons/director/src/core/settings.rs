@@ -228,6 +228,10 @@ impl<'a> Parameters<'a> {
         self.0.get(name).map(|value| value.trim()).filter(|value| !value.is_empty())
     }
 
+    fn list(&self, name: &str) -> Vec<String> {
+        split(self.text(name).unwrap_or_default())
+    }
+
     fn with<T>(
         &self,
         name: &'static str,
@@ -249,6 +253,22 @@ impl<'a> Parameters<'a> {
     }
 }
 
+/// Parses each entry of the list `parameter`.
+fn entries<T>(
+    parameter: &'static str,
+    words: &[String],
+    read: impl Fn(&str) -> Result<T, String>,
+) -> Result<Vec<T>, SettingsError> {
+    let read = |word: &String| {
+        read(word).map_err(|reason| SettingsError::invalid_entry(parameter, word, reason))
+    };
+    words.iter().map(read).collect()
+}
+
+fn mixed_families(server: &str) -> String {
+    format!("{server} and the virtual address mix IPv4 and IPv6; use the same family for both")
+}
+
 fn number<T: std::str::FromStr>(text: &str) -> Result<T, String> {
     text.parse().map_err(|_| format!("`{text}` is no number, or too large"))
 }
@@ -260,18 +280,11 @@ impl Settings {
     /// Returns an error that names the invalid or missing parameter.
     pub fn parse(parameters: &BTreeMap<String, String>) -> Result<Self, SettingsError> {
         let from = Parameters(parameters);
-        let virtuals = split(from.text("virtual").unwrap_or_default());
-        let virtuals = virtuals.iter().map(|word| virtual_address(word));
-        let drained = split(from.text("drained").unwrap_or_default());
-        let servers = split(from.text("server").unwrap_or_default());
-        let servers = servers.iter().map(|word| server(word, &drained));
+        let (virtuals, servers) = (from.list("virtual"), from.list("server"));
+        let drained = from.list("drained");
         let settings = Self {
-            virtuals: virtuals
-                .collect::<Result<_, _>>()
-                .map_err(|reason| SettingsError::invalid("virtual", reason))?,
-            servers: servers
-                .collect::<Result<_, _>>()
-                .map_err(|reason| SettingsError::invalid("server", reason))?,
+            virtuals: entries("virtual", &virtuals, virtual_address)?,
+            servers: entries("server", &servers, |word| server(word, &drained))?,
             scheduler: from
                 .text("scheduler")
                 .map(Scheduler::parse)
@@ -315,64 +328,66 @@ impl Settings {
             },
             backend: from.text("backend").map(Backend::parse).transpose()?.unwrap_or(Backend::Auto),
         };
-        settings.check()?;
+        settings.check_lists(&virtuals, &servers)?;
+        settings.check_options()?;
         Ok(settings)
     }
 
-    /// Validates the constraints between parameters.
-    fn check(&self) -> Result<(), SettingsError> {
-        if self.virtuals.is_empty() {
-            return Err(SettingsError::invalid(
-                "virtual",
-                "there must be an address like 10.0.0.100:80",
-            ));
+    /// Validates the two lists. `virtuals` and `servers` are their entries as they were given.
+    fn check_lists(&self, virtuals: &[String], servers: &[String]) -> Result<(), SettingsError> {
+        if virtuals.is_empty() {
+            let reason = "an address is required, such as 10.0.0.100:80";
+            return Err(SettingsError::invalid("virtual", reason));
         }
-        if self.servers.is_empty() {
-            return Err(SettingsError::invalid(
-                "server",
-                "there must be at least one, like 10.0.0.11",
-            ));
+        if servers.is_empty() {
+            let reason = "at least one server is required, such as 10.0.0.11";
+            return Err(SettingsError::invalid("server", reason));
         }
-        if self.servers.len() > SERVERS_MAX {
-            return Err(SettingsError::invalid(
-                "server",
-                format!("there may be at most {SERVERS_MAX}"),
-            ));
+        if servers.len() > SERVERS_MAX {
+            let reason = format!("at most {SERVERS_MAX} servers are allowed");
+            return Err(SettingsError::invalid("server", reason));
         }
         let mut names = BTreeSet::new();
-        for server in &self.servers {
+        for (server, entry) in self.servers.iter().zip(servers) {
             let name = server.name();
+            let invalid = |reason| Err(SettingsError::invalid_entry("server", entry, reason));
             if !names.insert(name.clone()) {
-                return Err(SettingsError::invalid("server", format!("{name} is there twice")));
+                return invalid(format!("{name} is listed twice"));
             }
             for address in &self.virtuals {
-                let probe = self.probe(address, server);
-                if probe.check.needs_port() && probe.port.is_none() {
-                    return Err(SettingsError::invalid(
-                        "server",
-                        format!(
-                            "the check {} of {name} needs a port; write {name},port=80",
-                            probe.check
-                        ),
+                let Probe { check, port, .. } = self.probe(address, server);
+                if check.needs_port() && port.is_none() {
+                    return invalid(format!(
+                        "the check {check} of {name} needs a port; write {name},port=80"
                     ));
                 }
             }
             if !self.virtuals.iter().any(|address| same_family(address, server)) {
-                return Err(SettingsError::invalid(
-                    "server",
-                    format!("{name} and the virtual address are IPv4 and IPv6"),
-                ));
+                return invalid(mixed_families(&name));
             }
         }
-        for address in &self.virtuals {
+        for (address, entry) in self.virtuals.iter().zip(virtuals) {
+            let invalid = |reason| Err(SettingsError::invalid_entry("virtual", entry, reason));
             if !self.servers.iter().any(|server| same_family(address, server)) {
-                return Err(SettingsError::invalid(
-                    "virtual",
-                    format!("{address} has no server of its kind (IPv4 or IPv6)"),
+                return invalid(format!("{address} has no server of its family (IPv4 or IPv6)"));
+            }
+            if address.has_all_ports() && self.persistence_s.is_none() {
+                return invalid(format!(
+                    "{address} stands for all ports, which needs persistence=SECONDS"
                 ));
             }
         }
-        self.check_all_ports()?;
+        Ok(())
+    }
+
+    /// Validates the options that depend on others.
+    fn check_options(&self) -> Result<(), SettingsError> {
+        if self.sorry.is_some_and(|sorry| sorry.port() == 0)
+            && !self.virtuals.iter().all(VirtualAddress::has_all_ports)
+        {
+            let reason = "port 0 is only for virtual addresses with port 0";
+            return Err(SettingsError::invalid("sorry", reason));
+        }
         if self.one_packet && self.protocol != Protocol::Udp {
             return Err(SettingsError::invalid(
                 "ops",
@@ -399,27 +414,6 @@ impl Settings {
         Ok(())
     }
 
-    /// Validates the uses of port 0.
-    fn check_all_ports(&self) -> Result<(), SettingsError> {
-        if self.persistence_s.is_none()
-            && let Some(address) = self.virtuals.iter().find(|address| address.has_all_ports())
-        {
-            return Err(SettingsError::invalid(
-                "virtual",
-                format!("{address} stands for all ports, which needs persistence=SECONDS"),
-            ));
-        }
-        if self.sorry.is_some_and(|sorry| sorry.port() == 0)
-            && !self.virtuals.iter().all(VirtualAddress::has_all_ports)
-        {
-            return Err(SettingsError::invalid(
-                "sorry",
-                "port 0 is only for virtual addresses with port 0",
-            ));
-        }
-        Ok(())
-    }
-
     /// Rejects parameter values that are harmless at run time but have no useful effect.
     ///
     /// # Errors
@@ -440,10 +434,7 @@ impl Settings {
         };
         match self.virtuals.iter().any(is_of_kind) {
             true => Ok(()),
-            false => Err(SettingsError::invalid(
-                "sorry",
-                format!("{sorry} and the virtual address are IPv4 and IPv6"),
-            )),
+            false => Err(SettingsError::invalid("sorry", mixed_families(&sorry.to_string()))),
         }
     }
 

@@ -23,7 +23,8 @@ use rules::{FAMILIES, Family, Rules};
 /// The table family for direct routing, which sees packets before the routing decision.
 const DIRECT: &str = "netdev";
 
-const NOT_INSTALLED: &str = "`nft` is not installed on this node; install the package nftables";
+pub(crate) const NOT_INSTALLED: &str =
+    "`nft` is not installed on this node; install the package nftables";
 
 /// The nftables tables of one load balancer resource.
 #[derive(Debug)]
@@ -104,10 +105,9 @@ async fn list(words: &[&str]) -> Option<String> {
     output.status.success().then(|| String::from_utf8_lossy(&output.stdout).into_owned())
 }
 
-/// Checks that this host has `nft`.
-pub(crate) fn check_installed() -> Result<(), String> {
-    let is_intact = std::env::split_paths(&path()).any(|directory| directory.join("nft").is_file());
-    if is_intact { Ok(()) } else { Err(NOT_INSTALLED.to_owned()) }
+/// Returns `true` if this host has the program `nft`.
+pub fn is_installed() -> bool {
+    std::env::split_paths(&path()).any(|directory| directory.join("nft").is_file())
 }
 
 /// Runs a script with `nft`, which applies it atomically.

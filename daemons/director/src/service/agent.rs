@@ -8,23 +8,21 @@ use std::os::unix::process::CommandExt as _;
 use std::process::{Command, Stdio};
 
 use super::control::{ControlRequest, RequestOutcome, kill, send_request, socket};
-use crate::core::SettingsError;
-use crate::core::{Balancer, Settings};
+use crate::core::{Balancer, Settings, SettingsError};
 use crate::{kernel, nftables};
 
 /// An error from an action of the director's resource agent.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DirectorError {
     /// The parameters are invalid or unsupported.
-    Parameters(String),
+    #[error(transparent)]
+    Parameters(#[from] SettingsError),
+    /// The parameters need nftables, which this host lacks.
+    #[error("{}", nftables::NOT_INSTALLED)]
+    NftMissing,
     /// The action failed on this host.
+    #[error("{0}")]
     Failure(String),
-}
-
-impl From<SettingsError> for DirectorError {
-    fn from(error: SettingsError) -> Self {
-        Self::Parameters(error.to_string())
-    }
 }
 
 /// Parses the parameters of an existing director, without checking this host's capabilities.
@@ -53,8 +51,8 @@ pub fn validate(parameters: &BTreeMap<String, String>) -> Result<Settings, Direc
 /// Returns an error if a parameter is invalid or this host does not support it.
 pub fn validate_here(parameters: &BTreeMap<String, String>) -> Result<Settings, DirectorError> {
     let settings = validate(parameters)?;
-    if kernel::balancer(&settings).map_err(DirectorError::Parameters)? == Balancer::Nftables {
-        nftables::check_installed().map_err(DirectorError::Parameters)?;
+    if kernel::balancer(&settings)? == Balancer::Nftables && !nftables::is_installed() {
+        return Err(DirectorError::NftMissing);
     }
     Ok(settings)
 }
@@ -62,7 +60,7 @@ pub fn validate_here(parameters: &BTreeMap<String, String>) -> Result<Settings, 
 /// Parses the parameters and checks that this host's kernel supports them.
 fn settings_here(parameters: &BTreeMap<String, String>) -> Result<Settings, DirectorError> {
     let settings = settings(parameters)?;
-    kernel::balancer(&settings).map_err(DirectorError::Parameters)?;
+    kernel::balancer(&settings)?;
     Ok(settings)
 }
 

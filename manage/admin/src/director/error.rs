@@ -35,9 +35,7 @@ fn alternatives(known: &[String]) -> String {
 
 impl From<service::DirectorError> for DirectorError {
     fn from(error: service::DirectorError) -> Self {
-        let (service::DirectorError::Parameters(reason) | service::DirectorError::Failure(reason)) =
-            error;
-        Self::Settings { reason }
+        Self::Settings { reason: error.to_string() }
     }
 }
 

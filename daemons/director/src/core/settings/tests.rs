@@ -51,7 +51,7 @@ fn expect_and_virtualhost_are_passed_to_an_http_check() {
 #[test]
 fn mistakes_are_named_with_their_parameter() {
     for (name, value, said) in [
-        ("virtual", "", "there must be an address"),
+        ("virtual", "", "an address is required"),
         ("virtual", "10.0.0.100", "write 10.0.0.100:80"),
         ("virtual", "fwmark:0", "above 0"),
         ("virtual", "[fd00::1]:80", "IPv4 and IPv6"),
@@ -61,8 +61,8 @@ fn mistakes_are_named_with_their_parameter() {
         ("server", "10.0.0.1,weight=99999999", "weight 0 to"),
         ("server", "10.0.0.1,port=0", "port is 1"),
         ("server", "10.0.0.1,checkport=0", "port is 1"),
-        ("scheduler", "random", "there are rr, wrr"),
-        ("forward", "gate", "there are nat"),
+        ("scheduler", "random", "one of rr, wrr"),
+        ("forward", "gate", "one of nat"),
         ("persistence", "long", "is no time"),
         ("granularity", "255.255.255.0", "needs persistence"),
         ("ops", "yes", "protocol=udp"),
@@ -80,6 +80,24 @@ fn mistakes_are_named_with_their_parameter() {
         let why = parse(&[(name, value)]).unwrap_err();
         assert!(why.starts_with(name) || name == "virtual", "{name}={value}: {why}");
         assert!(why.contains(said), "{name}={value}: {why}");
+    }
+}
+
+#[test]
+fn an_error_names_its_parameter_and_the_entry_of_a_list() {
+    for (name, value, entry) in [
+        ("server", "10.0.0.1 web,weight=2", Some("web,weight=2")),
+        ("server", "10.0.0.1 10.0.0.1,weight=2", Some("10.0.0.1,weight=2")),
+        ("virtual", "10.0.0.100:80 10.0.0.101:0", Some("10.0.0.101:0")),
+        ("scheduler", "random", None),
+        ("scheduler", "sed", None),
+        ("backend", "ipvs", None),
+        ("check", "http:/ status=2", None),
+    ] {
+        let pairs = [("virtual", "10.0.0.100:80"), ("server", "10.0.0.11"), (name, value)];
+        let pairs = pairs.into_iter().map(|(name, value)| (name.into(), value.into())).collect();
+        let error = Settings::parse(&pairs).and_then(|parsed| parsed.balancer(true)).unwrap_err();
+        assert_eq!((error.parameter(), error.entry()), (name, entry), "{value}");
     }
 }
 

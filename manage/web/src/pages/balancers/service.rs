@@ -112,7 +112,7 @@ fn validate(address: &str, servers: &[String], options: &Options) -> Result<()> 
     parameters.insert("server".to_owned(), servers.join(" "));
     let Err(error) = Settings::parse(&parameters) else { return Ok(()) };
     let (parameter, mut message) = match &error {
-        SettingsError::Invalid { parameter, reason } => (*parameter, reason.clone()),
+        SettingsError::Invalid { parameter, reason, .. } => (*parameter, reason.clone()),
         SettingsError::UnknownChoice { parameter, .. } => (*parameter, error.to_string()),
         _ => ("forward", error.to_string()),
     };
