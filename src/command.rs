@@ -136,7 +136,7 @@ impl Command {
             Self::Events(options) => exit_code(tools::events::run(&options).code()),
             Self::MoveOver(step) => step.run(),
             Self::MoveBack(step) => step.run(),
-            Self::Agent { words } => agents::main(&words),
+            Self::Agent { words } => agents::main(&words, Some(&dlm::control::Builtin)),
             Self::InstallLinks { directory } => finish(links::install(&directory)),
             Self::InstallManual { directory } => finish(manual::install(&directory)),
             Self::Completion { shell } => {

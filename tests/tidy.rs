@@ -29,6 +29,10 @@ const LAYERS: &[&[&str]] = &[
 const MAY_USE_WIRE: &[&str] =
     &["admin", "client", "lrmd", "node", "parsers", "pcs-cli", "pcsd", "tools"];
 
+/// The crates that may depend on `dlm`: the program that runs it, the node daemon at the other end
+/// of its socket, `dlm_tool` and the simulator. No library that other crates share is among them.
+const MAY_USE_DLM: &[&str] = &["node", "sim", "systole", "tools"];
+
 /// The names that the I/O-free code in `CORES` must not use, each with the reason.
 const BANNED_IN_CORES: &[(&str, &str)] = &[
     ("tokio", "a core does no I/O"),
@@ -136,6 +140,8 @@ fn crates_use_lower_layers_only() {
                 if !MAY_USE_WIRE.contains(name) {
                     wrong.push(format!("{name} uses wire, and is not in MAY_USE_WIRE"));
                 }
+            } else if used == "dlm" && !MAY_USE_DLM.contains(name) {
+                wrong.push(format!("{name} uses dlm, and is not in MAY_USE_DLM; use exec::dlm"));
             } else if layer_of_used >= layer {
                 wrong.push(format!("{name} uses {used}, which is not in a lower layer"));
             }

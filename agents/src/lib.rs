@@ -38,10 +38,12 @@ mod vrrp;
 use std::ffi::OsString;
 use std::process::ExitCode;
 
+use exec::dlm::Control;
 use model::OcfCode;
 
+use Act::{Plain, WithDlm};
 pub use announce::{announce_held, arp_claimant};
-use call::{Call, Failure};
+use call::{Call, Failure, fail};
 pub use ipaddr2::AddressCache;
 
 /// A built-in OCF agent.
@@ -50,136 +52,51 @@ struct Agent {
     provider: &'static str,
     kind: &'static str,
     metadata: &'static str,
-    act: fn(&Call) -> Result<OcfCode, Failure>,
+    act: Act,
+}
+
+/// The function that runs an action of an agent.
+#[derive(Clone, Copy, Debug)]
+enum Act {
+    Plain(fn(&Call) -> Result<OcfCode, Failure>),
+    /// The agent needs the program's `dlm_controld`.
+    WithDlm(fn(&Call, &dyn Control) -> Result<OcfCode, Failure>),
+}
+
+/// Builds an [`Agent`] whose metadata is in `metadata/FILE.xml`.
+macro_rules! agent {
+    ($provider:literal, $kind:literal, $file:literal, $act:expr) => {
+        Agent {
+            provider: $provider,
+            kind: $kind,
+            metadata: include_str!(concat!("metadata/", $file, ".xml")),
+            act: $act,
+        }
+    };
 }
 
 const AGENTS: [Agent; 21] = [
-    Agent {
-        provider: "heartbeat",
-        kind: "Dummy",
-        metadata: include_str!("metadata/heartbeat-dummy.xml"),
-        act: dummy::heartbeat,
-    },
-    Agent {
-        provider: "heartbeat",
-        kind: "IPaddr2",
-        metadata: include_str!("metadata/heartbeat-ipaddr2.xml"),
-        act: ipaddr2::act,
-    },
-    Agent {
-        provider: "pacemaker",
-        kind: "ClusterMon",
-        metadata: include_str!("metadata/pacemaker-clustermon.xml"),
-        act: cluster_mon::act,
-    },
-    Agent {
-        provider: "pacemaker",
-        kind: "Dummy",
-        metadata: include_str!("metadata/pacemaker-dummy.xml"),
-        act: dummy::pacemaker,
-    },
-    Agent {
-        provider: "pacemaker",
-        kind: "HealthCPU",
-        metadata: include_str!("metadata/pacemaker-healthcpu.xml"),
-        act: health::health_cpu,
-    },
-    Agent {
-        provider: "pacemaker",
-        kind: "HealthIOWait",
-        metadata: include_str!("metadata/pacemaker-healthiowait.xml"),
-        act: health::waiting,
-    },
-    Agent {
-        provider: "pacemaker",
-        kind: "HealthSMART",
-        metadata: include_str!("metadata/pacemaker-healthsmart.xml"),
-        act: smart::act,
-    },
-    Agent {
-        provider: "pacemaker",
-        kind: "Stateful",
-        metadata: include_str!("metadata/pacemaker-stateful.xml"),
-        act: stateful::act,
-    },
-    Agent {
-        provider: "pacemaker",
-        kind: "SysInfo",
-        metadata: include_str!("metadata/pacemaker-sysinfo.xml"),
-        act: sysinfo::act,
-    },
-    Agent {
-        provider: "pacemaker",
-        kind: "attribute",
-        metadata: include_str!("metadata/pacemaker-attribute.xml"),
-        act: attribute::act,
-    },
-    Agent {
-        provider: "pacemaker",
-        kind: "controld",
-        metadata: include_str!("metadata/pacemaker-controld.xml"),
-        act: controld::act,
-    },
-    Agent {
-        provider: "pacemaker",
-        kind: "ifspeed",
-        metadata: include_str!("metadata/pacemaker-ifspeed.xml"),
-        act: ifspeed::act,
-    },
-    Agent {
-        provider: "pacemaker",
-        kind: "ping",
-        metadata: include_str!("metadata/pacemaker-ping.xml"),
-        act: ping::act,
-    },
-    Agent {
-        provider: "pacemaker",
-        kind: "remote",
-        metadata: include_str!("metadata/pacemaker-remote.xml"),
-        act: remote::act,
-    },
-    Agent {
-        provider: "systole",
-        kind: "check",
-        metadata: include_str!("metadata/systole-check.xml"),
-        act: check::act,
-    },
-    Agent {
-        provider: "systole",
-        kind: "connections",
-        metadata: include_str!("metadata/systole-connections.xml"),
-        act: connections::act,
-    },
-    Agent {
-        provider: "systole",
-        kind: "director",
-        metadata: include_str!("metadata/systole-director.xml"),
-        act: director::act,
-    },
-    Agent {
-        provider: "systole",
-        kind: "realserver",
-        metadata: include_str!("metadata/systole-realserver.xml"),
-        act: realserver::act,
-    },
-    Agent {
-        provider: "systole",
-        kind: "script",
-        metadata: include_str!("metadata/systole-script.xml"),
-        act: script::act,
-    },
-    Agent {
-        provider: "systole",
-        kind: "route",
-        metadata: include_str!("metadata/systole-route.xml"),
-        act: route::act,
-    },
-    Agent {
-        provider: "systole",
-        kind: "vrrp",
-        metadata: include_str!("metadata/systole-vrrp.xml"),
-        act: vrrp::act,
-    },
+    agent!("heartbeat", "Dummy", "heartbeat-dummy", Plain(dummy::heartbeat)),
+    agent!("heartbeat", "IPaddr2", "heartbeat-ipaddr2", Plain(ipaddr2::act)),
+    agent!("pacemaker", "ClusterMon", "pacemaker-clustermon", Plain(cluster_mon::act)),
+    agent!("pacemaker", "Dummy", "pacemaker-dummy", Plain(dummy::pacemaker)),
+    agent!("pacemaker", "HealthCPU", "pacemaker-healthcpu", Plain(health::health_cpu)),
+    agent!("pacemaker", "HealthIOWait", "pacemaker-healthiowait", Plain(health::waiting)),
+    agent!("pacemaker", "HealthSMART", "pacemaker-healthsmart", Plain(smart::act)),
+    agent!("pacemaker", "Stateful", "pacemaker-stateful", Plain(stateful::act)),
+    agent!("pacemaker", "SysInfo", "pacemaker-sysinfo", Plain(sysinfo::act)),
+    agent!("pacemaker", "attribute", "pacemaker-attribute", Plain(attribute::act)),
+    agent!("pacemaker", "controld", "pacemaker-controld", WithDlm(controld::act)),
+    agent!("pacemaker", "ifspeed", "pacemaker-ifspeed", Plain(ifspeed::act)),
+    agent!("pacemaker", "ping", "pacemaker-ping", Plain(ping::act)),
+    agent!("pacemaker", "remote", "pacemaker-remote", Plain(remote::act)),
+    agent!("systole", "check", "systole-check", Plain(check::act)),
+    agent!("systole", "connections", "systole-connections", Plain(connections::act)),
+    agent!("systole", "director", "systole-director", Plain(director::act)),
+    agent!("systole", "realserver", "systole-realserver", Plain(realserver::act)),
+    agent!("systole", "script", "systole-script", Plain(script::act)),
+    agent!("systole", "route", "systole-route", Plain(route::act)),
+    agent!("systole", "vrrp", "systole-vrrp", Plain(vrrp::act)),
 ];
 
 /// Returns the metadata XML of a built-in agent, or `None` if there is no such agent.
@@ -204,9 +121,10 @@ fn find(provider: &str, kind: &str) -> Option<&'static Agent> {
     AGENTS.iter().find(|agent| agent.provider == provider && agent.kind == kind)
 }
 
-/// Runs one action of one agent: `ocf:PROVIDER:NAME ACTION`.
+/// Runs one action of one agent: `ocf:PROVIDER:NAME ACTION`. `dlm` is the `dlm_controld` that this
+/// program contains, if any.
 #[allow(clippy::print_stdout, clippy::print_stderr, reason = "an agent speaks by its outputs")]
-pub fn main(arguments: &[OsString]) -> ExitCode {
+pub fn main(arguments: &[OsString], dlm: Option<&dyn Control>) -> ExitCode {
     let words: Vec<String> =
         arguments.iter().map(|word| word.to_string_lossy().into_owned()).collect();
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
@@ -239,7 +157,12 @@ pub fn main(arguments: &[OsString]) -> ExitCode {
         return exit(OcfCode::Ok);
     }
     let call = Call::from_environment(agent.kind, action);
-    match (agent.act)(&call) {
+    let result = match (agent.act, dlm) {
+        (Plain(act), _) => act(&call),
+        (WithDlm(act), Some(dlm)) => act(&call, dlm),
+        (WithDlm(_), None) => fail(OcfCode::NotInstalled, "this program has no dlm_controld"),
+    };
+    match result {
         Ok(code) => exit(code),
         Err(failure) => {
             eprintln!("ocf-exit-reason:{}", failure.reason);
@@ -271,7 +194,7 @@ fn exit(code: OcfCode) -> ExitCode {
 
 #[cfg(test)]
 mod tests {
-    use super::{AGENTS, OcfCode};
+    use super::{AGENTS, OcfCode, Plain};
     use crate::call::tests::call;
 
     #[test]
@@ -279,10 +202,11 @@ mod tests {
         for agent in AGENTS {
             let name = format!("name=\"{}\"", agent.kind);
             assert!(agent.metadata.contains(&name), "{}", agent.kind);
-            let unknown = (agent.act)(&call(agent.kind, "dance", &[]));
+            let Plain(act) = agent.act else { continue };
+            let unknown = act(&call(agent.kind, "dance", &[]));
             assert_eq!(unknown, Ok(OcfCode::UnimplementFeature), "{}", agent.kind);
             let nothing = [("state", "/no/such"), ("pidfile", "/no/such"), ("ip", "192.0.2.1")];
-            let stopped = (agent.act)(&call(agent.kind, "monitor", &nothing));
+            let stopped = act(&call(agent.kind, "monitor", &nothing));
             assert_eq!(stopped, Ok(OcfCode::NotRunning), "{}", agent.kind);
         }
     }

@@ -1,12 +1,9 @@
 //! The access of the `controld` agent to the daemon, the kernel and the cluster's properties.
 
-use std::collections::BTreeSet;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use dlm::control::{self, ControlError};
-use dlm::core::link::Cluster;
-use dlm::core::report::Pause;
+use exec::dlm::{Control, ControlError, Daemon, kernel_lockspaces};
 use model::{OcfCode, Paths};
 
 use crate::call::{Failure, fail, note, sleep, with_context};
@@ -15,21 +12,6 @@ use crate::state::State;
 
 /// The file that exists from a successful start to a successful stop, or to the next boot.
 const STARTED_FILE: &str = "/run/systole/controld.started";
-
-/// The state of a daemon that responds.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Daemon {
-    pub(super) has_keeper: bool,
-    /// `true` if programs can join lockspaces.
-    pub(super) is_ready: bool,
-    /// The reason why the daemon cannot become ready.
-    pub(super) problem: Option<String>,
-    /// The lockspaces that can never run on this node again.
-    pub(super) expelled: Vec<String>,
-    /// The lockspaces of which the log or the daemon counts this boot as a member. `None` without a
-    /// connection to the node daemon.
-    pub(super) memberships: Option<Vec<String>>,
-}
 
 /// The node on which the agent acts.
 pub(super) trait Host {
@@ -56,15 +38,16 @@ pub(super) trait Host {
 }
 
 /// The real node.
-pub(super) struct LocalHost {
+pub(super) struct LocalHost<'a> {
+    control: &'a dyn Control,
     paths: Paths,
     began: Instant,
 }
 
-impl LocalHost {
-    pub(super) fn new() -> Self {
+impl<'a> LocalHost<'a> {
+    pub(super) fn new(control: &'a dyn Control) -> Self {
         let paths = Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE));
-        Self { paths, began: Instant::now() }
+        Self { control, paths, began: Instant::now() }
     }
 
     fn started_file(&self) -> State {
@@ -72,7 +55,7 @@ impl LocalHost {
     }
 }
 
-impl Host for LocalHost {
+impl Host for LocalHost<'_> {
     fn elapsed(&self) -> Duration {
         self.began.elapsed()
     }
@@ -94,11 +77,11 @@ impl Host for LocalHost {
     }
 
     fn has_module(&self) -> bool {
-        control::kernel_has_module(&self.paths)
+        self.control.kernel_has_module(&self.paths)
     }
 
     fn lockspaces(&self) -> Result<Vec<String>, Failure> {
-        with_context(control::kernel_lockspaces(&self.paths), || {
+        with_context(kernel_lockspaces(&self.paths), || {
             "cannot list the kernel's lockspaces".to_owned()
         })
     }
@@ -121,45 +104,30 @@ impl Host for LocalHost {
     }
 
     fn check_settings(&self, arguments: &[String]) -> Result<(), Failure> {
-        control::check_settings(&self.paths, arguments)
+        self.control
+            .check_settings(&self.paths, arguments)
             .or_else(|error| fail(OcfCode::InvalidParam, error.to_string()))
     }
 
     fn is_running(&self) -> bool {
-        control::is_running(&self.paths)
+        self.control.is_running(&self.paths)
     }
 
     fn status(&self, timeout: Duration) -> Result<Option<Daemon>, ControlError> {
-        Ok(control::status(&self.paths, timeout)?.map(|status| {
-            let memberships = status.cluster.map(|Cluster { table, me, boot, .. }| {
-                let logged = table.lockspaces().keys();
-                let joined = logged.filter(|name| table.instance(name, me, boot).is_some());
-                let all: BTreeSet<_> = joined.chain(status.report.lockspaces.keys()).collect();
-                all.into_iter().cloned().collect()
-            });
-            let lockspaces = status.report.lockspaces.into_iter();
-            let expelled = lockspaces.filter(|(_, one)| one.pause == Some(Pause::Expelled));
-            Daemon {
-                has_keeper: status.keeper.is_some(),
-                is_ready: status.is_ready,
-                problem: status.problem,
-                expelled: expelled.map(|(name, _)| name).collect(),
-                memberships,
-            }
-        }))
+        self.control.status(&self.paths, timeout)
     }
 
     fn start(&self, arguments: &[String]) -> Result<(), ControlError> {
         let program = exec::own_program()
             .map_err(|error| ControlError::Failed(format!("cannot find this program: {error}")))?;
-        control::start(&program, arguments)
+        self.control.start(&program, arguments)
     }
 
     fn stop(&self, timeout: Duration) -> Result<(), ControlError> {
-        control::stop(&self.paths, timeout)
+        self.control.stop(&self.paths, timeout)
     }
 
     fn kill(&self, timeout: Duration) -> Result<(), ControlError> {
-        control::kill(&self.paths, timeout)
+        self.control.kill(&self.paths, timeout)
     }
 }

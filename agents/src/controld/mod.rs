@@ -9,10 +9,10 @@ mod tests;
 
 use std::time::Duration;
 
-use dlm::control::ControlError;
+use exec::dlm::{Control, ControlError, Daemon};
 use model::OcfCode;
 
-use self::host::{Daemon, Host, LocalHost};
+use self::host::{Host, LocalHost};
 use crate::call::{Call, Failure, fail, note};
 
 /// The interval at which waits check their condition.
@@ -32,8 +32,8 @@ const ORIGINAL_RUNS: &str = "the dlm_controld of another package is running; unm
                              file systems and stop it with 'systemctl disable --now dlm'";
 
 /// Runs an action of `ocf:pacemaker:controld`.
-pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
-    act_on(call, &LocalHost::new())
+pub(crate) fn act(call: &Call, control: &dyn Control) -> Result<OcfCode, Failure> {
+    act_on(call, &LocalHost::new(control))
 }
 
 fn act_on(call: &Call, host: &impl Host) -> Result<OcfCode, Failure> {

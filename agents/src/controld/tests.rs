@@ -193,6 +193,7 @@ fn start_waits_until_joins_work_and_warns_of_the_quorum_policy() {
 fn a_probe_starts_the_daemon_only_for_existing_lockspaces() {
     let node = Node::default();
     assert_eq!(node.run("monitor", &[]), Ok(OcfCode::NotRunning));
+    assert_eq!(node.run("dance", &[]), Ok(OcfCode::UnimplementFeature));
     assert_eq!(node.process.get(), Process::Absent);
 
     let node = Node { in_use_until: Duration::MAX, ..Node::default() };

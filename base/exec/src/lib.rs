@@ -5,6 +5,7 @@ pub mod as_user;
 mod boot;
 mod capture;
 pub mod daemon;
+pub mod dlm;
 mod environment;
 pub mod fence_agent;
 pub mod files;

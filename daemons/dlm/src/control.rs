@@ -1,6 +1,6 @@
 //! Starts, asks and stops the `dlm_controld` of this host. All functions block.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, ErrorKind, Read as _};
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -8,12 +8,14 @@ use std::time::{Duration, Instant};
 use rustix::process::{Signal, kill_process};
 use socket2::{Domain, SockAddr, Socket, Type};
 
+pub use exec::dlm::kernel_lockspaces;
+use exec::dlm::{Control, Daemon};
 use model::Paths;
 
+use crate::core::link::Cluster;
 use crate::core::refresh::{Outcome, Refresh, TIMEOUT_MS, Volume};
+use crate::core::report::Pause;
 pub use crate::shell::error::ControlError;
-use crate::shell::kernel::Kernel;
-pub use crate::shell::kernel::MAX_CLUSTER_NAME;
 use crate::shell::narration::log_error;
 use crate::shell::process::{self, Role};
 use crate::shell::refresh as refresher;
@@ -27,7 +29,7 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(10);
 /// The time for one attempt at a refresh, and for beginning new ones. udev allows for both.
 const REFRESH_TIMEOUT: Duration = Duration::from_millis(TIMEOUT_MS + 10_000);
 
-/// The interval at which [`stop`] repeats its signal. The daemon logs each one that it ignores.
+/// The interval at which a stop repeats its signal. The daemon logs each one that it ignores.
 const SIGNAL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Returns the daemon's state, or `None` if it does not run. Waits for a worker that is restarting.
@@ -129,31 +131,66 @@ pub fn is_running(paths: &Paths) -> bool {
     [Role::Keeper, Role::Worker].iter().any(|role| role.holder(paths).is_some())
 }
 
-/// Starts the daemon in the background from `program`, which is the `systole` executable.
-///
-/// Returns when the daemon responds to [`status`]; see [`Status::is_ready`] for more. Starts only
-/// the keeper if a worker runs, and nothing if both run.
-pub fn start(program: &Path, arguments: &[String]) -> Result<(), ControlError> {
-    process::spawn(&mut Role::Keeper.command(program, arguments)).map(drop)
-}
+/// The daemon of this program, as its resource agent controls it.
+#[derive(Clone, Copy, Debug)]
+pub struct Builtin;
 
-/// Stops the daemon as soon as it has no lockspace. Succeeds if it does not run.
-pub fn stop(paths: &Paths, timeout: Duration) -> Result<(), ControlError> {
-    if signal_until_gone(paths, Signal::TERM, SIGNAL_INTERVAL, timeout)? {
-        return Ok(());
+impl Control for Builtin {
+    fn kernel_has_module(&self, paths: &Paths) -> bool {
+        kernel_has_module(paths)
     }
-    let lockspaces = kernel_lockspaces(paths)?;
-    Err(if lockspaces.is_empty() {
-        ControlError::Unresponsive
-    } else {
-        ControlError::InUse(lockspaces)
-    })
+
+    fn check_settings(&self, paths: &Paths, arguments: &[String]) -> Result<(), ControlError> {
+        check_settings(paths, arguments)
+            .map_err(|error| ControlError::Configuration(error.to_string()))
+    }
+
+    fn is_running(&self, paths: &Paths) -> bool {
+        is_running(paths)
+    }
+
+    fn status(&self, paths: &Paths, timeout: Duration) -> Result<Option<Daemon>, ControlError> {
+        Ok(status(paths, timeout)?.map(summary))
+    }
+
+    fn start(&self, program: &Path, arguments: &[String]) -> Result<(), ControlError> {
+        process::spawn(&mut Role::Keeper.command(program, arguments)).map(drop)
+    }
+
+    fn stop(&self, paths: &Paths, timeout: Duration) -> Result<(), ControlError> {
+        if signal_until_gone(paths, Signal::TERM, SIGNAL_INTERVAL, timeout)? {
+            return Ok(());
+        }
+        let lockspaces = kernel_lockspaces(paths)?;
+        Err(if lockspaces.is_empty() {
+            ControlError::Unresponsive
+        } else {
+            ControlError::InUse(lockspaces)
+        })
+    }
+
+    fn kill(&self, paths: &Paths, timeout: Duration) -> Result<(), ControlError> {
+        let is_gone = signal_until_gone(paths, Signal::KILL, RETRY_INTERVAL, timeout)?;
+        is_gone.then_some(()).ok_or(ControlError::Unresponsive)
+    }
 }
 
-/// Kills the keeper and the worker. Lockspaces pause until the next [`start`].
-pub fn kill(paths: &Paths, timeout: Duration) -> Result<(), ControlError> {
-    let is_gone = signal_until_gone(paths, Signal::KILL, RETRY_INTERVAL, timeout)?;
-    is_gone.then_some(()).ok_or(ControlError::Unresponsive)
+fn summary(status: Status) -> Daemon {
+    let memberships = status.cluster.map(|Cluster { table, me, boot, .. }| {
+        let logged = table.lockspaces().keys();
+        let joined = logged.filter(|name| table.instance(name, me, boot).is_some());
+        let all: BTreeSet<_> = joined.chain(status.report.lockspaces.keys()).collect();
+        all.into_iter().cloned().collect()
+    });
+    let lockspaces = status.report.lockspaces.into_iter();
+    let expelled = lockspaces.filter(|(_, one)| one.pause == Some(Pause::Expelled));
+    Daemon {
+        has_keeper: status.keeper.is_some(),
+        is_ready: status.is_ready,
+        problem: status.problem,
+        expelled: expelled.map(|(name, _)| name).collect(),
+        memberships,
+    }
 }
 
 /// Signals the daemon at each `interval`. Returns `false` if it still runs after `timeout`.
@@ -182,19 +219,9 @@ fn signal_until_gone(
     Ok(true)
 }
 
-/// Returns the names of the lockspaces in the kernel.
-pub fn kernel_lockspaces(paths: &Paths) -> io::Result<Vec<String>> {
-    Kernel::new(paths).lockspace_names()
-}
-
 /// Returns `true` if the running kernel has the lock manager. Does not load the module.
 pub fn kernel_has_module(paths: &Paths) -> bool {
     crate::shell::module::is_available(paths)
-}
-
-/// Returns the cluster name that the kernel requires of a file system.
-pub fn kernel_cluster_name(paths: &Paths) -> Option<String> {
-    Kernel::new(paths).cluster_name()
 }
 
 /// Checks the daemon's arguments together with `/etc/dlm/dlm.conf`.

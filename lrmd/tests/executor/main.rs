@@ -26,7 +26,7 @@ fn main() -> ExitCode {
     let words: Vec<OsString> = std::env::args_os().skip(1).collect();
     match words.first().and_then(|word| word.to_str()) {
         Some("op-runner") => return lrmd::runner::main(words.get(1).map(Into::into)),
-        Some("agent") => return agents::main(&words[1..]),
+        Some("agent") => return agents::main(&words[1..], None),
         Some("lrmd") => return fixtures::lrmd_main(&words[1..]),
         _ => {}
     }

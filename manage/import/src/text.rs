@@ -176,7 +176,8 @@ fn normalize_characters(line: &str) -> String {
         .collect()
 }
 
-/// Splits text into words as a shell does, removing the quotes.
+/// Splits text into words as a shell does, removing the quotes. Unlike `shlex`, it accepts an open
+/// quote and keeps a word that begins with `#`, such as `#uname`.
 pub(crate) fn shell_words(text: &str) -> Vec<String> {
     let mut words = Vec::new();
     let mut word = String::new();

@@ -7,11 +7,11 @@ use std::process::{Command, Stdio};
 use nix::errno::Errno;
 use nix::mount::{MsFlags, mount};
 
+use exec::dlm::SYSFS;
 use model::Paths;
 
 use super::error::ControlError;
 
-pub(super) const SYSFS: &str = "/sys/kernel/dlm";
 pub(super) const CONFIGFS: &str = "/sys/kernel/config/dlm";
 pub(super) const MONITOR_DEVICE: &str = "dlm-monitor";
 pub(super) const PLOCK_DEVICE: &str = "dlm_plock";

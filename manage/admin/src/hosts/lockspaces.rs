@@ -53,7 +53,7 @@ impl Session {
 
     /// Fails if the kernel of this host has a lockspace, which outlives a stop of the cluster.
     pub(super) fn require_name_unused(&self) -> Result<(), HostsError> {
-        let lockspaces = dlm::control::kernel_lockspaces(&self.host().paths).unwrap_or_default();
+        let lockspaces = exec::dlm::kernel_lockspaces(&self.host().paths).unwrap_or_default();
         if lockspaces.is_empty() {
             return Ok(());
         }

@@ -15,14 +15,15 @@ use std::path::{Path, PathBuf};
 use nix::errno::Errno;
 use nix::libc;
 
+use exec::dlm::SYSFS;
 use model::{NodeId, Paths};
 
 use super::error::file_error;
-use super::module::{CONFIGFS, SYSFS};
+use super::module::CONFIGFS;
 use super::settings::{Protocol, Settings};
 
 /// The length in bytes of the longest cluster name that the kernel stores.
-pub const MAX_CLUSTER_NAME: usize = 63;
+pub(crate) const MAX_CLUSTER_NAME: usize = 63;
 
 /// The size of `struct sockaddr_storage`.
 const ADDRESS_SIZE: usize = 128;
@@ -82,11 +83,6 @@ impl<F: Files> Kernel<F> {
     pub(crate) fn lockspaces(&self) -> io::Result<BTreeMap<OsString, bool>> {
         let names = subdirectories(&self.lockspaces)?.into_iter();
         Ok(names.filter_map(|name| self.has_id(&name).map(|has_id| (name, has_id))).collect())
-    }
-
-    /// Returns the names of all lockspaces for a message.
-    pub(crate) fn lockspace_names(&self) -> io::Result<Vec<String>> {
-        Ok(self.lockspaces()?.keys().map(|name| name.to_string_lossy().into_owned()).collect())
     }
 
     /// Returns `true` if the number of a lockspace has been set, or `None` if it does not exist.

@@ -379,11 +379,11 @@ impl Steering {
 
     /// Clears the kernel and returns `true`, unless a lockspace is in use.
     pub(super) fn try_close(&mut self) -> io::Result<bool> {
-        let mut in_use = self.kernel.lockspace_names()?;
+        let mut in_use = exec::dlm::kernel_lockspaces(&self.paths)?;
         if in_use.is_empty() && self.core.is_idle() {
             // Look again when no lockspace can appear any more.
             let was_open = self.monitor.take().is_some();
-            in_use = self.kernel.lockspace_names()?;
+            in_use = exec::dlm::kernel_lockspaces(&self.paths)?;
             if in_use.is_empty() {
                 return self.kernel.clear().map(|()| true);
             }
