@@ -319,8 +319,9 @@ mod tests {
 
     #[test]
     fn a_node_that_waits_for_an_election_names_blocked_traffic() {
-        let problem =
-            |kind, text: &str| Problem::new(kind, Severity::Warning, Subject::Cluster, text);
+        let problem = |kind, text: &'static str| {
+            Problem::new(kind, Severity::Warning, Subject::Cluster, text)
+        };
         let waiting_for = |info: &LiveInfo| {
             compute_join_state(info, &cib::parse("<status/>").unwrap()).waiting_for
         };

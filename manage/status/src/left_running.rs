@@ -3,8 +3,9 @@
 use model::base_id;
 use pengine::status::{NodeKind, NodeStatus, ResourceKind, ResourceStatus, Status};
 
-use crate::names::abridged;
-use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use crate::names::some_resources;
+use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
+use crate::text;
 
 /// Returns a problem for each stopped node that left resources running.
 pub fn problems(status: &Status) -> Vec<Problem> {
@@ -14,15 +15,16 @@ pub fn problems(status: &Status) -> Vec<Problem> {
     let problem = |node: &NodeStatus| {
         let (name, names) = (&node.name, list(node.running.iter().map(String::as_str))?);
         let promotions = list(waiting_bundles(status, name)).map(|bundles| {
-            format!(
-                ". Promotions in {bundles} may wait until then, too, because the replica on {name} may \
-                 be promoted"
-            )
+            text!(". Promotions in {bundles} may wait until then, too, because the replica on {name} may \
+                 be promoted", bundles, name = Text::node(name))
         });
         let promotions = promotions.unwrap_or_default();
-        let message = format!(
+        let message = text!(
             "{name} was stopped and left {names} running, which no other node takes over until {name} is back, \
-             or you have switched that host off and typed 'pcs stonith confirm {name}'{promotions}"
+             or you have switched that host off and typed 'pcs stonith confirm {name}'{promotions}",
+            name = Text::node(name),
+            names,
+            promotions
         );
         let subject = Subject::Node(name.clone());
         let remedy = Remedy::run("Start the cluster there", ["pcs", "cluster", "start", name]);
@@ -78,9 +80,9 @@ pub(crate) fn remedy(node: &str) -> String {
     )
 }
 
-fn list<'a>(ids: impl Iterator<Item = &'a str>) -> Option<String> {
-    let names: Vec<&str> = ids.map(|id| base_id(id)).collect();
-    (!names.is_empty()).then(|| abridged(&names))
+fn list<'a>(ids: impl Iterator<Item = &'a str>) -> Option<Text> {
+    let names: Vec<&str> = ids.map(base_id).collect();
+    (!names.is_empty()).then(|| some_resources(&names))
 }
 
 #[cfg(test)]

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use crate::events::Departure;
 use crate::fencings::{self, FencerInfo, Fencing, NOTICE_DELAY_SECS, Outcome};
 use crate::lockspaces::Lockspace;
-use crate::problem::{Problem, ProblemKind, Severity, Subject};
+use crate::problem::{Problem, ProblemKind, Severity, Subject, Text};
 use crate::time::Time;
 
 /// The runtime state of the cluster, as seen by one node.
@@ -180,7 +180,7 @@ impl LiveInfo {
 }
 
 fn untyped(text: &str) -> Problem {
-    Problem::new(ProblemKind::Other, Severity::Warning, Subject::Cluster, text)
+    Problem::new(ProblemKind::Other, Severity::Warning, Subject::Cluster, Text::quote(text))
 }
 
 /// A condition that the controller is waiting for before it can proceed.

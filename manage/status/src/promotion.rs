@@ -7,9 +7,10 @@ use crate::dependencies::Dependencies;
 use crate::effective::effective;
 use crate::indexed_cib::IndexedCib;
 use crate::names::joined;
-use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
 use crate::remedies;
 use crate::root_cause::{PromotionObstacle, RootCause, Verdict};
+use crate::text;
 use crate::{explain_text, meta_verdict};
 
 /// A promotable clone or bundle that is running but will have no promoted instance.
@@ -88,8 +89,10 @@ impl MissingPromotion {
         let severity = if is_normal { Severity::Notice } else { Severity::Critical };
         let explain = Remedy::run("See the scores", ["pcs", "resource", "explain", &self.clone]);
         let subject = Subject::Resource(self.clone.clone());
-        let Verdict { text, remedies, .. } = self.into_verdict("");
-        Problem::new(ProblemKind::NotPromoted, severity, subject, text)
+        let Self { clone, reason, remedies, .. } = self;
+        let (clone, reason) = (Text::resource(clone), Text::quote(reason));
+        let message = text!("{clone} has no promoted instance: {reason}", clone, reason);
+        Problem::new(ProblemKind::NotPromoted, severity, subject, message)
             .with_remedy(remedies.into_iter().next().unwrap_or(explain))
     }
 }

@@ -87,12 +87,12 @@ pub fn restart_loop(
 
 /// Returns the resources that are stopped because they, or a resource that they depend on, can run
 /// only on absent nodes. The keys of the map are the names of those nodes.
-pub fn waiting_for_absent_nodes(document: &Element) -> BTreeMap<String, Vec<String>> {
+pub fn waiting_for_absent_nodes(document: &Element) -> BTreeMap<Vec<String>, Vec<String>> {
     let (now, options) = crate::clock::scheduler();
     // Explain only the stopped resources, by passing an empty ID that matches no other resource.
     let about = ExplainScope::ResourceAndStopped("");
     let all = pengine::explain::explain_into(document, now, &options, about, ()).resources;
-    let mut found: BTreeMap<String, Vec<String>> = BTreeMap::new();
+    let mut found: BTreeMap<Vec<String>, Vec<String>> = BTreeMap::new();
     let dependencies = Dependencies::of(&all);
     for subject in all.iter().filter(|one| !one.will_run()) {
         let root = dependencies.blocking_chain(subject).last().copied().unwrap_or(subject);
@@ -103,8 +103,8 @@ pub fn waiting_for_absent_nodes(document: &Element) -> BTreeMap<String, Vec<Stri
             && able().all(is_away)
             && !root.nodes.iter().any(is_excluded_by_failures)
         {
-            let nodes: Vec<&str> = able().map(|account| account.node.as_str()).collect();
-            found.entry(nodes.join(" or ")).or_default().push(subject.resource.clone());
+            let nodes = able().map(|account| account.node.clone()).collect();
+            found.entry(nodes).or_default().push(subject.resource.clone());
         }
     }
     found

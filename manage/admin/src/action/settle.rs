@@ -34,7 +34,7 @@ const OBSTACLES: [ProblemKind; 6] = [
 /// Returns the reason why the cluster cannot act, and the time for which it may still pass.
 fn obstacle(info: &LiveInfo) -> Option<(String, Duration)> {
     match info.all_waits().into_iter().find(|wait| OBSTACLES.contains(&wait.problem.kind)) {
-        Some(wait) => Some((wait.problem.message, OBSTACLE_GRACE)),
+        Some(wait) => Some((wait.problem.message.into(), OBSTACLE_GRACE)),
         None if info.dc.is_none() => Some(("it has no DC".to_owned(), ELECTION_GRACE)),
         None => None,
     }

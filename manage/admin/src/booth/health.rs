@@ -338,7 +338,7 @@ mod tests {
             counters: counters(&peers).get("10.9.0.3").copied(),
         };
         let config = Config::parse("ticket = A\nticket = M").unwrap();
-        member.problem("booth", &config).map(|problem| problem.message).unwrap_or_default()
+        member.problem("booth", &config).map(|problem| problem.message.into()).unwrap_or_default()
     }
 
     #[test]

@@ -65,7 +65,7 @@ mod tests {
 
     fn messages(text: &str) -> String {
         let config = Config::parse(&format!("site = a\nsite = b\n{text}")).unwrap();
-        problems("booth", &config).into_iter().map(|problem| problem.message).collect()
+        problems("booth", &config).into_iter().map(|problem| problem.message.to_string()).collect()
     }
 
     #[test]

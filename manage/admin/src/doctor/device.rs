@@ -6,7 +6,8 @@ use model::quorum_device::{
     DeviceAlgorithm, DeviceConnection, DeviceStatus, DeviceTls, DeviceVote,
 };
 use pcs::cluster::protocol::DeviceCertificate;
-use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
+use status::text;
 
 use super::facts::Facts;
 use crate::qnetd::OutdatedServer;
@@ -31,7 +32,7 @@ pub(super) fn check(facts: &Facts) -> Vec<Problem> {
     reported.cloned().chain(found).collect()
 }
 
-fn setting(message: String, remedy: Remedy) -> Problem {
+fn setting(message: Text, remedy: Remedy) -> Problem {
     let kind = ProblemKind::QuorumDeviceSetting;
     Problem::new(kind, Severity::Warning, Subject::Cluster, message).with_remedy(remedy)
 }
@@ -68,9 +69,9 @@ fn advice(facts: &Facts) -> Option<Problem> {
 
 fn denial(facts: &Facts, device: &DeviceStatus) -> Option<Problem> {
     (device.vote == Some(DeviceVote::Denied)).then(|| {
-        let message = format!(
-            "the quorum device at {} is connected, but does not vote for this partition",
-            device.address()
+        let message = text!(
+            "the quorum device at {address} is connected, but does not vote for this partition",
+            address = Text::quote(device.address())
         );
         let cluster = &facts.info.cluster_name;
         let advice =
@@ -82,15 +83,19 @@ fn denial(facts: &Facts, device: &DeviceStatus) -> Option<Problem> {
 
 fn outdated(device: &DeviceStatus) -> Option<Problem> {
     device.outdated.then(|| {
-        let message = format!("the quorum device at {}: {OutdatedServer}", device.address());
+        let message = text!(
+            "the quorum device at {address}: {fault}",
+            address = Text::quote(device.address()),
+            fault = Text::quote(OutdatedServer)
+        );
         setting(message, Remedy::manual(format!("Upgrade corosync-qnetd on {}", device.host)))
     })
 }
 
 fn without_tls(device: &DeviceStatus) -> Option<Problem> {
-    let message = format!(
-        "the connection to the quorum device at {} has no TLS, so its votes can be forged",
-        device.address()
+    let message = text!(
+        "the connection to the quorum device at {address} has no TLS, so its votes can be forged",
+        address = Text::quote(device.address())
     );
     if device.tls == DeviceTls::Off {
         return Some(setting(message, update("Switch it on", "tls=required")));
@@ -103,9 +108,10 @@ fn without_tls(device: &DeviceStatus) -> Option<Problem> {
 fn odd_split(facts: &Facts, device: &DeviceStatus) -> Option<Problem> {
     let count = facts.info.membership.nodes.len();
     (device.algorithm == DeviceAlgorithm::FiftyFifty && !count.is_multiple_of(2)).then(|| {
-        let message = format!(
+        let message = text!(
             "with {count} nodes, a quorum device with ffsplit has no effect, because there are no \
-             equal halves"
+             equal halves",
+            count
         );
         let remedy = update("Let it vote for the last nodes", "algorithm=lms");
         Problem { severity: Severity::Notice, ..setting(message, remedy) }
@@ -124,9 +130,9 @@ fn on_node(facts: &Facts, device: &DeviceStatus) -> Option<Problem> {
             || node.links.iter().any(|link| link.address == device.host)
             || has_address(&node.name)
     })?;
-    let message = format!(
-        "the quorum device runs on the node {0}, so the loss of {0} also takes the device's vote",
-        node.name
+    let message = text!(
+        "the quorum device runs on the node {name}, so the loss of {name} also takes the device's vote",
+        name = Text::node(&node.name)
     );
     let remedy = "Set up the device on a host outside the cluster, then: pcs quorum device update \
                   model host=HOST";
@@ -141,16 +147,21 @@ fn certificates(facts: &Facts, device: &DeviceStatus) -> Vec<Problem> {
     }
     let (cluster, now) = (&facts.info.cluster_name, facts.now.secs());
     let fault = |certificate: &DeviceCertificate| match certificate {
-        DeviceCertificate::Unusable { reason } => Some(format!("is not usable: {reason}")),
+        DeviceCertificate::Unusable { reason } => {
+            Some(text!("is not usable: {reason}", reason = Text::quote(reason)))
+        }
         DeviceCertificate::Present { cluster_name, .. }
             if !cluster_name.eq_ignore_ascii_case(cluster) =>
         {
-            Some(format!("is for the cluster '{cluster_name}'"))
+            Some(text!(
+                "is for the cluster '{cluster_name}'",
+                cluster_name = Text::quote(cluster_name)
+            ))
         }
         DeviceCertificate::Present { expires, .. } => {
             let expires = expires.filter(|at| at.secs() - now < EXPIRY_NOTICE_SECS)?;
             let verb = if expires.secs() < now { "expired" } else { "expires" };
-            Some(format!("{verb} on {}", status::clock::local(expires.0)))
+            Some(text!("{verb} on {time}", verb, time = Text::time(expires.secs())))
         }
     };
     let renew = update("Get a new one", &format!("host={}", device.host));
@@ -159,7 +170,11 @@ fn certificates(facts: &Facts, device: &DeviceStatus) -> Vec<Problem> {
         .filter_map(|(name, host)| Some((name, fault(host.facts.device_certificate.as_ref()?)?)));
     faults
         .map(|(name, fault)| {
-            let message = format!("the certificate of {name} for the quorum device {fault}");
+            let message = text!(
+                "the certificate of {name} for the quorum device {fault}",
+                name = Text::node(name),
+                fault
+            );
             let (kind, subject) =
                 (ProblemKind::QuorumDeviceCertificate, Subject::Node(name.into()));
             Problem::new(kind, Severity::Warning, subject, message).with_remedy(renew.clone())

@@ -8,7 +8,8 @@ use pengine::FenceDevice;
 use pengine::explain::Explanation;
 use pengine::status::NodeKind;
 use status::fencings::Outcome;
-use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
+use status::text;
 use stonithd::core::{Method, device};
 
 use super::facts::Facts;
@@ -94,8 +95,8 @@ fn targets(facts: &Facts) -> impl Iterator<Item = &str> {
     facts.nodes().chain(remote).map(|node| node.name.as_str())
 }
 
-fn device_problem(kind: ProblemKind, id: &str, state: &str, remedy: Remedy) -> Problem {
-    let message = format!("the fence device {id} {state}");
+fn device_problem(kind: ProblemKind, id: &str, state: &'static str, remedy: Remedy) -> Problem {
+    let message = text!("the fence device {id} {state}", id = Text::device(id), state);
     Problem::new(kind, Severity::Warning, Subject::FenceDevice(id.to_owned()), message)
         .with_remedy(remedy)
 }
@@ -183,12 +184,12 @@ fn race(facts: &Facts, forecasts: &Forecasts<'_>) -> Option<Problem> {
         Some(device) => (first, device),
         None => (second, of_second.first()?),
     };
-    let mut message =
-        "two nodes that lose each other fence each other at once: both may be switched off"
-            .to_owned();
-    if first_ms > 0 {
-        message.push_str(&format!(" (both fencings have a delay of {})", Interval(first_ms)));
-    }
+    let delays = (first_ms > 0)
+        .then(|| text!(" (both fencings have a delay of {delay})", delay = Interval(first_ms)));
+    let message = text!(
+        "two nodes that lose each other fence each other at once: both may be switched off{delays}",
+        delays = delays.unwrap_or_default()
+    );
     let seconds = device::delay_ms(device, node).0.div_ceil(1_000) + LEAD_SECS;
     let delay = format!("pcmk_delay_base={node}:{seconds}s");
     let mut command = vec!["pcs", "stonith", "update", &device.id, &delay];

@@ -1,7 +1,8 @@
 //! Compares the files that must be equal on all hosts. A running node keeps using the contents that
 //! it read at startup, so a difference on disk may cause trouble only when the node restarts.
 
-use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
+use status::text;
 
 use super::facts::{Facts, HostReport};
 
@@ -33,7 +34,7 @@ fn compare<'a, T: Clone + PartialEq>(
     Some(Comparison { reference, different: copies })
 }
 
-fn warning(kind: ProblemKind, node: &str, message: String, remedy: Remedy) -> Problem {
+fn warning(kind: ProblemKind, node: &str, message: Text, remedy: Remedy) -> Problem {
     Problem::new(kind, Severity::Warning, Subject::Node(node.to_owned()), message)
         .with_remedy(remedy)
 }
@@ -43,13 +44,16 @@ fn keys(facts: &Facts) -> Vec<Problem> {
         compare(facts, |host| host.facts.key_digest.as_deref().filter(|d| !d.is_empty()), |_| 0);
     let Some(Comparison { reference: (good, _), different }) = readable else { return Vec::new() };
     let missing = facts.reports().filter(|(_, host)| host.facts.key_digest.as_deref() == Some(""));
-    let missing = missing.map(|(name, _)| (name, "is missing".to_owned()));
-    let different =
-        different.into_iter().map(|(name, _)| (name, format!("differs from that on {good}")));
-    let problem = |(name, state): (&str, String)| {
-        let message = format!(
+    let missing = missing.map(|(name, _)| (name, "is missing".into()));
+    let different = different
+        .into_iter()
+        .map(|(name, _)| (name, text!("differs from that on {good}", good = Text::node(good))));
+    let problem = |(name, state): (&str, Text)| {
+        let message = text!(
             "the cluster key (authkey) on the disk of {name} {state}, so {name} cannot join after \
-             its next start"
+             its next start",
+            name = Text::node(name),
+            state
         );
         // Advise copying the file by hand, because `pcs cluster authkey` works only on a stopped
         // cluster.
@@ -81,9 +85,14 @@ fn corosync_confs(facts: &Facts) -> Vec<Problem> {
             line.map_or("nothing".to_owned(), |line| format!("'{}'", masked(line)))
         };
         let (theirs, ours) = (only(&own, &expected), only(&expected, &own));
-        let message = format!(
+        let message = text!(
             "corosync.conf on the disk of {name} differs, {effect}: \
-             {name} has {theirs} where {good} has {ours}"
+             {name} has {theirs} where {good} has {ours}",
+            name = Text::node(name),
+            effect,
+            theirs = Text::quote(theirs),
+            good = Text::node(good),
+            ours = Text::quote(ours)
         );
         let advice = format!("If the file of {good} is right, send it to all nodes");
         let remedy = Remedy::run(advice, ["pcs", "cluster", "sync"]).on_node(good);

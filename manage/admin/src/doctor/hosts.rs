@@ -2,7 +2,8 @@
 //! cluster at boot.
 
 use model::base_id;
-use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
+use status::text;
 
 use super::facts::{Facts, HostReport, Unchecked};
 use crate::hosts::PcsdError;
@@ -32,7 +33,7 @@ pub(super) fn check(facts: &Facts) -> Vec<Problem> {
     problems
 }
 
-fn warning(kind: ProblemKind, node: &str, message: String, remedy: Remedy) -> Problem {
+fn warning(kind: ProblemKind, node: &str, message: Text, remedy: Remedy) -> Problem {
     Problem::new(kind, Severity::Warning, Subject::Node(node.to_owned()), message)
         .with_remedy(remedy)
 }
@@ -65,7 +66,16 @@ pub(super) fn unchecked(facts: &Facts, name: &str, reason: &Unchecked) -> Proble
             (error.text(name), Remedy::run(advice, ["pcs", "pcsd", "status", name]))
         }
     };
-    warning(kind, name, format!("{name} cannot be asked: {reason}"), remedy)
+    warning(
+        kind,
+        name,
+        text!(
+            "{name} cannot be asked: {reason}",
+            name = Text::node(name),
+            reason = Text::quote(reason)
+        ),
+        remedy,
+    )
 }
 
 pub(super) fn clock_and_disks(facts: &Facts, name: &str, report: &HostReport) -> Vec<Problem> {
@@ -76,7 +86,11 @@ pub(super) fn clock_and_disks(facts: &Facts, name: &str, report: &HostReport) ->
     };
     let skew_ms = (asked - host.time_ms).max(host.time_ms - answered);
     if skew_ms > CLOCK_SKEW_MAX_MS {
-        let message = format!("the clock of {name} is {} s off this one", skew_ms / 1_000);
+        let message = text!(
+            "the clock of {name} is {seconds} s off this one",
+            name = Text::node(name),
+            seconds = skew_ms / 1_000
+        );
         add(
             ProblemKind::ClockSkew,
             message,
@@ -84,7 +98,12 @@ pub(super) fn clock_and_disks(facts: &Facts, name: &str, report: &HostReport) ->
         );
     }
     for (directory, percent) in host.free_percent.iter().filter(|one| *one.1 < FREE_PERCENT_MIN) {
-        let message = format!("{percent} % of {directory} on {name} is free");
+        let message = text!(
+            "{percent} % of {directory} on {name} is free",
+            percent,
+            directory = Text::quote(directory),
+            name = Text::node(name)
+        );
         add(
             ProblemKind::DiskFull,
             message,
@@ -97,7 +116,11 @@ pub(super) fn clock_and_disks(facts: &Facts, name: &str, report: &HostReport) ->
 fn of_host(facts: &Facts, name: &str, report: &HostReport) -> Vec<Problem> {
     let mut problems = clock_and_disks(facts, name, report);
     for agent in report.facts.missing_agents.iter().filter(|_| !facts.is_arbitrator(name)) {
-        let message = format!("{name} does not have the agent {agent}, and cannot take over");
+        let message = text!(
+            "{name} does not have the agent {agent}, and cannot take over",
+            name = Text::node(name),
+            agent = Text::quote(agent)
+        );
         let advice = match agent.strip_prefix("stonith:").filter(|kind| kind.contains('/')) {
             Some(plugin) => exec::fence_agent::plugin_remedy(plugin),
             None => format!("Install its package on {name}"),
@@ -113,9 +136,12 @@ fn selinux_domain(name: &str, report: &HostReport) -> Option<Problem> {
     let mut domains = report.facts.selinux_domains.iter();
     let (daemon, domain) =
         domains.find(|(_, domain)| !CLUSTER_DOMAINS.contains(&domain.as_str()))?;
-    let message = format!(
+    let message = text!(
         "the {daemon} of {name} runs in the SELinux domain {domain}, so services may start \
-         unconfined, and DRBD's fence handler may not reach the cluster"
+         unconfined, and DRBD's fence handler may not reach the cluster",
+        daemon = Text::quote(daemon),
+        name = Text::node(name),
+        domain = Text::quote(domain)
     );
     let advice = format!(
         "On {name}, run 'semodule -X 200 -i /usr/share/systole/selinux/systole.cil' and \
@@ -133,16 +159,22 @@ fn boot(facts: &Facts) -> Option<Problem> {
     }
     let votes =
         Votes::of_cluster(&facts.info, &facts.tie_breaker, |name, _| !disabled.contains(&name));
-    let (names, quorum) = (disabled.join(", "), &facts.info.membership.quorum);
+    let (names, quorum) = (Text::nodes(&disabled), &facts.info.membership.quorum);
     let (severity, message) = if disabled.len() == facts.hosts.len() {
         let text = "no node starts the cluster at boot, so nothing runs after a power failure";
-        (Severity::Warning, text.to_owned())
+        (Severity::Warning, text.into())
     } else if (votes.can_start() || quorum.two_node) && !quorum.wait_for_all {
         let effect = "so a reboot or a fencing keeps it stopped there";
-        (Severity::Notice, format!("the cluster does not start at boot on {names}, {effect}"))
+        (
+            Severity::Notice,
+            text!("the cluster does not start at boot on {names}, {effect}", names, effect),
+        )
     } else {
         let effect = "so the other nodes get no quorum after a power failure";
-        (Severity::Warning, format!("the cluster does not start at boot on {names}, {effect}"))
+        (
+            Severity::Warning,
+            text!("the cluster does not start at boot on {names}, {effect}", names, effect),
+        )
     };
     let remedy = Remedy::run("Enable it", ["pcs", "cluster", "enable"].into_iter().chain(disabled));
     let kind = ProblemKind::NotEnabledAtBoot;
@@ -156,7 +188,12 @@ fn director_firewalls(facts: &Facts) -> Vec<Problem> {
         let mut nodes = facts.status.nodes.iter();
         let node = nodes.find(|node| node.running.iter().any(|one| base_id(one) == id))?;
         let chain = node.attributes.get(&director::service::firewall_attribute(&id))?;
-        let message = format!("the firewall of {} blocks director {id}: {chain}", node.name);
+        let message = text!(
+            "the firewall of {node} blocks director {id}: {chain}",
+            node = Text::node(&node.name),
+            id = Text::resource(&id),
+            chain = Text::quote(chain)
+        );
         let (kind, subject) = (ProblemKind::DirectorBlocked, Subject::Resource(id));
         let remedy = Remedy::manual(director::service::FIREWALL_REMEDY);
         Some(Problem::new(kind, Severity::Critical, subject, message).with_remedy(remedy))

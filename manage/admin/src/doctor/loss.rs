@@ -9,7 +9,8 @@ use pengine::explain::{
     Cause, ExplainScope, Explanation, NodeScoreBreakdown, Shortage, explain_into,
 };
 use status::explain_text::action_reason;
-use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
+use status::text;
 
 use super::facts::Facts;
 use super::resources::possible_nodes;
@@ -66,13 +67,17 @@ fn after_loss(facts: &Facts, node: &str) -> Vec<Problem> {
     let promoted = with_instance(&facts.placements, is_promoted);
     let still_promoted = with_instance(&after, is_promoted);
     for id in promoted.difference(&still_promoted).filter(|id| still_running.contains(*id)) {
-        let message = format!("if {node} is lost, no other instance of {id} can be promoted");
+        let message = text!(
+            "if {node} is lost, no other instance of {id} can be promoted",
+            node = Text::node(node),
+            id = Text::resource(id)
+        );
         problems.push(problem(ProblemKind::NoFailover, node, id, message));
     }
     problems
 }
 
-fn problem(kind: ProblemKind, node: &str, id: &str, message: String) -> Problem {
+fn problem(kind: ProblemKind, node: &str, id: &str, message: Text) -> Problem {
     let explain = ["pcs", "resource", "explain", id, "--node-down", node];
     let advice = match kind {
         ProblemKind::InsufficientCapacity => "Add capacity or a node; see what uses it",
@@ -85,23 +90,36 @@ fn problem(kind: ProblemKind, node: &str, id: &str, message: String) -> Problem 
 fn stopped_problem(node: &str, id: &str, placement: &Explanation) -> Problem {
     if placement.target.is_some() {
         let why = placement.actions.first().and_then(|action| action_reason(action, placement));
-        let why = why.map(|why| format!(": {why}")).unwrap_or_default();
-        let message = format!("if {node} is lost, {id} cannot run{why}");
+        let why = why.map(|why| text!(": {why}", why = Text::quote(why))).unwrap_or_default();
+        let message = text!(
+            "if {node} is lost, {id} cannot run{why}",
+            node = Text::node(node),
+            id = Text::resource(id),
+            why
+        );
         return problem(ProblemKind::NoFailover, node, id, message);
     }
     let usable = placement.nodes.iter().filter(|one| one.unavailable.is_empty());
-    let lacks: Vec<String> = usable.filter_map(lack_of_capacity).collect();
+    let lacks: Vec<Text> = usable.filter_map(lack_of_capacity).collect();
     if lacks.is_empty() {
-        let message = format!("if {node} is lost, no other node can run {id}");
+        let message = text!(
+            "if {node} is lost, no other node can run {id}",
+            node = Text::node(node),
+            id = Text::resource(id)
+        );
         return problem(ProblemKind::NoFailover, node, id, message);
     }
-    let message =
-        format!("if {node} is lost, no node has the capacity for {id}: {}", lacks.join("; "));
+    let message = text!(
+        "if {node} is lost, no node has the capacity for {id}: {lacks}",
+        node = Text::node(node),
+        id = Text::resource(id),
+        lacks = Text::join(lacks, "; ")
+    );
     problem(ProblemKind::InsufficientCapacity, node, id, message)
 }
 
 /// Describes the capacity that a node lacks for a resource, if it lacks any.
-fn lack_of_capacity(node: &NodeScoreBreakdown) -> Option<String> {
+fn lack_of_capacity(node: &NodeScoreBreakdown) -> Option<Text> {
     let shortages = node.contributions.iter().find_map(|part| match &part.cause {
         Cause::Capacity { shortages, .. } => Some(shortages),
         _ => None,
@@ -111,7 +129,11 @@ fn lack_of_capacity(node: &NodeScoreBreakdown) -> Option<String> {
     };
     let amounts: Vec<String> = shortages.iter().map(describe).collect();
     Some(match amounts.as_slice() {
-        [] => format!("{} is full", node.node),
-        _ => format!("{} has {}", node.node, amounts.join(", ")),
+        [] => text!("{name} is full", name = Text::node(&node.node)),
+        _ => text!(
+            "{name} has {amounts}",
+            name = Text::node(&node.node),
+            amounts = Text::quote(amounts.join(", "))
+        ),
     })
 }

@@ -1,22 +1,23 @@
 //! Checks quorum, links, and the states in which nodes cannot take over.
 
 use corosync_conf::ShortToken;
-use model::journal::list_within;
+
 use model::quorum_device::DeviceVote;
-use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
+use status::text;
 
 use super::facts::Facts;
 use crate::votes::Votes;
 
-/// The number of characters that a list of nodes may take.
-const NAMES_CHARS_MAX: usize = 200;
+/// The maximum number of nodes in a list.
+const NAMES_MAX: usize = 20;
 
 pub(super) fn check(facts: &Facts) -> Vec<Problem> {
     let single = [next_loss(facts), standby(facts), token(facts), single_link(facts)];
     single.into_iter().flatten().chain(modes(facts)).chain(maintenance(facts)).collect()
 }
 
-fn warning(kind: ProblemKind, message: impl Into<String>, remedy: Remedy) -> Problem {
+fn warning(kind: ProblemKind, message: impl Into<Text>, remedy: Remedy) -> Problem {
     Problem::new(kind, Severity::Warning, Subject::Cluster, message).with_remedy(remedy)
 }
 
@@ -53,19 +54,23 @@ fn next_loss(facts: &Facts) -> Option<Problem> {
         }
         (_, false) => "ends quorum",
     };
-    let loss = format!("the next loss of a node ({}) {effect}", vital.join(" or "));
+    let loss = text!(
+        "the next loss of a node ({nodes}) {effect}",
+        nodes = Text::join(vital.iter().map(Text::node), " or "),
+        effect
+    );
     let lacks_device =
         info.membership.quorum.device.is_some_and(|one| one.vote != Some(DeviceVote::Granted));
     Some(match absent.as_slice() {
         [] if lacks_device => warning(
             ProblemKind::NoRedundancy,
-            format!("without the quorum device, {loss}"),
+            text!("without the quorum device, {loss}", loss),
             Remedy::run("See why it does not vote", ["pcs", "quorum", "device", "status"]),
         ),
         [] => warning(ProblemKind::NoRedundancy, loss, Remedy::manual("Add a node to the cluster")),
         _ => warning(
             ProblemKind::NoRedundancy,
-            format!("without {}, {loss}", absent.join(", ")),
+            text!("without {absent}, {loss}", absent = Text::nodes(&absent), loss),
             for_nodes(
                 "Once its host is up, start each missing node",
                 ["cluster", "start"],
@@ -84,14 +89,20 @@ fn standby(facts: &Facts) -> Option<Problem> {
         _ => "are",
     };
     let (severity, effect) = match facts.available_nodes().as_slice() {
-        [] => (Severity::Critical, "no node can run resources".to_owned()),
-        [last] => (Severity::Warning, format!("no node can take over from {last}")),
+        [] => (Severity::Critical, "no node can run resources".into()),
+        [last] => {
+            (Severity::Warning, text!("no node can take over from {last}", last = Text::node(last)))
+        }
         rest => (
             Severity::Notice,
-            format!("only {} run resources", list_within(rest, ", ", NAMES_CHARS_MAX, 0)),
+            text!(
+                "only {nodes} run resources",
+                nodes = Text::abridged(rest.iter().map(Text::node), NAMES_MAX)
+            ),
         ),
     };
-    let message = format!("{} {verb} in standby, so {effect}", names.join(", "));
+    let message =
+        text!("{names} {verb} in standby, so {effect}", names = Text::nodes(&names), verb, effect);
     let remedy = for_nodes("End the standby", ["node", "unstandby"], &names);
     Some(Problem { severity, ..warning(ProblemKind::NodeInStandby, message, remedy) })
 }
@@ -101,8 +112,9 @@ fn maintenance(facts: &Facts) -> impl Iterator<Item = Problem> {
         facts.status.nodes.iter().filter(|node| node.maintenance && !facts.status.maintenance);
     nodes.map(|node| {
         let name = node.name.as_str();
-        let message = format!(
-            "{name} is in maintenance: its resources are not recovered, and it takes over nothing"
+        let message = text!(
+            "{name} is in maintenance: its resources are not recovered, and it takes over nothing",
+            name = Text::node(name)
         );
         let remedy = for_nodes("End the maintenance", ["node", "unmaintenance"], &[name]);
         let subject = Subject::Node(name.to_owned());
@@ -140,7 +152,7 @@ fn modes(facts: &Facts) -> impl Iterator<Item = Problem> {
 fn token(facts: &Facts) -> Option<Problem> {
     let token = ShortToken::of(facts.token_ms?)?;
     let remedy = Remedy::run("Raise it", ShortToken::remedy().split(' '));
-    Some(warning(ProblemKind::ShortToken, token.to_string(), remedy))
+    Some(warning(ProblemKind::ShortToken, Text::quote(token), remedy))
 }
 
 fn single_link(facts: &Facts) -> Option<Problem> {

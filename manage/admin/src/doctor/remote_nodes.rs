@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use model::base_id;
-use model::journal::list_within;
-use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
 use status::remote_nodes::{RemoteKind, RemoteNode};
+use status::text;
 
 use super::facts::{Facts, HostReport, Unchecked};
 use super::hosts::{clock_and_disks, unchecked};
@@ -15,7 +15,7 @@ use super::resources::possible_nodes;
 const SIMILAR_MAX: usize = 5;
 
 /// The number of characters that a list of names may take.
-const NAMES_CHARS_MAX: usize = 100;
+const NAMES_MAX: usize = 10;
 
 pub(super) fn check(facts: &Facts) -> Vec<Problem> {
     if facts.remote_nodes.is_empty() {
@@ -41,9 +41,9 @@ pub(super) fn check(facts: &Facts) -> Vec<Problem> {
         }
     }
     if let Some(first) = without_token.first() {
-        let message = format!(
-            "the agents, the key and the clock of {} were not checked: this host has no token",
-            names(&without_token)
+        let message = text!(
+            "the agents, the key and the clock of {nodes} were not checked: this host has no token",
+            nodes = names(&without_token)
         );
         let kind = ProblemKind::HostUnchecked;
         let problem = Problem::new(kind, Severity::Notice, Subject::Cluster, message);
@@ -78,7 +78,7 @@ pub(super) fn abridge(facts: &Facts, problems: Vec<Problem>) -> Vec<Problem> {
         };
         let last = Subject::Node(nodes[SIMILAR_MAX - 1].clone());
         let at = kept.iter().rposition(|one| one.kind == kind && one.subject == last);
-        let message = format!("the same kind of problem affects {}", names(others));
+        let message = text!("the same kind of problem affects {nodes}", nodes = names(others));
         let problem = Problem::new(kind, severity, Subject::Cluster, message)
             .with_remedy(Remedy::manual("Correct them in the same way"));
         kept.insert(at.map_or(kept.len(), |at| at + 1), problem);
@@ -86,11 +86,11 @@ pub(super) fn abridge(facts: &Facts, problems: Vec<Problem>) -> Vec<Problem> {
     kept
 }
 
-fn names(names: &[impl AsRef<str>]) -> String {
-    list_within(names, ", ", NAMES_CHARS_MAX, 0)
+fn names(nodes: &[impl std::fmt::Display]) -> Text {
+    Text::abridged(nodes.iter().map(Text::node), NAMES_MAX)
 }
 
-fn warning(kind: ProblemKind, node: &str, message: String, advice: String) -> Problem {
+fn warning(kind: ProblemKind, node: &str, message: Text, advice: String) -> Problem {
     Problem::new(kind, Severity::Warning, Subject::Node(node.to_owned()), message)
         .with_remedy(Remedy::manual(advice))
 }
@@ -111,19 +111,26 @@ fn keys(facts: &Facts) -> Vec<Problem> {
     let reference = present.max_by_key(|(_, key, _)| count(key));
     let problem = |(name, key, is_router): &(&str, &str, bool)| {
         let state = match reference {
-            _ if key.is_empty() => "is missing".to_owned(),
-            Some((good, common, _)) if common != key => format!("differs from that on {good}"),
+            _ if key.is_empty() => "is missing".into(),
+            Some((good, common, _)) if common != key => {
+                text!("differs from that on {good}", good = Text::node(good))
+            }
             _ => return None,
         };
         let effect = match is_router {
-            true => format!("{name} cannot connect to them"),
-            false => format!("the next connection to {name} may fail"),
+            true => text!("{name} cannot connect to them", name = Text::node(name)),
+            false => text!("the next connection to {name} may fail", name = Text::node(name)),
         };
         let advice = match reference {
             Some((good, ..)) => format!("Copy /etc/pacemaker/authkey from {good} to {name}"),
             None => "Put the same random bytes into /etc/pacemaker/authkey on all nodes".to_owned(),
         };
-        let message = format!("the key of remote nodes on {name} {state}, so {effect}");
+        let message = text!(
+            "the key of remote nodes on {name} {state}, so {effect}",
+            name = Text::node(name),
+            state,
+            effect
+        );
         Some(warning(ProblemKind::KeyFileDiffers, name, message, advice))
     };
     copies.iter().filter_map(problem).collect()
@@ -140,9 +147,14 @@ fn ports(facts: &Facts) -> Vec<Problem> {
             .unzip();
         let (reason, hosts) = (reasons.first()?, names(&hosts));
         let (address, port) = (node.address.as_ref()?, node.port?);
-        let message = format!(
+        let message = text!(
             "{hosts} cannot reach port {port} of {address} ({reason}), and so cannot take over the \
-             connection to {name}"
+             connection to {name}",
+            hosts,
+            port,
+            address = Text::quote(address),
+            reason = Text::quote(reason),
+            name = Text::node(name)
         );
         let advice = format!("Check the name {address} on {hosts}, and open TCP {port} on {name}");
         Some(warning(ProblemKind::RemotePortUnreachable, name, message, advice))
@@ -170,8 +182,13 @@ fn missing_agents(facts: &Facts, name: &str, report: &HostReport) -> Vec<Problem
         }
     }
     let problem = |(agent, ids): (String, Vec<&str>)| {
-        let ids = names(&ids);
-        let message = format!("{name} does not have the agent {agent}, and cannot run {ids}");
+        let ids = Text::abridged(ids.iter().map(Text::resource), NAMES_MAX);
+        let message = text!(
+            "{name} does not have the agent {agent}, and cannot run {ids}",
+            name = Text::node(name),
+            agent = Text::quote(agent),
+            ids
+        );
         let advice = format!("Install its package on {name}, or keep {ids} off it by a constraint");
         warning(ProblemKind::AgentMissing, name, message, advice)
     };
@@ -234,7 +251,7 @@ mod tests {
     }
 
     fn messages(facts: &Facts) -> Vec<String> {
-        examine(facts).into_iter().map(|problem| problem.message).collect()
+        examine(facts).into_iter().map(|problem| problem.message.into()).collect()
     }
 
     #[test]

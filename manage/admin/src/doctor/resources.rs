@@ -6,7 +6,8 @@ use cib::Element;
 use model::{Interval, Score};
 use pengine::explain::{BuiltIn, Cause, Explanation, InactionReason, NodeScoreBreakdown};
 use status::order_cycle::{OrderCycle, find_cycles};
-use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
+use status::text;
 
 use super::facts::Facts;
 
@@ -30,7 +31,7 @@ pub(super) fn check(facts: &Facts) -> Vec<Problem> {
     problems
 }
 
-fn warning(kind: ProblemKind, id: &str, message: String, remedy: Remedy) -> Problem {
+fn warning(kind: ProblemKind, id: &str, message: Text, remedy: Remedy) -> Problem {
     let subject = Subject::Resource(id.to_owned());
     Problem::new(kind, Severity::Warning, subject, message).with_remedy(remedy)
 }
@@ -40,8 +41,9 @@ fn cycle(OrderCycle { resources, constraints }: &OrderCycle) -> Option<Problem> 
         1 => "waits for itself, so it does not start",
         _ => "wait for each other, so none of them starts",
     };
-    let (names, ids) = (resources.join(", "), constraints.join(", "));
-    let message = format!("{names} {effect}: the order constraints are {ids}");
+    let (names, ids) =
+        (Text::resources(resources), Text::join(constraints.iter().map(Text::constraint), ", "));
+    let message = text!("{names} {effect}: the order constraints are {ids}", names, effect, ids);
     let remedy = Remedy::run("Remove one", ["pcs", "constraint", "delete", constraints.last()?]);
     let problem = warning(ProblemKind::OrderCycle, resources.first()?, message, remedy);
     Some(Problem { severity: Severity::Critical, ..problem })
@@ -66,14 +68,17 @@ fn unmonitored(id: &str, primitive: &Element) -> Option<Problem> {
     } else {
         Remedy::run("Enable its monitor", ["pcs", "resource", "manage", id, "--monitor"])
     };
-    let message = format!("{id} is not monitored: nobody notices when it fails");
+    let message =
+        text!("{id} is not monitored: nobody notices when it fails", id = Text::resource(id));
     Some(warning(ProblemKind::ResourceUnmonitored, id, message, remedy))
 }
 
 fn unmanaged(id: &str, placement: &Explanation) -> Option<Problem> {
     (placement.still == Some(InactionReason::Unmanaged)).then(|| {
-        let message =
-            format!("{id} is not managed, so it is not recovered if it or its node fails");
+        let message = text!(
+            "{id} is not managed, so it is not recovered if it or its node fails",
+            id = Text::resource(id)
+        );
         let remedy = Remedy::run("Manage it again", ["pcs", "resource", "manage", id]);
         let problem = warning(ProblemKind::ResourceUnmanaged, id, message, remedy);
         Problem { severity: Severity::Notice, ..problem }
@@ -82,8 +87,12 @@ fn unmanaged(id: &str, placement: &Explanation) -> Option<Problem> {
 
 fn confined(id: &str, placement: &Explanation) -> Option<Problem> {
     let message = match (possible_nodes(placement).as_slice(), placement.nodes.len()) {
-        ([], 1..) if !placement.nodes.iter().any(is_unwanted) => format!("no node can run {id}"),
-        ([only], 2..) => format!("only {only} can run {id}"),
+        ([], 1..) if !placement.nodes.iter().any(is_unwanted) => {
+            text!("no node can run {id}", id = Text::resource(id))
+        }
+        ([only], 2..) => {
+            text!("only {only} can run {id}", only = Text::node(only), id = Text::resource(id))
+        }
         _ => return None,
     };
     let remedy = Remedy::run("See what excludes the others", ["pcs", "resource", "explain", id]);

@@ -10,8 +10,9 @@ use pcs::booth::{Config, site_resources};
 use pcs::cluster::protocol::BoothFacts;
 use pengine::status::NodeKind;
 use status::fencings::Outcome;
-use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
 use status::summary_text::interval;
+use status::text;
 use status::tickets::dependents::{DependencyGraph, constraints, longest_path};
 
 use super::facts::{BoothInstance, Facts};
@@ -53,7 +54,7 @@ impl Session {
                 problems.push(warning(
                     ProblemKind::BoothSetting,
                     Subject::Cluster,
-                    error.to_string(),
+                    Text::quote(error),
                     remedy,
                 ));
             }
@@ -66,7 +67,7 @@ impl Session {
     }
 }
 
-fn warning(kind: ProblemKind, subject: Subject, message: String, remedy: Remedy) -> Problem {
+fn warning(kind: ProblemKind, subject: Subject, message: Text, remedy: Remedy) -> Problem {
     Problem::new(kind, Severity::Warning, subject, message).with_remedy(remedy)
 }
 
@@ -100,8 +101,7 @@ fn without_resource(facts: &Facts, booth: &BoothInstance) -> Option<Problem> {
     if facts.is_filtered || site_resources(&facts.cib).any(|(_, name)| name == booth.name) {
         return None;
     }
-    let message =
-        "no resource of this cluster runs booth, so the cluster gets no ticket".to_owned();
+    let message = "no resource of this cluster runs booth, so the cluster gets no ticket".into();
     let create = command(&booth.name, &["create", "ip", "ADDRESS"]).join(" ");
     let remedy = Remedy::manual(format!("Run '{create}' with the address of this site"));
     Some(warning(ProblemKind::BoothSetting, Subject::Cluster, message, remedy))
@@ -109,13 +109,15 @@ fn without_resource(facts: &Facts, booth: &BoothInstance) -> Option<Problem> {
 
 fn unmanaged(facts: &Facts, name: &str, ticket: &str) -> Problem {
     let known = facts.booth.iter().flat_map(|one| &one.config).flat_map(Config::ticket_names);
-    let known = match known.collect::<Vec<_>>().join(", ") {
-        names if names.is_empty() => "none".to_owned(),
+    let known = match Text::join(known.map(Text::ticket), ", ") {
+        names if names.is_empty() => "none".into(),
         names => names,
     };
-    let message = format!(
+    let message = text!(
         "constraints need ticket {ticket}, which booth does not have and never grants (its \
-         tickets: {known})"
+         tickets: {known})",
+        ticket = Text::ticket(ticket),
+        known
     );
     let add = command(name, &["ticket", "add", ticket]).join(" ");
     let remedy = Remedy::manual(format!("Correct the constraints, or add the ticket with '{add}'"));
@@ -129,9 +131,11 @@ fn with_policy<'a>(facts: &'a Facts, ticket: &str, policy: &str) -> Option<&'a E
 
 fn frozen(facts: &Facts, ticket: &str) -> Option<Problem> {
     let id = with_policy(facts, ticket, "freeze")?.id()?;
-    let message = format!(
+    let message = text!(
         "constraint {id} has loss-policy=freeze, so its resources keep running here when ticket \
-         {ticket} expires, and then run on two sites"
+         {ticket} expires, and then run on two sites",
+        id = Text::constraint(id),
+        ticket = Text::ticket(ticket)
     );
     let remedy = Remedy::manual("Create the constraint again with loss-policy=stop or fence");
     Some(warning(ProblemKind::TicketOverlap, Subject::Ticket(ticket.to_owned()), message, remedy))
@@ -171,12 +175,8 @@ fn overlap(
     }
     let (time, parts) = needed;
     (time > waits).then(|| {
-        let message = format!(
-            "the resources of ticket {ticket} may need {} to stop ({parts}), but another site waits \
-             only {} (acquire-after) before it starts them",
-            text(time),
-            text(waits)
-        );
+        let message = text!("the resources of ticket {ticket} may need {time} to stop ({parts}), but another site waits \
+             only {wait} (acquire-after) before it starts them", ticket = Text::ticket(ticket), time = Text::quote(text(time)), parts = Text::quote(parts), wait = Text::quote(text(waits)));
         let seconds = time.as_millis().div_ceil(1_000);
         let change = format!("Lower those timeouts, or set 'acquire-after = {seconds}' for the ticket");
         let subject = Subject::Ticket(ticket.to_owned());
@@ -204,9 +204,12 @@ fn expiry_during_fencing(
         .filter_map(|one| u64::try_from(one.ended?.saturating_sub(one.began)).ok())
         .max()?;
     (longest >= left).then(|| {
-        let message = format!(
+        let message = text!(
             "ticket {ticket} can expire while one node fences the other: a fencing has taken \
-             {longest}s, and a renewal can wait only {left}s (expire less renewal-freq)"
+             {longest}s, and a renewal can wait only {left}s (expire less renewal-freq)",
+            ticket = Text::ticket(ticket),
+            longest,
+            left
         );
         let change = "Raise 'expire' for the ticket, or lower its 'renewal-freq'";
         let subject = Subject::Ticket(ticket.to_owned());
@@ -232,17 +235,32 @@ fn files(facts: &Facts, booth: &BoothInstance) -> Vec<Problem> {
         let (good, expected) = reference.unzip();
         let other = good.unwrap_or_default();
         let fault = match copy.zip(expected) {
-            None => format!("configuration {name}.conf is missing on {node}"),
+            None => text!(
+                "configuration {name}.conf is missing on {node}",
+                name = Text::quote(name),
+                node = Text::node(node)
+            ),
             Some((own, expected)) if own.config_digest != expected.config_digest => {
-                format!("configuration {name}.conf on {node} differs from that on {other}")
+                text!(
+                    "configuration {name}.conf on {node} differs from that on {other}",
+                    name = Text::quote(name),
+                    node = Text::node(node),
+                    other = Text::node(other)
+                )
             }
             Some((own, _)) if has_key && own.key_digest.is_none() => {
-                format!("key is missing on {node}")
+                text!("key is missing on {node}", node = Text::node(node))
             }
             Some((own, expected)) if own.key_digest != expected.key_digest => {
-                format!("key on {node} differs from that on {other}")
+                text!(
+                    "key on {node} differs from that on {other}",
+                    node = Text::node(node),
+                    other = Text::node(other)
+                )
             }
-            Some((own, _)) if own.is_key_exposed => format!("key on {node} is open to other users"),
+            Some((own, _)) if own.is_key_exposed => {
+                text!("key on {node} is open to other users", node = Text::node(node))
+            }
             Some(_) => return None,
         };
         let remedy = match reference.filter(|(_, files)| !has_key || files.key_digest.is_some()) {
@@ -254,7 +272,7 @@ fn files(facts: &Facts, booth: &BoothInstance) -> Vec<Problem> {
                 "Fetch the files from another site with 'pcs booth pull', then run 'pcs booth sync'",
             ),
         };
-        let message = format!("booth's {fault}, so booth cannot work there");
+        let message = text!("booth's {fault}, so booth cannot work there", fault);
         Some(warning(ProblemKind::BoothFiles, Subject::Node((*node).to_owned()), message, remedy))
     };
     copies.iter().filter_map(problem).collect()

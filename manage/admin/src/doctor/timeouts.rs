@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use cib::Element;
 use model::{Interval, base_id};
 use status::history_text::limit_ms;
-use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
+use status::text;
 
 use super::facts::Facts;
 
@@ -33,7 +34,13 @@ pub(super) fn check(facts: &Facts) -> Vec<Problem> {
         if took.saturating_mul(100) <= limit.saturating_mul(percent) {
             return None;
         }
-        let message = format!("a {action} of {id} took {took} ms, and has {limit} ms at most");
+        let message = text!(
+            "a {action} of {id} took {took} ms, and has {limit} ms at most",
+            action = Text::quote(action),
+            id = Text::resource(id),
+            took,
+            limit
+        );
         let (kind, subject) = (ProblemKind::TimeoutTooShort, Subject::Resource(id.to_owned()));
         let primitive = status::effective::with_template(&facts.cib, primitive);
         let command = timeout_command(&primitive, (id, action, interval_ms), took * 3 / 1_000 + 1)?;

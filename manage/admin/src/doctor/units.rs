@@ -2,7 +2,8 @@
 
 use model::base_id;
 use pcs::daemon_units::{DaemonUnits, Overlap};
-use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
+use status::text;
 
 use super::facts::{Facts, HostReport, agent_name};
 use super::resources::is_allowed_by_configuration;
@@ -74,10 +75,16 @@ fn conflict(
         Overlap::PossiblySameInstance => (Severity::Notice, ", unless it runs another instance"),
     };
     let (noun, verb) = if units.len() == 1 { ("unit", "is") } else { ("units", "are") };
-    let message = format!(
-        "the {noun} {} {verb} {state} on {node}, so systemd starts or stops the daemon of the \
+    let message = text!(
+        "the {noun} {units} {verb} {state} on {node}, so systemd starts or stops the daemon of the \
          resource {id} without the cluster{exception}",
-        units.join(", ")
+        noun,
+        units = Text::quote(units.join(", ")),
+        verb,
+        state,
+        node = Text::node(node),
+        id = Text::resource(id),
+        exception
     );
     let remedy = if is_active {
         // A stop under a started resource would make its monitor fail.

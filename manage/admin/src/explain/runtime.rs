@@ -63,7 +63,7 @@ impl ExplainReport {
     fn waits_for(&self, wait: &Wait) -> bool {
         let explanations = || self.resources.iter().map(|one| &one.explanation);
         let has_actions = explanations().any(|one| !one.actions.is_empty());
-        let Problem { kind, subject, message, .. } = &wait.problem;
+        let Problem { kind, subject, .. } = &wait.problem;
         let is_own_node = matches!(subject, Subject::Node(node)
             if explanations().any(|one| one.active_on.contains(node) || one.target.as_ref() == Some(node))
                 || self.remote_nodes.iter().any(|one| one.name == *node));
@@ -74,10 +74,10 @@ impl ExplainReport {
             ProblemKind::TransitionDelay
             | ProblemKind::AwaitingNodes
             | ProblemKind::SchedulerFailed => has_actions,
-            // A daemon of an earlier version sends only a message without a kind, so search its
-            // text for the resource IDs.
+            // The wait of an earlier version has no kind, and its whole text counts as a quote.
             ProblemKind::Other => {
-                !self.fencing.is_empty() || self.involved().any(|id| mentions(message, id))
+                let is_named = |id| wait.problem.message.mentions().any(|part| mentions(part, id));
+                !self.fencing.is_empty() || self.involved().any(is_named)
             }
             _ => {
                 is_own_node

@@ -7,7 +7,8 @@ use pengine::FenceDevice;
 use pengine::status::{NodeKind, Status};
 use status::clock;
 use status::fencings::Outcome;
-use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
+use status::text;
 use stonithd::AgentError;
 use stonithd::core::device::{configured_coverage, is_renamed};
 use stonithd::core::{Forecaster, Loss, Method};
@@ -31,7 +32,7 @@ enum Check {
     /// The agent fails, or the fencer skips the device.
     Fails(String),
     /// The device is assumed to work. Contains the reason why that could not be checked.
-    Assumed(String),
+    Assumed(Text),
 }
 
 /// Predicts whether and how the nodes of one cluster would be fenced.
@@ -89,10 +90,15 @@ impl<'a> Forecasts<'a> {
                     target,
                     others: &others,
                 });
-                let detail = detail.map(|text| format!("; {text}")).unwrap_or_default();
-                let message = format!(
+                let detail = detail
+                    .map(|text| text!("; {text}", text = Text::quote(text)))
+                    .unwrap_or_default();
+                let message = text!(
                     "{target} cannot be fenced, so its resources are not recovered if it is lost: \
-                     {reason}{detail}"
+                     {reason}{detail}",
+                    target = Text::node(target),
+                    reason = Text::quote(reason),
+                    detail
                 );
                 let kind = ProblemKind::NodeUnfenceable;
                 Some(Problem::new(kind, Severity::Critical, subject, message).with_remedy(remedy))
@@ -103,7 +109,11 @@ impl<'a> Forecasts<'a> {
                 let doubts =
                     doubts.chain(self.last_failure(target)).chain(self.wrong_machine(target));
                 let (severity, doubt, remedy) = doubts.max_by_key(|(severity, ..)| *severity)?;
-                let message = format!("the fencing of {target} may fail: {doubt}");
+                let message = text!(
+                    "the fencing of {target} may fail: {doubt}",
+                    target = Text::node(target),
+                    doubt
+                );
                 let kind = ProblemKind::FencingUnverified;
                 Some(Problem::new(kind, severity, subject, message).with_remedy(remedy))
             }
@@ -137,9 +147,10 @@ impl<'a> Forecasts<'a> {
         }
         match (checked, configured) {
             (Some(Ok(_)), _) | (None, Some(_)) => Check::Known(true),
-            (None, None) => Check::Assumed(format!(
-                "only the agent of {} knows whether it can fence {target}, and it was not asked",
-                device.id
+            (None, None) => Check::Assumed(text!(
+                "only the agent of {id} knows whether it can fence {target}, and it was not asked",
+                id = Text::device(&device.id),
+                target = Text::node(target)
             )),
             (Some(Err(error)), _) => {
                 // Decide whether the agent's error on this host also applies to other members. It
@@ -152,9 +163,11 @@ impl<'a> Forecasts<'a> {
                 if member == local_node || applies_to_all {
                     return Check::Fails(error.to_string());
                 }
-                Check::Assumed(format!(
-                    "{} cannot be checked from {local_node}: {error}",
-                    device.id
+                Check::Assumed(text!(
+                    "{id} cannot be checked from {local_node}: {error}",
+                    id = Text::device(&device.id),
+                    local_node = Text::node(local_node),
+                    error = Text::quote(error)
                 ))
             }
         }
@@ -175,7 +188,7 @@ impl<'a> Forecasts<'a> {
         device: &FenceDevice,
         target: &str,
         others: &[String],
-    ) -> Option<(Severity, String, Remedy)> {
+    ) -> Option<(Severity, Text, Remedy)> {
         let id = device.id.as_str();
         let is_own = |name: &str| base_id(name) == id;
         let query = Remedy::run("Test the device", ["stonith_admin", "--query", id]);
@@ -183,7 +196,13 @@ impl<'a> Forecasts<'a> {
         let failed = self.status.failed_operations.iter().filter(|one| is_own(&one.resource));
         if let Some(failed) = failed.max_by_key(|one| one.last_change).filter(|_| !runs) {
             let (task, node, reason) = (&failed.task, &failed.node, &failed.exit_reason);
-            let text = format!("the {task} of the fence device {id} failed on {node}: {reason}");
+            let text = text!(
+                "the {task} of the fence device {id} failed on {node}: {reason}",
+                task = Text::quote(task),
+                id = Text::device(id),
+                node = Text::node(node),
+                reason = Text::quote(reason)
+            );
             return Some((Severity::Warning, text, query));
         }
         if let Some(doubt) = self.probe_doubt(device, target) {
@@ -206,11 +225,7 @@ impl<'a> Forecasts<'a> {
 
     /// Returns a reason why `device` may fail to fence `target`, based on a test run of its agent
     /// or on the lack of such a run.
-    fn probe_doubt(
-        &self,
-        device: &FenceDevice,
-        target: &str,
-    ) -> Option<(Severity, String, Remedy)> {
+    fn probe_doubt(&self, device: &FenceDevice, target: &str) -> Option<(Severity, Text, Remedy)> {
         let (id, local_node) = (device.id.as_str(), &self.facts.local_node);
         let doctor = ["pcs", "cluster", "doctor"];
         let Some(finding) = self.facts.probes.get(&(id.to_owned(), target.to_owned())) else {
@@ -218,7 +233,10 @@ impl<'a> Forecasts<'a> {
                 && configured_coverage(device, target).is_some()
                 && is_renamed(device, target);
             return is_unchecked.then(|| {
-                let text = format!("its name in the pcmk_host_map of {id} was not checked");
+                let text = text!(
+                    "its name in the pcmk_host_map of {id} was not checked",
+                    id = Text::device(id)
+                );
                 let advice = "Check it as root on a node that has the agent, while no fencing runs";
                 (Severity::Notice, text, Remedy::run(advice, doctor))
             });
@@ -230,13 +248,22 @@ impl<'a> Forecasts<'a> {
         Some(match finding {
             Finding::Passed => return None,
             Finding::Unlisted { plug } => {
-                let text = format!("the fence device {id} has no target named '{plug}'");
+                let text = text!(
+                    "the fence device {id} has no target named '{plug}'",
+                    id = Text::device(id),
+                    plug = Text::quote(plug)
+                );
                 let advice = format!("Put the device's name for {target} into pcmk_host_map");
                 (Severity::Warning, text, Remedy::run(advice, config))
             }
             Finding::Failed { action, error } => {
-                let text =
-                    format!("'{action}' of the fence device {id} fails on {local_node}: {error}");
+                let text = text!(
+                    "'{action}' of the fence device {id} fails on {local_node}: {error}",
+                    action = Text::quote(action),
+                    id = Text::device(id),
+                    local_node = Text::node(local_node),
+                    error = Text::quote(error)
+                );
                 if is_user {
                     let advice = "Check the device, its login and its names for the nodes";
                     (Severity::Warning, text, Remedy::run(advice, config))
@@ -245,7 +272,11 @@ impl<'a> Forecasts<'a> {
                 }
             }
             Finding::Inconclusive(reason) => {
-                let text = format!("the fence device {id} could not be checked: {reason}");
+                let text = text!(
+                    "the fence device {id} could not be checked: {reason}",
+                    id = Text::device(id),
+                    reason = Text::quote(reason)
+                );
                 let query = ["stonith_admin", "--query", id];
                 (Severity::Notice, text, Remedy::run("Test the device", query))
             }
@@ -253,17 +284,17 @@ impl<'a> Forecasts<'a> {
     }
 
     /// Returns a warning if a device for `target` may switch another machine.
-    fn wrong_machine(&self, target: &str) -> Option<(Severity, String, Remedy)> {
+    fn wrong_machine(&self, target: &str) -> Option<(Severity, Text, Remedy)> {
         let found =
             self.facts.ambiguous.iter().find(|one| one.nodes.iter().any(|node| node == target))?;
         let advice =
             format!("Name its node: pcs stonith update {} pcmk_host_list=NODE", found.device);
-        Some((Severity::Warning, found.to_string(), Remedy::manual(advice)))
+        Some((Severity::Warning, Text::quote(found), Remedy::manual(advice)))
     }
 
     /// Returns a warning if the last attempt to fence `target` failed. Manual confirmations are
     /// skipped, because they say nothing about the devices.
-    fn last_failure(&self, target: &str) -> Option<(Severity, String, Remedy)> {
+    fn last_failure(&self, target: &str) -> Option<(Severity, Text, Remedy)> {
         let last = self.facts.history.iter().rev().find(|one| {
             let has_result = match one.outcome {
                 Outcome::Pending => false,
@@ -275,7 +306,11 @@ impl<'a> Forecasts<'a> {
         (last.outcome == Outcome::Failed).then(|| {
             let clear = ["pcs", "stonith", "history", "cleanup", target];
             let remedy = Remedy::run("Repair the device, then clear the failure", clear);
-            (Severity::Warning, format!("its last attempt failed: {}", last.reason), remedy)
+            (
+                Severity::Warning,
+                text!("its last attempt failed: {reason}", reason = Text::quote(&last.reason)),
+                remedy,
+            )
         })
     }
 }

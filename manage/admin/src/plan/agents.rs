@@ -8,7 +8,8 @@ use crmd::core::task::Task;
 use model::AgentAction;
 use pcs::cluster::protocol::{HostFacts, Request};
 use pcs::plan::Stage;
-use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
+use status::text;
 
 use crate::Host;
 use crate::hosts::RemoteHost;
@@ -29,9 +30,12 @@ pub(super) fn review(step: &Stage, host: &Host) -> Vec<Problem> {
     let starts = starts(&graph);
     let missing = missing_agents(host, &starts).unwrap_or_default();
     let problem = |((node, agent), ids): ((String, String), BTreeSet<String>)| {
-        let ids = Vec::from_iter(ids).join(", ");
-        let message =
-            format!("{node} does not have the agent {agent}, so {ids} cannot start there");
+        let message = text!(
+            "{node} does not have the agent {agent}, so {ids} cannot start there",
+            node = Text::node(&node),
+            agent = Text::quote(agent),
+            ids = Text::resources(ids)
+        );
         let remedy = Remedy::manual(format!("Install its package on {node}"));
         Problem::new(ProblemKind::AgentMissing, Severity::Warning, Subject::Node(node), message)
             .with_remedy(remedy)

@@ -9,7 +9,8 @@ use crmd::core::task::Task;
 use model::AgentAction;
 use pcs::plan::Stage;
 use status::facts::seen;
-use status::problem::{Problem, ProblemKind, Severity, Subject};
+use status::problem::{Problem, ProblemKind, Severity, Subject, Text};
+use status::text;
 use stonithd::core::Method;
 use stonithd::core::device::configured_coverage;
 
@@ -102,8 +103,11 @@ fn request_obstacle(
     let Method::Impossible(reason) = forecasts.method(node, members, has_quorum) else {
         return forecasts.problem(node, members, has_quorum);
     };
-    let message =
-        format!("fencing {node} would fail, so this plan shows its loss instead: {reason}");
+    let message = text!(
+        "fencing {node} would fail, so this plan shows its loss instead: {reason}",
+        node = Text::node(node),
+        reason = Text::quote(reason)
+    );
     let subject = Subject::Node(node.to_owned());
     Some(Problem::new(ProblemKind::NodeUnfenceable, Severity::Warning, subject, message))
 }

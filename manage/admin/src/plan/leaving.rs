@@ -5,7 +5,8 @@ use crmd::core::task::Task;
 use pcs::plan::Stage;
 use pengine::status::ResourceStatus;
 use status::facts::seen;
-use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
+use status::text;
 
 /// Returns a problem for each node in `leaving` that could not shut down because a resource blocks
 /// it.
@@ -42,7 +43,11 @@ pub(super) fn review(step: &Stage, after: &Element, leaving: &[String]) -> Vec<P
         };
         let blocked: Vec<String> = active.iter().filter(is_blocked).map(ids).collect();
         let remedy = Remedy::run("See the cause", ["pcs", "resource", "explain", blocked.first()?]);
-        let message = format!("{node} cannot leave: the stop of {} is blocked", blocked.join(", "));
+        let message = text!(
+            "{node} cannot leave: the stop of {ids} is blocked",
+            node = Text::node(node),
+            ids = Text::resources(&blocked)
+        );
         let subject = Subject::Node(node.clone());
         let problem = Problem::new(ProblemKind::LeaveBlocked, Severity::Critical, subject, message);
         Some(problem.with_remedy(remedy))

@@ -6,7 +6,8 @@ use cib::Element;
 use crmd::simulation;
 use status::clock;
 use status::facts::seen;
-use status::problem::{Problem, ProblemKind, Severity, Subject};
+use status::problem::{Problem, ProblemKind, Severity, Subject, Text};
+use status::text;
 use stonithd::core::Method;
 
 use super::remote_nodes;
@@ -211,8 +212,12 @@ pub(crate) fn set_quorum(cib: &mut Element, votes: Votes) {
 fn quorum_loss(votes: Votes) -> Option<Problem> {
     let Votes { total, expected, needed, .. } = votes;
     (!votes.is_quorate() && total > 0).then(|| {
-        let message =
-            format!("the rest has no quorum: {total} of {expected} votes, {needed} are needed");
+        let message = text!(
+            "the rest has no quorum: {total} of {expected} votes, {needed} are needed",
+            total,
+            expected,
+            needed
+        );
         Problem::new(ProblemKind::QuorumLoss, Severity::Critical, Subject::Cluster, message)
     })
 }
@@ -232,7 +237,11 @@ fn newly_unfenceable(forecasts: &Forecasts<'_>, all: &[String], rest: &[String])
             Method::Devices(_) | Method::Watchdog => None,
         };
         let reason = reason_among(rest).filter(|_| reason_among(all).is_none())?;
-        let message = format!("afterwards {node} cannot be fenced: {reason}");
+        let message = text!(
+            "afterwards {node} cannot be fenced: {reason}",
+            node = Text::node(node),
+            reason = Text::quote(reason)
+        );
         let subject = Subject::Node(node.clone());
         Some(Problem::new(ProblemKind::NodeUnfenceable, Severity::Warning, subject, message))
     };

@@ -5,7 +5,8 @@ use cib::Element;
 use pcs::nvset::{self, SetView};
 use pcs::resource::{is_stonith, primitives};
 use status::live::LiveInfo;
-use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
+use status::text;
 
 use super::value::ClusterState;
 
@@ -49,7 +50,7 @@ fn devices(cib: &Element) -> Vec<&Element> {
     primitives(cib).filter(|primitive| is_stonith(primitive)).collect()
 }
 
-fn option_problem(id: &str, message: String, remedy: Remedy) -> Problem {
+fn option_problem(id: &str, message: Text, remedy: Remedy) -> Problem {
     let subject = Subject::FenceDevice(id.to_owned());
     Problem::new(ProblemKind::FenceDeviceOption, Severity::Warning, subject, message)
         .with_remedy(remedy)
@@ -62,7 +63,11 @@ fn invalid_values(device: &Element) -> Vec<Problem> {
     let pairs = sets.flat_map(|set| set.nvpairs).map(|pair| (pair.name, pair.value));
     let problem = |fault| {
         let remedy = Remedy::run("Correct the value", ["pcs", "stonith", "config", id]);
-        option_problem(id, format!("Fence device {id}: {fault}"), remedy)
+        option_problem(
+            id,
+            text!("Fence device {id}: {fault}", id = Text::device(id), fault = Text::quote(fault)),
+            remedy,
+        )
     };
     stonithd::core::faults(&pairs.collect()).into_iter().map(problem).collect()
 }
@@ -73,8 +78,12 @@ pub(super) fn option_problems(cib: &Element) -> Vec<Problem> {
     let mut problems = Vec::new();
     for option in &RISKY_OPTIONS {
         for id in option.users(&devices) {
-            let message =
-                format!("Fence device {id} has the '{}' option {}", option.name, option.risk);
+            let message = text!(
+                "Fence device {id} has the '{name}' option {risk}",
+                id = Text::device(id),
+                name = option.name,
+                risk = option.risk
+            );
             let remedy =
                 Remedy::run("Change it", ["pcs", "stonith", "update", id, option.correction]);
             problems.push(option_problem(id, message, remedy));
@@ -87,7 +96,8 @@ pub(super) fn option_problems(cib: &Element) -> Vec<Problem> {
 /// Returns the messages of [`option_problems`]. With `checks_hosts`, adds one for each host that a
 /// device lists and that is not a node.
 pub(crate) fn device_warnings(cib: &Element, checks_hosts: bool) -> Vec<String> {
-    let mut all: Vec<String> = option_problems(cib).into_iter().map(|one| one.message).collect();
+    let mut all: Vec<String> =
+        option_problems(cib).into_iter().map(|one| one.message.into()).collect();
     let nodes = pcs::node::all_names(cib);
     if !checks_hosts || nodes.is_empty() {
         return all;
@@ -135,7 +145,8 @@ pub(super) fn warnings(state: &ClusterState) -> Vec<String> {
             ));
         }
     }
-    lines.extend(devices.into_iter().flat_map(invalid_values).map(|problem| problem.message));
+    lines
+        .extend(devices.into_iter().flat_map(invalid_values).map(|problem| problem.message.into()));
     if state.live.is_none() {
         lines.extend(verification(state, is_missing));
     }

@@ -5,8 +5,9 @@ use director::service::{ATTRIBUTE, Server, State};
 use model::base_id;
 use pcs::director::Director;
 use pengine::status::NodeStatus;
-use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
-use status::summary_text;
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
+use status::text;
+
 use status::time::Time;
 
 use super::value::ClusterState;
@@ -44,15 +45,24 @@ fn of_director(director: &Director, node: &NodeStatus) -> Vec<Problem> {
     let down: Vec<Server> =
         used.iter().filter_map(published).filter(|one| one.state == State::Down).collect();
     let (severity, rest) = match used.len() - down.len() {
-        0 => (Severity::Critical, "no server is left".to_owned()),
-        1 => (Severity::Warning, format!("1 of {} servers is left", used.len())),
-        left => (Severity::Warning, format!("{left} of {} servers are left", used.len())),
+        0 => (Severity::Critical, "no server is left".into()),
+        1 => (Severity::Warning, text!("1 of {count} servers is left", count = used.len())),
+        left => (
+            Severity::Warning,
+            text!("{left} of {count} servers are left", left, count = used.len()),
+        ),
     };
     let problem = |Server { name, since, why, .. }: Server| {
         let seconds = since.parse().ok().map(jiff::Timestamp::as_second);
-        let since = seconds.map_or(since, summary_text::time);
-        let message =
-            format!("server {name} of director {id} is down since {since}: {why}; {rest}");
+        let since = seconds.map_or_else(|| Text::quote(since), Text::time);
+        let message = text!(
+            "server {name} of director {id} is down since {since}: {why}; {rest}",
+            name = Text::server(&name),
+            id = Text::resource(id),
+            since,
+            why = Text::quote(why),
+            rest
+        );
         let advice = "Repair the service there, then watch it return";
         let remedy = Remedy::run(advice, ["pcs", "director", "status", id]);
         let problem =

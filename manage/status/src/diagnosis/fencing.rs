@@ -1,18 +1,28 @@
 //! Problems that follow from the fencing history.
 
 use crate::fencings::{self, Fencing, Outcome, Resolution};
-use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
 use crate::seen::ClusterSnapshot;
+use crate::text;
 use crate::time::Time;
 
 /// Returns a problem for each entry under "Failed Fencing Actions".
 pub(super) fn problems(snapshot: &ClusterSnapshot) -> Vec<Problem> {
     let problem = |fencing: &Fencing| {
         let Fencing { action, target, reason, .. } = fencing;
-        let mut message = format!("the last {action} of {target} by fencing failed: {reason}");
+        let mut message = text!(
+            "the last {action} of {target} by fencing failed: {reason}",
+            action = Text::quote(action),
+            target = Text::node(target),
+            reason = Text::quote(reason)
+        );
         let remedy = match Resolution::of(fencing, snapshot) {
             Some(resolution) => {
-                message = format!("{message}; this is over: {}", resolution.describe(target));
+                message = text!(
+                    "{message}; this is over: {end}",
+                    message,
+                    end = Text::quote(resolution.describe(target))
+                );
                 Resolution::remedy(target)
             }
             None => Remedy::run("See the attempts", ["pcs", "stonith", "history", "show", target]),

@@ -4,9 +4,9 @@ use cib::Element;
 use model::Score;
 use pengine::status::{NodeKind, NodeStatus, Status};
 
-use crate::names::joined;
-use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
 use crate::remedies::value;
+use crate::text;
 
 /// Returns a problem for each online node with a negative health score.
 pub(super) fn problems(cib: &Element, status: &Status) -> Vec<Problem> {
@@ -24,13 +24,20 @@ fn problem(cib: &Element, node: &NodeStatus, severity: Severity) -> Option<Probl
     let mut bad: Vec<(&String, &String)> = attributes.filter(|(_, text)| is_bad(text)).collect();
     bad.sort_by_key(|(_, text)| text.eq_ignore_ascii_case("yellow"));
     let (worst, _) = *bad.first()?;
-    let values: Vec<String> = bad.iter().map(|(key, text)| format!("{key} is {text}")).collect();
-    let values = joined(&values.iter().map(String::as_str).collect::<Vec<_>>());
+    let values = Text::list(bad.iter().map(|(key, text)| Text::quote(format!("{key} is {text}"))));
     let effect = match score.forbids() {
-        true => "runs no resources except those with allow-unhealthy-nodes".to_owned(),
-        false => format!("runs only resources whose scores outweigh its health score of {score}"),
+        true => "runs no resources except those with allow-unhealthy-nodes".into(),
+        false => text!(
+            "runs only resources whose scores outweigh its health score of {score}",
+            score = Text::quote(score)
+        ),
     };
-    let message = format!("{name} is unhealthy: {values}, so it {effect}");
+    let message = text!(
+        "{name} is unhealthy: {values}, so it {effect}",
+        name = Text::node(name),
+        values,
+        effect
+    );
     let advice = format!("Repair what {worst} reports. If no agent then resets it, do so yourself");
     let remedy = match is_transient(cib, name, worst) {
         true => Remedy::run(advice, ["attrd_updater", "-N", name, "-n", worst, "-U", "green"]),

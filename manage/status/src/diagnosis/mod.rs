@@ -17,10 +17,11 @@ pub use resources::{restart_loop, stopped_until_return};
 
 use crate::live::LiveInfo;
 use crate::lockspaces;
-use crate::problem::{Problem, ProblemKind, Subject};
+use crate::problem::{Problem, ProblemKind, Subject, Text};
 use crate::remote_nodes::RemoteNode;
 use crate::seen::ClusterSnapshot;
-use crate::summary_text;
+use crate::text;
+
 use crate::tickets::Ticket;
 use crate::time::Time;
 
@@ -168,8 +169,9 @@ fn line(problem: &Problem, listing: Listing) -> String {
         (Listing::Wait, _) => format!("Waiting: {problem}"),
         (Listing::WithTime, Some(time)) => {
             let since = if problem.is_event { "" } else { "since " };
-            let time = summary_text::time(time.unix_secs());
-            let message = format!("{} ({since}{time})", problem.message);
+            let time = Text::time(time.unix_secs());
+            let message =
+                text!("{message} ({since}{time})", message = problem.message, since, time);
             Problem { message, ..problem.clone() }.to_string()
         }
         _ => problem.to_string(),
@@ -184,7 +186,12 @@ mod tests {
     #[test]
     fn many_similar_problems_do_not_hide_the_others() {
         let problem = |kind, severity, id: usize| {
-            Problem::new(kind, severity, Subject::Resource(format!("r{id}")), format!("r{id}"))
+            Problem::new(
+                kind,
+                severity,
+                Subject::Resource(format!("r{id}")),
+                Text::resource(format!("r{id}")),
+            )
         };
         let mut diagnosis = Diagnosis::default();
         diagnosis.add([problem(ProblemKind::RestartLoop, Severity::Warning, 9)], Listing::Plain);

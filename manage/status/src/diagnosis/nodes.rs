@@ -8,10 +8,11 @@ use pengine::status::{NodeKind, NodeStatus, Status};
 
 use crate::fencings::{Fencing, NOTICE_DELAY_SECS, Outcome};
 use crate::live::{LiveInfo, LiveNode, WayBack};
-use crate::names::abridged;
-use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use crate::names::some_resources;
+use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
 use crate::start_failure::StartFailure;
-use crate::summary_text::time;
+use crate::text;
+
 use crate::time::Time;
 
 /// The time for which the node daemon can still report an open port of pcsd after the host went off.
@@ -113,9 +114,10 @@ pub(super) fn problems(
         let needs_word = is_awaited && info.is_fencing_blocked(name, node.away);
         if needs_word && matches!(presence, Presence::NotRunning | Presence::HostUp) {
             // A start does not help a node that was stopped because it has no connections.
-            problem.message = format!(
-                "{}; if it cannot rejoin, switch it off and type 'pcs stonith confirm {name}'",
-                problem.message
+            problem.message = text!(
+                "{message}; if it cannot rejoin, switch it off and type 'pcs stonith confirm {name}'",
+                message = problem.message,
+                name = Text::node(name)
             );
         }
         if !(needs_word && may_be_off) {
@@ -158,7 +160,7 @@ pub(super) fn left_in_cib(status: &Status, info: &LiveInfo, reported: &[Problem]
     };
     let notice = |node: &NodeStatus| {
         let (name, subject) = (node.name.as_str(), Subject::Node(node.name.clone()));
-        let message = format!("{name}: still a cluster node in the CIB");
+        let message = text!("{name}: still a cluster node in the CIB", name = Text::node(name));
         Problem::new(ProblemKind::NodelistMismatch, Severity::Notice, subject, message)
             .with_remedy(finish_removal(name, info))
     };
@@ -276,26 +278,33 @@ fn describe(
     };
     // Use this neutral text for a node whose daemon has started again, because its earlier stop or
     // fencing no longer explains the absence.
-    let absent = since
-        .map_or_else(|| "not a member".to_owned(), |at| format!("not a member since {}", time(at)));
+    let absent = since.map_or_else(
+        || "not a member".into(),
+        |at| text!("not a member since {time}", time = Text::time(at)),
+    );
     let (kind, text, remedy) = match (presence, exit) {
         (Presence::Explained, _) if waiting.is_empty() => return None,
         (Presence::Explained, _) => (ProblemKind::NodeUnreachable, absent, None),
         (Presence::Joining, _) => {
-            (ProblemKind::NodeJoining, "answers again and is joining".to_owned(), None)
+            (ProblemKind::NodeJoining, "answers again and is joining".into(), None)
         }
         (Presence::OneWay, _) => {
-            let text = format!("{absent}; its packets arrive, but ours do not reach it");
+            let text = text!("{absent}; its packets arrive, but ours do not reach it", absent);
             (ProblemKind::NodeUnreachable, text, open_ports())
         }
         (Presence::Blocked, _) => {
-            let text = format!(
-                "{absent}; the cluster runs there, but its packets do not arrive: a firewall or the network drops them"
+            let text = text!(
+                "{absent}; the cluster runs there, but its packets do not arrive: a firewall or the network drops them",
+                absent
             );
             (ProblemKind::NodeUnreachable, text, open_ports())
         }
         (Presence::StartFailed(failure), _) => {
-            let text = format!("{absent}; the cluster does not run there, because {failure}");
+            let text = text!(
+                "{absent}; the cluster does not run there, because {failure}",
+                absent,
+                failure = Text::quote(failure)
+            );
             (
                 ProblemKind::NodeStartFailed,
                 text,
@@ -306,22 +315,24 @@ fn describe(
             Presence::Leaving | Presence::NotRunning | Presence::HostUp | Presence::Unknown,
             Exit::Stopped(_),
         ) => (kind, departure, start("Start the cluster there")),
-        (Presence::Leaving, _) => (kind, format!("{departure}; it is leaving"), None),
+        (Presence::Leaving, _) => (kind, text!("{departure}; it is leaving", departure), None),
         (Presence::NotRunning, _) => {
-            let text = format!("{departure}; its host is up, but the cluster does not run there");
+            let text =
+                text!("{departure}; its host is up, but the cluster does not run there", departure);
             (kind, text, start("Start the cluster there"))
         }
         (Presence::HostUp, _) => {
-            let text = format!(
+            let text = text!(
                 "{departure}; its pcsd's port is open, but no packets of the cluster arrive: the cluster does \
-                 not run there, the host hangs, or a firewall drops them"
+                 not run there, the host hangs, or a firewall drops them",
+                departure
             );
             (kind, text, start("If the cluster does not run there, start it"))
         }
         (Presence::HostDown | Presence::Unknown, Exit::Fenced(fencing)) if fencing.cuts_off => {
             let remedy =
                 Remedy::manual("Check its power and its network. It is unfenced when it returns");
-            (kind, format!("{departure}; it may still be running"), Some(remedy))
+            (kind, text!("{departure}; it may still be running", departure), Some(remedy))
         }
         (Presence::HostDown | Presence::Unknown, Exit::Fenced(fencing))
             if fencing.action == "off" || fencing.stays_off =>
@@ -330,32 +341,38 @@ fn describe(
         }
         (Presence::HostDown | Presence::Unknown, Exit::Fenced(fencing)) if fencing.is_kept_off => {
             let text = "the cluster switches it on when it can continue without the missing nodes";
-            (kind, format!("{departure}; {text}"), Some(Remedy::manual("Leave it off until then")))
+            (
+                kind,
+                text!("{departure}; {text}", departure, text),
+                Some(Remedy::manual("Leave it off until then")),
+            )
         }
         (Presence::HostDown | Presence::Unknown, Exit::Fenced(_)) => {
             let remedy = Remedy::manual("If it does not finish booting, look at its console");
-            (kind, format!("{departure}; it has not returned yet"), Some(remedy))
+            (kind, text!("{departure}; it has not returned yet", departure), Some(remedy))
         }
         (Presence::HostDown | Presence::Unknown, Exit::Confirmed(_)) => {
             (kind, departure, Some(Remedy::manual("Boot it when it is repaired")))
         }
         (Presence::HostDown | Presence::Unknown, Exit::NotFencedAgain(_)) => {
-            let text = format!("{departure}; it may be running, although it was fenced before");
+            let text =
+                text!("{departure}; it may be running, although it was fenced before", departure);
             let advice = "Switch it off by hand, then say so";
             (kind, text, Some(Remedy::run(advice, ["pcs", "stonith", "confirm", name])))
         }
         (Presence::HostDown, _) => {
-            let text = format!(
-                "{departure}; neither packets arrive nor does its pcsd answer: it is off, or the network is cut"
+            let text = text!(
+                "{departure}; neither packets arrive nor does its pcsd answer: it is off, or the network is cut",
+                departure
             );
             (kind, text, Some(Remedy::manual("Check its power and its network")))
         }
-        (Presence::Unknown, _) => (kind, format!("{departure}; no packets arrive"), None),
+        (Presence::Unknown, _) => (kind, text!("{departure}; no packets arrive", departure), None),
     };
     let waits = match waiting {
-        [] => String::new(),
-        [only] => format!("; {only} waits for its fencing"),
-        _ => format!("; {} wait for its fencing", abridged(waiting)),
+        [] => Text::default(),
+        [only] => text!("; {only} waits for its fencing", only = Text::resource(only)),
+        _ => text!("; {ids} wait for its fencing", ids = some_resources(waiting)),
     };
     let severity = match kind {
         _ if !waiting.is_empty() => Severity::Critical,
@@ -363,22 +380,27 @@ fn describe(
         _ => Severity::Warning,
     };
     let subject = Subject::Node(name.to_owned());
-    let problem = Problem::new(kind, severity, subject, format!("{name}: {text}{waits}"));
+    let problem = Problem::new(
+        kind,
+        severity,
+        subject,
+        text!("{name}: {text}{waits}", name = Text::node(name), text, waits),
+    );
     Some(Problem { time: since.map(Time::from_unix_secs), remedy, ..problem })
 }
 
 /// Returns the kind of problem, the time and the description of a node's departure.
-fn describe_exit(exit: Exit<'_>) -> (ProblemKind, Option<i64>, String) {
+fn describe_exit(exit: Exit<'_>) -> (ProblemKind, Option<i64>, Text) {
     let ended = |fencing: &Fencing| fencing.ended.unwrap_or(fencing.began);
     let (kind, at, text) = match exit {
-        Exit::NeverSeen => return (ProblemKind::NodeLost, None, "not seen yet".to_owned()),
-        Exit::Stopped(at) => (ProblemKind::NodeStopped, at, "stopped since".to_owned()),
-        Exit::Lost(at) => (ProblemKind::NodeLost, at, "lost since".to_owned()),
+        Exit::NeverSeen => return (ProblemKind::NodeLost, None, "not seen yet".into()),
+        Exit::Stopped(at) => (ProblemKind::NodeStopped, at, "stopped since".into()),
+        Exit::Lost(at) => (ProblemKind::NodeLost, at, "lost since".into()),
         Exit::Confirmed(fencing) => {
-            (ProblemKind::NodeFenced, ended(fencing), "confirmed off by an operator at".to_owned())
+            (ProblemKind::NodeFenced, ended(fencing), "confirmed off by an operator at".into())
         }
         Exit::NotFencedAgain(fencing) => {
-            (ProblemKind::NodeLost, ended(fencing), "its last fencing failed at".to_owned())
+            (ProblemKind::NodeLost, ended(fencing), "its last fencing failed at".into())
         }
         Exit::Fenced(fencing) => {
             let verb = match fencing.action.as_str() {
@@ -389,11 +411,12 @@ fn describe_exit(exit: Exit<'_>) -> (ProblemKind, Option<i64>, String) {
                 _ if fencing.stays_off => "switched off and left off",
                 _ => "rebooted",
             };
-            let text = format!("{verb} by its fencing ({}) at", fencing.devices.join(", "));
+            let devices = Text::join(fencing.devices.iter().map(Text::device), ", ");
+            let text = text!("{verb} by its fencing ({devices}) at", verb, devices);
             (ProblemKind::NodeFenced, ended(fencing), text)
         }
     };
-    (kind, Some(at), format!("{text} {}", time(at)))
+    (kind, Some(at), text!("{text} {time}", text, time = Text::time(at)))
 }
 
 #[cfg(test)]

@@ -7,10 +7,11 @@ use pengine::status::{ResourceStatus, Status};
 
 use super::nodes::{explains_absence, open_own_port};
 use crate::live::{LiveInfo, LiveNode, ObstacleKind, WayBack};
-use crate::names::{abridged, joined};
-use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use crate::names::{joined, node_list, some_resources};
+use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
 use crate::remote_nodes::UNKNOWN_ROLE;
 use crate::summary::property;
+use crate::text;
 use crate::time::Time;
 use crate::way_back::SignOfLife;
 
@@ -26,13 +27,19 @@ pub(super) fn problems(cib: &Element, status: &Status, info: &LiveInfo, now: Tim
         "fence" | "suicide" => "this partition is to be fenced",
         _ => "resources are stopped",
     };
-    cause.message = format!("{}; {effect} (no-quorum-policy={policy})", cause.message);
+    cause.message = text!(
+        "{cause}; {effect} (no-quorum-policy={policy})",
+        cause = cause.message,
+        effect,
+        policy = Text::quote(policy)
+    );
     let stopped: Vec<&str> =
         status.resources.iter().filter(|one| is_held_back(one)).map(|one| &*one.id).collect();
     if stopped.is_empty() {
         return vec![cause];
     }
-    let message = format!("Stopped because there is no quorum: {}", abridged(&stopped));
+    let message =
+        text!("Stopped because there is no quorum: {ids}", ids = some_resources(&stopped));
     let kind = ProblemKind::StoppedWithoutQuorum;
     let effect = Problem::new(kind, Severity::Critical, Subject::Cluster, message);
     let effect = Problem { time: cause.time, ..effect };
@@ -71,26 +78,29 @@ fn no_quorum(info: &LiveInfo, now: Time) -> Option<Problem> {
     let is_alone = absent.len() + 1 >= info.nodes.len();
     let mut parts = Vec::new();
     if !running.is_empty() {
-        parts.push(format!("the cluster runs on {} without this node", joined(&running)));
+        parts.push(text!(
+            "the cluster runs on {nodes} without this node",
+            nodes = node_list(&running)
+        ));
     }
     if !stopped.is_empty() {
         let verb = if stopped.len() == 1 { "was" } else { "were" };
-        parts.push(format!("{} {verb} stopped", joined(&stopped)));
+        parts.push(text!("{nodes} {verb} stopped", nodes = node_list(&stopped), verb));
     }
     if !not_started.is_empty() {
-        parts.push(format!("the cluster does not run on {}", joined(&not_started)));
+        parts.push(text!("the cluster does not run on {nodes}", nodes = node_list(&not_started)));
     }
     if !silent.is_empty() {
         let verb = if silent.len() == 1 { "is" } else { "are" };
         // Suggest that this node is cut off if it hears no other node, because it is then more
         // likely the faulty one.
         let guess = if is_alone && parts.is_empty() { ", or this node is cut off" } else { "" };
-        parts.push(format!("{} {verb} missing{guess}", joined(&silent)));
+        parts.push(text!("{nodes} {verb} missing{guess}", nodes = node_list(&silent), verb, guess));
     }
     let votes = shortfall(quorum);
     let message = match parts.is_empty() {
-        true => format!("no quorum: {votes}"),
-        false => format!("no quorum: {} ({votes})", parts.join(", and ")),
+        true => text!("no quorum: {votes}", votes),
+        false => text!("no quorum: {cause} ({votes})", cause = Text::join(parts, ", and "), votes),
     };
     let all = names(&|node| !node.is_half_removed);
     let message = with_advice(message, info, now);
@@ -118,9 +128,9 @@ fn no_quorum(info: &LiveInfo, now: Time) -> Option<Problem> {
 }
 
 /// Appends the command that continues without the missing nodes, unless one of them runs.
-fn with_advice(message: String, info: &LiveInfo, now: Time) -> String {
+fn with_advice(message: Text, info: &LiveInfo, now: Time) -> Text {
     match info.way_back_advice().filter(|_| info.living_nodes(now).is_empty()) {
-        Some(advice) => format!("{message}; {advice}"),
+        Some(advice) => text!("{message}; {advice}", message, advice = Text::quote(advice)),
         None => message,
     }
 }
@@ -140,10 +150,10 @@ fn reconnection(info: &LiveInfo, living: &[(&str, SignOfLife)]) -> Remedy {
 }
 
 /// Describes why the votes of a partition give it no quorum.
-fn shortfall(quorum: &Quorum) -> String {
+fn shortfall(quorum: &Quorum) -> Text {
     let Quorum { total, expected, needed, .. } = quorum;
     if !quorum.waiting_for.is_empty() {
-        return "wait_for_all waits until each node has been seen once".to_owned();
+        return "wait_for_all waits until each node has been seen once".into();
     }
     let cause = match (quorum.by_log, quorum.device.map(|device| device.vote)) {
         (Some(ByLog::TooFewVoters), _) => "; but the missing nodes may have newer changes",
@@ -154,15 +164,15 @@ fn shortfall(quorum: &Quorum) -> String {
         _ => "",
     };
     if total >= needed && !cause.is_empty() {
-        return format!("{total} of {expected} votes would suffice{cause}");
+        return text!("{total} of {expected} votes would suffice{cause}", total, expected, cause);
     }
-    format!("{total} of {expected} votes, {needed} are needed{cause}")
+    text!("{total} of {expected} votes, {needed} are needed{cause}", total, expected, needed, cause)
 }
 
 /// Returns the reason why the replicated log cannot commit configuration changes, unless another
 /// problem already states it.
 pub(super) fn log_obstacle(info: &LiveInfo, reported: &[Problem], now: Time) -> Option<Problem> {
-    let message = info.log.obstacle.clone()?;
+    let message = Text::quote(info.log.obstacle.as_ref()?);
     // Without quorum, the problem about the quorum has the advice.
     let message = if info.quorate { with_advice(message, info, now) } else { message };
     let has_stopped = || reported.iter().any(|problem| problem.kind == ProblemKind::LogStopped);

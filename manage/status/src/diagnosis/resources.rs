@@ -7,9 +7,10 @@ use pengine::status::{FailCountStatus, FailedOperation, ResourceKind, ResourceSt
 
 use crate::exit_codes::exit_status;
 use crate::failures::failure_time;
-use crate::names::{abridged, joined};
-use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
-use crate::summary_text::time;
+use crate::names::{node_list, some_resources};
+use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
+use crate::text;
+
 use crate::time::Time;
 
 /// The fail count at which a resource is considered to be in a restart loop.
@@ -93,26 +94,47 @@ impl Failures<'_> {
             .max_by_key(|one| (excluded.contains(&&*one.node), failure_time(status, one)))?;
         let (cause, at) = (describe(last, status), failure_time(status, last));
         let (kind, severity, message, remedy) = if any(|one| one.blocked && one.failed) {
-            let message = format!("{id} is blocked and is not recovered: {cause}");
+            let message = text!(
+                "{id} is blocked and is not recovered: {cause}",
+                id = Text::resource(id),
+                cause
+            );
             let remedy = cleanup("Correct the cause, then let the cluster try again");
             (ProblemKind::ResourceBlocked, Severity::Critical, message, remedy)
         } else if let Some(repetition) = self.repetition(status, now).filter(|_| is_wanted) {
-            let message =
-                format!("{id} is in a restart loop: it has failed {repetition}; last, {cause}");
+            let message = text!(
+                "{id} is in a restart loop: it has failed {repetition}; last, {cause}",
+                id = Text::resource(id),
+                repetition,
+                cause
+            );
             let remedy = Remedy::run("Find the cause", ["pcs", "resource", "explain", id]);
             (ProblemKind::RestartLoop, Severity::Critical, message, remedy)
         } else if excluded.is_empty() || !is_wanted {
             let remedy = cleanup("Clear the failure");
-            (ProblemKind::ResourceFailed, Severity::Notice, format!("{id}: {cause}"), remedy)
+            (
+                ProblemKind::ResourceFailed,
+                Severity::Notice,
+                text!("{id}: {cause}", id = Text::resource(id), cause),
+                remedy,
+            )
         } else if any(|one| one.active || one.pending.is_some()) {
-            let message =
-                format!("{id} is kept off {} by its failures: {cause}", joined(&excluded));
+            let message = text!(
+                "{id} is kept off {nodes} by its failures: {cause}",
+                id = Text::resource(id),
+                nodes = node_list(&excluded),
+                cause
+            );
             let remedy = cleanup("Correct the cause, then allow it there again");
             (ProblemKind::ResourceExcluded, Severity::Warning, message, remedy)
         } else {
-            let nodes = joined(&excluded);
-            let message =
-                format!("{id} is stopped, and is kept off {nodes} by its failures: {cause}");
+            let nodes = node_list(&excluded);
+            let message = text!(
+                "{id} is stopped, and is kept off {nodes} by its failures: {cause}",
+                id = Text::resource(id),
+                nodes,
+                cause
+            );
             let remedy = cleanup("Correct the cause, then let the cluster try again");
             (ProblemKind::StoppedByFailures, Severity::Critical, message, remedy)
         };
@@ -125,12 +147,15 @@ impl Failures<'_> {
     }
 
     /// Describes how often the resource has failed on each node where it is in a restart loop.
-    fn repetition(&self, status: &Status, now: Time) -> Option<String> {
+    fn repetition(&self, status: &Status, now: Time) -> Option<Text> {
         let counts = self.counts.iter().filter(|count| is_looping(count, status, now));
-        let counts: Vec<String> =
-            counts.map(|one| format!("{} times on {}", one.count, one.node)).collect();
+        let counts: Vec<Text> = counts
+            .map(|one| {
+                text!("{count} times on {node}", count = one.count, node = Text::node(&one.node))
+            })
+            .collect();
         let is_restarted = !self.instances.iter().any(|one| one.failure_ignored);
-        (is_restarted && !counts.is_empty()).then(|| counts.join(" and "))
+        (is_restarted && !counts.is_empty()).then(|| Text::join(counts, " and "))
     }
 }
 
@@ -156,27 +181,37 @@ fn is_looping(count: &FailCountStatus, status: &Status, now: Time) -> bool {
 }
 
 /// Describes a failure, such as `its start failed on ser1 at … (the disk is full)`.
-fn describe(operation: &FailedOperation, status: &Status) -> String {
+fn describe(operation: &FailedOperation, status: &Status) -> Text {
     let FailedOperation { task, node, exit_reason, .. } = operation;
     let task = if task == "monitor" && operation.interval_ms == 0 { "probe" } else { task };
     let reason = match operation.status {
-        _ if !exit_reason.is_empty() => exit_reason.clone(),
-        TIMED_OUT => format!("timed out after {}", Interval(operation.exec_ms)),
-        _ => exit_status(operation.rc).1.to_lowercase(),
+        _ if !exit_reason.is_empty() => Text::quote(exit_reason),
+        TIMED_OUT => text!("timed out after {time}", time = Interval(operation.exec_ms)),
+        _ => Text::quote(exit_status(operation.rc).1.to_lowercase()),
     };
-    let at = failure_time(status, operation).map(|at| format!(" at {}", time(at)));
-    format!("its {task} failed on {node}{} ({reason})", at.unwrap_or_default())
+    let at = failure_time(status, operation).map(|at| text!(" at {time}", time = Text::time(at)));
+    text!(
+        "its {task} failed on {node}{at} ({reason})",
+        task = Text::quote(task),
+        node = Text::node(node),
+        at = at.unwrap_or_default(),
+        reason
+    )
 }
 
 /// Returns a problem that reports resources that can run only on absent nodes. `nodes` names those
 /// nodes in the form `ser2 or ser3`.
-pub fn stopped_until_return(nodes: &str, resources: &[String]) -> Problem {
+pub fn stopped_until_return(nodes: &[String], resources: &[String]) -> Problem {
     let subject = match resources {
         [only] => Subject::Resource(only.clone()),
         _ => Subject::Cluster,
     };
     let names: Vec<&str> = resources.iter().map(String::as_str).collect();
-    let message = format!("Stopped until {nodes} is back: {}", abridged(&names));
+    let message = text!(
+        "Stopped until {nodes} is back: {ids}",
+        nodes = Text::join(nodes.iter().map(Text::node), " or "),
+        ids = some_resources(&names)
+    );
     let problem =
         Problem::new(ProblemKind::StoppedUntilNodeReturns, Severity::Critical, subject, message);
     let explain =

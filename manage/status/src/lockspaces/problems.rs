@@ -4,8 +4,9 @@
 use std::collections::BTreeMap;
 
 use super::{AwaitedNode, FencingState, Lockspace, LockspaceState, MemberState};
-use crate::names::abridged;
-use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use crate::names::NAMED_MAX;
+use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
+use crate::text;
 
 /// Returns the problems of `lockspaces`. `has_fencing` is the value of `stonith-enabled`.
 pub fn problems(lockspaces: &[Lockspace], has_fencing: bool) -> Vec<Problem> {
@@ -54,14 +55,15 @@ fn by_node<'a>(
 }
 
 /// Returns "lockspace a" or "lockspaces a, b".
-fn named(lockspaces: &[&Lockspace]) -> String {
-    let names: Vec<&str> = lockspaces.iter().map(|one| one.name.as_str()).collect();
-    format!("lockspace{} {}", if names.len() == 1 { "" } else { "s" }, abridged(&names))
+fn named(lockspaces: &[&Lockspace]) -> Text {
+    let names = Text::abridged(lockspaces.iter().map(|one| Text::lockspace(&one.name)), NAMED_MAX);
+    text!("lockspace{s} {names}", s = if lockspaces.len() == 1 { "" } else { "s" }, names)
 }
 
 /// Creates a critical problem whose message continues "locking in lockspace a is paused".
-fn pause(kind: ProblemKind, subject: Subject, paused: &[&Lockspace], cause: &str) -> Problem {
-    let message = format!("locking in {} is paused{cause}", named(paused));
+fn pause(kind: ProblemKind, subject: Subject, paused: &[&Lockspace], cause: Text) -> Problem {
+    let message =
+        text!("locking in {lockspaces} is paused{cause}", lockspaces = named(paused), cause);
     let time = paused.iter().filter_map(|one| one.pause_time).min();
     Problem { time, ..Problem::new(kind, Severity::Critical, subject, message) }
 }
@@ -69,18 +71,24 @@ fn pause(kind: ProblemKind, subject: Subject, paused: &[&Lockspace], cause: &str
 fn awaits_fencing(awaited: &AwaitedNode, paused: &[&Lockspace]) -> Problem {
     let node = awaited.node.as_str();
     let progress = match (awaited.fencing, &awaited.reason) {
-        (FencingState::Running, _) => "its fencing is in progress".to_owned(),
-        (FencingState::Failed, Some(reason)) => format!("its fencing has failed ({reason})"),
-        (FencingState::Failed, None) => "its fencing has failed".to_owned(),
-        (FencingState::NoDevice, _) => "there is no fence device".to_owned(),
-        (FencingState::Disabled, _) => "fencing is switched off (stonith-enabled=false)".to_owned(),
+        (FencingState::Running, _) => "its fencing is in progress".into(),
+        (FencingState::Failed, Some(reason)) => {
+            text!("its fencing has failed ({reason})", reason = Text::quote(reason))
+        }
+        (FencingState::Failed, None) => "its fencing has failed".into(),
+        (FencingState::NoDevice, _) => "there is no fence device".into(),
+        (FencingState::Disabled, _) => "fencing is switched off (stonith-enabled=false)".into(),
         (FencingState::Confirmed, _) => {
-            "it was fenced or has rebooted, and the cluster has yet to record that".to_owned()
+            "it was fenced or has rebooted, and the cluster has yet to record that".into()
         }
     };
-    let cause = format!(" until the lost node {node} is confirmed off: {progress}");
+    let cause = text!(
+        " until the lost node {node} is confirmed off: {progress}",
+        node = Text::node(node),
+        progress
+    );
     let subject = Subject::Node(node.to_owned());
-    let problem = pause(ProblemKind::LockspaceAwaitsFencing, subject, paused, &cause);
+    let problem = pause(ProblemKind::LockspaceAwaitsFencing, subject, paused, cause);
     match awaited.fencing {
         FencingState::Running | FencingState::Confirmed => {
             let remedy = Remedy::manual("Locking resumes by itself");
@@ -99,39 +107,46 @@ fn no_quorum(paused: &[&Lockspace]) -> Option<Problem> {
     let lost = by_node(paused.iter().copied(), |one| one.nodes(|is| is == MemberState::Lost));
     let lost: Vec<&str> = lost.into_keys().collect();
     let cause = match lost.as_slice() {
-        [] => ": this partition has no quorum".to_owned(),
-        lost => format!(": this partition has lost {} and has no quorum", abridged(lost)),
+        [] => ": this partition has no quorum".into(),
+        lost => text!(
+            ": this partition has lost {lost} and has no quorum",
+            lost = Text::abridged(lost.iter().map(Text::node), NAMED_MAX)
+        ),
     };
     let subject = Subject::Lockspace(paused.first()?.name.clone());
-    let problem = pause(ProblemKind::LockspaceWithoutQuorum, subject, paused, &cause);
+    let problem = pause(ProblemKind::LockspaceWithoutQuorum, subject, paused, cause);
     Some(problem.with_remedy(Remedy::manual("Bring the absent nodes back, or repair the network")))
 }
 
 fn no_daemon(node: &str, paused: &[&Lockspace]) -> Problem {
-    let cause = format!(" on {node}, where dlm_controld is not running");
+    let cause = text!(" on {node}, where dlm_controld is not running", node = Text::node(node));
     let advice = "dlm-keeper or the controld resource restarts it. If neither runs, start it";
-    pause(ProblemKind::LockspaceStalled, Subject::Node(node.to_owned()), paused, &cause)
+    pause(ProblemKind::LockspaceStalled, Subject::Node(node.to_owned()), paused, cause)
         .with_remedy(Remedy::run(advice, ["dlm_controld"]).on_node(node))
 }
 
 fn unconfirmed(node: &str, paused: &[&Lockspace]) -> Problem {
-    let cause = format!(": dlm_controld on {node} does not confirm a change of the members");
+    let cause = text!(
+        ": dlm_controld on {node} does not confirm a change of the members",
+        node = Text::node(node)
+    );
     let advice = "If that daemon hangs, kill it, which restarts it. To check it";
-    pause(ProblemKind::LockspaceStalled, Subject::Node(node.to_owned()), paused, &cause)
+    pause(ProblemKind::LockspaceStalled, Subject::Node(node.to_owned()), paused, cause)
         .with_remedy(Remedy::run(advice, ["dlm_tool", "status"]).on_node(node))
 }
 
 fn awaits_log(paused: &[&Lockspace]) -> Option<Problem> {
     let subject = Subject::Lockspace(paused.first()?.name.clone());
-    let cause = ": a change of the members is not in the replicated log yet";
+    let cause = ": a change of the members is not in the replicated log yet".into();
     let problem = pause(ProblemKind::LockspaceStalled, subject, paused, cause);
     Some(problem.with_remedy(Remedy::manual("Check that the cluster has a DC that can write")))
 }
 
 fn expelled(node: &str, kept: &[&Lockspace]) -> Problem {
-    let message = format!(
-        "{node} still has {} but is no longer a member, so its programs wait for ever",
-        named(kept)
+    let message = text!(
+        "{node} still has {lockspaces} but is no longer a member, so its programs wait for ever",
+        node = Text::node(node),
+        lockspaces = named(kept)
     );
     let subject = Subject::Node(node.to_owned());
     Problem::new(ProblemKind::LockspaceExpelled, Severity::Critical, subject, message).with_remedy(
@@ -141,10 +156,10 @@ fn expelled(node: &str, kept: &[&Lockspace]) -> Problem {
 
 fn unfenced(lockspaces: &[&Lockspace]) -> Option<Problem> {
     let subject = Subject::Lockspace(lockspaces.first()?.name.clone());
-    let message = format!(
-        "fencing is switched off while the nodes use {}: new mounts are refused, and the loss of a \
+    let message = text!(
+        "fencing is switched off while the nodes use {lockspaces}: new mounts are refused, and the loss of a \
          member pauses locking until you confirm that it is off",
-        named(lockspaces)
+        lockspaces = named(lockspaces)
     );
     let command = ["pcs", "property", "set", "stonith-enabled=true"];
     let problem =

@@ -2,6 +2,7 @@
 //! from them.
 
 mod kind;
+mod text;
 
 use std::fmt;
 
@@ -9,6 +10,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub use kind::ProblemKind;
+pub use text::{NamedObject, ObjectKind, Part, Text};
 
 use crate::time::Time;
 
@@ -18,8 +20,8 @@ pub struct Problem {
     pub kind: ProblemKind,
     pub severity: Severity,
     pub subject: Subject,
-    /// The description for people, without the remedy.
-    pub message: String,
+    #[serde(flatten)]
+    pub message: Text,
     /// The beginning of the condition or the time of the event, if it is known.
     pub time: Option<Time>,
     /// `true` for an event that may be over, `false` for a condition that still holds.
@@ -59,6 +61,21 @@ pub enum Subject {
     Lockspace(String),
 }
 
+impl Subject {
+    fn name(&self) -> Option<&str> {
+        match self {
+            Self::Cluster => None,
+            Self::Node(name)
+            | Self::Resource(name)
+            | Self::FenceDevice(name)
+            | Self::Alert(name)
+            | Self::Server(name)
+            | Self::Ticket(name)
+            | Self::Lockspace(name) => Some(name),
+        }
+    }
+}
+
 /// An action that resolves a problem. If no command can resolve the problem, the action shows its
 /// cause instead.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -77,7 +94,7 @@ impl Problem {
         kind: ProblemKind,
         severity: Severity,
         subject: Subject,
-        message: impl Into<String>,
+        message: impl Into<Text>,
     ) -> Self {
         let (message, reporters) = (message.into(), Vec::new());
         Self {
@@ -96,14 +113,33 @@ impl Problem {
         Self { time: Some(time), ..self }
     }
 
+    /// Adds a remedy. Its advice may name only objects that the message or the command names.
     pub fn with_remedy(self, remedy: Remedy) -> Self {
         Self { remedy: Some(remedy), ..self }
     }
 
+    /// Returns `true` if both are reports of the same problem, at any time and from any node.
+    pub fn is_same(&self, other: &Self) -> bool {
+        self.kind == other.kind && self.message == other.message
+    }
+
+    /// Returns everything in the problem that can reveal a name, except its reporters: the subject,
+    /// the objects and quotes of the message, and the node and the arguments of the remedy.
+    pub fn mentions(&self) -> impl Iterator<Item = &str> {
+        let of_remedy = self.remedy.iter().flat_map(|remedy| {
+            let advice = (!self.message.is_typed()).then_some(&remedy.advice);
+            remedy.command.iter().chain(&remedy.node).chain(advice).map(String::as_str)
+        });
+        self.subject.name().into_iter().chain(self.message.mentions()).chain(of_remedy)
+    }
+
     /// Describes a node that cannot leave, because the stop of `stuck` has failed there.
     pub fn leave_blocked(node: &str, stuck: &[String]) -> Self {
-        let message =
-            format!("{node} cannot leave: {} could not be stopped there", stuck.join(", "));
+        let message = crate::text!(
+            "{node} cannot leave: {ids} could not be stopped there",
+            node = Text::node(node),
+            ids = Text::resources(stuck)
+        );
         let cleanup = ["pcs", "resource", "cleanup"].into_iter();
         let remedy = Remedy::run(
             "Give the node up with 'pcs cluster kill' there, or fix the cause and retry the stop",
@@ -147,16 +183,7 @@ impl Remedy {
 
     /// Returns the command as a line for a shell.
     pub fn command_line(&self) -> String {
-        let quote = |word: &String| {
-            // Leave harmless words unquoted. shlex would also quote `name=value`, which needs no
-            // quotes after the program's name.
-            let is_plain = |c: char| c.is_ascii_alphanumeric() || "=,-_./:@+".contains(c);
-            if !word.is_empty() && word.chars().all(is_plain) {
-                return word.clone();
-            }
-            shlex::try_quote(word).unwrap_or_default().into_owned()
-        };
-        self.command.iter().map(quote).collect::<Vec<_>>().join(" ")
+        self.command.iter().map(|word| model::shell::quote(word)).collect::<Vec<_>>().join(" ")
     }
 }
 
@@ -189,6 +216,22 @@ mod tests {
             remedy.on_node("ser1").to_string(),
             "Add it (on ser1): pcs stonith update power 'list=a b' x=1"
         );
+    }
+
+    #[test]
+    fn a_problem_of_an_earlier_version_mentions_all_its_text() {
+        let message = crate::text!("{id} is stuck", id = Text::resource("db"));
+        let problem = Problem::new(ProblemKind::Other, Severity::Notice, Subject::Cluster, message)
+            .with_remedy(Remedy::manual("Wait"));
+        let mut json = serde_json::to_value(&problem).unwrap();
+        let mentions = |json: &serde_json::Value| {
+            Problem::deserialize(json).unwrap().mentions().collect::<Vec<_>>().join("|")
+        };
+        assert_eq!((json["message"].as_str(), &*mentions(&json)), (Some("db is stuck"), "db"));
+        json["objects"][0]["type"] = "new_type".into();
+        assert_eq!(mentions(&json), "db");
+        json.as_object_mut().unwrap().remove("objects");
+        assert_eq!(mentions(&json), "db is stuck|Wait");
     }
 
     #[test]

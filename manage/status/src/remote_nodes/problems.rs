@@ -1,9 +1,9 @@
 //! Describes why a remote node is not online, and how to bring it back.
 
 use super::{ConnectionFailure, Obstacle, RemoteKind, RemoteNode, RemoteState};
-use crate::names::abridged;
-use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
-use crate::summary_text::time;
+use crate::names::some_resources;
+use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
+use crate::text;
 
 impl RemoteNode {
     /// Returns the problem of a node that is not online, or that some cluster nodes cannot reach.
@@ -13,8 +13,10 @@ impl RemoteNode {
     pub fn problem(&self) -> Option<Problem> {
         use ProblemKind::{NodeFenced, NodeJoining, NodeLost, NodeStopped, NodeUnreachable};
         let name = self.name.as_str();
-        let at = |word: &str| {
-            self.since.map(|at| format!(" {word} {}", time(at.unix_secs()))).unwrap_or_default()
+        let at = |word: &'static str| {
+            self.since
+                .map(|at| text!(" {word} {time}", word, time = Text::time(at.unix_secs())))
+                .unwrap_or_default()
         };
         let (kind, severity, state) = match self.state {
             RemoteState::Online => return self.partial_reach(),
@@ -28,42 +30,57 @@ impl RemoteNode {
             | RemoteState::Offline
                 if self.obstacle == Some(Obstacle::NoQuorum) =>
             {
-                let state = "has no connection to this partition, which has no quorum".to_owned();
+                let state = "has no connection to this partition, which has no quorum".into();
                 (NodeUnreachable, Severity::Warning, state)
             }
             RemoteState::Unclean if self.running.is_empty() => {
-                (NodeLost, Severity::Warning, "must be fenced".to_owned())
+                (NodeLost, Severity::Warning, "must be fenced".into())
             }
-            RemoteState::Unclean => (NodeLost, Severity::Critical, "must be fenced".to_owned()),
+            RemoteState::Unclean => (NodeLost, Severity::Critical, "must be fenced".into()),
             RemoteState::Fenced => {
-                (NodeFenced, Severity::Warning, format!("was fenced{}", at("at")))
+                (NodeFenced, Severity::Warning, text!("was fenced{time}", time = at("at")))
             }
-            RemoteState::Unreachable => {
-                (NodeUnreachable, Severity::Warning, format!("has no connection{}", at("since")))
-            }
+            RemoteState::Unreachable => (
+                NodeUnreachable,
+                Severity::Warning,
+                text!("has no connection{time}", time = at("since")),
+            ),
             RemoteState::Stopped => {
-                (NodeStopped, Severity::Notice, format!("was stopped{}", at("at")))
+                (NodeStopped, Severity::Notice, text!("was stopped{time}", time = at("at")))
             }
             RemoteState::Disabled => {
-                (NodeStopped, Severity::Notice, "is offline: its connection is disabled".to_owned())
+                (NodeStopped, Severity::Notice, "is offline: its connection is disabled".into())
             }
             RemoteState::Offline if self.connecting_node.is_some() => {
-                (NodeJoining, Severity::Notice, "is not connected yet".to_owned())
+                (NodeJoining, Severity::Notice, "is not connected yet".into())
             }
             RemoteState::Offline => {
-                let state = "is offline: its connection does not run".to_owned();
+                let state = "is offline: its connection does not run".into();
                 (NodeUnreachable, Severity::Warning, state)
             }
         };
-        let mut parts = vec![format!("{} node {name} {state}", self.kind.name())];
+        let mut parts = vec![text!(
+            "{kind} node {name} {state}",
+            kind = self.kind.name(),
+            name = Text::node(name),
+            state
+        )];
         parts.extend(self.failure.as_ref().map(ConnectionFailure::describe));
-        parts.extend(self.connecting_node.as_ref().map(|node| format!("{node} tries to connect")));
+        parts.extend(
+            self.connecting_node
+                .as_ref()
+                .map(|node| text!("{node} tries to connect", node = Text::node(node))),
+        );
         if kind == NodeLost && !self.running.is_empty() {
-            let ids: Vec<&str> = self.running.iter().map(String::as_str).collect();
-            let verb = if ids.len() == 1 { "waits" } else { "wait" };
-            parts.push(format!("{} {verb} for its fencing", abridged(&ids)));
+            let verb = if self.running.len() == 1 { "waits" } else { "wait" };
+            parts.push(text!(
+                "{ids} {verb} for its fencing",
+                ids = some_resources(&self.running),
+                verb
+            ));
         }
-        let problem = Problem::new(kind, severity, Subject::Node(name.into()), parts.join("; "));
+        let problem =
+            Problem::new(kind, severity, Subject::Node(name.into()), Text::join(parts, "; "));
         let time = self.since.or_else(|| self.failure.as_ref()?.time);
         Some(Problem { time, remedy: self.remedy(), ..problem })
     }
@@ -73,9 +90,11 @@ impl RemoteNode {
         if self.unreachable_from.is_empty() {
             return None;
         }
-        let (name, nodes) = (self.name.as_str(), self.unreachable_from.join(", "));
-        let message = format!(
-            "remote node {name} cannot be reached from {nodes}, so its connection avoids {nodes}"
+        let (name, nodes) = (self.name.as_str(), Text::nodes(&self.unreachable_from));
+        let message = text!(
+            "remote node {name} cannot be reached from {nodes}, so its connection avoids {nodes}",
+            name = Text::node(name),
+            nodes
         );
         let (kind, subject) = (ProblemKind::PartialConnectivity, Subject::Node(name.into()));
         let port = self.port.unwrap_or(model::remote::PORT);
@@ -130,8 +149,13 @@ impl RemoteNode {
 
 impl ConnectionFailure {
     /// Describes the failure, such as `ser1 cannot connect: port 3121 of ser4 is closed`.
-    pub fn describe(&self) -> String {
+    pub fn describe(&self) -> Text {
         let event = if self.was_connected { "has lost the connection" } else { "cannot connect" };
-        format!("{} {event}: {}", self.node, self.reason)
+        text!(
+            "{node} {event}: {reason}",
+            node = Text::node(&self.node),
+            event,
+            reason = Text::quote(&self.reason)
+        )
     }
 }

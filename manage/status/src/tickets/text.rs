@@ -1,8 +1,9 @@
 //! The sentences about a ticket.
 
 use super::{Holder, Ticket, TicketState};
-use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
 use crate::summary_text::interval;
+use crate::text;
 
 impl std::fmt::Display for Holder {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -110,10 +111,10 @@ impl Ticket {
     pub fn problem(&self) -> Option<Problem> {
         let id = &self.id;
         if let Some(first) = self.active.first().filter(|_| !self.is_usable()) {
-            let ids: Vec<&str> = self.active.iter().map(String::as_str).collect();
-            let message = format!(
-                "still active without ticket {id}, and may also run on another site: {}",
-                crate::names::abridged(&ids)
+            let message = text!(
+                "still active without ticket {id}, and may also run on another site: {ids}",
+                id = Text::ticket(id),
+                ids = crate::names::some_resources(&self.active)
             );
             let (kind, subject) = (ProblemKind::ActiveWithoutTicket, Subject::Ticket(id.clone()));
             let explain = ["pcs", "resource", "explain", first];
@@ -127,12 +128,19 @@ impl Ticket {
             TicketState::Expired => (
                 ProblemKind::TicketExpired,
                 Severity::Warning,
-                format!("ticket {id} {}, and booth has reported no new holder", self.summary()),
+                text!(
+                    "ticket {id} {state}, and booth has reported no new holder",
+                    id = Text::ticket(id),
+                    state = Text::quote(self.summary())
+                ),
             ),
             TicketState::Granted if self.standby => (
                 ProblemKind::TicketInStandby,
                 Severity::Notice,
-                format!("this site holds ticket {id} in standby, so no site runs its resources"),
+                text!(
+                    "this site holds ticket {id} in standby, so no site runs its resources",
+                    id = Text::ticket(id)
+                ),
             ),
             _ => return None,
         };

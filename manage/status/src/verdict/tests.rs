@@ -124,7 +124,7 @@ fn resources_restricted_to_an_absent_node_are_listed_as_waiting() {
     let waiting = |changes: &[(&str, &str)]| super::waiting_for_absent_nodes(&document(changes));
     assert!(waiting(&[]).is_empty(), "it is in standby, and here");
     let waiting = waiting(&[(here, away)]);
-    assert_eq!(waiting["n3"], ["partner", "a", "b", "c"]);
+    assert_eq!(waiting[&vec!["n3".to_owned()]], ["partner", "a", "b", "c"]);
 }
 
 #[test]

@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use crmd::core::Now;
 use model::WallTime;
 use status::live::Hold;
-use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
+use status::text;
 use status::time::Time;
 use stonithd::core::State;
 
@@ -34,7 +35,7 @@ impl NodeCore {
             let message = "a storage fence device has failed on this node, which may have been cut off \
                            from its storage. It is unfenced when it runs nothing";
             let advice = "If its resources cannot write, stop them. End the standby with 'pcs node unstandby' afterwards";
-            node_warning(ProblemKind::FencingIncident, &me, message.to_owned())
+            node_warning(ProblemKind::FencingIncident, &me, message)
                 .with_remedy(Remedy::run(advice, ["pcs", "node", "standby", &me]))
         }));
         all.into_iter().map(Condition::from).collect()
@@ -44,11 +45,11 @@ impl NodeCore {
         let me = self.name_of(self.settings.me);
         let mut all = self.unfenced_losses();
         let cannot_continue =
-            |why| critical(node_warning(ProblemKind::CannotContinueAlone, &me, why));
+            |why| critical(node_warning(ProblemKind::CannotContinueAlone, &me, Text::quote(why)));
         all.extend(self.why_not_alone().map(cannot_continue));
         all.extend(self.serving_node().map(|node| {
             let Hold { reason, advice, .. } = self.hold_for_service(node);
-            critical(node_warning(ProblemKind::CannotContinueAlone, &me, reason))
+            critical(node_warning(ProblemKind::CannotContinueAlone, &me, Text::quote(reason)))
                 .with_remedy(Remedy::manual(advice))
         }));
         all.extend(self.unwritten_decisions());
@@ -58,7 +59,10 @@ impl NodeCore {
     }
 
     pub(in crate::core) fn log_stopped_problem(&self, reason: &str) -> Problem {
-        let message = format!("this node takes no part in the log any more: {reason}");
+        let message = text!(
+            "this node takes no part in the log any more: {reason}",
+            reason = Text::quote(reason)
+        );
         critical(node_warning(ProblemKind::LogStopped, &self.name_of(self.settings.me), message))
     }
 
@@ -100,9 +104,10 @@ impl NodeCore {
     /// not in the CIB yet.
     pub fn unwritten_decisions(&self) -> Vec<Problem> {
         let problem = |decision: &Decision| {
-            let message = format!(
+            let message = text!(
                 "{decision} was decided without quorum: it holds on the nodes that were here, and is \
-                 written when there is a quorum, unless the configuration was changed elsewhere"
+                 written when there is a quorum, unless the configuration was changed elsewhere",
+                decision = Text::quote(decision)
             );
             let node = decision.subject.node.clone().filter(|_| decision.repair.is_none());
             let subject = node.map_or(Subject::Cluster, Subject::Node);
@@ -128,7 +133,11 @@ impl NodeCore {
         }
         fenced.retain(|_, times| times.len() >= REPEATED_FENCINGS);
         let problems = fenced.into_iter().map(|(name, times)| {
-            let message = format!("{name} was fenced {} times in the last hour", times.len());
+            let message = text!(
+                "{name} was fenced {count} times in the last hour",
+                name = Text::node(name),
+                count = times.len()
+            );
             let remedy =
                 Remedy::run("To see the reasons", ["pcs", "stonith", "history", "show", name]);
             let problem =
@@ -143,7 +152,10 @@ impl NodeCore {
         let refuted = self.fencer.records().into_iter().filter(|record| record.alarm().is_some());
         let problems = refuted.map(|record| {
             let name = &record.request.target.name;
-            let message = format!("{}; its resources may have run twice", record.why_refuted());
+            let message = text!(
+                "{reason}; its resources may have run twice",
+                reason = Text::quote(record.why_refuted())
+            );
             let remedy = Remedy::run(
                 "Check their data, then clear this warning",
                 ["pcs", "stonith", "history", "cleanup", name],
@@ -157,12 +169,18 @@ impl NodeCore {
 fn write_problem(me: &str, failure: &WriteFailure) -> Problem {
     let message = match failure {
         WriteFailure::Cib { directory, error } => {
-            format!(
-                "cib.xml cannot be written in {directory} ({error}), so the file is out of date"
+            text!(
+                "cib.xml cannot be written in {directory} ({error}), so the file is out of date",
+                directory = Text::quote(directory),
+                error = Text::quote(error)
             )
         }
         WriteFailure::LogSink { name, error } => {
-            format!("nothing can be logged in {name} ({error}), so log messages are lost")
+            text!(
+                "nothing can be logged in {name} ({error}), so log messages are lost",
+                name = Text::quote(name),
+                error = Text::quote(error)
+            )
         }
     };
     let remedy = Remedy::manual("Check the free space and the permissions there");

@@ -8,9 +8,9 @@ use std::collections::BTreeSet;
 use crmd::core::Now;
 use membership::core::Warning;
 use membership::core::quorum_settings::DEVICE_KEY;
-use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
+use status::text;
 
-use super::wording::list;
 use crate::core::host_facts::{ConfSummary, HostFacts};
 use crate::core::node_core::NodeCore;
 use crate::core::state::Condition;
@@ -49,18 +49,19 @@ impl NodeCore {
 
 /// Describes the differences between the files of the named nodes, or returns `None` if there are
 /// none.
-fn describe(files: &[(String, ConfSummary)]) -> Option<String> {
+fn describe(files: &[(String, ConfSummary)]) -> Option<Text> {
     let keys: BTreeSet<&str> = files.iter().flat_map(|(_, file)| file.keys()).collect();
-    let mut differences: Vec<String> =
+    let mut differences: Vec<Text> =
         keys.into_iter().filter_map(|key| difference(files, key)).collect();
     if differences.len() > DIFFERENCES_MAX {
         let omitted = differences.split_off(DIFFERENCES_MAX).len();
-        differences.push(format!("and {omitted} more"));
+        differences.push(text!("and {omitted} more", omitted));
     }
-    (!differences.is_empty()).then(|| format!("corosync.conf differs: {}", differences.join("; ")))
+    (!differences.is_empty())
+        .then(|| text!("corosync.conf differs: {all}", all = Text::join(differences, "; ")))
 }
 
-fn difference(files: &[(String, ConfSummary)], key: &str) -> Option<String> {
+fn difference(files: &[(String, ConfSummary)], key: &str) -> Option<Text> {
     let mut groups: Vec<(Option<&str>, Vec<&str>)> = Vec::new();
     // Earlier versions do not publish their quorum device.
     for (node, file) in
@@ -72,12 +73,15 @@ fn difference(files: &[(String, ConfSummary)], key: &str) -> Option<String> {
         }
     }
     groups.sort_by_key(|(_, nodes)| nodes.len());
-    let phrase = |(value, nodes): &(Option<&str>, Vec<&str>)| match value {
-        Some(value) => format!("\"{value}\" on {}", list(nodes)),
-        None => format!("not set on {}", list(nodes)),
+    let phrase = |(value, nodes): &(Option<&str>, Vec<&str>)| {
+        let nodes = Text::list(nodes.iter().map(Text::node));
+        match value {
+            Some(value) => text!("\"{value}\" on {nodes}", value = Text::quote(value), nodes),
+            None => text!("not set on {nodes}", nodes),
+        }
     };
-    let phrases: Vec<String> = groups.iter().map(phrase).collect();
-    (phrases.len() > 1).then(|| format!("{key} is {}", phrases.join(", but ")))
+    let values = Text::join(groups.iter().map(phrase), ", but ");
+    (groups.len() > 1).then(|| text!("{key} is {values}", key = Text::quote(key), values))
 }
 
 #[cfg(test)]

@@ -4,7 +4,8 @@ use crmd::core::Now;
 use membership::core::Warning;
 use membership::raft::LogWarning;
 use model::journal::{JournalEntry, JournalEvent};
-use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
+use status::text;
 use status::time::Time;
 
 use super::wording::node_warning;
@@ -21,7 +22,7 @@ impl NodeCore {
         &mut self,
         now: Now,
         kind: ProblemKind,
-        message: impl Into<String>,
+        message: impl Into<Text>,
         out: &mut Vec<Output>,
     ) {
         let problem = node_warning(kind, &self.name_of(self.settings.me), message);
@@ -46,7 +47,7 @@ impl NodeCore {
         out: &mut Vec<Output>,
     ) {
         let me = self.name_of(self.settings.me);
-        let restored = |message: String| node_warning(ProblemKind::FileDeleted, &me, message);
+        let restored = |message: Text| node_warning(ProblemKind::FileDeleted, &me, message);
         let event = match incident {
             Incident::Membership(warning) => {
                 return self.handle_membership_warning(now, &warning, out);
@@ -54,14 +55,18 @@ impl NodeCore {
             Incident::LogRestored => restored(
                 "the log of the configuration was deleted while the cluster ran, and has been \
                  written again"
-                    .to_owned(),
+                    .into(),
             ),
-            Incident::FilesRestored(paths) => restored(format!(
-                "files were deleted while the cluster ran, and have been written again: {}",
-                paths.join(", ")
+            Incident::FilesRestored(paths) => restored(text!(
+                "files were deleted while the cluster ran, and have been written again: {paths}",
+                paths = Text::quote(paths.join(", "))
             )),
             Incident::FileLost { path, error } => {
-                let message = format!("{path} was deleted and cannot be written again ({error})");
+                let message = text!(
+                    "{path} was deleted and cannot be written again ({error})",
+                    path = Text::quote(path),
+                    error = Text::quote(error)
+                );
                 let remedy = Remedy::manual("Copy it from another node before this node restarts");
                 node_warning(ProblemKind::FileDeleted, &me, message).with_remedy(remedy)
             }
@@ -70,7 +75,9 @@ impl NodeCore {
                 &me,
                 "this node's executor (lrmd) did not respond, and was killed to restart it",
             ),
-            Incident::SettingIgnored(why) => node_warning(ProblemKind::SettingIgnored, &me, why),
+            Incident::SettingIgnored(why) => {
+                node_warning(ProblemKind::SettingIgnored, &me, Text::quote(why))
+            }
         };
         self.report_event(now, event, out);
     }
@@ -93,7 +100,7 @@ impl NodeCore {
     pub fn note_conf_warnings(&mut self, now: Now, warnings: impl Iterator<Item = String>) {
         let me = self.name_of(self.settings.me);
         for text in warnings {
-            let problem = node_warning(ProblemKind::SettingIgnored, &me, text);
+            let problem = node_warning(ProblemKind::SettingIgnored, &me, Text::quote(text));
             self.problems.host.record_event(now, problem);
         }
     }
@@ -104,7 +111,7 @@ impl NodeCore {
         warning: &LogWarning,
         out: &mut Vec<Output>,
     ) {
-        let message = warning.describe(|node| self.name_of(node));
+        let message = Text::quote(warning.describe(|node| self.name_of(node)));
         self.warn(now, ProblemKind::LogIncident, message, out);
     }
 
@@ -147,7 +154,12 @@ impl NodeCore {
 fn alert_problem(id: &str, failure: &AlertFailure) -> Problem {
     let AlertFailure { path, reason, time } = failure;
     let subject = Subject::Alert(alerts::split_call_id(id).0.to_owned());
-    let message = format!("the alert {id} ({path}) failed: {reason}");
+    let message = text!(
+        "the alert {id} ({path}) failed: {reason}",
+        id = Text::alert(id),
+        path = Text::quote(path),
+        reason = Text::quote(reason)
+    );
     let problem = Problem::new(ProblemKind::AlertFailed, Severity::Warning, subject, message)
         .with_time(Time::from_unix_ms(time.wall.0))
         .with_remedy(Remedy::run("Check its settings", ["pcs", "alert", "config"]));

@@ -3,9 +3,10 @@
 use membership::core::{FaultySide, Unreadable, Warning};
 use model::NodeId;
 use model::group::LinkId;
-use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
+use status::text;
 
-use super::wording::{critical, list, node_warning};
+use super::wording::{critical, node_warning};
 use crate::core::host_facts::{HostFacts, LinkFault, Links};
 use crate::core::node_core::NodeCore;
 use crate::core::state::Condition;
@@ -37,20 +38,17 @@ impl NodeCore {
         let is_connected = |node: &NodeId| self.peers.connected().contains(node);
         all.extend(self.peers.pings.late_peers().map(|node| {
             let name = self.name_of(node);
-            let message = format!(
-                "{name} sends heartbeats but does not respond, so the state of its resources is unknown"
-            );
-            critical(blocked(&name, &message, "Look for a firewall or a wrong MTU"))
+            let message = text!("{name} sends heartbeats but does not respond, so the state of its resources is unknown", name = Text::node(&name));
+            critical(blocked(&name, message, "Look for a firewall or a wrong MTU"))
         }));
         let mut all: Vec<Condition> = all.into_iter().map(Condition::from).collect();
         all.extend(self.others().into_iter().filter(|node| !is_connected(node)).map(|node| {
             let name = self.name_of(node);
-            let message =
-                format!("heartbeats of {name} arrive, but no connection to {name} can be made");
-            Condition {
-                problem: blocked(&name, &message, OPEN_PORT),
-                delay_ms: CONNECTION_DELAY_MS,
-            }
+            let message = text!(
+                "heartbeats of {name} arrive, but no connection to {name} can be made",
+                name = Text::node(&name)
+            );
+            Condition { problem: blocked(&name, message, OPEN_PORT), delay_ms: CONNECTION_DELAY_MS }
         }));
         all.extend(facts.links.faults(self.settings.me).into_iter().map(|(link, fault)| {
             Condition {
@@ -63,20 +61,34 @@ impl NodeCore {
 
     fn link_problem(&self, links: &Links, link: LinkId, fault: LinkFault) -> Problem {
         let end = |node: NodeId| match links.address(node, link) {
-            Some(address) => format!("{} ({address})", self.name_of(node)),
-            None => self.name_of(node),
+            Some(address) => text!(
+                "{name} ({address})",
+                name = Text::node(self.name_of(node)),
+                address = Text::quote(address)
+            ),
+            None => Text::node(self.name_of(node)),
         };
         let (subject, location) = match fault {
-            LinkFault::At(node) => (Subject::Node(self.name_of(node)), format!("of {}", end(node))),
+            LinkFault::At(node) => {
+                (Subject::Node(self.name_of(node)), text!("of {end}", end = end(node)))
+            }
             LinkFault::Towards(peer) => {
                 let me = self.settings.me;
                 (
                     Subject::Cluster,
-                    format!("between {} and {}", end(me.min(peer)), end(me.max(peer))),
+                    text!(
+                        "between {one} and {other}",
+                        one = end(me.min(peer)),
+                        other = end(me.max(peer))
+                    ),
                 )
             }
         };
-        let message = format!("link {link} {location} is down; heartbeats use another link");
+        let message = text!(
+            "link {link} {location} is down; heartbeats use another link",
+            link = Text::quote(link),
+            location
+        );
         let remedy = Remedy::run(
             "Check its cable, switch and interface. To see all links",
             ["corosync-cfgtool", "-s"],
@@ -87,7 +99,7 @@ impl NodeCore {
     /// Converts the warnings of the membership layer to problems for `pcs status`.
     pub fn membership_problems(&self, warnings: &[Warning]) -> Vec<Problem> {
         let me = self.name_of(self.settings.me);
-        let own = |kind, message: String, advice: &str| {
+        let own = |kind, message: Text, advice: &str| {
             node_warning(kind, &me, message).with_remedy(Remedy::manual(advice))
         };
         let nodelist = |message, advice: &str| own(ProblemKind::NodelistMismatch, message, advice);
@@ -96,48 +108,63 @@ impl NodeCore {
             match warning {
                 Warning::OwnPause { ms, token_ms } => all.push(own(
                     ProblemKind::NodeStalled,
-                    format!("this node stood still for {ms} ms, with a token of {token_ms} ms"),
+                    text!(
+                        "this node stood still for {ms} ms, with a token of {token_ms} ms",
+                        ms,
+                        token_ms
+                    ),
                     "Give it CPU or real-time scheduling, or raise token in corosync.conf",
                 )),
                 Warning::ControllerHung { ms } => all.push(node_warning(
                     ProblemKind::NodeStalled,
                     &me,
-                    format!("the node daemon hung for {ms} ms, so its heartbeats were stopped"),
+                    text!("the node daemon hung for {ms} ms, so its heartbeats were stopped", ms),
                 )),
                 Warning::LinkUnusable { reason } => {
-                    all.push(node_warning(ProblemKind::LinkDown, &me, format!("{me}: {reason}")));
+                    all.push(node_warning(
+                        ProblemKind::LinkDown,
+                        &me,
+                        text!("{me}: {reason}", me = Text::node(&me), reason = Text::quote(reason)),
+                    ));
                 }
                 Warning::ConfDiffers { node, theirs, ours } => all.push(node_warning(
                     ProblemKind::CorosyncConfMismatch,
                     node,
-                    format!(
+                    text!(
                         "corosync.conf differs between {node} (config_version {theirs}) and {me} \
-                         (config_version {ours})"
+                         (config_version {ours})",
+                        node = Text::node(node),
+                        theirs,
+                        me = Text::node(&me),
+                        ours
                     ),
                 )),
                 Warning::QuorumOutdated { by } => all.push(own(
                     ProblemKind::CorosyncConfMismatch,
-                    format!(
+                    text!(
                         "this node has older quorum settings than {by}, so it gets \
-                         no quorum by its own quorum device, tie breaker or two_node"
+                         no quorum by its own quorum device, tie breaker or two_node",
+                        by = Text::node(by)
                     ),
                     &format!("On {by}, run 'pcs cluster sync', then 'pcs cluster reload corosync'"),
                 )),
                 Warning::NotInNodelist { node } => all.push(nodelist(
-                    format!(
+                    text!(
                         "a node with nodeid {node} sends heartbeats with this cluster's key but is \
-                         not in corosync.conf"
+                         not in corosync.conf",
+                        node = node.0
                     ),
                     "Add it with 'pcs cluster node add', or destroy its cluster",
                 )),
                 Warning::SelfNotInNodelist => all.push(nodelist(
-                    "corosync.conf does not list this node any more".to_owned(),
+                    "corosync.conf does not list this node any more".into(),
                     "Run 'pcs cluster destroy' here, or add it again with 'pcs cluster node add'",
                 )),
                 Warning::Removed { by } => all.push(nodelist(
-                    format!(
+                    text!(
                         "this node was removed from the cluster: the newer corosync.conf of {by} \
-                         does not list it"
+                         does not list it",
+                        by = Text::node(by)
                     ),
                     &format!(
                         "Run 'pcs cluster destroy' here. To add it again, then run 'pcs cluster \
@@ -145,22 +172,25 @@ impl NodeCore {
                     ),
                 )),
                 Warning::SameNodeId { node } => all.push(critical(nodelist(
-                    format!("another machine uses this node's nodeid {node}"),
+                    text!("another machine uses this node's nodeid {node}", node = node.0),
                     "Give each node its own nodeid in corosync.conf",
                 ))),
                 Warning::Unreadable { node, why, fault, .. } => {
                     all.extend(self.mismatch(warnings, node, *why, *fault));
                 }
                 Warning::Unheard { by } => all.extend(by.iter().map(|name| {
-                    let message = format!(
+                    let message = text!(
                         "heartbeats of {name} arrive here, but {name} cannot hear this node: \
-                         something drops the packets, such as a firewall on {name}"
+                         something drops the packets, such as a firewall on {name}",
+                        name = Text::node(name)
                     );
-                    blocked(name, &message, OPEN_PORT)
+                    blocked(name, message, OPEN_PORT)
                 })),
                 Warning::NotAllConnected { left_out } => all.extend(left_out.iter().map(|name| {
-                    let message =
-                        format!("{name} reaches this node but not all members, so it cannot join");
+                    let message = text!(
+                        "{name} reaches this node but not all members, so it cannot join",
+                        name = Text::node(name)
+                    );
                     node_warning(ProblemKind::PartialConnectivity, name, message)
                         .with_remedy(Remedy::manual("Check the network between them"))
                 })),
@@ -223,12 +253,16 @@ impl NodeCore {
         if others.is_empty() {
             others.push(me.clone());
         }
-        let message =
-            format!("{odd} has a different {setting} than {}, so it cannot join", list(others));
+        let message = text!(
+            "{odd} has a different {setting} than {others}, so it cannot join",
+            odd = Text::node(odd),
+            setting,
+            others = Text::list(others.iter().map(Text::node))
+        );
         Some(node_warning(kind, odd, message).with_remedy(Remedy::manual(advice)))
     }
 }
 
-fn blocked(node: &str, message: &str, advice: &str) -> Problem {
+fn blocked(node: &str, message: impl Into<Text>, advice: &str) -> Problem {
     node_warning(ProblemKind::TrafficBlocked, node, message).with_remedy(Remedy::manual(advice))
 }

@@ -3,9 +3,10 @@
 use std::collections::BTreeSet;
 
 use model::feature::{Feature, LEVEL};
-use status::problem::{ProblemKind, Remedy};
+use status::problem::{ProblemKind, Remedy, Text};
+use status::text;
 
-use super::wording::{list, node_warning};
+use super::wording::node_warning;
 use crate::core::host_facts::HostFacts;
 use crate::core::node_core::NodeCore;
 use crate::core::state::Condition;
@@ -21,14 +22,15 @@ impl NodeCore {
         let used = self.features_in_use(facts);
         let problems = older.into_iter().filter_map(|(node, level)| {
             let lacking = used.iter().filter(|feature| !feature.exists_at(level));
-            let lacking: Vec<String> = lacking.map(ToString::to_string).collect();
+            let lacking: Vec<Text> = lacking.map(Text::quote).collect();
             if lacking.is_empty() {
                 return None;
             }
             let name = self.name_of(node);
-            let message = format!(
-                "{name} runs a version of Systole without {}, which the cluster uses",
-                list(lacking)
+            let message = text!(
+                "{name} runs a version of Systole without {features}, which the cluster uses",
+                name = Text::node(&name),
+                features = Text::list(lacking)
             );
             let remedy = Remedy::manual(format!("Upgrade {name}"));
             Some(node_warning(ProblemKind::NodeOutdated, &name, message).with_remedy(remedy))

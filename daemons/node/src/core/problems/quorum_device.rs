@@ -1,9 +1,10 @@
 //! The problems of this node's connection to the quorum device.
 
 use model::quorum_device::{DeviceFailure, DeviceStatus, ServerError};
-use status::problem::{Problem, ProblemKind, Remedy};
+use status::problem::{Problem, ProblemKind, Remedy, Text};
+use status::text;
 
-use super::wording::{list, node_warning};
+use super::wording::node_warning;
 use crate::core::state::Condition;
 
 /// The time for which a failure must last before a problem is shown, in milliseconds. After a short
@@ -95,16 +96,24 @@ fn failure_problem(me: &str, device: &DeviceStatus, failure: &DeviceFailure) -> 
         },
     };
     let name = if host.is_empty() { String::new() } else { format!(" {}", device.address()) };
-    node_warning(kind, me, format!("the quorum device{name} gives no vote: {failure}"))
-        .with_remedy(remedy)
+    node_warning(
+        kind,
+        me,
+        text!(
+            "the quorum device{name} gives no vote: {failure}",
+            name = Text::quote(name),
+            failure = Text::quote(failure)
+        ),
+    )
+    .with_remedy(remedy)
 }
 
 fn heuristics_problem(me: &str, device: &DeviceStatus) -> Option<Problem> {
     let failed = &device.heuristics.failed;
     (!failed.is_empty()).then(|| {
-        let message = format!(
-            "the heuristics fail, so the quorum device prefers the other side in a split: {}",
-            list(failed.iter().map(ToString::to_string))
+        let message = text!(
+            "the heuristics fail, so the quorum device prefers the other side in a split: {failed}",
+            failed = Text::list(failed.iter().map(Text::quote))
         );
         let advice = "Run the commands by hand on that node. To see them";
         node_warning(ProblemKind::HeuristicsFailed, me, message)

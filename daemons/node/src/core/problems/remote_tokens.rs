@@ -3,19 +3,22 @@
 use crmd::core::Now;
 use model::Interval;
 use model::remote_token::{ATTRIBUTE, VALID_VALUES};
-use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
+use status::text;
 
-use super::wording::{list, node_warning};
+use super::wording::node_warning;
 use crate::core::node_core::NodeCore;
 use crate::core::state::Condition;
 
 impl NodeCore {
     pub(super) fn invalid_remote_tokens(&self) -> Vec<Condition> {
         let problem = |(text, nodes): (&str, Vec<&str>)| {
-            let message = format!(
-                "{ATTRIBUTE}='{text}' of {} is invalid, so the token of {} applies",
-                list(nodes),
-                Interval(self.longest_token_ms())
+            let message = text!(
+                "{option}='{text}' of {nodes} is invalid, so the token of {token} applies",
+                option = ATTRIBUTE,
+                text = Text::quote(text),
+                nodes = Text::list(nodes.iter().map(Text::node)),
+                token = Interval(self.longest_token_ms())
             );
             let advice = format!("Set this meta attribute to {VALID_VALUES}");
             Problem::new(ProblemKind::SettingIgnored, Severity::Warning, Subject::Cluster, message)
@@ -30,9 +33,11 @@ impl NodeCore {
         let problems = self.remotes.silences(now.monotonic).filter_map(|(name, silent_ms)| {
             let timing = self.timing_of(name);
             (timing.token_ms..timing.silence_ms).contains(&silent_ms).then(|| {
-                let message = format!(
-                    "{name} does not respond; it counts as lost after its {ATTRIBUTE} of {}",
-                    Interval(timing.silence_ms)
+                let message = text!(
+                    "{name} does not respond; it counts as lost after its {option} of {token}",
+                    name,
+                    option = ATTRIBUTE,
+                    token = Interval(timing.silence_ms)
                 );
                 node_warning(ProblemKind::NodeUnresponsive, name.as_str(), message)
             })

@@ -1,7 +1,8 @@
 //! The format in which members exchange the problems of their hosts.
 
 use serde::{Deserialize, Serialize};
-use status::problem::{Problem, ProblemKind, Severity, Subject};
+use status::problem::{Problem, ProblemKind, Severity, Subject, Text};
+use status::text;
 use status::time::Time;
 
 /// The private node attribute that holds a member's problems as JSON.
@@ -51,7 +52,8 @@ impl SharedProblem {
         let Self { text, at, is_event, problem } = self;
         problem.unwrap_or_else(|| {
             let subject = Subject::Node(reporter.to_owned());
-            let untyped = Problem::new(ProblemKind::Other, Severity::Warning, subject, text);
+            let untyped =
+                Problem::new(ProblemKind::Other, Severity::Warning, subject, Text::quote(text));
             Problem { is_event, ..untyped.with_time(Time::from_unix_secs(at)) }
         })
     }
@@ -71,10 +73,7 @@ pub(super) fn merge(reported: impl Iterator<Item = (String, Vec<SharedProblem>)>
     let mut all: Vec<Problem> = Vec::new();
     for (reporter, problems) in reported {
         for problem in problems.into_iter().map(|shared| shared.into_problem(&reporter)) {
-            let is_same = |known: &&mut Problem| {
-                known.kind == problem.kind && known.message == problem.message
-            };
-            let Some(known) = all.iter_mut().find(is_same) else {
+            let Some(known) = all.iter_mut().find(|known| known.is_same(&problem)) else {
                 all.push(Problem { reporters: vec![reporter.clone()], ..problem });
                 continue;
             };
@@ -89,7 +88,11 @@ pub(super) fn merge(reported: impl Iterator<Item = (String, Vec<SharedProblem>)>
         }
     }
     for problem in all.iter_mut().filter(|problem| !SELF_CONTAINED.contains(&problem.kind)) {
-        problem.message = format!("{}: {}", problem.reporters.join(", "), problem.message);
+        problem.message = text!(
+            "{nodes}: {message}",
+            nodes = Text::nodes(&problem.reporters),
+            message = problem.message
+        );
     }
     all
 }
@@ -98,7 +101,7 @@ pub(super) fn merge(reported: impl Iterator<Item = (String, Vec<SharedProblem>)>
 mod tests {
     use super::*;
 
-    fn shared(kind: ProblemKind, message: &str, seconds: i64) -> SharedProblem {
+    fn shared(kind: ProblemKind, message: &'static str, seconds: i64) -> SharedProblem {
         let problem = Problem::new(kind, Severity::Warning, Subject::Cluster, message);
         problem.with_time(Time::from_unix_secs(seconds)).into()
     }
@@ -111,7 +114,7 @@ mod tests {
             (name.to_owned(), decode(&encode(&both)))
         };
         let all = merge([of("n1", 9), of("n2", 7)].into_iter());
-        let messages: Vec<&str> = all.iter().map(|problem| problem.message.as_str()).collect();
+        let messages: Vec<&str> = all.iter().map(|problem| &*problem.message).collect();
         assert_eq!(messages, ["n3 has a different key", "n1, n2: disk full"]);
         assert_eq!(all[0].reporters, ["n1", "n2"]);
         assert_eq!(all[0].time, Some(Time::from_unix_secs(7)));

@@ -10,10 +10,11 @@ use crmd::core::Now;
 use crmd::core::entry::NodeRecord;
 use model::{NodeId, ResourceId};
 use serde::{Deserialize, Serialize};
-use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
+use status::text;
 use status::time::Time;
 
-use super::wording::{critical, list, node_warning};
+use super::wording::{critical, node_warning};
 use crate::core::interface::Output;
 use crate::core::node_core::NodeCore;
 
@@ -36,11 +37,11 @@ impl HealedSplit {
         self
     }
 
-    fn message(&self) -> String {
-        format!(
-            "split brain: {} ran on {} at the same time, until the nodes met again",
-            list(&self.resources),
-            list(&self.nodes)
+    fn message(&self) -> Text {
+        text!(
+            "split brain: {resources} ran on {nodes} at the same time, until the nodes met again",
+            resources = Text::list(self.resources.iter().map(Text::resource)),
+            nodes = Text::list(self.nodes.iter().map(Text::node))
         )
     }
 }
@@ -53,8 +54,9 @@ impl NodeCore {
         let mut absent = self.settings.nodelist.keys().copied().filter(is_absent);
         if self.is_unsafe() {
             let peer = absent.next().map(|node| self.name_of(node)).unwrap_or_default();
-            let message = format!(
-                "UNSAFE: peer not fenced: if {peer} still runs, both nodes run the same resources"
+            let message = text!(
+                "UNSAFE: peer not fenced: if {peer} still runs, both nodes run the same resources",
+                peer = Text::node(&peer)
             );
             let remedy = Remedy::manual("A fence device prevents that ('pcs stonith create')");
             let problem = critical(node_warning(ProblemKind::PeerNotFenced, &peer, message));
@@ -78,10 +80,11 @@ impl NodeCore {
             return None;
         }
         let name = self.name_of(lost);
-        let message = format!(
-            "the cluster started {} elsewhere with no proof that {name} is off, because \
+        let message = text!(
+            "the cluster started {ids} elsewhere with no proof that {name} is off, because \
              stonith-enabled is false",
-            list(resources)
+            ids = Text::list(resources.iter().map(Text::resource)),
+            name = Text::node(&name)
         );
         let remedy = Remedy::run(
             format!("Make sure that {name} is off, then confirm it"),
@@ -107,7 +110,7 @@ impl NodeCore {
         if self.settings.nodelist.len() > 2 {
             // Warn only in clusters of more than two nodes. In a two-node cluster, the controller
             // records the split brain in the journal.
-            out.push(Output::Warn(split.message()));
+            out.push(Output::Warn(split.message().into()));
         }
         let all = self.stored_splits().fold(split, HealedSplit::merge);
         for node in nodes {

@@ -7,7 +7,8 @@ use crmd::core::waiting::Waiting;
 use membership::raft::CommitBlocker;
 use model::NodeName;
 use status::live::Wait;
-use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
+use status::text;
 use status::time::Time;
 use stonithd::core::State;
 
@@ -61,28 +62,18 @@ impl NodeCore {
         let problem = match waiting {
             Waiting::FirstPlan { nodes, remaining_ms } => {
                 end_time = Some(after(remaining_ms));
-                let names: Vec<&str> = nodes.iter().map(NodeName::as_str).collect();
-                let message = format!(
-                    "waiting for {} to join, at most {} s, before anything is started",
-                    names.join(", "),
-                    remaining_ms.div_ceil(1000)
-                );
-                let doubted: Vec<String> =
-                    self.doubted_nodes().into_iter().map(|node| self.name_of(node)).collect();
-                let message = match doubted.join(", ") {
+
+                let message = text!("waiting for {names} to join, at most {seconds} s, before anything is started", names = Text::nodes(nodes), seconds = remaining_ms.div_ceil(1000));
+                let doubted = self.doubted_nodes().into_iter().map(|node| self.name_of(node));
+let message = match Text::nodes(doubted) {
                     names if names.is_empty() => message,
-                    names => format!(
-                        "{message}; {names} may have continued alone, and will then be fenced"
-                    ),
+                    names => text!("{message}; {names} may have continued alone, and will then be fenced", message, names),
                 };
                 of_cluster(ProblemKind::AwaitingNodes, Severity::Notice, message)
             }
             Waiting::TransitionDelay { elapsed_ms, remaining_ms } => {
                 end_time = Some(after(remaining_ms));
-                let message = format!(
-                    "transition-delay holds back all new actions for another {} s",
-                    remaining_ms.div_ceil(1000)
-                );
+                let message = text!("transition-delay holds back all new actions for another {seconds} s", seconds = remaining_ms.div_ceil(1000));
                 let command = ["pcs", "property", "set", "transition-delay=0s"];
                 of_cluster(ProblemKind::TransitionDelay, Severity::Notice, message)
                     .with_time(before(elapsed_ms))
@@ -91,26 +82,22 @@ impl NodeCore {
             Waiting::Silent { node } => of_node(
                 ProblemKind::NodeUnresponsive,
                 &node,
-                format!(
-                    "{node} has not yet said what it runs; the cluster assumes that its resources \
-                     still run"
-                ),
+                text!("{node} has not yet said what it runs; the cluster assumes that its resources \
+                     still run", node),
             ),
             Waiting::Unresponsive { node, fault } => {
                 let cause = match fault {
                     Fault::Executor => "its executor (lrmd) does not respond",
                     Fault::Connection => "its heartbeats arrive, but its messages do not",
                 };
-                let message = format!(
-                    "the state of the resources on {node} is unknown: {cause}; they start elsewhere \
-                     when {node} is fenced, or switched off"
-                );
+                let message = text!("the state of the resources on {node} is unknown: {cause}; they start elsewhere \
+                     when {node} is fenced, or switched off", node, cause);
                 critical(of_node(ProblemKind::NodeUnresponsive, &node, message))
             }
             Waiting::NotJoined { node } => of_node(
                 ProblemKind::NodeUnresponsive,
                 &node,
-                format!("{node} sends heartbeats but has not joined, and gets no resources"),
+                text!("{node} sends heartbeats but has not joined, and gets no resources", node),
             )
             .with_remedy(Remedy::manual("Check its executor (lrmd), its firewall and its MTU")),
             Waiting::NoQuorum { policy } => no_quorum(&policy),
@@ -131,15 +118,12 @@ impl NodeCore {
             Waiting::PlanFailed { reason } => of_cluster(
                 ProblemKind::SchedulerFailed,
                 Severity::Critical,
-                format!("the scheduler could not make a plan, nothing is changed: {reason}"),
+                text!("the scheduler could not make a plan, nothing is changed: {reason}", reason = Text::quote(reason)),
             ),
             Waiting::Circle { actions } => of_cluster(
                 ProblemKind::OrderCycle,
                 Severity::Critical,
-                format!(
-                    "order constraints make these wait for each other, so none of them is done: {}",
-                    actions.join(", ")
-                ),
+                text!("order constraints make these wait for each other, so none of them is done: {actions}", actions = Text::quote(actions.join(", "))),
             )
             .with_remedy(Remedy::run(
                 "To see the constraints",
@@ -148,21 +132,19 @@ impl NodeCore {
             Waiting::Operation { resource, node, action, since_ms, limit_ms, waiting } => {
                 let seconds = since_ms / 1000;
                 let running =
-                    format!("{action} of {resource} on {node} is under way for {seconds} s");
+                    text!("{action} of {resource} on {node} is under way for {seconds} s", action = Text::quote(&action), resource, node, seconds);
                 let (severity, message) = match limit_ms {
                     // The operation has waited longer than its timeout. That can happen while it is
                     // queued, because the timeout only begins when the agent starts.
                     Some(limit) if since_ms > limit => (
                         Severity::Warning,
-                        format!(
-                            "{action} of {resource} was asked of {node} {seconds} s ago, which has \
-                             not begun it or cannot end it"
-                        ),
+                        text!("{action} of {resource} was asked of {node} {seconds} s ago, which has \
+                             not begun it or cannot end it", action = Text::quote(&action), resource, node, seconds),
                     ),
                     Some(limit) => {
                         end_time = Some(after(limit - since_ms));
                         let limit = limit.div_ceil(1000);
-                        (Severity::Notice, format!("{running}; it is ended after {limit} s"))
+                        (Severity::Notice, text!("{running}; it is ended after {limit} s", running, limit))
                     }
                     None => (Severity::Notice, running),
                 };
@@ -175,18 +157,14 @@ impl NodeCore {
             Waiting::Record { node } => notice(of_node(
                 ProblemKind::AwaitingNodeRecord,
                 &node,
-                format!(
-                    "the log has not yet taken the record of {node}; nothing is started there \
-                     before that"
-                ),
+                text!("the log has not yet taken the record of {node}; nothing is started there \
+                     before that", node),
             )),
             Waiting::StillHere { node } => of_node(
                 ProblemKind::FencedNodeRunning,
                 &node,
-                format!(
-                    "{node} was fenced, and its heartbeats still arrive: its fence device cuts off \
-                     storage or network, and not the power. Nothing is started there"
-                ),
+                text!("{node} was fenced, and its heartbeats still arrive: its fence device cuts off \
+                     storage or network, and not the power. Nothing is started there", node),
             )
             .with_remedy(Remedy::manual(format!("Reboot {node} to bring it back"))),
             Waiting::Quarantine { node, is_doubt } => {
@@ -195,7 +173,7 @@ impl NodeCore {
                     false => "was fenced and has returned without a reboot",
                 };
                 let message =
-                    format!("{node} {cause}. It is unfenced when all its resources have stopped");
+                    text!("{node} {cause}. It is unfenced when all its resources have stopped", node, cause);
                 let remedy = match is_doubt {
                     true => format!(
                         "End maintenance mode and let the cluster manage all resources on {node}, or reboot it"
@@ -208,7 +186,7 @@ impl NodeCore {
             Waiting::Leaving { node, stuck } => leaving(node.as_str(), &stuck),
             Waiting::UnknownRemoteNode { node, waiting } => {
                 waiting_resources = waiting.iter().map(ToString::to_string).collect();
-                let message = format!("{node} may run resources and has no connection");
+                let message = text!("{node} may run resources and has no connection", node);
                 let message = with_waiting(message, &waiting_resources);
                 of_node(ProblemKind::NodeUnresponsive, &node, message).with_remedy(Remedy::manual(
                     format!("Connect {node} again, or switch it off and run 'pcs stonith confirm {node}'"),
@@ -217,11 +195,8 @@ impl NodeCore {
             Waiting::RemoteNode { node, remaining_ms, waiting } => {
                 waiting_resources = waiting.iter().map(ToString::to_string).collect();
                 end_time = Some(after(remaining_ms));
-                let message = format!(
-                    "{node} may run resources and has no connection; it is fenced in {} s unless \
-                     a node connects to it",
-                    remaining_ms.div_ceil(1000)
-                );
+                let message = text!("{node} may run resources and has no connection; it is fenced in {seconds} s unless \
+                     a node connects to it", node, seconds = remaining_ms.div_ceil(1000));
                 let message = with_waiting(message, &waiting_resources);
                 of_node(ProblemKind::NodeUnresponsive, &node, message)
             }
@@ -243,35 +218,52 @@ impl NodeCore {
     fn fencing_wait(&self, node: &str, progress: FencingProgress) -> Problem {
         let FencingProgress { is_unfencing, running_ms, failure, retry_in_ms, delays_all } =
             progress;
-        let others = delays_all.map(|cause| all_starts_wait(node, cause)).unwrap_or_default();
+        let name = Text::node(node);
+        let others = delays_all.map(|cause| all_starts_wait(&name, cause)).unwrap_or_default();
         let seconds = running_ms.unwrap_or(0) / 1000;
         // Ask the fencer whether the fencing is on hold for an operator. The controller does not
         // know that.
         let hold = self.fencer.records().into_iter().find_map(|record| match &record.state {
-            State::Held(why) if record.request.target.name == node => Some(why.clone()),
+            State::Held(why) if record.request.target.name == node => Some(Text::quote(why)),
             State::Held(_) | State::Pending | State::Done | State::Failed(_) => None,
         });
-        let failure = failure.map(|why| match (running_ms, retry_in_ms) {
-            (Some(_), _) => format!("{why}; it is being tried again ({seconds} s so far)"),
-            (None, Some(ms)) => format!("{why}; it is tried again in {} s", ms.div_ceil(1000)),
+        let failure = failure.map(Text::quote).map(|why| match (running_ms, retry_in_ms) {
+            (Some(_), _) => {
+                text!("{why}; it is being tried again ({seconds} s so far)", why, seconds)
+            }
+            (None, Some(ms)) => {
+                text!("{why}; it is tried again in {seconds} s", why, seconds = ms.div_ceil(1000))
+            }
             (None, None) => why,
         });
         let Some(reason) = hold.or(failure) else {
             let message = match is_unfencing {
-                true => format!("{node} is being unfenced ({seconds} s so far)"),
-                false => format!(
+                true => {
+                    text!("{node} is being unfenced ({seconds} s so far)", node = name, seconds)
+                }
+                false => text!(
                     "{node} is being fenced ({seconds} s so far), and its resources start elsewhere \
-                     after that. You need not confirm anything{others}"
+                     after that. You need not confirm anything{others}",
+                    node = name,
+                    seconds,
+                    others
                 ),
             };
             return notice(node_warning(ProblemKind::FencingInProgress, node, message));
         };
         let message = match is_unfencing {
-            true => format!("{node} must be unfenced before resources start there: {reason}"),
+            true => text!(
+                "{node} must be unfenced before resources start there: {reason}",
+                node = name,
+                reason
+            ),
             false => {
-                format!(
+                text!(
                     "{node} must be confirmed off before its resources start elsewhere: \
-                     {reason}{others}"
+                     {reason}{others}",
+                    node = name,
+                    reason,
+                    others
                 )
             }
         };
@@ -280,32 +272,30 @@ impl NodeCore {
 }
 
 /// Returns the sentence that ends the description of a fencing for which all starts wait.
-fn all_starts_wait(node: &str, cause: UnknownContents) -> String {
+fn all_starts_wait(node: &Text, cause: UnknownContents) -> Text {
     let cause = match cause {
-        UnknownContents::NoList => format!(
+        UnknownContents::NoList => text!(
             "the cluster has no valid list of what was started on {node}, as after maintenance, a \
-             recovery command, or two changes of the DC in quick succession"
+             recovery command, or two changes of the DC in quick succession",
+            node
         ),
         UnknownContents::DeletedResource => {
-            format!("a resource that may run on {node} was deleted, and another may replace it")
+            text!("a resource that may run on {node} was deleted, and another may replace it", node)
         }
     };
-    format!(". All other starts wait for this fencing too, because {cause}")
+    text!(". All other starts wait for this fencing too, because {cause}", cause)
 }
 
 /// Adds the first of the resources that wait for an operation or a node to its description.
-fn with_waiting(message: String, resources: &[String]) -> String {
-    const LISTED_MAX: usize = 5;
-    let (listed, more) = resources.split_at(resources.len().min(LISTED_MAX));
-    let names = match more.len() {
-        _ if listed.is_empty() => return message,
-        0 => listed.join(", "),
-        more => format!("{} and {more} more", listed.join(", ")),
-    };
-    format!("{message}; the next actions on {names} wait for it")
+fn with_waiting(message: Text, resources: &[String]) -> Text {
+    if resources.is_empty() {
+        return message;
+    }
+    let ids = Text::abridged(resources.iter().map(Text::resource), 5);
+    text!("{message}; the next actions on {ids} wait for it", message, ids)
 }
 
-fn of_cluster(kind: ProblemKind, severity: Severity, message: impl Into<String>) -> Problem {
+fn of_cluster(kind: ProblemKind, severity: Severity, message: impl Into<Text>) -> Problem {
     Problem::new(kind, severity, Subject::Cluster, message)
 }
 
@@ -324,7 +314,11 @@ fn no_quorum(policy: &str) -> Problem {
         "fence" | "suicide" => "this partition is to be fenced",
         _ => "resources are stopped",
     };
-    let message = format!("no quorum: {effect} (no-quorum-policy={policy})");
+    let message = text!(
+        "no quorum: {effect} (no-quorum-policy={policy})",
+        effect,
+        policy = Text::quote(policy)
+    );
     of_cluster(ProblemKind::NoQuorum, Severity::Critical, message)
 }
 
@@ -333,6 +327,7 @@ fn leaving(node: &str, stuck: &[String]) -> Problem {
     if !stuck.is_empty() {
         return Problem::leave_blocked(node, stuck);
     }
-    let message = format!("{node} is leaving; its resources are being stopped");
+    let message =
+        text!("{node} is leaving; its resources are being stopped", node = Text::node(node));
     notice(node_warning(ProblemKind::NodeLeaving, node, message))
 }

@@ -1,6 +1,6 @@
 //! Helpers for the messages of problems.
 
-use status::problem::{Problem, ProblemKind, Severity, Subject};
+use status::problem::{Problem, ProblemKind, Severity, Subject, Text};
 
 /// The maximum number of names in a list.
 const NAMES_MAX: usize = 10;
@@ -9,7 +9,7 @@ const NAMES_MAX: usize = 10;
 pub(in crate::core) fn node_warning(
     kind: ProblemKind,
     node: &str,
-    message: impl Into<String>,
+    message: impl Into<Text>,
 ) -> Problem {
     Problem::new(kind, Severity::Warning, Subject::Node(node.to_owned()), message)
 }

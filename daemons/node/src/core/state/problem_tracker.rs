@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use crmd::core::Now;
 use model::Monotonic;
-use status::problem::{Problem, ProblemKind, Subject};
+use status::problem::{Problem, ProblemKind, Subject, Text};
 use status::time::Time;
 
 /// The time for which `pcs status` shows a one-off problem, in milliseconds. The journal keeps it
@@ -44,14 +44,14 @@ struct Observed {
 #[derive(Debug, Default)]
 pub(in crate::core) struct ProblemTracker {
     events: VecDeque<(Problem, Monotonic)>,
-    observed: BTreeMap<(ProblemKind, String), Observed>,
+    observed: BTreeMap<(ProblemKind, Text), Observed>,
     conditions: Vec<Problem>,
 }
 
 impl ProblemTracker {
     /// Records a one-off problem, replacing an earlier one of the same kind with the same message.
     pub(in crate::core) fn record_event(&mut self, now: Now, problem: Problem) {
-        self.events.retain(|(old, _)| !is_same(old, &problem));
+        self.events.retain(|(old, _)| !old.is_same(&problem));
         let event = Problem { is_event: true, ..problem.with_time(Time::from_unix_ms(now.wall.0)) };
         self.events.push_back((event, now.monotonic));
         if self.events.len() > EVENTS_MAX {
@@ -82,7 +82,7 @@ impl ProblemTracker {
         // still be shown after the condition has ended.
         self.events.retain(|(event, recorded)| {
             now.monotonic.since(*recorded) < EVENT_SHOWN_MS
-                && !self.conditions.iter().any(|condition| is_same(condition, event))
+                && !self.conditions.iter().any(|condition| condition.is_same(event))
         });
     }
 
@@ -90,10 +90,6 @@ impl ProblemTracker {
     pub(in crate::core) fn current(&self) -> impl Iterator<Item = &Problem> {
         self.conditions.iter().chain(self.events.iter().map(|(event, _)| event))
     }
-}
-
-fn is_same(one: &Problem, other: &Problem) -> bool {
-    one.kind == other.kind && one.message == other.message
 }
 
 /// The time at which the controller was first seen waiting for each thing that it still waits for.

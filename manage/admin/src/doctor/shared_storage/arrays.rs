@@ -1,7 +1,8 @@
 //! Checks that the hosts have the libraries that mdadm loads for a clustered array.
 
 use pcs::shared_storage::{Role, is_cloned};
-use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
+use status::text;
 
 use crate::doctor::facts::Facts;
 
@@ -22,9 +23,11 @@ pub(super) fn check(facts: &Facts) -> Vec<Problem> {
             if !host.missing_libraries.iter().any(|name| name == library) {
                 continue;
             }
-            let message = format!(
+            let message = text!(
                 "{node} does not have the library {library}, without which mdadm cannot create a \
-                 clustered array or add a disk to one"
+                 clustered array or add a disk to one",
+                node = Text::node(node),
+                library
             );
             let advice = format!("Install its package on {node}; on Debian that is {package}");
             let (kind, subject) = (ProblemKind::SharedStorageSoftware, Subject::Node(node.into()));

@@ -9,7 +9,8 @@ use cib::Element;
 use pcs::cluster::protocol::StorageFacts;
 use pcs::shared_storage::{FileSystemType, Locking, Mismatch, Role, is_cloned};
 use status::effective::{effective, expanded};
-use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
+use status::text;
 
 use self::dependencies::{Dependencies, Relation, outermost};
 use super::facts::Facts;
@@ -56,11 +57,11 @@ fn uses_dlm(facts: &Facts, id: &str, role: &Role) -> bool {
     }
 }
 
-fn of_resource(kind: ProblemKind, severity: Severity, id: &str, message: String) -> Problem {
+fn of_resource(kind: ProblemKind, severity: Severity, id: &str, message: Text) -> Problem {
     Problem::new(kind, severity, Subject::Resource(id.to_owned()), message)
 }
 
-fn setting(severity: Severity, message: impl Into<String>, remedy: Remedy) -> Problem {
+fn setting(severity: Severity, message: impl Into<Text>, remedy: Remedy) -> Problem {
     Problem::new(ProblemKind::SharedStorageSetting, severity, Subject::Cluster, message)
         .with_remedy(remedy)
 }
@@ -74,9 +75,11 @@ fn cloned_local(facts: &Facts, primitive: &Element) -> Option<Problem> {
     let is_harmless = options.split(',').any(|option| matches!(option, "bind" | "rbind"))
         || parameter("force_clones").is_some_and(|value| model::is_true(&value));
     (is_cloned(cib, id) && !is_harmless).then(|| {
-        let message = format!(
+        let message = text!(
             "{id} is cloned, but {kind} is no cluster file system: mounting one device on several \
-             nodes destroys it"
+             nodes destroys it",
+            id = Text::resource(id),
+            kind = Text::quote(kind)
         );
         let advice = "Use gfs2 or ocfs2, or mount it on one node only";
         let remedy = Remedy::run(advice, ["pcs", "resource", "unclone", outermost(cib, id)]);
@@ -104,9 +107,10 @@ fn properties(facts: &Facts) -> Vec<Problem> {
     }
     let policy = facts.property("no-quorum-policy").unwrap_or_else(|| "stop".to_owned());
     if matches!(policy.to_lowercase().as_str(), "stop" | "demote" | "ignore") {
-        let message = format!(
+        let message = text!(
             "no-quorum-policy is {policy}, but shared storage can neither be started nor stopped \
-             without quorum: the attempt times out, and the node is fenced"
+             without quorum: the attempt times out, and the node is fenced",
+            policy = Text::quote(policy)
         );
         let remedy = set("Let such nodes wait", "no-quorum-policy=freeze");
         problems.push(setting(Severity::Warning, message, remedy));
@@ -118,8 +122,10 @@ fn limits(facts: &Facts) -> Vec<Problem> {
     let mut problems = Vec::new();
     let count = facts.nodes().count();
     if count > NODES_MAX {
-        let message = format!(
-            "the cluster has {count} nodes, but shared storage is meant for {NODES_MAX} at most"
+        let message = text!(
+            "the cluster has {count} nodes, but shared storage is meant for {limit} at most",
+            count,
+            limit = NODES_MAX
         );
         let remedy = Remedy::manual("Limit its clones with clone-max and location constraints");
         problems.push(setting(Severity::Warning, message, remedy));
@@ -174,19 +180,25 @@ fn dependencies(facts: &Facts, users: &[(&str, Role)]) -> Vec<Problem> {
         let remedy = Remedy::run(advice, ["pcs"].into_iter().chain(command));
         // One constraint serves all members of a group.
         if problems.iter().all(|known| known.remedy.as_ref() != Some(&remedy)) {
-            let message = format!("{id} needs dlm_controld, but can {fault} {daemon}");
+            let message = text!(
+                "{id} needs dlm_controld, but can {fault} {daemon}",
+                id = Text::resource(id),
+                fault,
+                daemon = Text::resource(daemon)
+            );
             problems.push(dependency(Severity::Warning, id, message, remedy));
         }
     }
     problems
 }
 
-fn dependency(severity: Severity, id: &str, message: String, remedy: Remedy) -> Problem {
+fn dependency(severity: Severity, id: &str, message: Text, remedy: Remedy) -> Problem {
     of_resource(ProblemKind::SharedStorageDependency, severity, id, message).with_remedy(remedy)
 }
 
 fn no_controld(user: &str) -> Problem {
-    let message = format!("{user} needs dlm_controld, but no resource runs it");
+    let message =
+        text!("{user} needs dlm_controld, but no resource runs it", user = Text::resource(user));
     let command = "pcs resource create dlm ocf:pacemaker:controld op monitor interval=30s \
                    on-fail=fence clone meta interleave=true --future";
     dependency(Severity::Critical, user, message, Remedy::run("Add one", command.split(' ')))
@@ -203,15 +215,23 @@ fn clone_problem(cib: &Element, id: &str, needs_clone: bool) -> Option<Problem> 
     let meta = |advice, pair| Remedy::run(advice, ["pcs", "resource", "meta", top, pair]);
     let (message, remedy) = if !is_cloned(cib, id) {
         let command = ["pcs", "resource", "clone", top, "meta", "interleave=true"];
-        let message = format!("{id} is not cloned, so only one node can use shared storage");
+        let message = text!(
+            "{id} is not cloned, so only one node can use shared storage",
+            id = Text::resource(id)
+        );
         needs_clone.then(|| (message, Remedy::run("Clone it", command)))?
     } else if is_set("globally-unique") == Some(true) {
-        let message = format!("{top} is globally unique, but {id} must be the same on each node");
+        let message = text!(
+            "{top} is globally unique, but {id} must be the same on each node",
+            top = Text::resource(top),
+            id = Text::resource(id)
+        );
         (message, meta("Make it anonymous", "globally-unique=false"))
     } else if is_set("interleave") != Some(true) {
-        let message = format!(
+        let message = text!(
             "{top} is not interleaved, so a start or stop on one node can restart the shared \
-             storage on all nodes"
+             storage on all nodes",
+            top = Text::resource(top)
         );
         (message, meta("Interleave it", "interleave=true"))
     } else {
@@ -224,7 +244,7 @@ fn software(node: &str, host: &StorageFacts, users: &[(&str, Role)]) -> Vec<Prob
     let mounts =
         |kind| users.iter().any(|one| matches!(&one.1, Role::FileSystem(own) if own.kind == kind));
     let has_lvm = users.iter().any(|one| matches!(one.1, Role::Lvmlockd | Role::VolumeGroup(_)));
-    let problem = |message: String, advice: String| {
+    let problem = |message: Text, advice: String| {
         let subject = Subject::Node(node.to_owned());
         Problem::new(ProblemKind::SharedStorageSoftware, Severity::Critical, subject, message)
             .with_remedy(Remedy::manual(advice))
@@ -240,10 +260,12 @@ fn software(node: &str, host: &StorageFacts, users: &[(&str, Role)]) -> Vec<Prob
     if !modules.is_empty() {
         let noun = if modules.len() == 1 { "module" } else { "modules" };
         problems.push(problem(
-            format!(
-                "the kernel of {node} ({}) lacks the {noun} {}",
-                host.kernel,
-                modules.join(", ")
+            text!(
+                "the kernel of {node} ({kernel}) lacks the {noun} {modules}",
+                node = Text::node(node),
+                kernel = Text::quote(&host.kernel),
+                noun,
+                modules = Text::quote(modules.join(", "))
             ),
             "Install the kernel's extra modules, or boot a full kernel instead of a cloud kernel"
                 .to_owned(),
@@ -255,7 +277,11 @@ fn software(node: &str, host: &StorageFacts, users: &[(&str, Role)]) -> Vec<Prob
             "mount.ocfs2" if mounts(FileSystemType::Ocfs2) => "ocfs2-tools",
             _ => continue,
         };
-        let message = format!("{node} does not have the program {name}");
+        let message = text!(
+            "{node} does not have the program {name}",
+            node = Text::node(node),
+            name = Text::quote(name)
+        );
         problems.push(problem(message, format!("Install the package {package} on {node}")));
     }
     problems
