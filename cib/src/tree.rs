@@ -77,10 +77,6 @@ impl Element {
         self.line
     }
 
-    pub fn set_line(&mut self, line: u32) {
-        self.line = line;
-    }
-
     /// Returns an attribute's value.
     pub fn get(&self, key: &str) -> Option<&str> {
         self.attributes.get(key)

@@ -28,7 +28,7 @@ fn main() {
     let mut out = String::new();
     if args.iter().any(|a| a.starts_with("-s")) {
         for line in &plan.scores {
-            out.push_str(line);
+            out.push_str(&line.to_string());
             out.push('\n');
         }
     } else {

@@ -29,10 +29,9 @@ mod state;
 pub use actions::fence_and_shutdown::{BLOCKS_LOG_ATTRIBUTE, LOCKSPACES_ATTRIBUTE};
 pub use basics::action_cause::{ActionCause, OtherAction};
 pub use basics::entry::AFTER_FAILURE_ATTRIBUTE;
+pub use basics::listing::{ListingLine, ScoreLine, UtilizationLine};
 pub use basics::markup::{Markup, Tree};
-pub use basics::plan::{
-    Dot, Level, Message, Options, Plan, PlannedAction, Report, UtilizationLine,
-};
+pub use basics::plan::{Dot, Level, Message, Options, Plan, PlannedAction, Report};
 pub use graph::healthy_stops::MAY_WAIT_ATTRIBUTE;
 pub use read::arbitrators::{
     MARK as ARBITRATOR_MARK, is_marked as is_arbitrator, names as arbitrators,

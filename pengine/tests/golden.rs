@@ -144,7 +144,7 @@ fn text_of(plan: &Plan) -> String {
 /// Condenses the `--show-scores` output to one line per resource and assignment step.
 fn scores(plan: &Plan) -> Vec<String> {
     let mut lines: Vec<(String, String)> = Vec::new();
-    for line in &plan.scores {
+    for line in plan.scores.iter().map(ToString::to_string) {
         let read = line
             .split_once(": ")
             .and_then(|(function, rest)| Some((function, rest.split_once(" score on ")?)));

@@ -255,26 +255,11 @@ pub(crate) fn with_local_offset(
 fn answer(options: &Options, arguments: &[String]) -> Result<ToolOutput, Failure> {
     let format = Format::of(options)?;
     let in_place = in_place_file(options)?;
-    if format != Format::Text
-        && let Some(name) = SAVE_OPTIONS.iter().find(|name| options.value(name) == Some("-"))
-    {
-        let text = format!("--{name}=- goes with --output-as=text only; name a file");
-        return Err((ExitCode::Usage, text));
-    }
+    check_save_options(options, format)?;
     let (now, scheduler) = scheduler(options)?;
     let mut output = SimulationOutput::new(format);
     if let Some(directory) = options.value("profile") {
-        let paths = match simulate_profile::documents(directory) {
-            Ok(paths) => paths,
-            Err(error) => {
-                let warning = format!("warning: failed to read `{directory}`: {error}\n");
-                return finish(output, ToolOutput::default(), &warning, options, arguments);
-            }
-        };
-        let timings = simulate_profile::timings(directory, paths, options, now, &scheduler)?;
-        output.text = simulate_profile::text(&timings);
-        output.parts.push(simulate_profile::xml(&timings));
-        return finish(output, ToolOutput::default(), "", options, arguments);
+        return profile(directory, output, &Run { options, now, scheduler: &scheduler }, arguments);
     }
     // Skip the destructor: the process exits soon, and freeing a large CIB takes as long as
     // scheduling.
@@ -293,37 +278,10 @@ fn answer(options: &Options, arguments: &[String]) -> Result<ToolOutput, Failure
     if document.get("validate-with") == Some("none") {
         warnings.push_str("Schema validation of configuration is disabled (support for validate-with set to \"none\" is deprecated and will be removed in a future release)\n");
     }
-    let quiet = options.has("quiet");
     let mut err = String::new();
-    if !quiet {
-        let status = pengine::status::read(&document, now, &scheduler);
-        let out = &mut output.text;
-        out.push_str(&effective_date(&document, &scheduler, options));
-        out.push_str(&status::status_text::maintenance_banner(&status));
-        let line = status::status_text::instances_line(&status);
-        if !line.is_empty() {
-            out.push_str(&format!("{line}\n\n"));
-        }
-        out.push_str("Current cluster status:\n");
-        out.push_str(&status::status_text::lists(&status));
-        out.push_str(&details(&document, &status, options));
-    }
-    output.status("cluster_status", &document, now, &scheduler, options);
-    let known = match options.has("op-inject") {
-        true => simulation::known(&pengine::status::read(&document, now, &scheduler)),
-        false => simulation::AgentsByResource::new(),
-    };
-    let events = inject(&mut document, options, &known, &mut err)?;
-    if !events.is_empty() {
-        output.parts.push(simulate_events::xml(&events));
-        if !quiet {
-            output.text.push_str("\nPerforming Requested Modifications:\n");
-            for event in &events {
-                output.text.push_str(&format!("{}\n", event.text()));
-            }
-            output.text.push_str(&effective_date(&document, &scheduler, options));
-        }
-    }
+    let run = Run { options, now, scheduler: &scheduler };
+    run.show_current_status(&document, &mut output);
+    run.inject_events(&mut document, &mut output, &mut err)?;
     if let Some(path) = options.value("save-input") {
         output.store(path, &document.to_xml())?;
     }
@@ -339,7 +297,7 @@ fn answer(options: &Options, arguments: &[String]) -> Result<ToolOutput, Failure
             arguments,
         );
     }
-    if !quiet {
+    if !options.has("quiet") {
         output.text.push('\n');
     }
     let mut code = None;
@@ -347,68 +305,18 @@ fn answer(options: &Options, arguments: &[String]) -> Result<ToolOutput, Failure
         Ok(plan) => ManuallyDrop::new(plan),
         Err(failure) => return finish(output, failed(failure), &warnings, options, arguments),
     };
-    let (scores, utilization) = (options.has("show-scores"), options.has("show-utilization"));
-    if scores || utilization {
-        let lines = listing(&plan);
-        output.parts.push(simulate_xml::scores(&lines, scores, utilization));
-        let out = &mut output.text;
-        if !quiet {
-            out.push_str(match (scores, utilization) {
-                (true, true) => "Assignment Scores and Utilization Information:\n",
-                (true, false) => "Assignment Scores:\n",
-                _ => "Utilization Information:\n",
-            });
-        }
-        let bullet = if quiet { "" } else { "  * " };
-        for line in lines {
-            out.push_str(&format!("{bullet}{line}\n"));
-        }
-        if !quiet {
-            out.push('\n');
-        }
-    }
+    run.show_scores(&plan, &mut output);
     if let Some(path) = options.value("save-dotfile")
         && let Err(failure) = output.store(path, &plan.dot)
     {
         return finish(output, failed(graph_not_written(failure)), &warnings, options, arguments);
     }
-    output.parts.push(simulate_xml::actions(&plan.report.actions));
-    if !quiet {
-        output.text.push_str("Transition Summary:\n");
-        for action in &plan.report.actions {
-            output.text.push_str(&format!("  * {}\n", action.line));
-        }
-    }
-    if let Some(tree) = plan.graph.take() {
-        let graph = TransitionGraph::from_xml(&tree)
-            .map_err(|error| (ExitCode::Software, error.to_string()))?;
-        // Free the transition graph's XML now, so that the simulation results can reuse its memory.
-        drop(tree);
-        let failures = specs(options, "op-fail")?;
-        let known = simulation::known(&pengine::status::read(&document, now, &scheduler));
-        let outcome = simulation::execute(graph, &mut document, &failures, &known);
-        output.parts.push(simulate_xml::transition(&outcome.steps));
-        if !outcome.complete {
-            err.push_str("Transition failed: terminated\nAn invalid transition was produced\n");
-            code = Some(ExitCode::Error);
-        }
-        output.status("revised_cluster_status", &document, now, &scheduler, options);
-        if !quiet {
-            let out = &mut output.text;
-            out.push_str("\nExecuting Cluster Transition:\n");
-            for step in &outcome.steps {
-                out.push_str(&format!("{}\n", step.text()));
-            }
-            let mut revised = pengine::status::read(&document, now, &scheduler);
-            // Clear the operations that were pending before the simulation, because they do not
-            // belong in the revised status.
-            revised.resources.iter_mut().for_each(pengine::status::ResourceStatus::clear_pending);
-            out.push_str(&effective_date(&document, &scheduler, options));
-            out.push_str("\nRevised Cluster Status:\n");
-            out.push_str(&status::status_text::lists(&revised));
-            out.push_str(&details(&document, &revised, options));
-            out.extend(super::booth_handler::old_status(options.value("ticket-grant"), &revised));
-        }
+    run.show_actions(&plan, &mut output);
+    if let Some(tree) = plan.graph.take()
+        && !run.simulate(tree, &mut document, &mut output)?
+    {
+        err.push_str("Transition failed: terminated\nAn invalid transition was produced\n");
+        code = Some(ExitCode::Error);
     }
     if let Some(path) = options.value("save-output") {
         output.store(path, &document.to_xml())?;
@@ -421,17 +329,161 @@ fn answer(options: &Options, arguments: &[String]) -> Result<ToolOutput, Failure
     finish(output, ToolOutput { err, code, ..ToolOutput::default() }, &warnings, options, arguments)
 }
 
-/// Merges the score and utilization lines in the order in which the scheduler produced them.
-fn listing<Graph>(plan: &pengine::Plan<Graph>) -> Vec<&str> {
-    let mut lines = Vec::new();
-    let mut capacities = plan.utilization.iter().peekable();
-    for at in 0..=plan.scores.len() {
-        while let Some(line) = capacities.next_if(|line| line.after <= at) {
-            lines.push(line.text.as_str());
-        }
-        lines.extend(plan.scores.get(at).map(String::as_str));
+/// Refuses to mix a saved file into XML on standard output.
+fn check_save_options(options: &Options, format: Format) -> Result<(), Failure> {
+    match SAVE_OPTIONS.iter().find(|name| options.value(name) == Some("-")) {
+        Some(name) if format != Format::Text => Err((
+            ExitCode::Usage,
+            format!("--{name}=- goes with --output-as=text only; name a file"),
+        )),
+        _ => Ok(()),
     }
-    lines
+}
+
+/// Times the scheduler on each file of a directory.
+fn profile(
+    directory: &str,
+    mut output: SimulationOutput,
+    run: &Run<'_>,
+    arguments: &[String],
+) -> Result<ToolOutput, Failure> {
+    let Run { options, now, scheduler } = *run;
+    let paths = match simulate_profile::documents(directory) {
+        Ok(paths) => paths,
+        Err(error) => {
+            let warning = format!("warning: failed to read `{directory}`: {error}\n");
+            return finish(output, ToolOutput::default(), &warning, options, arguments);
+        }
+    };
+    let timings = simulate_profile::timings(directory, paths, options, now, scheduler)?;
+    output.text = simulate_profile::text(&timings);
+    output.parts.push(simulate_profile::xml(&timings));
+    finish(output, ToolOutput::default(), "", options, arguments)
+}
+
+/// The settings that all steps of a simulation share.
+struct Run<'a> {
+    options: &'a Options,
+    now: WallTime,
+    scheduler: &'a pengine::Options,
+}
+
+impl Run<'_> {
+    fn show_current_status(&self, document: &Element, output: &mut SimulationOutput) {
+        let Self { options, now, scheduler } = *self;
+        if !options.has("quiet") {
+            let status = pengine::status::read(document, now, scheduler);
+            let out = &mut output.text;
+            out.push_str(&effective_date(document, scheduler, options));
+            out.push_str(&status::status_text::maintenance_banner(&status));
+            let line = status::status_text::instances_line(&status);
+            if !line.is_empty() {
+                out.push_str(&format!("{line}\n\n"));
+            }
+            out.push_str("Current cluster status:\n");
+            out.push_str(&status::status_text::lists(&status));
+            out.push_str(&details(document, &status, options));
+        }
+        output.status("cluster_status", document, now, scheduler, options);
+    }
+
+    /// Applies the events that the command line asks for, such as the failure of a node.
+    fn inject_events(
+        &self,
+        document: &mut Element,
+        output: &mut SimulationOutput,
+        err: &mut String,
+    ) -> Result<(), Failure> {
+        let Self { options, now, scheduler } = *self;
+        let known = match options.has("op-inject") {
+            true => simulation::known(&pengine::status::read(document, now, scheduler)),
+            false => simulation::AgentsByResource::new(),
+        };
+        let events = inject(document, options, &known, err)?;
+        if !events.is_empty() {
+            output.parts.push(simulate_events::xml(&events));
+            if !options.has("quiet") {
+                output.text.push_str("\nPerforming Requested Modifications:\n");
+                for event in &events {
+                    output.text.push_str(&format!("{}\n", event.text()));
+                }
+                output.text.push_str(&effective_date(document, scheduler, options));
+            }
+        }
+        Ok(())
+    }
+
+    fn show_scores<Graph>(&self, plan: &pengine::Plan<Graph>, output: &mut SimulationOutput) {
+        let (options, quiet) = (self.options, self.options.has("quiet"));
+        let (scores, utilization) = (options.has("show-scores"), options.has("show-utilization"));
+        if scores || utilization {
+            let lines = plan.listing();
+            if output.format == Format::Xml {
+                output.parts.push(simulate_xml::scores(&lines, scores, utilization));
+            }
+            let out = &mut output.text;
+            if !quiet {
+                out.push_str(match (scores, utilization) {
+                    (true, true) => "Assignment Scores and Utilization Information:\n",
+                    (true, false) => "Assignment Scores:\n",
+                    _ => "Utilization Information:\n",
+                });
+            }
+            let bullet = if quiet { "" } else { "  * " };
+            for line in lines {
+                out.push_str(&format!("{bullet}{line}\n"));
+            }
+            if !quiet {
+                out.push('\n');
+            }
+        }
+    }
+
+    fn show_actions<Graph>(&self, plan: &pengine::Plan<Graph>, output: &mut SimulationOutput) {
+        output.parts.push(simulate_xml::actions(&plan.report.actions));
+        if !self.options.has("quiet") {
+            output.text.push_str("Transition Summary:\n");
+            for action in &plan.report.actions {
+                output.text.push_str(&format!("  * {}\n", action.line));
+            }
+        }
+    }
+
+    /// Executes the transition graph on the document. Returns `false` if the transition is invalid.
+    fn simulate(
+        &self,
+        tree: Element,
+        document: &mut Element,
+        output: &mut SimulationOutput,
+    ) -> Result<bool, Failure> {
+        let Self { options, now, scheduler } = *self;
+        let graph = TransitionGraph::from_xml(&tree)
+            .map_err(|error| (ExitCode::Software, error.to_string()))?;
+        // Free the transition graph's XML now, so that the simulation results can reuse its memory.
+        drop(tree);
+        let failures = specs(options, "op-fail")?;
+        let known = simulation::known(&pengine::status::read(document, now, scheduler));
+        let outcome = simulation::execute(graph, document, &failures, &known);
+        output.parts.push(simulate_xml::transition(&outcome.steps));
+        output.status("revised_cluster_status", document, now, scheduler, options);
+        if !options.has("quiet") {
+            let out = &mut output.text;
+            out.push_str("\nExecuting Cluster Transition:\n");
+            for step in &outcome.steps {
+                out.push_str(&format!("{}\n", step.text()));
+            }
+            let mut revised = pengine::status::read(document, now, scheduler);
+            // Clear the operations that were pending before the simulation, because they do not
+            // belong in the revised status.
+            revised.resources.iter_mut().for_each(pengine::status::ResourceStatus::clear_pending);
+            out.push_str(&effective_date(document, scheduler, options));
+            out.push_str("\nRevised Cluster Status:\n");
+            out.push_str(&status::status_text::lists(&revised));
+            out.push_str(&details(document, &revised, options));
+            out.extend(super::booth_handler::old_status(options.value("ticket-grant"), &revised));
+        }
+        Ok(outcome.complete)
+    }
 }
 
 /// Runs the scheduler and saves the transition graph if `--save-graph` is given. The result

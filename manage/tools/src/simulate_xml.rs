@@ -1,8 +1,8 @@
 //! The XML output of `crm_simulate`, in Pacemaker's schema.
 
 use cib::Element;
-use pengine::PlannedAction;
 use pengine::status::Status;
+use pengine::{ListingLine, PlannedAction, ScoreLine, UtilizationLine};
 use status::facts::HistoryFilter;
 use status::scope::Scope;
 use status::{monitor_text, status_xml};
@@ -34,57 +34,47 @@ pub(crate) fn status(
 }
 
 /// Converts the score and utilization lines to XML, keeping their order.
-pub(crate) fn scores(lines: &[&str], scores: bool, utilization: bool) -> Element {
+pub(crate) fn scores(lines: &[ListingLine<'_>], scores: bool, utilization: bool) -> Element {
     let all = Element::new(match (scores, utilization) {
         (true, true) => "allocations_utilizations",
         (false, true) => "utilizations",
         (_, false) => "allocations",
     });
-    let items = lines.iter().filter_map(|line| score(line).or_else(|| capacity(line)));
+    let items = lines.iter().map(|line| match line {
+        ListingLine::Score(line) => score(line),
+        ListingLine::Utilization(line) => capacity(line),
+    });
     items.fold(all, Element::with_child)
 }
 
-/// Parses a score line: `STEP: RESOURCE allocation score on NODE: SCORE` or
-/// `RESOURCE promotion score on NODE: SCORE`.
-fn score(line: &str) -> Option<Element> {
-    if let Some((id, rest)) = line.split_once(" promotion score ") {
-        let (place, score) = rest.rsplit_once(": ")?;
-        let mut element = Element::new("promotion_score").with("id", id).with("score", score);
-        if let Some(node) = place.strip_prefix("on ") {
-            element.set("node", node);
+fn score(line: &ScoreLine) -> Element {
+    match line {
+        ScoreLine::Allocation { step, resource, node, score } => Element::new("node_weight")
+            .with("function", *step)
+            .with("node", node.as_str())
+            .with("score", score.to_string())
+            .with("id", resource.as_str()),
+        ScoreLine::Promotion { resource, node, score } => {
+            let element = Element::new("promotion_score")
+                .with("id", resource.as_str())
+                .with("score", score.to_string());
+            node.iter().fold(element, |element, node| element.with("node", node.as_str()))
         }
-        return Some(element);
     }
-    let (step, rest) = line.split_once(": ")?;
-    let (id, rest) = rest.split_once(" allocation score on ")?;
-    let (node, score) = rest.rsplit_once(": ")?;
-    Some(
-        Element::new("node_weight")
-            .with("function", step)
-            .with("node", node)
-            .with("score", score)
-            .with("id", id),
-    )
 }
 
-/// Parses a utilization line: `WHEN: NODE capacity: NAME=VALUE …` or
-/// `STEP: RESOURCE utilization on NODE: NAME=VALUE …`.
-fn capacity(line: &str) -> Option<Element> {
-    let (when, rest) = line.split_once(": ")?;
-    let (about, values) = rest.rsplit_once(':')?;
-    let mut element = match about.split_once(" utilization on ") {
-        Some((resource, node)) => Element::new("utilization")
-            .with("resource", resource)
+fn capacity(line: &UtilizationLine) -> Element {
+    let node = line.node.as_str();
+    let element = match &line.resource {
+        Some(resource) => Element::new("utilization")
+            .with("resource", resource.as_str())
             .with("node", node)
-            .with("function", when),
-        None => Element::new("capacity")
-            .with("node", about.strip_suffix(" capacity")?)
-            .with("comment", when),
+            .with("function", line.step),
+        None => Element::new("capacity").with("node", node).with("comment", line.step),
     };
-    for (name, value) in values.split_whitespace().filter_map(|pair| pair.split_once('=')) {
-        element.push(frame::with_text(name, value));
-    }
-    Some(element)
+    let amounts =
+        line.amounts.iter().map(|(name, amount)| frame::with_text(name, &amount.to_string()));
+    amounts.fold(element, Element::with_child)
 }
 
 /// Returns the `<actions>` element with the transition summary.
@@ -102,7 +92,7 @@ fn action(planned: &PlannedAction) -> Element {
         element
     };
     let reason = planned.reason.as_deref();
-    if planned.verb.starts_with("Fence") {
+    if planned.is_fencing() {
         let element = Element::new("node_action")
             .with("task", planned.verb.as_str())
             .with("node", planned.subject.as_str());

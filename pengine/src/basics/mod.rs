@@ -7,6 +7,7 @@ pub(crate) mod built_in;
 pub(crate) mod entry;
 pub(crate) mod index;
 pub(crate) mod list_sort;
+pub(crate) mod listing;
 pub(crate) mod markup;
 pub(crate) mod outcome;
 pub(crate) mod pair_map;

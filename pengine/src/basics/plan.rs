@@ -5,6 +5,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::basics::action_cause::ActionCause;
+use crate::basics::listing::{ListingLine, ScoreLine, UtilizationLine};
 
 /// The severity of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -57,6 +58,13 @@ pub struct PlannedAction {
     pub blocked: bool,
     /// The printed line, without its bullet.
     pub line: String,
+}
+
+impl PlannedAction {
+    /// Returns `true` if the action fences or unfences a node.
+    pub fn is_fencing(&self) -> bool {
+        self.verb.starts_with("Fence")
+    }
 }
 
 /// A structured summary of a plan, for users and for the controller.
@@ -162,16 +170,6 @@ impl Options {
     }
 }
 
-/// A line of the output of `crm_simulate --show-utilization`.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct UtilizationLine {
-    /// The number of score lines that are printed before this line when both scores and utilization
-    /// are shown.
-    pub after: usize,
-    /// A description of a node's free capacity or of a resource's usage.
-    pub text: String,
-}
-
 /// The result of one scheduler run.
 #[derive(Clone, Debug)]
 pub struct Plan<Graph = Element> {
@@ -179,7 +177,7 @@ pub struct Plan<Graph = Element> {
     /// writer that the caller supplied.
     pub graph: Graph,
     /// The lines of the scores listing. Empty unless requested in the options.
-    pub scores: Vec<String>,
+    pub scores: Vec<ScoreLine>,
     /// The lines of the utilization listing. Empty unless requested in the options.
     pub utilization: Vec<UtilizationLine>,
     /// The Graphviz output. Empty unless requested in the options.
@@ -189,6 +187,19 @@ pub struct Plan<Graph = Element> {
 }
 
 impl<Graph> Plan<Graph> {
+    /// Merges the score and utilization lines in the order in which the scheduler produced them.
+    pub fn listing(&self) -> Vec<ListingLine<'_>> {
+        let mut lines = Vec::new();
+        let mut capacities = self.utilization.iter().peekable();
+        for at in 0..=self.scores.len() {
+            while let Some(line) = capacities.next_if(|line| line.after <= at) {
+                lines.push(ListingLine::Utilization(line));
+            }
+            lines.extend(self.scores.get(at).map(ListingLine::Score));
+        }
+        lines
+    }
+
     /// Converts the graph with a fallible function, keeping all other fields.
     pub fn try_map<Other, Error>(
         self,

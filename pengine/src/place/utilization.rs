@@ -6,11 +6,6 @@ use crate::state::cluster::Placement;
 use crate::state::ledger::Cause;
 use crate::state::placement_view::{Amounts, compare_capacity};
 
-/// Formats capacities or utilizations as ` name=value` pairs for `--show-utilization` output.
-fn listed(amounts: &Amounts) -> String {
-    amounts.iter().map(|(name, amount)| format!(" {name}={amount}")).collect()
-}
-
 impl Placing {
     /// Returns the total utilization of a resource and its descendants.
     pub(crate) fn needs(&self, rsc: ResourceIx) -> Amounts {
@@ -29,22 +24,19 @@ impl Placing {
 
     /// Records the free capacity of every node for `--show-utilization` output, labelled with
     /// `when`.
-    pub(crate) fn note_capacity(&mut self, when: &str) {
+    pub(crate) fn note_capacity(&mut self, when: &'static str) {
         for &node in &self.cluster.node_order {
             let name = &self.cluster[node].name;
             let free = &self.free[node.position()];
-            self.record
-                .add_utilization_line(|| format!("{when}: {name} capacity:{}", listed(free)));
+            self.record.add_utilization_line(when, None, name, free);
         }
     }
 
     /// Records a resource's usage of a node for `--show-utilization` output.
     pub(crate) fn note_use(&mut self, rsc: ResourceIx, node: NodeIx) {
         let (rsc, node) = (&self.cluster[rsc], &self.cluster[node]);
-        self.record.add_utilization_line(|| {
-            let takes = listed(&rsc.utilization);
-            format!("pcmk__assign_resource: {} utilization on {}:{takes}", rsc.id, node.name)
-        });
+        let step = "pcmk__assign_resource";
+        self.record.add_utilization_line(step, Some(&rsc.id), &node.name, &rsc.utilization);
     }
 
     fn has_capacity(&self, node: NodeIx, need: &Amounts) -> bool {

@@ -220,9 +220,7 @@ impl Explanation {
 /// A line of `crm_simulate --show-scores` output, with the breakdown of its score.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Listed {
-    /// The part of the line that precedes the score.
-    pub line: String,
-    pub score: Score,
+    pub line: crate::ScoreLine,
     /// The contributions to the score.
     pub contributions: Vec<Contribution>,
 }
@@ -364,11 +362,9 @@ impl<'a> Explainer<'a> {
             .record
             .recorded()
             .iter()
-            .filter(|shown| shown.what != decision::ScoreKind::Decision)
-            .map(|shown| Listed {
-                line: shown.line(&placed.cluster),
-                score: placed.scores.ledger.score(shown.cell),
-                contributions: self.contributions(shown),
+            .filter_map(|shown| {
+                let line = shown.line(&placed.scores, &placed.cluster)?;
+                Some(Listed { line, contributions: self.contributions(shown) })
             })
             .collect()
     }

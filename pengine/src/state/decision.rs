@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use crate::basics::index::{NodeIx, ResourceIx};
-use crate::basics::plan::UtilizationLine;
+use crate::basics::listing::{ScoreLine, UtilizationLine};
 use crate::state::cluster::Cluster;
 use crate::state::ledger::{Cell, Scores};
 
@@ -36,32 +36,27 @@ impl RecordedScore {
         self.what != ScoreKind::Decision
     }
 
-    /// Returns the text that precedes the score in `--show-scores` output.
-    pub(crate) fn line(&self, cluster: &Cluster) -> String {
-        let id = &cluster[self.rsc].id;
-        match (self.what, self.node) {
-            (ScoreKind::Node(step), node) => {
-                let node = node.map_or("", |node| cluster[node].name.as_str());
-                format!("{step}: {id} allocation score on {node}")
-            }
-            (ScoreKind::Decision, _) => id.clone(),
-            (ScoreKind::Promotion, Some(node)) => {
-                format!("{id} promotion score on {}", cluster[node].name)
-            }
-            (ScoreKind::Promotion, None) => format!("{id} promotion score (inactive)"),
+    /// Returns the line of `--show-scores` output, or `None` if this score is not listed.
+    pub(crate) fn line(&self, scores: &Scores, cluster: &Cluster) -> Option<ScoreLine> {
+        let resource = cluster[self.rsc].id.clone();
+        let node = self.node.map(|node| cluster[node].name.clone());
+        let score = scores.ledger.score(self.cell);
+        match self.what {
+            ScoreKind::Node(step) => Some(ScoreLine::Allocation {
+                step,
+                resource,
+                node: node.unwrap_or_default(),
+                score,
+            }),
+            ScoreKind::Promotion => Some(ScoreLine::Promotion { resource, node, score }),
+            ScoreKind::Decision => None,
         }
     }
 }
 
-/// Formats the recorded scores as the lines of `--show-scores` output.
-pub(crate) fn listing(record: &Record, scores: &Scores, cluster: &Cluster) -> Vec<String> {
-    let listed = record.recorded().iter().filter(|recorded| recorded.is_listed());
-    listed
-        .map(|recorded| {
-            let score = scores.ledger.score(recorded.cell);
-            format!("{}: {score}", recorded.line(cluster))
-        })
-        .collect()
+/// Returns the lines of `--show-scores` output.
+pub(crate) fn listing(record: &Record, scores: &Scores, cluster: &Cluster) -> Vec<ScoreLine> {
+    record.recorded().iter().filter_map(|recorded| recorded.line(scores, cluster)).collect()
 }
 
 /// The criterion that selected a resource's node.
@@ -162,9 +157,21 @@ impl Record {
     }
 
     /// Records a line of `--show-utilization` output, if that output was requested.
-    pub(crate) fn add_utilization_line(&mut self, line: impl FnOnce() -> String) {
+    pub(crate) fn add_utilization_line(
+        &mut self,
+        step: &'static str,
+        resource: Option<&str>,
+        node: &str,
+        amounts: &BTreeMap<String, i64>,
+    ) {
         if let Some(lines) = &mut self.utilization {
-            lines.push(UtilizationLine { after: self.listed, text: line() });
+            lines.push(UtilizationLine {
+                after: self.listed,
+                step,
+                resource: resource.map(str::to_owned),
+                node: node.to_owned(),
+                amounts: amounts.clone(),
+            });
         }
     }
 
