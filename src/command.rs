@@ -161,7 +161,7 @@ impl Helper {
             Self::WebWorker { user: Some(user) } => exec::as_user::call(&user, web::worker::main),
             Self::Pengine => finish(
                 node::scheduler::serve()
-                    .map_err(|error| format!("the pipe of the scheduler broke: {error}")),
+                    .map_err(|error| format!("the scheduler's pipe failed: {error}")),
             ),
             Self::AsUser { users, command } => exec::as_user::main(&users, &command),
             Self::LabInit { name, disk, ready } => match lab::init::run(&name, &disk, &ready) {
@@ -182,7 +182,8 @@ fn visible_grammar() -> clap::Command {
 fn warn_of_unoptimised_build() {
     if env!("SYSTOLE_PROFILE") != "release" && !lab::enter::is_inside() {
         note(
-            "This build is not optimised, so its times are no benchmark; 'cargo run --release' builds the shipped program.",
+            "This build is not optimised, so its times are not representative; 'cargo run \
+             --release' builds the shipped program.",
         );
     }
 }

@@ -35,5 +35,5 @@ pub(crate) fn install(directory: &Path) -> Result<(), String> {
     if kept.is_empty() {
         return Ok(());
     }
-    Err(format!("left alone, since they are no links: {}", kept.join(", ")))
+    Err(format!("not replaced, because they are not links: {}", kept.join(", ")))
 }

@@ -262,7 +262,7 @@ fn reject_lower_epoch(old: &Element, new: &Element) -> Result<(), EditError> {
 fn part<'a>(target: &Target, xml: &'a Element) -> Result<&'a Element, EditError> {
     match target {
         Target::Section(name) if xml.name() == "cib" => section(xml, name).ok_or_else(|| {
-            EditError::no_such(format!("the configuration that was given has no section `{name}`"))
+            EditError::no_such(format!("the given configuration has no section `{name}`"))
         }),
         Target::Section(_) | Target::Document | Target::XPath(_) => Ok(xml),
     }
@@ -360,7 +360,7 @@ fn create(document: &mut Element, target: &Target, xml: &Element) -> Result<(), 
         }
         Target::Document => {
             return Err(EditError::no_such(format!(
-                "nothing says where to create {}; name the section with --scope",
+                "cannot tell where to create {}; specify the section with --scope",
                 describe(xml)
             )));
         }
@@ -398,7 +398,7 @@ fn modify(
             let found = at_place(document, &place)?;
             if found.name() != xml.name() {
                 return Err(EditError::no_such(format!(
-                    "the XPath finds a <{}>, not a <{}>",
+                    "the XPath matches a <{}>, not a <{}>",
                     found.name(),
                     xml.name()
                 )));
@@ -425,12 +425,12 @@ fn modify(
         (None, _) if allow_create => Err(EditError::new(
             ExitCode::Config,
             format!(
-                "nothing says where to create {}; name the section with --scope",
+                "cannot tell where to create {}; specify the section with --scope",
                 describe(xml)
             ),
         )),
         (None, _) => Err(EditError::no_such(format!(
-            "there is no {} to modify; --allow-create makes one",
+            "there is no {} to modify; use --allow-create to create it",
             describe(xml)
         ))),
     }
@@ -497,7 +497,8 @@ fn replace(document: &mut Element, target: &Target, xml: &Element) -> Result<(),
             return Err(EditError::new(
                 ExitCode::Old,
                 format!(
-                    "the configuration to put in place has version {new}, but the existing one {old}"
+                    "the new configuration has version {new}, but the existing one has version \
+                     {old}"
                 ),
             ));
         }
@@ -592,7 +593,8 @@ fn search(
 fn select<'a>(document: &'a Element, text: &str) -> Result<Vec<xpath::Match<'a>>, EditError> {
     let found = xpath::select(document, text)?;
     if found.iter().any(|one| one.is_comment) {
-        let message = format!("the XPath {text} finds a comment; replace its parent to change it");
+        let message =
+            format!("the XPath {text} matches a comment; replace its parent to change it");
         return Err(EditError::no_such(message));
     }
     Ok(found)
@@ -604,7 +606,7 @@ fn first_match(document: &Element, text: &str) -> Result<Vec<usize>, EditError> 
         .into_iter()
         .next()
         .map(|found| found.place)
-        .ok_or_else(|| EditError::no_such(format!("the XPath {text} finds nothing")))
+        .ok_or_else(|| EditError::no_such(format!("the XPath {text} matches nothing")))
 }
 
 /// Like [`first_match`], but fails if the XPath matches more than one element.
@@ -612,14 +614,14 @@ fn only_match(document: &Element, text: &str) -> Result<Vec<usize>, EditError> {
     match select(document, text)?.len() {
         0 | 1 => first_match(document, text),
         many => Err(EditError::no_such(format!(
-            "the XPath {text} finds {many} elements; give the `id` of the one to change"
+            "the XPath {text} matches {many} elements; give the `id` of the one to change"
         ))),
     }
 }
 
 fn at_place<'a>(document: &'a mut Element, place: &[usize]) -> Result<&'a mut Element, EditError> {
     xpath::at_mut(document, place)
-        .ok_or_else(|| EditError::no_such("what the request names is gone"))
+        .ok_or_else(|| EditError::no_such("the requested element no longer exists"))
 }
 
 /// Returns the descriptions of the elements to delete. If `xml` is the target section, each of its
@@ -666,7 +668,7 @@ fn matches(
             .collect()),
         (_, None) => Err(EditError::new(
             ExitCode::Usage,
-            "nothing says what to delete; describe the element, or use --xpath",
+            "nothing to delete was specified; describe the element, or use --xpath",
         )),
         (Target::Document, Some(_)) => Ok(all_below(document, &[], &fits)),
         (Target::Section(name), Some(_)) => {

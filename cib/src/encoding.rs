@@ -8,11 +8,11 @@ use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE};
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum EncodingError {
     /// The XML declaration names an unknown encoding.
-    #[error("its first line names the encoding `{0}`, which is not known here; save it as UTF-8")]
+    #[error("its first line declares the unsupported encoding `{0}`; save it as UTF-8")]
     Unknown(String),
     /// The file contains bytes that are invalid in its encoding.
     #[error(
-        "line {line} has bytes that are no {encoding}; save it as UTF-8, or name its encoding in the \
+        "line {line} is not valid {encoding}; save it as UTF-8, or name its encoding in the \
          first line: <?xml version=\"1.0\" encoding=\"…\"?>"
     )]
     InvalidBytes {

@@ -17,7 +17,7 @@ const JOIN_REASON: &str = "a node that does not join has fixed deadlines";
 pub const ALL: [IgnoredOption; 7] = [
     option("cluster-ipc-limit", "the queues of clients have fixed limits"),
     option("election-timeout", "an election is repeated until it succeeds"),
-    option("fence-reaction", "a node that was fenced and still runs is never reset for that"),
+    option("fence-reaction", "a node does not reset itself when it learns that it was fenced"),
     option("join-finalization-timeout", JOIN_REASON),
     option("join-integration-timeout", JOIN_REASON),
     option("node-pending-timeout", JOIN_REASON),

@@ -20,11 +20,12 @@ use crate::xml_reader::DEPTH_MAX;
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum PatchError {
     /// The input is not a patchset in a supported format.
-    #[error("this is no patchset: {0}")]
+    #[error("invalid patchset: {0}")]
     NotAPatch(String),
     /// The patchset is for an older version of the CIB.
     #[error(
-        "the patch was made for version {source_version}, but the configuration is {found} already; make the patch anew"
+        "the patch was made for version {source_version}, but the configuration already has \
+         version {found}; create the patch again"
     )]
     Stale {
         /// The version that the patchset expects.
@@ -34,7 +35,8 @@ pub enum PatchError {
     },
     /// The patchset is for a newer version of the CIB.
     #[error(
-        "the patch was made for version {source_version}, but the configuration is only {found}; get the newer configuration first"
+        "the patch was made for version {source_version}, but the configuration has the older \
+         version {found}; get the newer configuration first"
     )]
     Ahead {
         /// The version that the patchset expects.
@@ -46,9 +48,7 @@ pub enum PatchError {
     #[error("the patch changes `{0}`, which the configuration does not have")]
     Missing(String),
     /// The result would exceed the parser's nesting limit.
-    #[error(
-        "the patch puts more than {DEPTH_MAX} elements inside each other; nest them less deeply"
-    )]
+    #[error("the patch nests elements more than {DEPTH_MAX} levels deep")]
     TooDeep,
     /// The digest of the result differs from the digest in the patchset.
     #[error(

@@ -190,7 +190,7 @@ impl<'a> Builder<'a> {
             Error::Syntax(SyntaxError::UnclosedCData) => unclosed("<![CDATA[", "]]>"),
             Error::Syntax(SyntaxError::UnclosedDoctype) => unclosed("<!DOCTYPE", ">"),
             Error::Syntax(SyntaxError::InvalidBangMarkup) => {
-                "`<!` begins neither a comment nor anything else known here".to_owned()
+                "`<!` does not begin a comment or a known declaration".to_owned()
             }
             Error::Syntax(_) if rest.starts_with("</") => {
                 unclosed(&format!("</{}", name_at(&rest[2..])), ">")
@@ -247,7 +247,7 @@ impl<'a> Builder<'a> {
                 self.markup_after(after),
                 match open {
                     _ if name_at(name) != name => format!("`</{}` without its `>`", name_at(name)),
-                    None => "an end tag without its start".to_owned(),
+                    None => "an end tag has no start tag".to_owned(),
                     Some(OpenElement { name: opened, element, .. }) => format!(
                         "</{name}> where </{opened}> was expected, for the one of line {}",
                         element.line()
@@ -273,7 +273,7 @@ impl<'a> Builder<'a> {
             return self.close(element, from);
         }
         if self.open.len() >= DEPTH_MAX {
-            return wrong(from, format!("more than {DEPTH_MAX} elements inside each other"));
+            return wrong(from, format!("elements are nested more than {DEPTH_MAX} levels deep"));
         }
         self.open.push(OpenElement { name, element, begin: self.content.len() });
         Ok(())
@@ -288,12 +288,12 @@ impl<'a> Builder<'a> {
     ) -> Result<&'a str, OffsetError> {
         let element = name_at(&tag[..name_length]);
         if element.is_empty() {
-            return wrong(begin - 1, "`<` begins no tag; as a character it is written `&lt;`");
+            return wrong(begin - 1, "`<` does not begin a tag; write `&lt;` for the character");
         }
         if element.len() < name_length {
             return wrong(
                 begin + element.len(),
-                format!("neither an attribute nor the end of <{element}"),
+                format!("expected an attribute or the end of <{element}"),
             );
         }
         let is_plain = is_plain(tag);
@@ -310,10 +310,10 @@ impl<'a> Builder<'a> {
             let from = begin + name_at_byte;
             let place = Name::place(name);
             if place.is_none() && name_at(name) != name {
-                return wrong(from, format!("neither an attribute nor the end of <{element}"));
+                return wrong(from, format!("expected an attribute or the end of <{element}"));
             }
             if name_at_byte == previous_end {
-                return wrong(from, format!("`{name}` begins without a space before it"));
+                return wrong(from, format!("a space is missing before `{name}`"));
             }
             let again = match place {
                 Some(place) => {
@@ -356,10 +356,7 @@ impl<'a> Builder<'a> {
         } else if self.root.is_none() {
             self.root = Some(element);
         } else {
-            return wrong(
-                self.markup_after(at),
-                "there is more than one element outside all others",
-            );
+            return wrong(self.markup_after(at), "there is more than one root element");
         }
         Ok(())
     }
@@ -412,7 +409,10 @@ fn refuse_tag_in_value(name: &str, raw: &str) -> Result<(), OffsetError> {
     raw.find('<').map_or(Ok(()), |at| {
         wrong(
             at,
-            format!("`<` in the value of `{name}` is written `&lt;`, or the value never ends"),
+            format!(
+                "`<` in the value of `{name}` must be written `&lt;`, or the closing quote is \
+                 missing"
+            ),
         )
     })
 }
@@ -435,9 +435,9 @@ fn bad_attribute(error: &AttrError, tag: &str, after: usize) -> OffsetError {
             if let Err(wrong) = refuse_tag_in_value(name, value) {
                 return wrong.after(offset(tag, value));
             }
-            (offset(tag, value), format!("the value of `{name}` never ends"))
+            (offset(tag, value), format!("the value of `{name}` has no closing quote"))
         }
-        _ => (from, format!("neither an attribute nor the end of <{}", name_at(tag))),
+        _ => (from, format!("expected an attribute or the end of <{}", name_at(tag))),
     };
     OffsetError { at, reason }
 }
@@ -455,8 +455,9 @@ fn unescape(raw: &str) -> Result<Cow<'_, str>, String> {
     while let Some(at) = rest.find('&') {
         out.push_str(&rest[..at]);
         let after = &rest[at + 1..];
-        let end =
-            after.find(';').ok_or_else(|| "`&` that begins no entity; write `&amp;`".to_owned())?;
+        let end = after
+            .find(';')
+            .ok_or_else(|| "`&` does not begin an entity; write `&amp;`".to_owned())?;
         let name = &after[..end];
         if let Some(text) = quick_xml::escape::resolve_xml_entity(name) {
             out.push_str(text);
@@ -465,7 +466,10 @@ fn unescape(raw: &str) -> Result<Cow<'_, str>, String> {
             let Some(Ok(code)) = hex.or_else(|| name.strip_prefix('#').map(str::parse)) else {
                 return Err(format!("unknown entity `&{name};`"));
             };
-            out.push(char::from_u32(code).ok_or_else(|| format!("`&{name};` is no character"))?);
+            out.push(
+                char::from_u32(code)
+                    .ok_or_else(|| format!("`&{name};` is not a valid character reference"))?,
+            );
         }
         rest = &after[end + 1..];
     }
@@ -489,31 +493,31 @@ mod tests {
         check("<a/> x", 1, 5, "text outside");
         check("<a/><![CDATA[x]]>", 1, 5, "text outside");
         check("<a/><b/>", 1, 5, "more than one");
-        check("</a>", 1, 1, "without its start");
+        check("</a>", 1, 1, "has no start tag");
         check("<a>\n<b></a>", 2, 4, "</b> was expected");
         check("<a>\n", 2, 1, "line 1 is never closed");
         check("<a>\n</a", 2, 1, "without its `>`");
         check("<a", 1, 3, "never closed");
-        check("<1/>", 1, 1, "no tag");
+        check("<1/>", 1, 1, "does not begin a tag");
         check("<a b=1/>", 1, 6, "quotes");
         check("<ä b/>", 1, 5, "no value");
-        check("<a b='1/>", 1, 7, "never ends");
+        check("<a b='1/>", 1, 7, "has no closing quote");
         check("<a b='1><c/>", 1, 9, "`&lt;`");
-        check("<a b='1'c='2'/>", 1, 9, "without a space");
+        check("<a b='1'c='2'/>", 1, 9, "a space is missing");
         check("<a id='1' id='2'/>", 1, 11, "twice");
         check("<a x='1' x='2'/>", 1, 10, "twice");
         check("<a b='1>\n<c d='2'/></a>", 2, 1, "`&lt;`");
-        check("<a/b>", 1, 3, "neither an attribute");
-        check("<a b$='1'/>", 1, 4, "neither an attribute");
+        check("<a/b>", 1, 3, "expected an attribute");
+        check("<a b$='1'/>", 1, 4, "expected an attribute");
         check("<a></a b>", 1, 4, "without its `>`");
         check("<a>1 < 2</a>", 1, 6, "`&lt;`");
         check("\u{feff}\n<a><?b</a>", 2, 4, "without its `?>`");
-        check("<a =''/>", 1, 4, "neither an attribute");
+        check("<a =''/>", 1, 4, "expected an attribute");
         check("<a b='&'/>", 1, 7, "&amp;");
         check("<a>&nbsp;</a>", 1, 4, "unknown entity");
-        check("<a b='&#xd800;'/>", 1, 7, "no character");
+        check("<a b='&#xd800;'/>", 1, 7, "not a valid character");
         check("<a><!-- </a>", 1, 4, "without its `-->`");
-        check("<a><!ELEMENT a></a>", 1, 4, "neither a comment");
+        check("<a><!ELEMENT a></a>", 1, 4, "does not begin a comment");
         check("<!DOCTYPE a [ <!ENTITY b '>'", 1, 1, "without its `>`");
         check(&"<a>".repeat(201), 1, 601, "more than 200");
         let many: String = (0..1001).map(|n| format!("\nx{n}=''")).collect();

@@ -9,17 +9,17 @@ use crate::xpath_parse::{self as parse, Axis, Comparison, Expr, Function, Locati
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum XPathError {
     /// The expression is invalid or uses unsupported syntax.
-    #[error("this XPath is not understood at character {at}: {reason}")]
+    #[error("invalid XPath at character {at}: {reason}")]
     Syntax {
         /// The position of the error, starting at 1.
         at: usize,
         reason: String,
     },
     /// The expression evaluates to a scalar value, not to elements.
-    #[error("this XPath names no elements; write a path like //primitive[@id='web']")]
+    #[error("this XPath does not select elements; write a path like //primitive[@id='web']")]
     NoElements,
     /// The evaluation exceeded its work limit.
-    #[error("this XPath takes too long to answer; use fewer `//` inside of brackets")]
+    #[error("this XPath takes too long to evaluate; use fewer `//` inside of brackets")]
     TooCostly,
 }
 

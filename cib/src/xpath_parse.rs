@@ -86,7 +86,7 @@ pub(super) fn parse(text: &str) -> Result<Expr, XPathError> {
     let expr = parser.or()?;
     parser.space();
     if parser.at < text.len() {
-        return Err(parser.error("it should end here"));
+        return Err(parser.error("unexpected text after the expression"));
     }
     Ok(expr)
 }
@@ -186,7 +186,7 @@ impl<'a> Parser<'a> {
         if let Some(quote) = rest.chars().next().filter(|c| matches!(c, '\'' | '"')) {
             let (value, _) = rest[1..]
                 .split_once(quote)
-                .ok_or_else(|| self.error("the text that begins here has no end"))?;
+                .ok_or_else(|| self.error("the string has no closing quote"))?;
             self.at += value.len() + 2;
             return Ok(Expr::Text(value.to_owned()));
         }
@@ -194,7 +194,7 @@ impl<'a> Parser<'a> {
             let length = rest
                 .find(|c: char| !(c.is_ascii_digit() || c == '.' || c == '-'))
                 .unwrap_or(rest.len());
-            let number = rest[..length].parse().map_err(|_| self.error("this is no number"))?;
+            let number = rest[..length].parse().map_err(|_| self.error("invalid number"))?;
             self.at += length;
             return Ok(Expr::Number(number));
         }
@@ -214,7 +214,9 @@ impl<'a> Parser<'a> {
         parse: impl FnOnce(&mut Self) -> Result<T, XPathError>,
     ) -> Result<T, XPathError> {
         if self.depth == DEPTH_MAX {
-            return Err(self.error(format!("more than {DEPTH_MAX} brackets inside each other")));
+            return Err(
+                self.error(format!("brackets are nested more than {DEPTH_MAX} levels deep"))
+            );
         }
         self.depth += 1;
         let parsed = parse(self);
@@ -246,7 +248,7 @@ impl<'a> Parser<'a> {
             return Ok(None);
         }
         let Some((_, function, least, most)) = FUNCTIONS.iter().find(|(n, ..)| *n == name) else {
-            return Err(self.error(format!("there is no function `{name}` here")));
+            return Err(self.error(format!("unknown function `{name}`")));
         };
         self.at += length;
         self.expect("(")?;
@@ -261,7 +263,7 @@ impl<'a> Parser<'a> {
             self.expect(")")?;
         }
         if arguments.len() < *least || arguments.len() > *most {
-            return Err(self.error(format!("`{name}` takes another number of arguments")));
+            return Err(self.error(format!("wrong number of arguments for `{name}`")));
         }
         Ok(Some(Expr::Call(*function, arguments)))
     }

@@ -31,7 +31,7 @@ pub(crate) fn locate(paths: &Paths, agent: &AgentSpec) -> Result<AgentLocation, 
     let class = agent.class.as_str();
     let plain = |name: &str| !name.is_empty() && !name.starts_with('.') && !name.contains('/');
     if !plain(&agent.kind) || !agent.provider.as_deref().is_none_or(plain) {
-        return Err(format!("`{agent}` is no name of an agent"));
+        return Err(format!("`{agent}` is not a valid agent name"));
     }
     match class {
         "ocf" => {
@@ -43,8 +43,8 @@ pub(crate) fn locate(paths: &Paths, agent: &AgentSpec) -> Result<AgentLocation, 
                 Ok(AgentLocation::BuiltIn)
             } else {
                 Err(format!(
-                    "agent {agent} is not installed on this node: there is no {} and Systole \
-                     brings none of that name; install the package that has it",
+                    "agent {agent} is not installed on this node: there is no {} and no \
+                     built-in agent of that name; install the package that provides it",
                     file.display()
                 ))
             }
@@ -240,7 +240,7 @@ pub(crate) fn outcome(
         Termination::Signalled(signal) => (
             ExecStatus::Error,
             OcfCode::UnknownError.code(),
-            format!("Resource agent was ended by signal {signal}"),
+            format!("Resource agent was killed by signal {signal}"),
         ),
         Termination::TimedOut => {
             return Outcome { last_output, ..timed_out(operation.timeout_ms, exec_time_ms) };
@@ -248,7 +248,7 @@ pub(crate) fn outcome(
         Termination::Stopped => (
             ExecStatus::Cancelled,
             OcfCode::UnknownError.code(),
-            "Resource agent was ended because its operation was cancelled".to_owned(),
+            "Resource agent was killed because its operation was cancelled".to_owned(),
         ),
         Termination::NotStarted { errno: EACCES, .. } => (
             ExecStatus::Error,
@@ -392,7 +392,7 @@ mod tests {
             ("systemd:httpd", "needs systemd, which does not run on this node"),
             ("service:httpd", "init.d/httpd is not installed"),
             ("nagios:check_x", "resource class `nagios` is not known"),
-            ("ocf:heartbeat:../../../bin/sh", "is no name of an agent"),
+            ("ocf:heartbeat:../../../bin/sh", "is not a valid agent name"),
         ] {
             let text = locate(&paths, &operation(spec, "start").agent).unwrap_err();
             assert!(text.contains(words), "{spec}: {text}");

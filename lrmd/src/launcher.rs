@@ -271,7 +271,9 @@ impl Task {
 
     async fn send(&self, event: Event) {
         if self.events.send(event).await.is_err() {
-            tracing::debug!("the daemon is going down; a result stays with its runner");
+            tracing::debug!(
+                "the executor is shutting down; the operation's runner keeps the result"
+            );
         }
     }
 
@@ -418,7 +420,8 @@ fn handle_lost_runner(call: &OperationDir) -> Finished {
     Finished {
         ending: Termination::NotStarted {
             errno: 0,
-            reason: "its runner was killed, so that nobody knows how it ended".to_owned(),
+            reason: "the process that ran the agent was killed, so the result is unknown"
+                .to_owned(),
         },
         stdout: Captured::default(),
         stderr: Captured::default(),
@@ -444,7 +447,7 @@ fn log_output(operation: &Operation, finished: &Finished, outcome: &Outcome) {
             if quiet || (stream == "stdout" && !is_killed) {
                 tracing::debug!(%resource, action, stream, "{line}");
             } else {
-                tracing::info!("the agent of {resource} says during {action}: {line}");
+                tracing::info!("the agent of {resource} printed during {action}: {line}");
             }
         }
     }

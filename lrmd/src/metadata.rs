@@ -58,7 +58,7 @@ async fn run(agent: &AgentSpec, program: &Program) -> Result<String, MetadataErr
     let outcome =
         agent::outcome(&AgentLocation::Ocf(program.path.clone()), &query(agent), &finished);
     let reason = if outcome.exit_reason.is_empty() {
-        format!("it ends with status {}", outcome.rc)
+        format!("the agent exited with status {}", outcome.rc)
     } else {
         outcome.exit_reason
     };

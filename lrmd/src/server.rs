@@ -55,7 +55,7 @@ impl Hands for ExecutorService {
         let daemon = self.daemons.fetch_add(1, Ordering::Relaxed) + 1;
         let (reports, receiver) = mpsc::channel(reports_max());
         let inputs = self.inputs.clone();
-        let gone = || Status::unavailable("the executor is going down");
+        let gone = || Status::unavailable("the executor is shutting down");
         // Register the connection before responding, so that the main loop knows the daemon when
         // its first command arrives.
         inputs.send(Input::DaemonConnected { daemon, reports }).await.map_err(|_| gone())?;
@@ -79,7 +79,7 @@ impl Hands for ExecutorService {
                 }
             }
             if inputs.send(Input::DaemonDisconnected { daemon }).await.is_err() {
-                tracing::debug!("the executor is going down");
+                tracing::debug!("the executor is shutting down");
             }
         });
         let reports = ReceiverStream::new(receiver).map(|report| Ok(from_report(report)));
@@ -90,7 +90,7 @@ impl Hands for ExecutorService {
         &self,
         request: Request<RepetitionsRequest>,
     ) -> Result<Response<RepetitionsReply>, Status> {
-        let gone = || Status::unavailable("the executor is going down");
+        let gone = || Status::unavailable("the executor is shutting down");
         let (answer, receiver) = oneshot::channel();
         let asked = Input::RepetitionsQuery { resource: request.into_inner().resource, answer };
         self.inputs.send(asked).await.map_err(|_| gone())?;

@@ -312,7 +312,7 @@ impl Shell {
                     Ok(Some(authority)) => self.event(Event::StoredAuthority(authority)),
                     Ok(None) => {}
                     Err(error) => {
-                        tracing::warn!("cannot read which DC the executor obeyed last: {error}")
+                        tracing::warn!("cannot read which DC last controlled the executor: {error}")
                     }
                 }
                 self.event(Event::Connected);
@@ -385,7 +385,7 @@ impl Shell {
                 }
                 Effect::StoreAuthority(authority) => {
                     if let Err(error) = state_files::store_authority(&self.paths, authority) {
-                        tracing::warn!("cannot save which DC the executor obeys: {error}");
+                        tracing::warn!("cannot save which DC controls the executor: {error}");
                     }
                 }
                 Effect::StoreGrants(grants) => {

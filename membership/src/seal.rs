@@ -77,7 +77,8 @@ impl Cipher {
 /// An error for a key that is shorter than `KEY_BYTES_MIN`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "the key has {0} bytes, at least {KEY_BYTES_MIN} are needed; make one with corosync-keygen"
+    "the key has {0} bytes, at least {KEY_BYTES_MIN} are needed; create one with \
+     corosync-keygen"
 )]
 pub struct KeyTooShort(pub usize);
 
@@ -535,7 +536,7 @@ mod tests {
     fn a_short_key_is_refused() {
         assert_eq!(
             AuthKey::new(b"secret", "my").unwrap_err().to_string(),
-            "the key has 6 bytes, at least 16 are needed; make one with corosync-keygen"
+            "the key has 6 bytes, at least 16 are needed; create one with corosync-keygen"
         );
     }
 }

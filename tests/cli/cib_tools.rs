@@ -113,7 +113,7 @@ fn crm_mon_refuses_a_wrong_level_or_output_file_without_xml() {
     let home = with_cib(RUNNING);
     assert_eq!(
         home.tool("crm_mon -m 4 --output-as=xml", &[]),
-        "crm_mon: --fence-history: `4` is no level; use 0 to 3\nexit 64\n"
+        "crm_mon: --fence-history: invalid level `4`; use 0 to 3\nexit 64\n"
     );
     let output = home.tool("crm_mon --output-as=xml --output-to=missing/state.xml", &[]);
     assert!(output.ends_with("exit 1\n"), "{output}");

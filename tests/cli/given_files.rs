@@ -52,7 +52,7 @@ fn a_part_of_a_document_is_not_taken_for_an_empty_one() {
     home.shell("pcs cluster cib --config > part.xml");
     let part = home.read("part.xml");
     assert!(part.starts_with("<configuration>"), "{part}");
-    let why = "`part.xml` is not a CIB: it holds <configuration>, not <cib>";
+    let why = "`part.xml` is not a CIB: its root element is <configuration>, not <cib>";
     for line in [
         "resource create B ocf:test:Address ip=10.0.0.2",
         "property set batch-limit=3",

@@ -38,7 +38,7 @@ fn a_resource_on_a_lost_node_is_not_reported_as_running() {
     let lost = home("in_ccm=\"false\" crmd=\"offline\" join=\"down\"");
     assert_eq!(
         lost.tool("crm_resource --why -r db", &[]),
-        "Resource db is not running on any node that answers\n  \
+        "Resource db is not running on any reachable node\n  \
          * It was running on bob, which is lost: it may still run there until bob is fenced\n"
     );
     let xml = lost.tool("crm_resource --why -r db --output-as=xml", &[]);

@@ -35,11 +35,11 @@ fn a_report_of_this_node_is_a_directory_or_an_archive() {
 fn invalid_report_requests_are_refused_with_a_reason() {
     let home = TestDir::new();
     for (words, answer) in [
-        ("out", "crm_report: from when? --from \"YYYY-M-D H:M:S\" says it\nexit 64\n"),
-        ("-f 2026-01-01 a b", "crm_report: one destination is enough: b\nexit 64\n"),
+        ("out", "crm_report: a start time is required; use --from \"YYYY-M-D H:M:S\"\nexit 64\n"),
+        ("-f 2026-01-01 a b", "crm_report: only one destination is allowed: b\nexit 64\n"),
         (
             "-f 2026-01-01 -l /var/log/x",
-            "crm_report: the report has the cluster's own logs; add other files to it afterwards\nexit 64\n",
+            "crm_report: the report contains only the cluster's logs; add other files to it afterwards\nexit 64\n",
         ),
         ("-f 2026-01-01 -S out", "Error: cluster is not configured on this node\nexit 1\n"),
     ] {

@@ -55,18 +55,15 @@ fn what_is_wrong_is_said() {
         ("get addr", "exit 64\n"),
         ("stash -C addr nic", "cibsecret: -C can't be used with stash\nexit 64\n"),
         ("set ../addr nic e1", "cibsecret: Resource '../addr' not found\nexit 105\n"),
-        (
-            "set -C ../addr nic e1",
-            "`../addr` is no name that a resource or parameter can have\nexit 64\n",
-        ),
+        ("set -C ../addr nic e1", "`../addr` is not a valid resource or parameter name\nexit 64\n"),
         ("set nope ip x", "cibsecret: Resource 'nope' not found\nexit 105\n"),
         (
             "stash addr no",
-            "cibsecret: addr has no parameter `no` in the CIB; 'set' makes one\nexit 105\n",
+            "cibsecret: addr has no parameter `no` in the CIB; use 'set' to create it\nexit 105\n",
         ),
         (
             "check addr nic",
-            "cibsecret: the value of `nic` of addr is in the CIB; 'stash' takes it out\nexit 1\n",
+            "cibsecret: the value of `nic` of addr is in the CIB; use 'stash' to move it out\nexit 1\n",
         ),
         ("sync", "cibsecret: this node has no secrets\n"),
     ] {

@@ -268,7 +268,7 @@ fn saving_without_a_simulation_stores_the_input_with_injected_events() {
     let text = home.tool("crm_simulate -x cib.xml -Q -D -", &[]);
     assert!(text.contains("digraph") && text.contains("a_start_0 alder"), "{text}");
     let text = home.tool("crm_simulate -x cib.xml --output-as=xml -D -", &[]);
-    assert!(text.contains("--save-dotfile=- goes with --output-as=text only"), "{text}");
+    assert!(text.contains("--save-dotfile=- requires --output-as=text"), "{text}");
 }
 
 #[test]
@@ -355,7 +355,7 @@ fn each_document_of_a_directory_is_timed_the_last_by_name_first() {
     let text = home.tool("crm_simulate -P inputs --output-as=xml", &[]);
     assert!(text.contains(r#"<timing file="inputs/two.xml" duration=""#), "{text}");
     let text = home.tool("crm_simulate -P inputs -N some", &[]);
-    assert!(text.contains("`some` is no number of times"), "{text}");
+    assert!(text.contains("invalid repeat count `some`"), "{text}");
 }
 
 #[test]
@@ -363,7 +363,10 @@ fn an_invalid_input_is_refused_and_live_check_honors_cib_file() {
     let home = stopped();
     std::fs::write(home.path("wrong.xml"), "<resources/>").expect("a file");
     let text = home.tool("crm_simulate -x wrong.xml", &[]);
-    assert!(text.contains("wrong.xml is not a CIB: it holds <resources>, not <cib>"), "{text}");
+    assert!(
+        text.contains("wrong.xml is not a CIB: its root element is <resources>, not <cib>"),
+        "{text}"
+    );
     assert!(text.ends_with("exit 1\n"), "{text}");
     let text = home.tool("crm_simulate -L --output-as=html", &[]);
     assert!(text.contains("formats are text, xml, none") && text.contains("exit 105"), "{text}");

@@ -266,7 +266,9 @@ fn crm_verify_fails_for_an_unclean_node_or_an_invalid_value() {
         r#"type="Dummy"><meta_attributes id="A-m"><nvpair id="A-m-r" name="target-role" value="Sleeping"/></meta_attributes></primitive>"#,
     ));
     let output = home.tool("crm_verify -x cib.xml", &[]);
-    assert!(output.contains("Ignoring 'target-role' for A because 'Sleeping' is no role; use"));
+    assert!(
+        output.contains("Ignoring 'target-role' for A because 'Sleeping' is not a valid role; use")
+    );
     assert!(output.ends_with("exit 78\n"), "{output}");
 }
 

@@ -229,7 +229,8 @@ fn torn_tail(world: &mut World) -> TestResult {
     world.cluster.reboot(2)?;
     world.wait_online(0, 3)?;
     world.until_output(2, "cibadmin -Q --local", &["30min"])?;
-    world.wait("the repair to be logged", || Ok(world.log(2).contains("cut short by a crash")))?;
+    world
+        .wait("the repair to be logged", || Ok(world.log(2).contains("interrupted by a crash")))?;
 
     // Corrupt data in the Raft log that was already synced to disk. This must be reported, not
     // silently truncated like an incomplete write.
@@ -243,7 +244,7 @@ fn torn_tail(world: &mut World) -> TestResult {
     world.expect_failure(
         2,
         "pcs cluster start",
-        &["damaged at byte", segment, "other nodes are well"],
+        &["damaged at byte", segment, "other nodes are healthy"],
     )?;
     world.run_ok(2, "mv /var/lib/pacemaker/cib/raft /var/lib/pacemaker/raft.broken")?;
     world.run_ok(2, "pcs cluster start")?;

@@ -72,7 +72,7 @@ fn hung_daemon(world: &mut World) -> TestResult {
         daemons.iter().try_for_each(|pid| kill(*pid, signal)).map_err(std::io::Error::from)
     };
     signal(Signal::SIGSTOP)?;
-    let refused = world.expect_failure(0, "cibadmin --query", &["it hangs"]);
+    let refused = world.expect_failure(0, "cibadmin --query", &["the request timed out"]);
     signal(Signal::SIGCONT)?;
     refused.map(drop)
 }

@@ -41,7 +41,8 @@ fn read(path: &Path) -> io::Result<BootId> {
     let text = fs::read_to_string(path)?;
     text.parse().map_err(|error| {
         let text = format!(
-            "{} holds no boot id ({error}); remove it if nothing of the cluster runs here",
+            "{} contains no boot ID ({error}); remove it if no part of the cluster runs on this \
+             host",
             path.display()
         );
         io::Error::new(io::ErrorKind::InvalidData, text)
@@ -70,6 +71,6 @@ mod tests {
         let path = directory.path().join("boot-id");
         std::fs::write(&path, "banana").unwrap();
         let error = boot_id(&path).unwrap_err().to_string();
-        assert!(error.contains("boot-id holds no boot id"), "{error}");
+        assert!(error.contains("boot-id contains no boot ID"), "{error}");
     }
 }

@@ -88,7 +88,7 @@ pub struct Agent {
 /// The reason why a fence agent cannot be found.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FindError {
-    #[error("`{0}` is no name of a fence agent")]
+    #[error("`{0}` is not a valid fence agent name")]
     InvalidName(String),
     #[error("the plugin {0} is not installed on this node: {remedy}", remedy = plugin_remedy(.0))]
     PluginMissing(String),
@@ -195,18 +195,18 @@ pub fn failure(finished: &Finished, parameters: &Parameters) -> String {
     let is_reason = |line: &&str| !line.is_empty() && !line.ends_with("for usage");
     let last = outputs.iter().find_map(|text| text.lines().map(str::trim).rfind(is_reason));
     let ended = match &finished.ending {
-        Termination::Exited(code) => format!("the agent ended with status {code}"),
-        Termination::Signalled(signal) => format!("the agent was ended by signal {signal}"),
+        Termination::Exited(code) => format!("the agent exited with status {code}"),
+        Termination::Signalled(signal) => format!("the agent was killed by signal {signal}"),
         Termination::TimedOut => {
-            format!("the agent was ended after {} s", finished.elapsed_ms.div_ceil(1000))
+            format!("the agent timed out after {} s", finished.elapsed_ms.div_ceil(1000))
         }
-        Termination::Stopped => "the agent was ended".to_owned(),
+        Termination::Stopped => "the agent was cancelled".to_owned(),
         Termination::NotStarted { reason, .. } => {
             format!("the agent could not be started: {reason}")
         }
     };
     match last {
-        Some(words) => format!("{ended} and said: {}", parameters.quote(words)),
+        Some(words) => format!("{ended} and reported: {}", parameters.quote(words)),
         None => ended,
     }
 }
@@ -233,14 +233,17 @@ mod tests {
         let parameters = Parameters::fill(given.to_vec(), "f", &secrets).unwrap();
         assert_eq!(
             failure(&finished, &parameters),
-            "the agent ended with status 1 and said: Failed: admin, ******, ****** refused"
+            "the agent exited with status 1 and reported: Failed: admin, ******, ****** refused"
         );
     }
 
     #[test]
     fn an_invalid_agent_name_is_refused() {
         for name in ["", "../bin/sh", ".x", "/bin/sh", "external/..", "a/b/c"] {
-            assert!(find(name).unwrap_err().to_string().contains("no name"), "{name}");
+            assert!(
+                find(name).unwrap_err().to_string().contains("not a valid fence agent name"),
+                "{name}"
+            );
         }
         assert!(find("fence_that_is_not_there").unwrap_err().to_string().contains("not installed"));
     }

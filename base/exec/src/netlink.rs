@@ -126,6 +126,6 @@ pub fn decode<T: NetlinkDeserializable>(
 pub fn decode_error(error: DecodeError) -> io::Error {
     io::Error::new(
         io::ErrorKind::InvalidData,
-        format!("the kernel's answer cannot be read: {error}"),
+        format!("cannot decode the kernel's response: {error}"),
     )
 }

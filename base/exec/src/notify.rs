@@ -54,6 +54,6 @@ fn send(message: &str) {
         socket.send_to_addr(message.as_bytes(), &address)
     });
     if let Err(error) = sent {
-        tracing::debug!(%error, "could not tell the supervisor");
+        tracing::debug!(%error, "cannot notify the supervisor");
     }
 }

@@ -27,8 +27,9 @@ const READ_RETRIES: usize = 3;
 pub enum SecretError {
     /// The secret does not exist on this node.
     #[error(
-        "this node has no secret value for `{parameter}` of {resource} ({}); 'cibsecret sync' on a node that has \
-         it brings it here, 'cibsecret set {resource} {parameter} VALUE' makes a new one",
+        "this node has no secret value for `{parameter}` of {resource} ({}); run 'cibsecret \
+         sync' on a node that has it, or set it with 'cibsecret set {resource} {parameter} \
+         VALUE'",
         path.display()
     )]
     Missing {
@@ -39,13 +40,14 @@ pub enum SecretError {
     },
     /// The value does not match its checksum.
     #[error(
-        "`{}` does not match its MD5 in `{}{SIGNATURE}`; 'cibsecret set' or 'cibsecret sync' stores it anew",
+        "`{}` does not match its MD5 in `{}{SIGNATURE}`; store it again with 'cibsecret set' or \
+         'cibsecret sync'",
         path.display(),
         path.display()
     )]
     Mismatch { path: PathBuf },
     /// A resource or parameter name cannot be used as a file name.
-    #[error("`{0}` is no name that a resource or parameter can have")]
+    #[error("`{0}` is not a valid resource or parameter name")]
     Name(String),
     /// An I/O operation failed.
     #[error("`{}` can't be {verb}: {source}", path.display())]

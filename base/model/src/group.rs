@@ -212,8 +212,8 @@ impl Quorum {
         if !self.waiting_for.is_empty() {
             let missing: Vec<String> = self.waiting_for.iter().map(|id| name(*id)).collect();
             return format!(
-                "not quorate: waiting for {} to be seen once (wait_for_all); start what is \
-                 missing, or type the command that 'pcs status' names",
+                "not quorate: waiting for {} to be seen once (wait_for_all); start the missing \
+                 nodes, or run the command that 'pcs status' shows",
                 missing.join(", ")
             );
         }
@@ -226,7 +226,7 @@ impl Quorum {
             }
             Some(Some(DeviceVote::Unreachable)) => "; the quorum device is unreachable",
         };
-        let recover = "start them, or type the command that 'pcs status' names";
+        let recover = "start them, or run the command that 'pcs status' shows";
         match self.by_log {
             Some(ByLog::TooFewVoters) => {
                 return format!(
@@ -257,7 +257,9 @@ impl Quorum {
                  this half"
             ),
             (true, false) if self.two_node && *needed == 1 => {
-                format!("quorate: {total} of {expected} votes; two_node lets one node go on alone")
+                format!(
+                    "quorate: {total} of {expected} votes; two_node lets one node continue alone"
+                )
             }
             (true, false) => {
                 format!("quorate: {total} of {expected} votes, {needed} are needed{device}")

@@ -23,7 +23,7 @@ impl fmt::Display for Interval {
 
 /// The error for a string that is not a valid duration.
 #[derive(Debug, Clone, thiserror::Error)]
-#[error("`{0}` is not a span of time (like 30s, 500ms, 2min, 1h or PT30S)")]
+#[error("`{0}` is not a valid duration (such as 30s, 500ms, 2min, 1h or PT30S)")]
 pub struct NotAnInterval(pub String);
 
 /// The maximum duration, more than a century. Longer durations are clamped to it so that sums of

@@ -29,10 +29,10 @@ pub const CURRENT: &str = "pacemaker-3.9";
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum UpgradeError {
     /// The CIB has no `validate-with` attribute.
-    #[error("the configuration has no `validate-with` that says which schema it follows now")]
+    #[error("the configuration has no `validate-with`, so its current schema is unknown")]
     NoSchema,
     /// The CIB declares an unknown schema.
-    #[error("the configuration follows the schema `{schema}`, which is not known here{hint}")]
+    #[error("the configuration uses the unknown schema `{schema}`{hint}")]
     UnknownSchema {
         /// The value of `validate-with`.
         schema: String,

@@ -462,7 +462,7 @@ fn an_unknown_schema_is_named() {
     let error = to_current(&parse("<cib validate-with=\"pacemaker-33\"/>").unwrap()).unwrap_err();
     assert_eq!(
         error.to_string(),
-        "the configuration follows the schema `pacemaker-33`, which is not known here; \
+        "the configuration uses the unknown schema `pacemaker-33`; \
              did you mean `pacemaker-3.3`?"
     );
     assert!(to_current(&parse("<cib/>").unwrap()).is_err());

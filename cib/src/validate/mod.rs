@@ -101,7 +101,7 @@ fn unwritable(element: &Element, name: &str, value: &str) -> Option<Finding> {
         level: Level::Error,
         line: element.line(),
         text: format!(
-            "`{name}` of {} is {value:?}, with a control character, which XML can't hold",
+            "`{name}` of {} is {value:?}, with a control character, which XML does not allow",
             describe(element)
         ),
     })
@@ -163,7 +163,7 @@ impl<'a> Checker<'a> {
             Some(schema) if SCHEMAS.contains(&schema) => {}
             Some(schema) => {
                 let text = format!(
-                    "`validate-with` of <cib> is `{schema}`, which is no schema known here{}",
+                    "`validate-with` of <cib> is `{schema}`, which is not a known schema{}",
                     suggestion(schema, SCHEMAS)
                 );
                 self.error(document, text);
@@ -242,7 +242,7 @@ impl<'a> Checker<'a> {
             Kind::Ports if is_ports(value) => return,
             Kind::Ports => "a port or a range of ports, like 8000-8100".to_owned(),
             Kind::Names if is_names(value) => return,
-            Kind::Names => "names with commas and no spaces between".to_owned(),
+            Kind::Names => "names separated by commas, without spaces".to_owned(),
             Kind::OneOf(words) if words.contains(&value.trim()) => return,
             Kind::OneOf(words) => {
                 format!("one of {}{}", words.join(", "), suggestion(value, words.iter().copied()))
@@ -264,7 +264,7 @@ impl<'a> Checker<'a> {
                 element,
                 format!(
                     "`{id}` can't be the id of a <{}>: ids begin with a letter or `_` and \
-                     go on with letters, digits, `_`, `-` and `.`",
+                     continue with letters, digits, `_`, `-` and `.`",
                     element.name()
                 ),
             );
@@ -298,7 +298,10 @@ impl<'a> Checker<'a> {
                 }
                 Content::Text(text) => {
                     let shown: String = text.trim().chars().take(20).collect();
-                    self.error(element, format!("{} holds the text `{shown}`", describe(element)));
+                    self.error(
+                        element,
+                        format!("{} contains the text `{shown}`", describe(element)),
+                    );
                 }
                 Content::Comment(_) => {}
             }

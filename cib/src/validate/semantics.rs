@@ -140,7 +140,7 @@ impl<'a> SemanticChecker<'a> {
         }
         for name in DURATION_OPTIONS {
             let is_valid = |value: &str| value.parse::<Interval>().is_ok();
-            self.check_option(name, "a span of time like 30s", is_valid);
+            self.check_option(name, "a duration such as 30s", is_valid);
         }
         for name in NUMBER_OPTIONS {
             self.check_option(name, "a number", |value| value.parse::<Score>().is_ok());
@@ -217,8 +217,8 @@ impl<'a> SemanticChecker<'a> {
                 "started" | "stopped" => false,
                 _ => {
                     let text = format!(
-                        "Ignoring 'target-role' for {id} because '{role}' is no role; use Started, \
-                         Stopped, Promoted or Unpromoted"
+                        "Ignoring 'target-role' for {id} because '{role}' is not a valid role; \
+                         use Started, Stopped, Promoted or Unpromoted"
                     );
                     self.report(Level::Error, pair, text);
                     continue;
@@ -290,7 +290,7 @@ impl<'a> SemanticChecker<'a> {
         let written = operation.get(name).unwrap_or_default();
         let read = written.parse::<Interval>().ok();
         let wrong = match read {
-            None => "but must be a span of time like 30s".to_owned(),
+            None => "but must be a duration such as 30s".to_owned(),
             Some(interval) if !Interval::is_exact(written) => {
                 format!("which is read as {interval}")
             }
@@ -410,7 +410,7 @@ mod tests {
     #[test]
     fn an_option_must_have_a_value_of_its_type() {
         for (name, valid, expected) in [
-            ("cluster-delay", "2min", "a span of time like 30s"),
+            ("cluster-delay", "2min", "a duration such as 30s"),
             ("load-threshold", "80%", "a number"),
             ("node-health-red", "-INFINITY", "a number"),
             ("stonith-action", "off", "one of reboot, off, poweroff"),
@@ -478,7 +478,7 @@ mod tests {
                 ),
                 (
                     Level::Warning,
-                    "`timeout` of <op id=\"o3\"> is `soon`, but must be a span of time like 30s",
+                    "`timeout` of <op id=\"o3\"> is `soon`, but must be a duration such as 30s",
                 ),
                 (
                     Level::Error,

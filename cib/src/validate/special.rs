@@ -69,13 +69,13 @@ impl ElementChecker<'_> {
 
     fn not_both(&mut self, one: &str, other: &str) {
         if self.has(one) && self.has(other) {
-            self.report(format!("has both `{one}` and `{other}`; one of them is enough"));
+            self.report(format!("has both `{one}` and `{other}`; only one is allowed"));
         }
     }
 
     fn needs(&mut self, one: &str, other: &str) {
         if self.has(one) && !self.has(other) {
-            self.report(format!("has `{one}`, which means nothing without `{other}`"));
+            self.report(format!("has `{one}`, which requires `{other}`"));
         }
     }
 
@@ -122,7 +122,7 @@ impl ElementChecker<'_> {
         if self.has("id-ref") {
             self.not_both("id", "id-ref");
             if self.element.children().next().is_some() {
-                self.report("has an `id-ref` and so can't hold anything itself");
+                self.report("has an `id-ref` and so must be empty");
             }
         } else {
             self.require("id");
@@ -150,7 +150,7 @@ impl ElementChecker<'_> {
         self.id_or_reference();
         self.not_both("score", "score-attribute");
         if !self.has("id-ref") && self.element.children().next().is_none() {
-            self.report("holds no expression");
+            self.report("contains no expression");
         }
     }
 
@@ -173,7 +173,7 @@ impl ElementChecker<'_> {
         if self.element.child("rule").is_some() {
             for name in ["node", "score"] {
                 if self.has(name) {
-                    self.report(format!("has both `{name}` and a <rule>; one of them is enough"));
+                    self.report(format!("has both `{name}` and a <rule>; only one is allowed"));
                 }
             }
         } else if self.element.child("lifetime").is_none() || self.has("node") || self.has("score")

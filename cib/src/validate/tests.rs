@@ -79,10 +79,10 @@ fn a_schema_error_has_a_line_number_and_a_suggestion() {
     check_change(
         "pacemaker-3.9",
         "pacemaker-39",
-        "line 1: `validate-with` of <cib> is `pacemaker-39`, which is no schema known here; \
+        "line 1: `validate-with` of <cib> is `pacemaker-39`, which is not a known schema; \
          did you mean `pacemaker-3.9`?",
     );
-    check_change("<nodes>", "<nodes>x", "line 4: <nodes> holds the text `x`");
+    check_change("<nodes>", "<nodes>x", "line 4: <nodes> contains the text `x`");
 }
 
 #[test]

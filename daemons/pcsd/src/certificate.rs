@@ -19,7 +19,7 @@ pub(crate) enum CertificateError {
     #[error(transparent)]
     Store(#[from] StoreError),
     /// Certificate generation failed.
-    #[error("cannot make a certificate for host '{host}'")]
+    #[error("cannot create a certificate for host '{host}'")]
     Generate {
         /// The host name for the certificate.
         host: String,
@@ -29,7 +29,7 @@ pub(crate) enum CertificateError {
     /// A file cannot be read, or contains no PEM.
     #[error(transparent)]
     File(#[from] Finding),
-    #[error("pcsd cannot use the certificate that it has made")]
+    #[error("pcsd cannot use the certificate that it has created")]
     Generated(#[from] Defect),
     #[error("cannot set up TLS")]
     Tls(#[from] rustls::Error),
@@ -123,8 +123,10 @@ pub(crate) fn save(paths: &Paths, certificate: &str, key: &str) -> Result<(), St
 /// Checks that a certificate and a key are usable and match.
 pub(crate) fn check(certificate: &[u8], key: &[u8]) -> Result<CertifiedKey, RequestError> {
     pcsd_files::certified_key(certificate, key).map_err(|defect| match defect {
-        Defect::NoCertificate => RequestError::invalid("this is no usable certificate in PEM"),
-        Defect::NoKey => RequestError::invalid("this is no usable private key in PEM"),
+        Defect::NoCertificate => {
+            RequestError::invalid("this is not a usable certificate in PEM format")
+        }
+        Defect::NoKey => RequestError::invalid("this is not a usable private key in PEM format"),
         Defect::UnsupportedKey | Defect::KeyMismatch => {
             RequestError::Invalid(format!("pcsd cannot use this certificate, because {defect}"))
         }
@@ -166,7 +168,7 @@ mod tests {
         load(&paths, "n1").unwrap();
         store::write(&paths.pcsd_certificate(), b"rubbish", PUBLIC).unwrap();
         let error = load(&paths, "n1").unwrap_err().to_string();
-        assert!(error.contains("pcsd.crt' holds no usable certificate"), "{error}");
+        assert!(error.contains("pcsd.crt' contains no usable certificate"), "{error}");
         assert_eq!(store::read(&paths.pcsd_certificate()).unwrap().unwrap(), b"rubbish");
     }
 
@@ -177,7 +179,7 @@ mod tests {
         assert!(check(one.as_bytes(), key.as_bytes()).is_ok());
         assert!(check(other.as_bytes(), key.as_bytes()).is_err());
         let error = check(b"rubbish", key.as_bytes()).unwrap_err();
-        assert_eq!(error, RequestError::invalid("this is no usable certificate in PEM"));
+        assert_eq!(error, RequestError::invalid("this is not a usable certificate in PEM format"));
     }
 
     /// Starts with `pem` as certificate and key, and returns the certificate file afterwards.

@@ -13,7 +13,7 @@ pub(crate) async fn open(paths: &Paths, wanted: DisksToOpen) -> Result<String, R
     let DisksToOpen { device: id, agent, parameters, node } = wanted;
     if !AGENTS.contains(&agent.as_str()) {
         return Err(RequestError::Invalid(format!(
-            "{agent} opens no disks; {} do",
+            "{agent} does not use shared disks; only {} do",
             AGENTS.join(" and ")
         )));
     }
@@ -31,6 +31,6 @@ mod tests {
     async fn no_other_agent_is_run() {
         let wanted = DisksToOpen { agent: "fence_ipmilan".to_owned(), ..DisksToOpen::default() };
         let why = open(&Paths::under(None), wanted).await.unwrap_err().to_string();
-        assert!(why.starts_with("fence_ipmilan opens no disks"), "{why}");
+        assert!(why.starts_with("fence_ipmilan does not use shared disks"), "{why}");
     }
 }

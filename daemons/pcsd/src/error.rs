@@ -31,11 +31,11 @@ impl RequestError {
     }
 
     pub(crate) fn daemon_timeout() -> Self {
-        Self::Host("the cluster's node daemon does not answer".to_owned())
+        Self::Host("the node daemon does not respond".to_owned())
     }
 
     pub(crate) fn panicked() -> Self {
-        Self::Host("pcsd failed while it did this, see /var/log/pcsd/pcsd.log".to_owned())
+        Self::Host("pcsd had an internal error, see /var/log/pcsd/pcsd.log".to_owned())
     }
 
     /// Classifies an error of the node daemon by its exit code.

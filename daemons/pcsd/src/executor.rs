@@ -28,7 +28,7 @@ pub(crate) async fn repetitions(
         Ok(answer.into_inner().repetitions.into_iter().map(read).collect())
     };
     let response = tokio::time::timeout(REQUEST_TIMEOUT, ask).await;
-    response.unwrap_or_else(|_| Err(RequestError::Host("the executor does not answer".to_owned())))
+    response.unwrap_or_else(|_| Err(RequestError::Host("the executor does not respond".to_owned())))
 }
 
 fn read(one: repetitions_reply::Repetition) -> RecurringOperation {

@@ -30,7 +30,7 @@ fn path_and_mode(paths: &Paths, kind: FileKind) -> Option<(PathBuf, u32)> {
 fn secret(paths: &Paths, request: &FileRequest, value: Option<&[u8]>) -> FileOutcome {
     let refused = |message: String| FileOutcome { code: FileCode::Unexpected, message };
     let Some((resource, parameter)) = request.name.split_once('/') else {
-        return refused(format!("`{}` names no resource and parameter", request.name));
+        return refused(format!("`{}` does not specify a resource and a parameter", request.name));
     };
     let secrets = Secrets::below(paths.secrets_dir());
     let Some(value) = value else {

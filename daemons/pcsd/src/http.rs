@@ -146,7 +146,7 @@ pub(crate) async fn serve(
             match tokio::time::timeout_at(deadline, tls.accept(limited(stream))).await {
                 Ok(Ok(stream)) => connection(stream, source, Scope::All, handlers, slot).await,
                 Ok(Err(error)) => tracing::debug!(%error, from = %source, "no TLS"),
-                Err(_) => tracing::debug!(from = %source, "TLS took too long"),
+                Err(_) => tracing::debug!(from = %source, "the TLS handshake timed out"),
             }
         });
     }

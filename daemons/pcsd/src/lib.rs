@@ -72,7 +72,7 @@ enum StartError {
         #[source]
         source: std::io::Error,
     },
-    #[error("cannot start working")]
+    #[error("cannot start the runtime")]
     Runtime(#[source] std::io::Error),
 }
 
@@ -169,7 +169,7 @@ fn listen(settings: &settings::Settings) -> Result<Vec<(SocketAddr, TcpListener)
             Err(source) => {
                 let hint = match source.kind() {
                     std::io::ErrorKind::AddrInUse => {
-                        " because another process holds that port; end it, or set PCSD_PORT in \
+                        " because another process uses that port; stop it, or set PCSD_PORT in \
                          /etc/default/pcsd"
                     }
                     _ => "",

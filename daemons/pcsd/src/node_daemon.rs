@@ -234,7 +234,7 @@ pub(crate) async fn remove_nodes(
     let mut client = connect(&socket).await?;
     for name in names {
         if name.contains(['\'', '"']) {
-            return Err(RequestError::Invalid(format!("'{name}' is no name of a node")));
+            return Err(RequestError::Invalid(format!("'{name}' is not a valid node name")));
         }
         for xpath in [
             format!("/cib/configuration/nodes/node[@uname='{name}']"),

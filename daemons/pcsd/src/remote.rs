@@ -154,7 +154,7 @@ impl Remote {
     /// Returns `true` if the tokens and log-ins of `user` may be used. Otherwise logs the reason.
     pub(crate) async fn is_account_usable(&self, user: &str) -> bool {
         let Err(objection) = standing::check(&self.paths, user).await else { return true };
-        tracing::warn!(user, "a token or log-in is refused: {}", model::with_causes(&objection));
+        tracing::warn!(user, "a token or login was refused: {}", model::with_causes(&objection));
         false
     }
 
@@ -473,7 +473,7 @@ impl Remote {
         let conf = store::read(&path)?;
         let conf = conf.ok_or_else(|| {
             RequestError::Refused(format!(
-                "'{}' does not exist, this host is no member of a cluster; set one up with \
+                "'{}' does not exist, this host is not a member of a cluster; set one up with \
                  'pcs cluster setup'. If a cluster still lists this host, run 'pcs cluster node \
                  remove NAME' on another node; 'pcs cluster node add NAME --start' then puts the \
                  host back",
@@ -634,7 +634,7 @@ impl Remote {
     }
 
     async fn drop_tokens(&self, source: Source, form: &Form) -> Handled {
-        require_root(source, "take tokens back")?;
+        require_root(source, "revoke tokens")?;
         let tokens: Vec<String> = form.json()?;
         let dropped = self.tokens.lock().await.revoke(&tokens);
         dropped.map(|number| number.to_string()).map_err(RequestError::host)

@@ -81,7 +81,7 @@ impl SbdDaemon {
     /// Adopts a running sbd that an earlier pcsd started, if sbd is enabled.
     pub(crate) fn take_over(&self) {
         if self.is_enabled() && self.adopt() {
-            tracing::info!("sbd runs already and guards this host");
+            tracing::info!("sbd is already running and guards this host");
         }
     }
 
@@ -242,7 +242,9 @@ impl SbdDaemon {
             }
         };
         if tokio::time::timeout(STOP_TIMEOUT, ended).await.is_err() {
-            tracing::warn!("sbd still guards this host: the cluster was not left in order");
+            tracing::warn!(
+                "sbd still guards this host: the node did not leave the cluster cleanly"
+            );
         }
     }
 }

@@ -50,7 +50,7 @@ pub(crate) fn settings(paths: &Paths) -> Result<String, RequestError> {
             return Ok(text);
         }
     }
-    Err(RequestError::Refused("this host has no settings of sbd".to_owned()))
+    Err(RequestError::Refused("this host has no sbd configuration".to_owned()))
 }
 
 /// Validates and writes the sbd settings file. The settings take effect when sbd next starts.

@@ -232,7 +232,7 @@ impl Services {
         let status = supervisor.status().await.ok()?;
         let mut daemons = Daemon::ALL.into_iter().zip(status.daemons);
         let (daemon, _) = daemons.find(|(_, state)| state.ending)?;
-        Some(format!("'systole {}' was told to end and has not yet", daemon.program()))
+        Some(format!("'systole {}' was asked to exit, but is still running", daemon.program()))
     }
 
     /// Returns the daemon states under the traditional service names `corosync`, `pacemaker` and

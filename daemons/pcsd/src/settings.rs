@@ -58,7 +58,7 @@ pub(crate) enum SettingsError {
     /// The file cannot be read, or a line is invalid.
     #[error(transparent)]
     File(#[from] Finding),
-    #[error("PCSD_BIND_ADDR '{name}' is no address and no known host name")]
+    #[error("PCSD_BIND_ADDR '{name}' is neither an address nor a known host name")]
     UnknownHost {
         name: String,
         #[source]
@@ -213,6 +213,6 @@ mod tests {
     fn a_wrong_line_is_named() {
         let error = |text: &str| parse(text).unwrap_err().to_string();
         assert!(error("\nPCSD_METRICS_PORT=0").contains("pcsd:2: PCSD_METRICS_PORT '0' is not"));
-        assert!(error("PCSD_BIND_ADDR=here").contains("'here' is no address"));
+        assert!(error("PCSD_BIND_ADDR=here").contains("'here' is neither an address"));
     }
 }

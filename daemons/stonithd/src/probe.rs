@@ -74,10 +74,7 @@ impl Probe<'_> {
             return None;
         }
         let late = || {
-            Finding::Inconclusive(format!(
-                "'{action}' gave no answer in {} s",
-                TIME_LIMIT.as_secs()
-            ))
+            Finding::Inconclusive(format!("'{action}' timed out after {} s", TIME_LIMIT.as_secs()))
         };
         if Instant::now() >= self.deadline {
             return Some(Err(late()));
@@ -109,7 +106,7 @@ impl Probe<'_> {
             (Some(Err(finding)), _) => finding,
             (None, None) => match list {
                 None => Finding::Passed,
-                Some(Ok(_)) => Finding::Inconclusive("'list' names no target".to_owned()),
+                Some(Ok(_)) => Finding::Inconclusive("'list' returned no targets".to_owned()),
                 Some(Err(Finding::Failed { error, .. })) => {
                     Finding::Inconclusive(format!("'list' failed: {error}"))
                 }

@@ -288,7 +288,9 @@ impl Executor {
         let highest = self.gate.highest();
         let text = match refusal {
             Refusal::StaleAuthority => {
-                format!("{what} was not run: the order is older than one already received")
+                format!(
+                    "{what} was not run: the request is outdated; a newer one was already received"
+                )
             }
             Refusal::Inquorate => {
                 format!("{what} was not run: this node has no quorum")
@@ -379,7 +381,8 @@ impl Executor {
         out.push(Effect::Report(report));
         if let Some(dropped) = dropped {
             let text = format!(
-                "too many results wait for the node daemon, so this one is only kept as the state of the resource: {}",
+                "too many results are queued for the node daemon, so this result only updates \
+                 the resource's state: {}",
                 dropped.describe()
             );
             out.push(Effect::Log { level: Level::Error, resource: Some(dropped.resource), text });
@@ -466,7 +469,8 @@ impl Executor {
                 status: ExecStatus::Invalid,
                 rc: OcfCode::UnknownError.code(),
                 exit_reason: format!(
-                    "{QUEUE_MAX} operations wait for this resource already; its agent hangs"
+                    "{QUEUE_MAX} operations are already queued for this resource; its agent \
+                     hangs"
                 ),
                 exec_time_ms: 0,
                 last_output: None,

@@ -121,7 +121,7 @@ impl Executor {
             let Some(running) = self.running.get(&token) else { continue };
             let operation = Arc::clone(&running.job.operation);
             let text = format!(
-                "{} did not end {} s after it was killed; going on without it",
+                "{} is still running {} s after it was killed; continuing without it",
                 operation.label(),
                 STUCK_MS / 1000
             );
@@ -129,7 +129,7 @@ impl Executor {
             out.push(Effect::Log { level: Level::Error, resource, text });
             let ran_ms = now.monotonic.since(running.started);
             let mut outcome = timed_out(operation.timeout_ms, ran_ms);
-            outcome.exit_reason.push_str(", and does not die");
+            outcome.exit_reason.push_str(", and cannot be killed");
             self.exited(now, token, outcome, out);
         }
     }

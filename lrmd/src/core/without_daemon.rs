@@ -94,8 +94,8 @@ impl Executor {
         let left = left.map(|(resource, _)| resource);
         let only: Option<Vec<ResourceId>> = only.map(|new| left.chain(new).cloned().collect());
         let why = match only {
-            None => "the rest of the cluster went on without this node and may run its resources",
-            Some(_) => "both nodes ran the same resources while they were apart",
+            None => "the rest of the cluster continued without this node and may run its resources",
+            Some(_) => "both nodes ran the same resources while they were disconnected",
         };
         self.begin_stopping(why, only.as_deref(), out);
     }

@@ -120,7 +120,7 @@ async fn run(
         let mut stream = connect(key_file, endpoint).await?;
         if outgoing.is_closed() {
             // An attempt that was given up must not displace another router.
-            return Err(LinkError::Unreachable("the attempt was given up".to_owned()));
+            return Err(LinkError::Unreachable("the connection attempt was cancelled".to_owned()));
         }
         let failed = |error| handshake_error(key_file, endpoint, &error);
         frames::write(&mut stream, &Opening::Link(hello)).await.map_err(failed)?;
@@ -218,7 +218,7 @@ fn handshake_error(key_file: &Path, endpoint: &Endpoint, error: &io::Error) -> L
             key_file.display()
         )),
         Some(_) => {
-            LinkError::Rejected(format!("{endpoint} does not speak Systole's protocol; {ADVICE}"))
+            LinkError::Rejected(format!("{endpoint} does not use Systole's protocol; {ADVICE}"))
         }
         None => LinkError::Unreachable(format!("{endpoint} has closed the connection; {ADVICE}")),
     }

@@ -130,7 +130,11 @@ impl Watchdog {
         }
         let now = report::now();
         let valid = self.lease.last_valid(now, self.length_ms());
-        let lost = || ClusterState::Lost("no node with quorum lets this node run".to_owned());
+        let lost = || {
+            ClusterState::Lost(
+                "no cluster node with quorum has renewed this node's lease".to_owned(),
+            )
+        };
         let (at, state) = match valid {
             Some(at) if at == now || self.length_ms() == 0 => (at, ClusterState::Healthy),
             Some(_) | None => (now, lost()),
@@ -178,7 +182,7 @@ impl Watchdog {
             }
         };
         if was_armed && !self.lease.is_armed() && timeout(SBD_TIMEOUT, disarmed).await.is_err() {
-            tracing::warn!("sbd does not respond, so it may reset this host without need");
+            tracing::warn!("sbd does not respond, so it may reset this host unnecessarily");
         }
     }
 }

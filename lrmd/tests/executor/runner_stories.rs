@@ -140,7 +140,11 @@ fn a_killed_runner_is_an_error_and_its_agent_dies() {
     nix::sys::signal::kill(runner, nix::sys::signal::Signal::SIGKILL).unwrap();
     let record = daemon.result("a_start_0");
     assert_eq!((record.status, record.rc), (ExecStatus::Error, 1));
-    assert!(record.exit_reason.contains("its runner was killed"), "{}", record.exit_reason);
+    assert!(
+        record.exit_reason.contains("the process that ran the agent was killed"),
+        "{}",
+        record.exit_reason
+    );
     wait_for(|| !is_running(agent));
 }
 

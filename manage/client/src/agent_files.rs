@@ -445,7 +445,7 @@ fn wait_with_timeout(timeout: Duration, agent: Child) -> Option<Output> {
 /// Returns the validation result for an agent that timed out.
 fn timed_out_validation() -> Validation {
     let output =
-        vec![format!("the agent gave no answer within {} seconds", VALIDATION_TIMEOUT.as_secs())];
+        vec![format!("the agent did not finish within {} seconds", VALIDATION_TIMEOUT.as_secs())];
     Validation { valid: false, is_installed: true, output }
 }
 

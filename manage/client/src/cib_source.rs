@@ -44,14 +44,14 @@ pub enum SourceError {
         source: cib::ParseError,
     },
     /// A file's root element is not `<cib>`.
-    #[error("`{}` is not a CIB: it holds <{name}>, not <cib>", path.display())]
+    #[error("`{}` is not a CIB: its root element is <{name}>, not <cib>", path.display())]
     NotWhole {
         path: PathBuf,
         /// The name of the root element.
         name: String,
     },
     /// The shadow copy named by `CIB_shadow` does not exist.
-    #[error("there is no shadow copy `{name}`; `crm_shadow --create {name}` makes one")]
+    #[error("there is no shadow copy `{name}`; `crm_shadow --create {name}` creates one")]
     NoShadow { name: String },
     /// The requested CIB change was rejected.
     #[error(transparent)]
@@ -424,7 +424,7 @@ fn text_of(mut bytes: Vec<u8>) -> std::io::Result<String> {
     } else if bytes.starts_with(b"\xfd7zXZ\0") {
         bytes = decompress(lzma_rust2::XzReader::new(bytes.as_slice(), true))?;
     } else if bytes.starts_with(b"\x1f\x8b") {
-        let text = "it is packed with gzip; unpack it with `gunzip`";
+        let text = "it is compressed with gzip; decompress it with `gunzip`";
         return Err(std::io::Error::new(std::io::ErrorKind::InvalidData, text));
     }
     cib::decode(bytes).map_err(|error| std::io::Error::new(std::io::ErrorKind::InvalidData, error))
@@ -443,7 +443,7 @@ fn read_all(source: impl std::io::Read, bytes: &mut Vec<u8>) -> std::io::Result<
 }
 
 fn too_large() -> std::io::Error {
-    std::io::Error::other(format!("it has more than {MEGABYTES_MAX} MB"))
+    std::io::Error::other(format!("it is larger than {MEGABYTES_MAX} MB"))
 }
 
 /// Overwrites a file with the CIB in place, so that its links, owner and mode are kept.
@@ -461,11 +461,11 @@ mod tests {
     fn oversized_input_is_refused_instead_of_truncated() {
         let mut bytes = Vec::new();
         let error = super::read_all(std::io::repeat(b' '), &mut bytes).unwrap_err();
-        assert_eq!(error.to_string(), "it has more than 128 MB");
+        assert_eq!(error.to_string(), "it is larger than 128 MB");
         let packed = tempfile::NamedTempFile::new().unwrap();
         packed.as_file().set_len(super::BYTES_MAX + 1).unwrap();
         let error = super::read_text(packed.path()).unwrap_err();
-        assert!(error.chain().ends_with("it has more than 128 MB"), "{}", error.chain());
+        assert!(error.chain().ends_with("it is larger than 128 MB"), "{}", error.chain());
     }
 
     use cib::edit::{Request, Target};

@@ -50,7 +50,9 @@ impl HostRole {
             Self::RemoteNode => {
                 "this remote node has no connection to a cluster node, and 'pcs status' there shows why"
             }
-            Self::Unconfigured => "this host is in no cluster, make one with 'pcs cluster setup'",
+            Self::Unconfigured => {
+                "this host is not in a cluster, create one with 'pcs cluster setup'"
+            }
         }
     }
 }

@@ -52,16 +52,16 @@ pub enum LiveError {
     )]
     RemoteCluster(&'static str),
     /// The connection succeeded, but the request failed.
-    #[error("the cluster's daemon did not answer: {0}")]
+    #[error("the node daemon did not respond: {0}")]
     Failed(String),
     /// The user lacks permission.
     #[error("{0}")]
     Denied(String),
     /// A change was requested on a read-only connection, as in a dry run.
-    #[error("this can't be planned: part of it is no change of the configuration")]
+    #[error("this command cannot be planned, because it does more than change the configuration")]
     ReadOnly,
     /// The response could not be parsed.
-    #[error("the cluster's daemon answered what makes no sense: {0}")]
+    #[error("the node daemon sent an invalid response: {0}")]
     InvalidResponse(String),
     /// A signal interrupted the wait.
     #[error("interrupted")]
@@ -435,7 +435,8 @@ fn why_unreachable(socket: &Path) -> LiveError {
     match std::os::unix::net::UnixStream::connect(socket) {
         Err(error) if error.kind() == std::io::ErrorKind::PermissionDenied => {
             LiveError::Denied(format!(
-                "this user may not ask the cluster on this node; use root, or a user of the group {}",
+                "this user may not access the cluster on this node; use root, or a user of the \
+                 group {}",
                 pcs::cluster::protocol::USERS_GROUP
             ))
         }
@@ -454,7 +455,7 @@ fn names_another_host(value: impl Fn(&str) -> Option<std::ffi::OsString>) -> Opt
 fn failed(status: tonic::Status) -> LiveError {
     match status.code() {
         tonic::Code::Unavailable if is_timeout(&status) => LiveError::Failed(
-            "it hangs; a change may still take effect when it continues".to_owned(),
+            "the request timed out; a requested change may still take effect later".to_owned(),
         ),
         tonic::Code::Unavailable => LiveError::NotRunning,
         tonic::Code::PermissionDenied => LiveError::Denied(status.message().to_owned()),

@@ -32,7 +32,7 @@ pub enum Objection {
 impl fmt::Display for Objection {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Busy => f.write_str("the cluster is still looking at what runs where"),
+            Self::Busy => f.write_str("the cluster is still probing the resources"),
             Self::Absent(node) => write!(f, "{node} is not online, so what runs there is unknown"),
             Self::Unrestored(ticket) => write!(
                 f,

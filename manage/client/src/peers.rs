@@ -71,7 +71,7 @@ pub enum PcsdError {
 
 /// An error in starting the Tokio runtime for pcsd requests.
 #[derive(Debug, thiserror::Error)]
-#[error("cannot start talking to hosts: {0}")]
+#[error("cannot set up connections to hosts: {0}")]
 pub struct RuntimeError(std::io::Error);
 
 impl PcsdError {
@@ -92,9 +92,9 @@ impl PcsdError {
                 format!("{name}: Permission denied (HTTP error: 403): {reason}")
             }
             Self::OtherCertificate => format!(
-                "The certificate of {name} is not the one it had at 'pcs host auth': if its pcsd \
-                 was set up anew, run 'pcs host auth {name}' again, otherwise somebody else \
-                 answers there"
+                "The certificate of {name} is not the one it had at 'pcs host auth': if its \
+                 pcsd was reinstalled, run 'pcs host auth {name}' again; otherwise another host \
+                 may be using its address"
             ),
             Self::NotRunning { socket, reason } => format!(
                 "pcsd does not run on this host ({}: {reason}), start it with 'systemctl start \

@@ -38,11 +38,11 @@ pub(crate) fn services(root: &Path) -> Vec<String> {
 /// The reason why a systemd unit cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum UnitError {
-    #[error("'{0}' is no name of a unit")]
+    #[error("'{0}' is not a valid unit name")]
     InvalidName(String),
     #[error("there is no unit {0}")]
     Missing(String),
-    #[error("{0} is masked; `systemctl unmask {0}` allows it")]
+    #[error("{0} is masked; run `systemctl unmask {0}`")]
     Masked(String),
 }
 
@@ -105,8 +105,8 @@ mod tests {
             ("backup.timer", None),
             ("backup", Some("there is no unit backup.service")),
             ("nope@one", Some("there is no unit nope@.service")),
-            ("old", Some("old.service is masked; `systemctl unmask old.service` allows it")),
-            ("../x", Some("'../x' is no name of a unit")),
+            ("old", Some("old.service is masked; run `systemctl unmask old.service`")),
+            ("../x", Some("'../x' is not a valid unit name")),
         ] {
             let error = check(root.path(), name).err().map(|error| error.to_string());
             assert_eq!(error.as_deref(), complaint, "{name}");

@@ -85,7 +85,10 @@ pub(crate) fn run(
     let client = WebClient::start(ADDRESS);
     let began = Instant::now();
     pause(Duration::from_secs(1));
-    print_summary("A client asks all the time. Both servers answer", &client.stats(began));
+    print_summary(
+        "A client sends requests continuously. Both servers respond",
+        &client.stats(began),
+    );
 
     let mut since = Instant::now();
     // End the web server with SIGKILL, because processes started by the demo inherit blocked SIGINT
@@ -93,14 +96,14 @@ pub(crate) fn run(
     cluster.must(2, "kill -9 $(cat /run/www.pid)")?;
     wait_for_status(&cluster, home, "  down")?;
     pause(Duration::from_secs(1));
-    print_summary("The web server of ser3 has ended and is taken out", &client.stats(since));
+    print_summary("The web server of ser3 was killed and is out of rotation", &client.stats(since));
     show(&cluster, other, "pcs director status")?;
 
     since = Instant::now();
     serve(&cluster, 2)?;
     wait_for_status(&cluster, home, "answers again")?;
     pause(Duration::from_secs(1));
-    print_summary("It is back", &client.stats(since));
+    print_summary("The web server of ser3 is back", &client.stats(since));
 
     since = Instant::now();
     cluster.lab.host(&name)?.crash()?;
@@ -118,7 +121,7 @@ pub(crate) fn run(
     let answered: usize = seen.answers.values().sum();
     let is_good = seen.answers.len() == 2 && fetch_page(ADDRESS).is_ok();
     if !is_good {
-        out("The client did not go on: the demo has FAILED.");
+        out("The client is no longer served: the demo has FAILED.");
     }
     out(&format!(
         "\nThe client made {} requests: {} failed, and the longest time without an answer was {} ms.",

@@ -304,7 +304,7 @@ impl Cluster {
                 pause(Duration::from_millis(10));
                 continue;
             };
-            let reason = format!("{why}; it said at last:\n{}", output.combined());
+            let reason = format!("{why}; the last output was:\n{}", output.combined());
             return Err(LabError::Command { command: line.to_owned(), reason });
         }
     }

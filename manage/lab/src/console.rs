@@ -68,6 +68,6 @@ pub(crate) fn run_in_lab_with(
     let run = |own: PathBuf| enter::run_inside_with(&own, arguments, keep_failed, outside);
     match std::env::current_exe().and_then(run) {
         Ok(status) => exit_code(status.success()),
-        Err(error) => report_error(&format!("cannot make the lab: {error}")),
+        Err(error) => report_error(&format!("cannot create the lab: {error}")),
     }
 }

@@ -245,7 +245,7 @@ fn fault(show: &mut Show, options: &Options, program: &Path) -> Result<bool, Lab
     summary(outage, &dc_name, &host(new_dc), &name, &host(home));
     let good = outage.is_some() && home.is_some() && home != Some(holder) && !show.failed;
     if !good {
-        out("Not everything went as it should: the demo has FAILED.");
+        out("Some checks did not pass: the demo has FAILED.");
     }
     Ok(good)
 }

@@ -73,7 +73,7 @@ pub(crate) fn run(
              env HOME=/root PATH={directory}/bin:$PATH bash"
         ));
     }
-    out("\nPress Ctrl-C to end it all.");
+    out("\nPress Ctrl-C to stop the demo.");
     let mut down_since = BTreeMap::new();
     loop {
         pause(Duration::from_millis(250));

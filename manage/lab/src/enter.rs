@@ -33,8 +33,8 @@ pub enum CannotEnter {
     NoProgram { program: &'static str, package: &'static str },
     /// The kernel does not allow this user to create namespaces.
     #[error(
-        "this machine gives an ordinary user no namespaces ({reason}); run as root, or allow \
-         them: sysctl kernel.unprivileged_userns_clone=1"
+        "this machine does not allow ordinary users to create namespaces ({reason}); run as \
+         root, or allow them: sysctl kernel.unprivileged_userns_clone=1"
     )]
     NoNamespaces { reason: String },
 }

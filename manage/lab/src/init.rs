@@ -93,7 +93,7 @@ pub fn run(name: &str, disk: &Path, ready: &Path) -> Result<std::convert::Infall
         step(&format!("make {directory}"), fs::create_dir_all(directory))?;
     }
     drop(disk);
-    step("say that the host is ready", io::Write::write_all(&mut &ready_file, b"ready\n"))?;
+    step("report that the host is ready", io::Write::write_all(&mut &ready_file, b"ready\n"))?;
     drop(ready_file);
     loop {
         // Block until a child exits, and reap it. The call fails while the host has no other

@@ -77,7 +77,7 @@ fn execute(options: &Options) -> Result<Reply, ToolOutput> {
         return Err(ToolOutput::fail(
             ExitCode::UnimplementFeature,
             format!(
-                "{TOOL}: utilization attributes are part of the configuration here; set them with \
+                "{TOOL}: utilization attributes are part of the configuration; set them with \
                  crm_attribute --utilization"
             ),
         ));

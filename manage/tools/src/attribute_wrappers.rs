@@ -231,7 +231,10 @@ fn failcount(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
         return Err(usage("must specify a command", FAILCOUNT_USAGE));
     };
     if command == "update" && !matches!(options.value("update"), Some("0")) {
-        return Err(usage("fail counts are set to 0 only; the cluster counts", FAILCOUNT_USAGE));
+        return Err(usage(
+            "a fail count can only be set to 0; only the cluster increases it",
+            FAILCOUNT_USAGE,
+        ));
     }
     let Some(resource) = options.value("resource").filter(|r| !r.is_empty()) else {
         return Err(usage("resource name required", FAILCOUNT_USAGE));

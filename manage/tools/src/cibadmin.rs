@@ -121,7 +121,8 @@ fn answer(arguments: &[String]) -> ToolOutput {
         },
     };
     if let Some(scope) = unknown_scope(&options) {
-        let warning = format!("warning: `{scope}` is no section; the whole CIB is used instead\n");
+        let warning =
+            format!("warning: unknown section `{scope}`; the whole CIB is used instead\n");
         output.err.insert_str(0, &warning);
     }
     output
@@ -183,7 +184,7 @@ fn request(command: &str, options: &Options, xml: Option<Element>) -> Result<Req
     {
         let sections = edit::SECTIONS.join(", ");
         let text =
-            format!("cibadmin: `{scope}` is no section; use configuration, {sections}, status");
+            format!("cibadmin: unknown section `{scope}`; use configuration, {sections}, status");
         return Err(ToolOutput::fail(ExitCode::Config, text));
     }
     let needed = |xml: Option<Element>| {
@@ -374,7 +375,9 @@ fn show_access(options: &Options, document: &Element) -> ToolOutput {
         Some(grants) => ToolOutput::text(access_view::print(document, &user, &grants, style)),
         None => ToolOutput::fail(
             ExitCode::Config,
-            format!("cibadmin: access lists do not bind {user}, who may read and write everything"),
+            format!(
+                "cibadmin: access lists do not apply to {user}, who may read and write everything"
+            ),
         ),
     }
 }
@@ -409,7 +412,7 @@ fn query_xpath(
         Err(error) => return no_such(&error.to_string()),
     };
     match found.as_slice() {
-        [] => no_such(&format!("the XPath {text} finds nothing")),
+        [] => no_such(&format!("the XPath {text} matches nothing")),
         _ if shown == XPathOutput::Ids => {
             let ids = found.iter().filter_map(|one| one.element.id());
             ToolOutput::text(ids.map(|id| format!("{id}\n")).collect::<String>())

@@ -204,13 +204,17 @@ impl SecretCommand<'_> {
         else {
             return Err(fail(
                 ExitCode::NoSuch,
-                format!("{resource} has no parameter `{parameter}` in the CIB; 'set' makes one"),
+                format!(
+                    "{resource} has no parameter `{parameter}` in the CIB; use 'set' to create it"
+                ),
             ));
         };
         if value == MARK {
             return Err(fail(
                 ExitCode::Exists,
-                format!("the value of `{parameter}` of {resource} is kept out of the CIB already"),
+                format!(
+                    "the value of `{parameter}` of {resource} is already stored outside the CIB"
+                ),
             ));
         }
         let value = value.to_owned();
@@ -254,7 +258,8 @@ impl SecretCommand<'_> {
             Some(_) => Err(fail(
                 ExitCode::Error,
                 format!(
-                    "the value of `{parameter}` of {resource} is in the CIB; 'stash' takes it out"
+                    "the value of `{parameter}` of {resource} is in the CIB; use 'stash' to \
+                     move it out"
                 ),
             )),
             None => Err(fail(
@@ -298,7 +303,7 @@ fn sync(secrets: &Secrets) -> Result<ToolOutput, ToolOutput> {
 fn send_to_peers(request: Request, values: &[(String, String)]) -> String {
     let (peers, mut missing) = match peer_hosts() {
         Ok(found) => found,
-        Err(why) => return format!("{TOOL}: WARNING: {why}; the other nodes were not told\n"),
+        Err(why) => return format!("{TOOL}: WARNING: {why}; the other nodes were not updated\n"),
     };
     let file = |(name, value): &(String, String)| {
         let data = STANDARD.encode(value);

@@ -60,8 +60,8 @@ fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
             Err(ToolOutput::fail(
                 ExitCode::Error,
                 format!(
-                    "{TOOL}: a node is not killed from here; `pcs cluster stop` stops node {node} \
-                     in order, `pcs stonith fence` by force"
+                    "{TOOL}: killing a node is not supported; stop node {node} with `pcs \
+                     cluster stop`, or fence it with `pcs stonith fence`"
                 ),
             ))
         }

@@ -44,15 +44,15 @@ fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
         return Err(ToolOutput::fail(
             ExitCode::Error,
             format!(
-                "{TOOL}: settings are changed in corosync.conf only; `pcs cluster reload corosync` \
-                 makes them effective"
+                "{TOOL}: settings can only be changed in corosync.conf; apply them with `pcs \
+                 cluster reload corosync`"
             ),
         ));
     }
     if options.last_of(&["track", "track-prefix"]).is_some() {
         return Err(ToolOutput::fail(
             ExitCode::Error,
-            format!("{TOOL}: changes are followed with `systole events`"),
+            format!("{TOOL}: tracking is not supported; use `systole events` to follow changes"),
         ));
     }
     let entries = match options.value("map") {

@@ -43,7 +43,7 @@ fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
         Some(text) => {
             text.parse().ok().filter(|size| BYTES_ALLOWED.contains(size)).ok_or_else(|| {
                 fail(format!(
-                    "`{text}` is no length of a key; it has {} to {} bytes",
+                    "invalid key length `{text}`; use {} to {} bytes",
                     BYTES_ALLOWED.start(),
                     BYTES_ALLOWED.end()
                 ))

@@ -54,8 +54,8 @@ fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
         return Err(ToolOutput::fail(
             ExitCode::Error,
             format!(
-                "{TOOL}: the votes of a node are what corosync.conf says on all nodes; change \
-                 quorum_votes there and run `pcs cluster sync` and `pcs cluster reload corosync`"
+                "{TOOL}: votes can only be set in corosync.conf; change quorum_votes there and \
+                 run `pcs cluster sync` and `pcs cluster reload corosync`"
             ),
         ));
     }
@@ -86,7 +86,7 @@ fn not_connected(error: LiveError) -> ToolOutput {
 fn set_expected_votes(votes: &str) -> Result<ToolOutput, ToolOutput> {
     let refuse = |why: String| ToolOutput::fail(ExitCode::Error, format!("{TOOL}: {why}"));
     let number = votes.parse().ok().filter(|number| *number > 0);
-    let votes = number.ok_or_else(|| refuse(format!("`{votes}` is no number of votes")))?;
+    let votes = number.ok_or_else(|| refuse(format!("invalid number of votes: '{votes}'")))?;
     let print = |step: admin::Progress| {
         ToolOutput { err: format!("{step}\n"), ..ToolOutput::default() }.print();
     };
@@ -112,9 +112,7 @@ fn order(options: &Options) -> Result<Order, ToolOutput> {
         Some("i") | None => Ok(Order::Id),
         Some(other) => Err(ToolOutput::fail(
             ExitCode::Error,
-            format!(
-                "{TOOL}: `{other}` is no order of members; use a (address), n (name) or i (id)"
-            ),
+            format!("{TOOL}: invalid sort order `{other}`; use a (address), n (name) or i (id)"),
         )),
     }
 }
@@ -216,7 +214,7 @@ mod tests {
     fn votes_expected_are_a_number() {
         for votes in ["0", "-1", "many"] {
             let refused = answer(&["-e".to_owned(), votes.to_owned()]).unwrap_err();
-            assert!(refused.err.contains("no number of votes"), "{}", refused.err);
+            assert!(refused.err.contains("invalid number of votes"), "{}", refused.err);
         }
     }
 }

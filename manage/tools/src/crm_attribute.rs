@@ -138,7 +138,7 @@ fn section(options: &Options) -> Result<Section, ToolOutput> {
         Some(other) => {
             return Err(fail(
                 ExitCode::Protocol,
-                format!("`{other}` is no lifetime of an attribute; use reboot or forever"),
+                format!("invalid lifetime `{other}`; use reboot or forever"),
             ));
         }
     };
@@ -148,7 +148,7 @@ fn section(options: &Options) -> Result<Section, ToolOutput> {
             fail(
                 ExitCode::Protocol,
                 format!(
-                    "`{word}` is no section with attributes; use nodes, status, crm_config, \
+                    "invalid attribute section `{word}`; use nodes, status, crm_config, \
                      rsc_defaults, op_defaults or tickets"
                 ),
             )
@@ -280,7 +280,7 @@ fn done(output: ToolOutput, arguments: &[String], xml: bool) -> ToolOutput {
 fn pattern(options: &Options, verb: &Command) -> Result<Option<regex::Regex>, ToolOutput> {
     let Some(text) = options.value("pattern") else { return Ok(None) };
     if options.has("name") {
-        return Err(fail(ExitCode::Usage, "--name and --pattern exclude each other"));
+        return Err(fail(ExitCode::Usage, "--name and --pattern cannot be used together"));
     }
     let code = if *verb == Command::Query { ExitCode::NoSuch } else { ExitCode::Usage };
     regex::Regex::new(text)

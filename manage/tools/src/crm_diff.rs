@@ -40,7 +40,7 @@ fn answer(arguments: &[String]) -> ToolOutput {
         return ToolOutput::text(VERSION);
     }
     if options.has("no-version") && options.has("cib") && !options.has("patch") {
-        let text = "crm_diff: --no-version and --cib exclude each other";
+        let text = "crm_diff: --no-version and --cib cannot be used together";
         return ToolOutput::fail(ExitCode::Usage, text);
     }
     let first = input(&options, &["original", "original-string"], "first");

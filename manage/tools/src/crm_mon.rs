@@ -127,7 +127,7 @@ fn daemonize(options: &Options, arguments: &[String]) -> Result<ExitCode, ToolOu
         .stderr(Stdio::null())
         .process_group(0)
         .spawn()
-        .map_err(|error| fail(ExitCode::OsErr, format!("cannot go into background: {error}")))?;
+        .map_err(|error| fail(ExitCode::OsErr, format!("cannot run in the background: {error}")))?;
     if let Some(file) = options.value("pid-file") {
         store(Path::new(file), &format!("{}\n", child.id()))?;
     }

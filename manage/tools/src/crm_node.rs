@@ -183,7 +183,7 @@ fn remove(options: &Options) -> Result<ToolOutput, ToolOutput> {
         return Err(ToolOutput::fail(
             ExitCode::Unsafe,
             format!(
-                "error: node {name} {why}; `pcs cluster node remove {name}` takes it out of the \
+                "error: node {name} {why}; `pcs cluster node remove {name}` removes it from the \
                  cluster"
             ),
         ));

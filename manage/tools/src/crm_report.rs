@@ -43,12 +43,12 @@ const SPECS: [Spec; 23] = [
 
 /// The unsupported options, each with its error message.
 const UNSUPPORTED_OPTIONS: [(&str, &str); 6] = [
-    ("mask", "secrets are masked in the report, other values can't be named"),
-    ("logfile", "the report has the cluster's own logs; add other files to it afterwards"),
-    ("analyse", "logs are reported, not analysed; search in them"),
-    ("no-logs", "the report has the cluster's own logs of the time"),
-    ("cts", "there is no such test suite here"),
-    ("cts-log", "there is no such test suite here"),
+    ("mask", "the report always masks secrets, and cannot mask other values"),
+    ("logfile", "the report contains only the cluster's logs; add other files to it afterwards"),
+    ("analyse", "the report contains the logs, but does not analyse them"),
+    ("no-logs", "the report always contains the cluster's logs for the period"),
+    ("cts", "Systole does not include Pacemaker's test suite (CTS)"),
+    ("cts-log", "Systole does not include Pacemaker's test suite (CTS)"),
 ];
 
 /// Runs `crm_report`. `pcs` is the function that executes a pcs command line.
@@ -74,7 +74,10 @@ fn report(arguments: &[String], pcs: fn(&[String]) -> i32) -> Result<ExitCode, T
     let now = jiff::Timestamp::now().to_zoned(exec::local_zone());
     let today = now.strftime("%Y-%m-%d").to_string();
     let Some(from) = options.value("from") else {
-        return Err(fail(ExitCode::Usage, "from when? --from \"YYYY-M-D H:M:S\" says it"));
+        return Err(fail(
+            ExitCode::Usage,
+            "a start time is required; use --from \"YYYY-M-D H:M:S\"",
+        ));
     };
     let default_name = format!("pcmk-{}", now.strftime("%a-%d-%b-%Y"));
     let destination = destination(&options, &default_name)?;
@@ -113,9 +116,10 @@ fn destination(options: &Options, default_name: &str) -> Result<PathBuf, ToolOut
     match words.as_slice() {
         [] => Ok(default_name.into()),
         [one] => Ok(one.strip_suffix(".tar.bz2").unwrap_or(one).into()),
-        [_, more @ ..] => {
-            Err(fail(ExitCode::Usage, format!("one destination is enough: {}", more.join(" "))))
-        }
+        [_, more @ ..] => Err(fail(
+            ExitCode::Usage,
+            format!("only one destination is allowed: {}", more.join(" ")),
+        )),
     }
 }
 

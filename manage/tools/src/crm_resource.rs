@@ -199,7 +199,7 @@ fn dispatch(call: &mut Invocation, command: &str) -> Result<CommandOutput, ToolO
         "validate" => resource_by_hand::validate(call),
         other => match manual_action::action(other) {
             Some(action) => resource_by_hand::force(call, other, action),
-            None => Err(fail(ExitCode::Software, format!("--{other} is no command"))),
+            None => Err(fail(ExitCode::Software, format!("--{other} is not a command"))),
         },
     }
 }

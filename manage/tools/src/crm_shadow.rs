@@ -103,9 +103,7 @@ fn validate_name(name: &str) -> Result<&str, ToolOutput> {
     if name.is_empty() || name.contains('/') {
         return Err(ToolOutput::fail(
             ExitCode::Usage,
-            format!(
-                "`{name}` can't be the name of a shadow instance; use letters, digits, `-` and `_`"
-            ),
+            format!("invalid shadow instance name `{name}`; use letters, digits, `-` and `_`"),
         ));
     }
     Ok(name)
@@ -160,7 +158,7 @@ fn on_active(command: &str) -> Done {
 fn not_there(name: &str, path: &Path) -> ToolOutput {
     let (code, why) = match std::fs::metadata(path) {
         Err(error) => (ExitCode::NoSuch, super::crm_error::text_of(&error)),
-        Ok(_) => (ExitCode::NoInput, "it holds no configuration".to_owned()),
+        Ok(_) => (ExitCode::NoInput, "it contains no configuration".to_owned()),
     };
     ToolOutput::fail(code, format!("Could not access shadow instance '{name}': {why}"))
 }

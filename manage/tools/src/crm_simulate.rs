@@ -151,7 +151,8 @@ fn input(options: &Options) -> Result<Element, Failure> {
 /// in error messages.
 pub(crate) fn upgrade_input(document: Element, from: &str) -> Result<Element, Failure> {
     if document.name() != "cib" {
-        let text = format!("{from} is not a CIB: it holds <{}>, not <cib>", document.name());
+        let text =
+            format!("{from} is not a CIB: its root element is <{}>, not <cib>", document.name());
         return Err((ExitCode::Error, text));
     }
     let old = ["pacemaker-0", "pacemaker-1", "pacemaker-2"];
@@ -219,7 +220,7 @@ fn scheduler(options: &Options) -> Result<(WallTime, pengine::Options), Failure>
     let here = clock::local_now();
     let given = match options.value("set-datetime") {
         Some(text) => Some(typed_time::moment(text, here).ok_or_else(|| {
-            (ExitCode::Usage, format!("`{text}` is no time; use {}", typed_time::EXAMPLES))
+            (ExitCode::Usage, format!("invalid time `{text}`; use {}", typed_time::EXAMPLES))
         })?),
         None => None,
     };
@@ -334,7 +335,7 @@ fn check_save_options(options: &Options, format: Format) -> Result<(), Failure> 
     match SAVE_OPTIONS.iter().find(|name| options.value(name) == Some("-")) {
         Some(name) if format != Format::Text => Err((
             ExitCode::Usage,
-            format!("--{name}=- goes with --output-as=text only; name a file"),
+            format!("--{name}=- requires --output-as=text; specify a file instead"),
         )),
         _ => Ok(()),
     }

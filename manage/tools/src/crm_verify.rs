@@ -130,8 +130,9 @@ fn check_configuration(document: &Element, current: &Element, from: &str) -> (bo
         }
         for node in lost {
             answer.err.push_str(&format!(
-                "{from}warning: node `{node}` is unclean: what runs there is not known, and it is to \
-                 be fenced; 'pcs stonith confirm {node}' says that it is down\n"
+                "{from}warning: node `{node}` is unclean: its resources are in an unknown \
+                 state, and it must be fenced; if you are sure that it is off, run 'pcs stonith \
+                 confirm {node}'\n"
             ));
         }
         answer.err.push_str("crm_verify: Warnings found during check: config may not be valid\n");

@@ -21,7 +21,7 @@ const BASED: Daemon = Daemon {
     title: Title {
         name: "pacemaker-based",
         short: "Options of the configuration",
-        long: "Cluster options that say who may read and change the configuration, and how",
+        long: "Cluster options that control access to the configuration",
     },
     class: OptionClass::Cluster,
     has: |name| ["enable-acl", "cluster-ipc-limit"].contains(&name),
@@ -31,7 +31,7 @@ const CONTROLD: Daemon = Daemon {
     title: Title {
         name: "pacemaker-controld",
         short: "Options of the controller",
-        long: "Cluster options that say how nodes join and how plans are carried out",
+        long: "Cluster options that control how nodes join and how transitions are executed",
     },
     class: OptionClass::Cluster,
     has: |name| CONTROLLER.contains(&name),
@@ -41,7 +41,7 @@ const FENCED: Daemon = Daemon {
     title: Title {
         name: "pacemaker-fenced",
         short: "Options of all fence devices",
-        long: "Parameters that all fencing resources take, whatever their agent",
+        long: "Parameters that are available for all fencing resources, regardless of the agent",
     },
     class: OptionClass::Fencing,
     has: |_| true,
@@ -51,7 +51,7 @@ const SCHEDULERD: Daemon = Daemon {
     title: Title {
         name: "pacemaker-schedulerd",
         short: "Options of the scheduler",
-        long: "Cluster options that say where resources run and what is done about failures",
+        long: "Cluster options that control resource placement and recovery from failures",
     },
     class: OptionClass::Cluster,
     has: |name| !(BASED.has)(name) && !CONTROLLER.contains(&name),
@@ -94,7 +94,7 @@ pub(crate) fn run_schedulerd(arguments: &[String]) -> ExitCode {
 fn answer(daemon: &Daemon, arguments: &[String]) -> ToolOutput {
     let tool = daemon.title.name;
     let usage = format!(
-        "usage: {tool} metadata|version\n\nSays which options there are. The daemon itself is \
+        "usage: {tool} metadata|version\n\nLists the available options. The daemon itself is \
          `systole node`, which `pcs cluster start` starts.\n"
     );
     match arguments.first().map(String::as_str) {

@@ -73,7 +73,7 @@ fn action(parameters: &Parameters) -> &str {
 
 fn target(parameters: &Parameters) -> Result<&str, String> {
     let name = ["plug", "nodename"].into_iter().find_map(|name| parameters.get(name));
-    name.map(String::as_str).ok_or_else(|| "no node is named".to_owned())
+    name.map(String::as_str).ok_or_else(|| "no node was specified".to_owned())
 }
 
 fn failure(text: impl std::fmt::Display) -> ToolOutput {
@@ -125,7 +125,7 @@ fn use_mailboxes(parameters: &Parameters) -> Result<String, String> {
     let wants_dump = parameters.get("crashdump").is_some_and(|value| model::is_true(value));
     let message = match action(parameters) {
         "monitor" | "list" => {
-            let mut error = "no disk is named: set SBD_DEVICE in /etc/default/sbd".to_owned();
+            let mut error = "no disk is configured; set SBD_DEVICE in /etc/default/sbd".to_owned();
             let lists = disks.iter().map(|disk| sbd::command::list(disk));
             let slots = lists
                 .filter_map(|list| list.map_err(|failed| error = model::with_causes(&failed)).ok())

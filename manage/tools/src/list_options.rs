@@ -21,17 +21,17 @@ fn title(class: OptionClass) -> Title {
         OptionClass::Cluster => Title {
             name: "cluster-options",
             short: "Pacemaker cluster options",
-            long: "These options, also called properties, hold for the whole cluster.",
+            long: "These options, also called properties, apply to the whole cluster.",
         },
         OptionClass::Primitive => Title {
             name: "primitive-meta",
             short: "Primitive meta-attributes",
-            long: "Meta-attributes that primitive resources take",
+            long: "Meta-attributes of primitive resources",
         },
         OptionClass::Fencing => Title {
             name: "fence-attributes",
             short: "Fencing resource common parameters",
-            long: "Parameters that all fencing resources take, whatever their agent",
+            long: "Parameters that are available for all fencing resources, regardless of the agent",
         },
     }
 }

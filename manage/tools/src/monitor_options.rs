@@ -165,7 +165,7 @@ pub(super) fn check_fence_history(options: &Options) -> Result<(), ToolOutput> {
     match options.values("fence-history").find(|level| !matches!(*level, "0" | "1" | "2" | "3")) {
         Some(level) => Err(fail(
             ExitCode::Usage,
-            format!("--fence-history: `{level}` is no level; use 0 to 3"),
+            format!("--fence-history: invalid level `{level}`; use 0 to 3"),
         )),
         None => Ok(()),
     }

@@ -64,8 +64,8 @@ pub(super) fn force(
         return Err(operation_failed(
             ExitCode::Unsafe,
             &format!(
-                "it is not safe to {action} {} here: the cluster says that it is active on {}; set \
-                 target-role=Stopped first, or give --force",
+                "it is not safe to {action} {} here: the cluster reports that it is active on {}; \
+                 set target-role=Stopped first, or use --force",
                 call.resource()?,
                 active.join(", ")
             ),

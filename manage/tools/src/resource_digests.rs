@@ -25,7 +25,7 @@ pub(super) fn run(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> {
         let kind = pcs::resource::kind(&element);
         return Err(operation_failed(
             ExitCode::UnimplementFeature,
-            &format!("'{id}' is a {kind}; a primitive has digests"),
+            &format!("'{id}' is a {kind}; only primitives have digests"),
         ));
     }
     let document = upgrade::to_current(&document).unwrap_or(document);

@@ -321,7 +321,7 @@ pub(super) fn fail_resource(call: &mut Invocation) -> Result<CommandOutput, Tool
     if let Some(element) = element.filter(|element| element.name() != "primitive") {
         return Err(fail(
             ExitCode::Usage,
-            format!("'{id}' is a {}; name the primitive that is to fail", element.name()),
+            format!("'{id}' is a {}; specify the primitive to mark as failed", element.name()),
         ));
     }
     // Without `--node`, use the resource's node if it runs on exactly one.

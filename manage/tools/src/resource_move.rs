@@ -228,7 +228,7 @@ pub(super) fn prefer(call: &mut Invocation) -> Result<CommandOutput, ToolOutput>
             ExitCode::Exists,
             format!(
                 "Error performing operation: Requested item already exists ('{}' is on {node} \
-                 already; --force makes the constraint all the same)",
+                 already; use --force to create the constraint anyway)",
                 resource_state.resource
             ),
         ));

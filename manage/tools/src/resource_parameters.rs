@@ -391,7 +391,7 @@ pub(super) fn restart(call: &mut Invocation) -> Result<CommandOutput, ToolOutput
     let Err(error) = session().restart_resource(&request) else {
         return Ok(CommandOutput::default());
     };
-    let advice = format!("`crm_resource --why -r {id}` says why");
+    let advice = format!("`crm_resource --why -r {id}` shows the reason");
     let text = match &error {
         Error::Resource(ResourceError::NotActive { .. }) => not_active,
         Error::Resource(ResourceError::NotStopped { .. }) => {
@@ -400,7 +400,7 @@ pub(super) fn restart(call: &mut Invocation) -> Result<CommandOutput, ToolOutput
         Error::Resource(ResourceError::NotRestarted { .. }) => {
             format!("'{id}' was stopped and did not start again; {advice}")
         }
-        Error::Timeout => "the cluster was still busy when the time was over".to_owned(),
+        Error::Timeout => "the cluster was still busy when the timeout expired".to_owned(),
         _ => return Err(library_failure(&error)),
     };
     Err(fail(error.exit_code(), text))

@@ -269,7 +269,7 @@ pub(super) fn why(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> {
         reason.push(explain(&document, &status, id, here, node.as_deref(), &mut text));
         let locations = locations(&status, id);
         if !here && locations.iter().any(|location| lost.contains(location.node)) {
-            text = text.replacen(" is not running", " is not running on any node that answers", 1);
+            text = text.replacen(" is not running", " is not running on any reachable node", 1);
         }
         for location in locations.iter().filter(|location| lost.contains(location.node)) {
             let _infallible = writeln!(

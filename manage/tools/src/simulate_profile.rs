@@ -29,7 +29,7 @@ pub(crate) fn timings(
     let times = match options.value("repeat") {
         None => 1,
         Some(text) => text.parse().map_err(|_| {
-            let text = format!("`{text}` is no number of times, like --repeat=10");
+            let text = format!("invalid repeat count `{text}`; use a number, such as --repeat=10");
             (ExitCode::Usage, text)
         })?,
     };

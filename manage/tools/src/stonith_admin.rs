@@ -116,8 +116,8 @@ fn execute(options: &Options) -> Result<Reply, ToolOutput> {
         "list-registered" => Ok(list_output(DEVICES, &devices()?)),
         "register" | "deregister" | "register-level" | "deregister-level" => Err(fail(
             ExitCode::UnimplementFeature,
-            "devices and levels are registered by configuring them; use `pcs stonith create`, \
-             `pcs stonith delete` and `pcs stonith level`",
+            "devices and levels can only be registered in the configuration; use `pcs stonith \
+             create`, `pcs stonith delete` and `pcs stonith level`",
         )),
         "list" => devices_for(options.value("list").unwrap_or_default()),
         "list-targets" => targets(options.value("list-targets").unwrap_or_default()),
@@ -144,7 +144,7 @@ fn time(options: &Options, option: &str) -> Result<Option<u64>, ToolOutput> {
     match frame::milliseconds(text) {
         Some(ms) => Ok(Some(ms)),
         None => {
-            Err(fail(ExitCode::Usage, format!("--{option}: `{text}` is no time; use 30 or 30s")))
+            Err(fail(ExitCode::Usage, format!("--{option}: invalid time `{text}`; use 30 or 30s")))
         }
     }
 }
@@ -305,7 +305,9 @@ fn targets(id: &str) -> Result<Reply, ToolOutput> {
         Ok(Targets::All) => Ok(Reply::new(format!("{id} can fence every node\n"), Vec::new())),
         Ok(Targets::Unlisted) => Err(fail(
             ExitCode::Error,
-            format!("{id} has no list of its targets; `{TOOL} --list NODE` asks for one of them"),
+            format!(
+                "{id} cannot list its targets; use `{TOOL} --list NODE` to check a single node"
+            ),
         )),
         Err(why) => Err(fail(ExitCode::Error, format!("{id}: {why}"))),
     }
@@ -411,7 +413,7 @@ fn parameters(
         let Some((key, value)) = text.split_once('=') else {
             return Err(fail(
                 ExitCode::Usage,
-                format!("`--option {text}` is no parameter; write NAME=VALUE"),
+                format!("invalid parameter `--option {text}`; write NAME=VALUE"),
             ));
         };
         parameters.push((key.to_owned(), value.to_owned()));

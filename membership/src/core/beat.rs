@@ -141,16 +141,16 @@ pub struct ContactReport {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DecodeError {
     /// The message is truncated.
-    #[error("the heartbeat is cut short")]
+    #[error("the heartbeat is truncated")]
     Truncated,
     /// A count or number exceeds its limit.
     #[error("the heartbeat names too many nodes")]
     TooMany,
     /// The sender's name is not valid UTF-8.
-    #[error("the heartbeat has a name that is no text")]
+    #[error("the heartbeat has a name that is not valid UTF-8")]
     InvalidName,
     /// The message has an unsupported format version.
-    #[error("the heartbeat has form {0}, this version reads form {FORMAT}")]
+    #[error("the heartbeat has format {0}, but this version supports format {FORMAT}")]
     Format(u8),
 }
 

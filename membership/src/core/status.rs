@@ -26,7 +26,10 @@ impl Group {
                         .into()
                 }
                 Some(_) => self.quorum.explain(name),
-                None => "not quorate: this node has just started and looks for the others".into(),
+                None => {
+                    "not quorate: this node has just started and is looking for the other nodes"
+                        .into()
+                }
             },
             nodes: conf.nodes.keys().filter_map(|id| self.node_status(now, *id)).collect(),
             token_ms: conf.token_ms,

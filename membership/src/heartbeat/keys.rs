@@ -15,8 +15,8 @@ const KEY_BYTES_MIN: usize = 128;
 pub enum KeyError {
     /// The key file does not exist.
     #[error(
-        "there is no {path}; copy it from another node of the cluster, or make one with \
-         corosync-keygen and give every node the same"
+        "there is no {path}; copy it from another node of the cluster, or create one with \
+         corosync-keygen and copy it to every node"
     )]
     Missing { path: PathBuf },
     /// The key file cannot be read.
@@ -35,8 +35,8 @@ pub enum KeyError {
     },
     /// The key is too short.
     #[error(
-        "{place} has {length} bytes, at least {KEY_BYTES_MIN} are needed; make a key with \
-         corosync-keygen and give every node the same"
+        "{place} has {length} bytes, at least {KEY_BYTES_MIN} are needed; create a key with \
+         corosync-keygen and copy it to every node"
     )]
     TooShort {
         /// The file or setting that holds the key.

@@ -43,7 +43,7 @@ pub enum LinkError {
     },
     /// A host name does not resolve.
     #[error(
-        "ring{link}_addr of {node} ({place}) is '{name}', which has no address; add it to \
+        "ring{link}_addr of {node} ({place}) is '{name}', which cannot be resolved; add it to \
          /etc/hosts or write the address instead"
     )]
     Unresolved {
@@ -264,7 +264,7 @@ mod tests {
     fn an_unresolvable_name_is_reported() {
         let (_, failed) = resolve(&conf("no-such-host.invalid"));
         let [error] = &failed[..] else { panic!("{failed:?}") };
-        assert!(error.to_string().contains("is 'no-such-host.invalid', which has no address"));
+        assert!(error.to_string().contains("is 'no-such-host.invalid', which cannot be resolved"));
     }
 
     #[test]

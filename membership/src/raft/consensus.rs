@@ -389,7 +389,7 @@ impl Consensus {
                 .or_else(|| panic.downcast_ref::<&str>().map(|text| (*text).to_owned()))
                 .unwrap_or_default();
             self.stop(
-                format!("the log's core met a state that cannot be ({text}); restart this node"),
+                format!("internal error in the configuration log ({text}); restart this node"),
                 out,
             );
         }
@@ -624,7 +624,10 @@ impl Consensus {
         match RawNode::new(&config, log, &self.logger) {
             Ok(raw) => self.phase = Phase::Running(Box::new(raw)),
             Err(error) => self.stop(
-                format!("the log's state is not one raft can start from ({error}); move it away to rejoin empty"),
+                format!(
+                    "the stored configuration log is invalid ({error}); move its directory away \
+                     to rejoin with an empty log"
+                ),
                 out,
             ),
         }

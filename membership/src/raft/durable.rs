@@ -12,10 +12,10 @@ pub enum Inconsistent {
     #[error("entry {found} follows entry {last}, those between are missing")]
     Gap { last: u64, found: u64 },
     /// An entry would overwrite one that the snapshot already covers.
-    #[error("entry {found} would replace what the snapshot at {snapshot} holds")]
+    #[error("entry {found} would overwrite the snapshot at {snapshot}")]
     Rewritten { snapshot: u64, found: u64 },
     /// A record has a kind that this version does not support.
-    #[error("it holds a record of a newer version")]
+    #[error("it contains a record from a newer version")]
     Unknown,
 }
 

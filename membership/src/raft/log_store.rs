@@ -51,9 +51,9 @@ pub enum OpenError {
     },
     /// A part of the log file that had already been synced to disk is corrupt.
     #[error(
-        "the log `{path}` is damaged at byte {offset} ({what}): put the file back from a backup, or, \
-         if the other nodes are well, move `{dir}` away and start again; this node then receives \
-         everything from them"
+        "the log `{path}` is damaged at byte {offset} ({what}): restore the file from a backup, \
+         or, if the other nodes are healthy, move `{dir}` away and start again; this node then \
+         receives everything from them"
     )]
     Damaged {
         /// The log file.
@@ -81,8 +81,8 @@ pub enum OpenError {
 pub enum AppendError {
     /// The disk is full. No part of the batch was kept.
     #[error(
-        "no space is left for the log `{path}`: free some on its file system, and this node takes \
-         part again by itself"
+        "no space is left for the log `{path}`: free space on its file system; this node then \
+         resumes automatically"
     )]
     Full { path: PathBuf },
     /// An I/O operation failed. No part of the batch was kept.
@@ -100,7 +100,7 @@ pub enum AppendError {
     )]
     EarlierWriteFailed { path: PathBuf },
     /// The first batch written to a new log does not contain a complete state (a `Base` record).
-    #[error("the log in `{path}` cannot begin with a change of something that is not there")]
+    #[error("the log in `{path}` must begin with a complete state, not with a change")]
     NoBase {
         /// The log's directory.
         path: PathBuf,
@@ -130,8 +130,8 @@ impl std::fmt::Display for TornTail {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(
             f,
-            "the last write to `{}` was cut short by a crash: {} bytes after byte {} were removed, \
-             nothing acknowledged was in them",
+            "the last write to `{}` was interrupted by a crash: {} bytes after byte {} were \
+             removed; they contained no acknowledged change",
             self.path.display(),
             self.bytes,
             self.offset
@@ -653,7 +653,7 @@ fn read_frame(bytes: &[u8], at: usize) -> Result<Option<Frame>, &'static str> {
     if rest.iter().all(|byte| *byte == 0) {
         return Ok(None);
     }
-    let field = |from: usize, to: usize| rest.get(from..to).ok_or("a frame's head is cut short");
+    let field = |from: usize, to: usize| rest.get(from..to).ok_or("a frame header is truncated");
     let number = |from: usize| -> Result<u64, &'static str> {
         let mut wide = [0; 8];
         wide.copy_from_slice(field(from, from + 8)?);
@@ -666,9 +666,9 @@ fn read_frame(bytes: &[u8], at: usize) -> Result<Option<Frame>, &'static str> {
     let synced = number(8)?;
     let length = usize::try_from(number(16)?).map_err(|_| "a frame is too long")?;
     let end = HEADER_BYTES.checked_add(length).ok_or("a frame is too long")?;
-    let content = rest.get(8..end).ok_or("a frame is cut short")?;
+    let content = rest.get(8..end).ok_or("a frame is truncated")?;
     if checksum != crc32fast::hash(content).to_le_bytes() {
-        return Err("a frame's checksum does not fit");
+        return Err("a frame's checksum does not match");
     }
     let batch = Batch::decode(&rest[HEADER_BYTES..end]);
     let batch =

@@ -24,7 +24,7 @@ macro_rules! built_in {
 }
 
 built_in! {
-    Start "start" "where every score begins";
+    Start "start" "the initial score";
     NodeScore "node score" "the score in the node's own entry";
     HardError "hard error" "an operation failed here with an error that is specific to this node";
     FatalError "fatal error" "an operation failed with an error that applies to all nodes";
@@ -34,21 +34,21 @@ built_in! {
     Unmanaged "unmanaged resource stays where it is" "it is not managed, so it stays here";
     MultiplyActive "multiply active with multiple-active=stop_only" "it was active on several nodes, and multiple-active=stop_only";
     Removed "no longer configured" "it is not configured any more";
-    MustStop "must be stopped" "it is to be stopped (target-role, or what it depends on)";
-    ShutdownLock "shutdown lock" "it waits for the node that it ran on before that was shut down";
-    ExclusiveDiscovery "exclusive discovery elsewhere" "a constraint with resource-discovery=exclusive names others";
+    MustStop "must be stopped" "it must be stopped (because of target-role or a dependency)";
+    ShutdownLock "shutdown lock" "it is locked to the node on which it ran before that node shut down";
+    ExclusiveDiscovery "exclusive discovery elsewhere" "a constraint with resource-discovery=exclusive allows only other nodes";
     InstanceOnNode "no room for an instance" "another instance already runs here";
     NodeUnavailable "node unavailable for an instance" "the node cannot run resources";
     CloneBanned "clone banned from the node" "the clone may not run here";
     InstanceLimit "instance limit reached" "the clone has as many instances as clone-max allows";
-    KeptAllowed "kept allowed for other instances" "kept possible although a colocation speaks against it";
+    KeptAllowed "kept allowed for other instances" "the node stays allowed despite a negative colocation score";
     Priority "priority" "the resource's priority";
-    PromotionScore "promotion score" "the score that its agent gives for a promotion here";
-    NoPromotionScore "no promotion score" "its agent does not want it to be promoted here";
+    PromotionScore "promotion score" "the promotion score that its agent has set on this node";
+    NoPromotionScore "no promotion score" "its agent has not allowed a promotion on this node";
     NotActive "not active" "it does not run";
-    MustNotPromote "must not be promoted" "it is to be stopped or left unpromoted (target-role)";
+    MustNotPromote "must not be promoted" "it must be stopped or stay unpromoted (target-role)";
     InstanceMerit "merit of an instance" "the promotion score of the instance on this node";
-    PromotedUnmanaged "promoted and unmanaged" "it is promoted and not managed, so it stays so";
+    PromotedUnmanaged "promoted and unmanaged" "it is promoted and not managed, so it stays promoted";
     NoPromotionTicket "no ticket for promotion" "the ticket that promotion needs is not granted";
     NoTicket "no ticket" "its ticket is not granted";
     TicketStandby "ticket is in standby" "its ticket is in standby";

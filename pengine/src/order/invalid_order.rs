@@ -39,7 +39,8 @@ fn between_guest_and_host(placed: &mut Placed, action: ActionIx, at: usize) -> b
         return false;
     }
     let text = format!(
-        "{} is not ordered before {}, whose guest it runs on; remove the constraint that says so",
+        "{} is not ordered before {}, whose guest it runs on; remove the constraint that \
+         requires this order",
         book.describe(cluster, edge.other),
         book.describe(cluster, action)
     );

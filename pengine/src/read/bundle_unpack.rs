@@ -87,7 +87,11 @@ fn read(unpacked: &mut Unpacked, xml: &Element) -> Option<Recipe> {
     if recipe.port_conflict() {
         unpacked.cluster.add_message(
             Level::Error,
-            format!("Bundle {id} runs one replica a host because its `control-port` can be used only once there; give its network an `ip-range-start` or set `replicas-per-host` to 1"),
+            format!(
+                "Bundle {id} runs one replica per host because its `control-port` can be used \
+                 only once there; give its network an `ip-range-start` or set \
+                 `replicas-per-host` to 1"
+            ),
         );
     }
     Some(recipe)
@@ -176,7 +180,9 @@ fn node_name(
     let other = format!("pcmk-internal-{}-remote-{}", cluster[child].id, place.number);
     cluster.add_message(
         Level::Warning,
-        format!("A replica's node is called {other} because {name} is a resource; rename that"),
+        format!(
+            "A replica's node is called {other} because {name} is a resource; rename that resource"
+        ),
     );
     other
 }

@@ -193,7 +193,7 @@ pub fn start(setup: &Setup) -> Log {
     } else if setup.to_system.is_some() && setup.syslog.exists() {
         match system::Syslog::new(setup.syslog.clone(), setup.name) {
             Ok(syslog) => system.add(None, "log to syslog", syslog, &mut warnings),
-            Err(error) => warnings.push(format!("no socket for the system's log: {error}")),
+            Err(error) => warnings.push(format!("cannot open a socket for syslog: {error}")),
         }
     }
     let level = setup.to_system.map_or(LevelFilter::OFF, LevelFilter::from_level);
@@ -226,7 +226,7 @@ pub fn start(setup: &Setup) -> Log {
 
     let all = tracing_subscriber::registry().with(filter).with(main).with(system).with(apart);
     if all.try_init().is_err() {
-        tracing::debug!("this process logs already");
+        tracing::debug!("logging is already set up");
     }
     // Log panics through the log queues, because the default panic hook writes to stderr, which may
     // block.
@@ -257,7 +257,9 @@ fn filter(setup: &Setup, wanted: Option<&str>) -> (EnvFilter, Option<String>) {
         Some(Ok(filter)) => (filter, None),
         Some(Err(error)) => {
             let wanted = wanted.unwrap_or_default();
-            let text = format!("{FILTER_VARIABLE}={wanted} is no filter ({error}); try 'debug'");
+            let text = format!(
+                "{FILTER_VARIABLE}={wanted} is not a valid log filter ({error}); try 'debug'"
+            );
             (usual(), Some(text))
         }
     }

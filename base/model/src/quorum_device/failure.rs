@@ -68,14 +68,14 @@ impl ServerError {
 
     fn meaning(self) -> &'static str {
         match self.0 {
-            1 => "it needs a message that this node does not know",
-            2 => "it needs an option that this node does not know",
+            1 => "it requires a message that this node does not support",
+            2 => "it requires an option that this node does not support",
             3 => "it requires TLS",
-            4 => "it does not know a message of this node",
-            5 => "it finds a message too long",
-            6 | 11 => "it misses the opening message",
-            7 => "it misses an option in a message",
-            8 => "it did not expect a message",
+            4 => "it does not support a message that this node sent",
+            5 => "it rejects a message as too long",
+            6 | 11 => "it did not receive the opening message",
+            7 => "it requires an option that a message lacks",
+            8 => "it received an unexpected message",
             9 => "it cannot decode a message",
             10 => "it reports an internal error",
             12 => "it does not support the algorithm for this cluster",

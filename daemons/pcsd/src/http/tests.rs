@@ -142,7 +142,7 @@ async fn uploading_files_configures_a_node_and_destroy_removes_them() {
     assert!(!state(body).cluster_configuration_exists);
     let (status, text) = host.ask(None, &token, "cluster_start", "").await;
     assert_eq!(status, 400);
-    assert!(text.contains("is no member of a cluster"), "{text}");
+    assert!(text.contains("is not a member of a cluster"), "{text}");
     assert!(text.contains("'pcs cluster node remove NAME' on another node"), "{text}");
 
     let conf = "totem {\n    version: 2\n}\nnodelist {\n    node {\n        ring0_addr: 10.0.0.1\n        \

@@ -407,9 +407,9 @@ impl Core {
     fn abandon_resources(&mut self, now: Monotonic, out: &mut Vec<Effect>) {
         let reason = self.child(Daemon::Daemon).reason.take().unwrap_or_default();
         self.stop_error = Some(format!(
-            "the node daemon failed before it had left, so resources may still run here: {reason}. \
-             Correct that, run 'pcs cluster start' on this node and stop it again. Or stop the \
-             resources by hand and run 'pcs cluster kill' on this node"
+            "the node daemon failed before it had left the cluster, so resources may still run \
+             here: {reason}. Correct that, run 'pcs cluster start' on this node and stop it \
+             again. Or stop the resources by hand and run 'pcs cluster kill' on this node"
         ));
         self.finish_leaving(now, out);
     }

@@ -60,7 +60,7 @@ pub(crate) struct Supervisor {
 /// Returns the error message for a closed channel to the supervisor task. This happens only while
 /// pcsd shuts down.
 fn shutdown_error<T>(_: T) -> String {
-    "pcsd is ending, try again".to_owned()
+    "pcsd is shutting down, try again".to_owned()
 }
 
 impl Supervisor {

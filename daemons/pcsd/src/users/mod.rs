@@ -22,7 +22,7 @@ pub(crate) fn random<const N: usize>() -> Result<[u8; N], NoRandomness> {
 
 /// The kernel failed to provide random bytes.
 #[derive(Debug, thiserror::Error)]
-#[error("the kernel gave no random bytes")]
+#[error("cannot get random bytes from the kernel")]
 pub(crate) struct NoRandomness;
 
 /// Encodes bytes as lowercase hexadecimal.

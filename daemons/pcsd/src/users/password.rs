@@ -43,7 +43,7 @@ pub(crate) enum PasswordError {
     #[error(transparent)]
     Random(#[from] NoRandomness),
     /// The file at this path does not contain a valid password hash.
-    #[error("'{0}' holds no password hash, set the password again with 'pcs pcsd passwd'")]
+    #[error("'{0}' contains no password hash, set the password again with 'pcs pcsd passwd'")]
     Malformed(String),
     /// The password has fewer than `LENGTH_MIN` characters.
     #[error("the password is too short, use at least {LENGTH_MIN} characters")]

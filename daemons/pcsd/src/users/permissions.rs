@@ -50,7 +50,7 @@ pub(crate) enum PermissionsError {
     #[error(transparent)]
     Store(#[from] StoreError),
     /// The file cannot be parsed.
-    #[error("'{path}' holds no permissions; mend or remove it")]
+    #[error("'{path}' is not a valid permissions file; repair or remove it")]
     Malformed {
         path: String,
         #[source]

@@ -69,7 +69,7 @@ pub(crate) enum TokensError {
     #[error(transparent)]
     Random(#[from] NoRandomness),
     /// The file cannot be parsed.
-    #[error("'{path}' is no list of tokens; remove it and run 'pcs host auth' again")]
+    #[error("'{path}' is not a valid token file; remove it and run 'pcs host auth' again")]
     Malformed {
         path: String,
         #[source]

@@ -118,7 +118,7 @@ pub(super) async fn journal(
             RequestError::Refused(_) => FailureKind::Forbidden,
             _ => FailureKind::NotRunning,
         };
-        Refusal::new(kind, format!("There are no events: {error}."))
+        Refusal::new(kind, format!("Events are not available: {error}."))
     })?;
     spawn_until(stream.ended(), async move {
         let mut line = ": connected".to_owned();

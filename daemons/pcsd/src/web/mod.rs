@@ -90,7 +90,7 @@ fn router(shared: &Arc<Shared>) -> Router {
 
 /// Responds to plain HTTP on the HTTPS port. A `GET` is redirected to HTTPS.
 pub(crate) fn redirect_to_https(request: &Request) -> Response {
-    let hint = "This port speaks only HTTPS. Use an address that begins with https://\n";
+    let hint = "This port accepts only HTTPS. Use an address that begins with https://\n";
     let mut response =
         (StatusCode::BAD_REQUEST, [(header::CONNECTION, "close")], hint).into_response();
     let host = request.headers().get(header::HOST);

@@ -35,7 +35,8 @@ impl Clients {
                 State::Failed(why) => Err(why.clone()),
                 State::Done if record.refuted => Err(record.why_refuted()),
                 State::Done if (action, *done) == (Action::Off, Action::Reboot) => Err(format!(
-                    "{} was being rebooted already, and is not switched off: ask for that again",
+                    "{} was already being rebooted, so it was not switched off; repeat the \
+                     request",
                     target.name
                 )),
                 State::Done | State::Pending | State::Held(_) => Ok(record.proof.clone()),

@@ -10,7 +10,7 @@ pub fn faults(parameters: &BTreeMap<String, String>) -> Vec<String> {
     let given = parameters.iter().filter(|(_, value)| !value.is_empty());
     let fault = |(name, value): (&String, &String)| {
         let expected_format = expected_format(name, value)?;
-        Some(format!("{name}={value} is not obeyed: it must be {expected_format}"))
+        Some(format!("{name}={value} is ignored: it must be {expected_format}"))
     };
     given.filter_map(fault).collect()
 }

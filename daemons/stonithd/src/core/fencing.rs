@@ -442,9 +442,9 @@ impl Fencing {
             Verdict::Wait if is_late && watchdogs.may_be_fed(cluster.view(), target) => {
                 Some(format!("the watchdog of {} has not reset it", target.name))
             }
-            Verdict::Wait if is_late && watchdogs.may_be_visited(now.monotonic, target) => {
-                Some(format!("a silent member may still feed the watchdog of {}", target.name))
-            }
+            Verdict::Wait if is_late && watchdogs.may_be_visited(now.monotonic, target) => Some(
+                format!("an unresponsive member may still feed the watchdog of {}", target.name),
+            ),
             Verdict::Wait => return Transition::Wait(Phase::Selecting),
         };
         let why = self.selection.explain(context, &self.request, &self.offers);
@@ -725,7 +725,7 @@ impl Fencing {
         let Request { target, action, by_cluster, .. } = &self.request;
         let name = &target.name;
         if action.ends_boot() && context.cluster.has_rebooted(target) {
-            let proof = (format!("{name} has started again since"), Vec::new());
+            let proof = (format!("{name} has rebooted since the request"), Vec::new());
             return Some(self.missed_off(context).map_or(Ok(proof), Err));
         }
         if let Some(Cancellation::Proven(id)) = self.cancellation
@@ -751,16 +751,16 @@ impl Fencing {
             && may_end
             && context.cluster.is_running(target);
         if is_back && !self.has_run_agent {
-            return Some(Err(format!("{name} is back, and no device had begun")));
+            return Some(Err(format!("{name} rejoined before any device had started to fence it")));
         }
         if self.has_run_agent && action.ends_boot() && !Safeguard::SpareHeardNode.is_enabled() {
             return None;
         }
         if is_back {
-            return Some(Err(format!("{name} is back, so no device is tried again")));
+            return Some(Err(format!("{name} has rejoined, so no device is tried again")));
         }
         let why = match self.cancellation? {
-            Cancellation::Unwanted => "the cluster does not want it any more",
+            Cancellation::Unwanted => "the cluster no longer needs this fencing",
             Cancellation::NoQuorum if action.ends_boot() => {
                 "the node that coordinated it lost its quorum"
             }
@@ -776,7 +776,7 @@ impl Fencing {
         let Request { target, action, by_cluster, .. } = &self.request;
         (*action == Action::Off && !by_cluster && context.cluster.has_rebooted(target)).then(|| {
             format!(
-                "{} has started again meanwhile; if it must be off, fence it again",
+                "{} has rebooted in the meantime; if it must be off, fence it again",
                 target.name
             )
         })

@@ -150,8 +150,8 @@ impl Record {
     pub fn alarm(&self) -> Option<String> {
         (self.refuted && !self.was_stopped).then(|| {
             format!(
-                "{}; what ran there may have run twice. Check its data, then clear this warning with \
-                 'pcs stonith history cleanup {}'",
+                "{}; its resources may have run on two nodes at once. Check their data, then \
+                 clear this warning with 'pcs stonith history cleanup {}'",
                 self.why_refuted(),
                 self.request.target.name
             )

@@ -454,7 +454,7 @@ impl Jobs {
         match (result, on_failure) {
             (Err(_), OnFailure::Requeue) => self.queue.push(Job::new(&job.device, job.work, state)),
             (Err(why), OnFailure::Retry) if may_retry(context, &job, not_before) => {
-                tracing::warn!("'{}' of {} is tried again: {why}", job.action().0, job.device);
+                tracing::warn!("retrying '{}' of {}: {why}", job.action().0, job.device);
                 self.queue.push(Job { state, ..job });
             }
             (Err(why), OnFailure::Retry) => self.check_access(context, job, why, out),

@@ -44,10 +44,10 @@ pub(super) fn hold_reason(context: &Context, request: &Request) -> Option<String
     (targets.len() >= limit).then(|| {
         let name = &request.target.name;
         format!(
-            "members were fenced in the last ten minutes ({}), and a broken agent could have the \
-             whole cluster fenced: look what is wrong, then run 'pcs stonith fence {name}', or \
-             'pcs stonith history cleanup' to let the cluster go on by itself (the property \
-             {LIMIT_PROPERTY} is the limit)",
+            "members were fenced in the last ten minutes ({}), and a broken agent could cause \
+             the whole cluster to be fenced. Find the cause, then run 'pcs stonith fence \
+             {name}', or 'pcs stonith history cleanup' to resume automatic fencing (the property \
+             {LIMIT_PROPERTY} sets the limit)",
             targets.join(", ")
         )
     })

@@ -328,7 +328,7 @@ impl TestCluster {
             let over: Vec<_> = self.running.extract_if(.., |(until, ..)| *until <= now).collect();
             for (_, id, run, device) in over {
                 let result = match device.is_stopped {
-                    true => Err("the agent was ended".to_owned()),
+                    true => Err("the agent was cancelled".to_owned()),
                     false => (self.answer)(&device),
                 };
                 let is_off = result.is_ok()

@@ -118,5 +118,9 @@ fn a_full_queue_refuses_further_operations() {
     }
     let (_, record) = world.results().remove(0);
     assert_eq!(record.status, ExecStatus::Invalid);
-    assert!(record.exit_reason.contains("64 operations wait"), "{}", record.exit_reason);
+    assert!(
+        record.exit_reason.contains("64 operations are already queued"),
+        "{}",
+        record.exit_reason
+    );
 }

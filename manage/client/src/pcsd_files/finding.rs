@@ -17,16 +17,16 @@ pub enum Consequence {
 /// The reason why a certificate and a key cannot be used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Defect {
-    #[error("the certificate is missing or no X.509 certificate in PEM")]
+    #[error("the certificate is missing or is not an X.509 certificate in PEM format")]
     NoCertificate,
     #[error("the private key is missing, encrypted or not in PEM")]
     NoKey,
     #[error(
-        "the key is none of RSA with 2048, 3072 or 4096 bits, ECDSA with P-256 or P-384, and \
-         Ed25519"
+        "the key type is not supported (use RSA with 2048, 3072 or 4096 bits, ECDSA with P-256 \
+         or P-384, or Ed25519)"
     )]
     UnsupportedKey,
-    #[error("the certificate has another public key")]
+    #[error("the certificate does not match the private key")]
     KeyMismatch,
 }
 
@@ -51,8 +51,8 @@ pub enum Finding {
     Unreadable { path: PathBuf, reason: String },
     /// The file of the certificate or of the key contains no PEM at all.
     #[error(
-        "'{path}' holds no usable {what}; remove '{path}' and its counterpart, and pcsd makes \
-         new ones when it starts"
+        "'{path}' contains no usable {what}; remove both the certificate and the key, and pcsd \
+         creates new ones when it starts"
     )]
     NotPem { path: PathBuf, what: &'static str },
     #[error(

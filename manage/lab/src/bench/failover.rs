@@ -206,7 +206,11 @@ fn move_address(cluster: &Cluster, observer: usize, target: usize) -> Result<(),
     cluster.must(observer, &format!("pcs resource move ClusterIP {name}"))?;
     until_idle(cluster, observer)?;
     let now = home(cluster, observer)?;
-    if now == target { Ok(()) } else { Err(failed("the address does not move where it should")) }
+    if now == target {
+        Ok(())
+    } else {
+        Err(failed("the address did not move to the expected node"))
+    }
 }
 
 /// Measures the outage caused by `pcs node standby` on the node that holds the address.

@@ -22,19 +22,24 @@ const REQUEST_BYTES: usize = 120;
 /// The reason why a lockspace was not joined or left.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum DeviceError {
-    #[error("the name of a lockspace has 1 to {NAME_BYTES_MAX} bytes and no '/'")]
+    #[error("a lockspace name must have 1 to {NAME_BYTES_MAX} bytes and no '/'")]
     Name,
     #[error("dlm_controld is not running; a resource of ocf:pacemaker:controld starts it")]
     NoDaemon,
     #[error("this node has no lockspace '{0}'")]
     Missing(String),
-    #[error("'{0}' belongs to a file system or an array; unmount or stop that")]
+    #[error(
+        "'{0}' belongs to a file system or an array; unmount the file system or stop the array"
+    )]
     OfKernel(String),
     #[error("process {1} uses '{0}'; for a volume group run 'vgchange --lockstop'")]
     InUse(String, String),
     #[error("only root can join or leave a lockspace")]
     Denied,
-    #[error("the kernel refuses: {0}; 'pcs status' or the log of dlm_controld has the reason")]
+    #[error(
+        "the kernel refused the request: {0}; see 'pcs status' or the log of dlm_controld for \
+         the reason"
+    )]
     Refused(io::Error),
 }
 

@@ -50,7 +50,7 @@ fn only_in_systole(document: &Element) -> Vec<Finding> {
         super::configuration::agents(document).into_iter().filter(|(agent, _)| is_ours(agent));
     let mut all: Vec<Finding> = agents
         .map(|(agent, id)| {
-            let text = format!("the agent {agent} of {id} is built into Systole, and no file has it");
+            let text = format!("the agent {agent} of {id} is built into Systole and is not installed as a file");
             Finding::blocker(text, "install it (resource-agents has those of the provider heartbeat), or replace the resource")
         })
         .collect();
@@ -87,12 +87,12 @@ pub(super) fn finish(force: bool) -> Result<(), MoveError> {
     progress("Waiting until Pacemaker has found all nodes and resources ...");
     // Wait for Pacemaker, which does not respond immediately after systemd starts it. Ignore a
     // timeout, because the next query reports the error.
-    let _answers = cluster::wait_for("the start of Pacemaker", || Ok(cluster::query().is_ok()));
+    let _answers = cluster::wait_for("Pacemaker to start", || Ok(cluster::query().is_ok()));
     let mark = Mark::of(&cluster::query()?)
         .filter(|mark| mark.phase == Phase::Leaving)
         .ok_or(MoveError::NotPrepared)?;
     let is_complete = || Ok(have_all_joined(&cluster::query()?));
-    match cluster::wait_for("the start of all nodes", is_complete) {
+    match cluster::wait_for("all nodes to start", is_complete) {
         Err(MoveError::Timeout(_)) if force => {}
         result => result?,
     }

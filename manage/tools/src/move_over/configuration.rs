@@ -6,7 +6,7 @@ use corosync_conf::Conf;
 
 use super::finding::Finding;
 
-const NOT_YET: &str = "Systole does not run this yet; remove it, or stay with Pacemaker";
+const NOT_YET: &str = "Systole does not support this yet; remove it, or stay with Pacemaker";
 
 /// The agents whose daemons need corosync's libraries, each with the remedy.
 const NEED_COROSYNC: [(&str, &str); 2] = [

@@ -23,7 +23,7 @@ pub(super) enum MoveError {
     Conf(String),
     #[error("{0} does not exist; run this command on a cluster node, not on a remote node")]
     NoClusterNode(String),
-    #[error("nothing was changed; remove what blocks the move, or add --force")]
+    #[error("nothing was changed; fix the problems that block the move, or add --force")]
     Blocked,
     #[error(
         "this configuration has no unfinished move back. If maintenance mode is still on, check 'crm_simulate --live-check' and turn it off"
@@ -32,7 +32,8 @@ pub(super) enum MoveError {
     #[error("timed out waiting for {0}; see 'crm_mon -1', then run this command again")]
     Timeout(&'static str),
     #[error(
-        "{0}\nMaintenance mode is on, so no resource is monitored. To give up the move: pcs property set maintenance-mode=false"
+        "{0}\nMaintenance mode is on, so no resource is monitored. To cancel the move: pcs \
+         property set maintenance-mode=false"
     )]
     NotSaved(Box<Self>),
     #[error("{0}")]

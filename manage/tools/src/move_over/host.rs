@@ -132,15 +132,17 @@ fn sbd(
     };
     let waits = property("stonith-watchdog-timeout")
         .is_some_and(|value| !matches!(value.parse(), Ok(model::Interval(0))));
-    let text = "sbd has disks, so Systole does not take a lost node for off after stonith-watchdog-timeout";
+    let text = "sbd has disks, so Systole does not assume that a lost node is off after \
+         stonith-watchdog-timeout";
     let is_device = |one: &Element| {
         one.get("class") == Some("stonith") && one.get("type") != Some(model::fence_agent::WATCHDOG)
     };
     (waits && !settings.disks.is_empty()).then(|| {
         match cib::resources::primitives(document).any(is_device) {
-            true => {
-                Finding::warning(text, "only the fence devices count; make sure that they work")
-            }
+            true => Finding::warning(
+                text,
+                "only fence devices can confirm that a node is off; make sure that they work",
+            ),
             false => Finding::blocker(text, "create a fence device with the agent fence_sbd"),
         }
     })

@@ -31,7 +31,7 @@ pub(super) fn findings(conf: &Conf, me: &NodeEntry) -> Vec<Finding> {
     let finding = |(node, host, port): (&NodeEntry, &String, u16)| match probe(host, port) {
         Port::Taken if node.id == me.id => Some(Finding::blocker(
             format!("another program listens on TCP port {port} of {host}"),
-            "end it, or change mcastport",
+            "stop that program, or change mcastport",
         )),
         Port::Open | Port::Taken => None,
         Port::Closed(reason) => Some(Finding::blocker(
@@ -53,7 +53,7 @@ fn probe(host: &str, port: u16) -> Port {
         Ok(addresses) => addresses,
         Err(error) => return Port::Closed(error.to_string()),
     };
-    let mut result = Port::Closed("the name has no address".to_owned());
+    let mut result = Port::Closed("the name cannot be resolved".to_owned());
     for address in addresses {
         result =
             connect(address).unwrap_or_else(|error| Port::Closed(client::hosts::reason(&error)));

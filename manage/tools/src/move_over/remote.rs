@@ -18,8 +18,8 @@ pub(super) fn findings(node: &NodeEntry) -> Vec<Finding> {
     super::output::progress(&format!("Checking {name} ..."));
     run_remote_check(name).unwrap_or_else(|reason| {
         let text = format!(
-            "its agents, units, key, lockspaces and its way to the other nodes were not checked \
-             ({reason})"
+            "its agents, units, key, lockspaces and its connection to the other nodes were not \
+             checked ({reason})"
         );
         vec![Finding::warning(text, "run 'systole move-over check --local' there").on(name)]
     })
@@ -43,6 +43,6 @@ fn run_remote_check(name: &str) -> Result<Vec<Finding>, String> {
     let report = printed.lines().rev().find_map(|line| serde_json::from_str::<Report>(line).ok());
     report.map(|report| report.findings).ok_or_else(|| {
         let errors = String::from_utf8_lossy(&output.stderr);
-        errors.lines().last().unwrap_or("ssh gave no report").trim().to_owned()
+        errors.lines().last().unwrap_or("ssh returned no report").trim().to_owned()
     })
 }

@@ -106,8 +106,7 @@ fn wait_for_all_withholds_quorum_until_all_nodes_were_seen() {
     assert!(!early.quorate);
     assert_eq!(
         early.explain(|id| format!("n{id}")),
-        "not quorate: waiting for n3 to be seen once (wait_for_all); start what is missing, \
-         or type the command that 'pcs status' names"
+        "not quorate: waiting for n3 to be seen once (wait_for_all); start the missing nodes, or run the command that 'pcs status' shows"
     );
     assert!(is_quorate(&mut votes, 1..=3));
     assert!(is_quorate(&mut votes, [1, 2]));

@@ -99,7 +99,7 @@ impl Consensus {
             grant.filter(|_| matches!(licence, Licence::Fenced | Licence::Unlicensed))
         else {
             return Some(
-                "only exactly half of the voters, with quorum, can go on alone".to_owned(),
+                "continuing alone requires exactly half of the voters, and quorum".to_owned(),
             );
         };
         for node in grant.missing.iter().copied().map(NodeId) {
@@ -108,8 +108,9 @@ impl Consensus {
             }
             if !self.has_met(node) && Safeguard::HalfHasMetOthers.is_enabled() {
                 return Some(format!(
-                    "node {node} was not seen since this node started, and may have gone on; start \
-                     it, or run 'pcs quorum recover' if the missing nodes are certainly off"
+                    "node {node} was not seen since this node started, and may have continued \
+                     alone; start it, or run 'pcs quorum recover' if the missing nodes are \
+                     certainly off"
                 ));
             }
         }

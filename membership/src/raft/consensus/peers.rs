@@ -175,7 +175,10 @@ impl Consensus {
         let me = self.config.node;
         let before = std::mem::replace(&mut self.view, view);
         if before.members != self.view.members {
-            self.abort_recovery("a node came or went meanwhile; nothing was done, try again", out);
+            self.abort_recovery(
+                "a node joined or left in the meantime; nothing was done, try again",
+                out,
+            );
             self.abandon_half(out);
             self.left_behind.retain(|node| !self.view.members.contains_key(node));
         }
@@ -695,7 +698,7 @@ impl Consensus {
             _ => true,
         };
         if !plausible || screening::is_beyond_log(&message, raw.raft.term, last) {
-            tracing::debug!(node = %from, ?kind, blank, "a message of the log was not for this state");
+            tracing::debug!(node = %from, ?kind, blank, "ignored a log message that does not apply in this state");
             return;
         }
         if let Err(error) = raw.step(message) {

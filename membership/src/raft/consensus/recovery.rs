@@ -42,9 +42,10 @@ impl Consensus {
     /// it may proceed.
     pub(super) fn why_not_promoted(&self) -> Option<String> {
         let why = if !self.has_copy() {
-            "this node has no copy of the configuration: run it on another one that is left"
+            "this node has no copy of the configuration: run the command on another remaining \
+             node"
         } else if self.has_voter_quorum() {
-            "the nodes that are here are enough to decide; nothing has to be given up"
+            "enough nodes are present to commit changes; no recovery is needed"
         } else if !self.voters_now().outgoing.is_empty() {
             "several voters were being changed at once; start the missing nodes"
         } else {

@@ -63,7 +63,10 @@ impl Consensus {
         kind: Replacement,
         out: &mut Vec<Effect>,
     ) {
-        self.abort_recovery("another node has gone on meanwhile; nothing was done here", out);
+        self.abort_recovery(
+            "another node has continued alone in the meantime; nothing was done here",
+            out,
+        );
         self.abandon_half(out);
         self.in_flight.clear();
         self.deferred_timeout_now = None;
@@ -97,7 +100,9 @@ impl Consensus {
         for change in changes {
             match change {
                 VoterChange::AddLearner(node) | VoterChange::Remove(node) if *node == me => {
-                    let why = format!("node {me} leads; hand leadership to another voter first");
+                    let why = format!(
+                        "node {me} is the leader; transfer the leadership to another voter first"
+                    );
                     return Self::refuse(id, why, out);
                 }
                 VoterChange::Promote(node) if !self.has_caught_up(*node) => {
@@ -375,18 +380,18 @@ impl Consensus {
         }
         let Some(other) = self.other_of_pair() else { return self.why_not_half(licence) };
         if self.is_present(other) {
-            return Some(format!("node {other} is here"));
+            return Some(format!("node {other} is present"));
         }
         if !self.view.quorate {
-            return Some("this node's view is not quorate".to_owned());
+            return Some("this node has no quorum".to_owned());
         }
         if licence == Licence::Fenced && !self.condemned.contains(&other) {
             return Some(format!("node {other} is not confirmed off"));
         }
         if !self.has_met(other) {
             return Some(format!(
-                "node {other} was not seen since this node started, and may have gone on alone; start \
-                 it, or run 'pcs quorum unblock' if it is certainly off"
+                "node {other} was not seen since this node started, and may have continued \
+                 alone; start it, or run 'pcs quorum unblock' if it is certainly off"
             ));
         }
         if !self.has_all_entries_of_pair() {
@@ -405,7 +410,8 @@ impl Consensus {
                     kind == Some(eraftpb::ConfChangeType::RemoveNode) && change.node_id == me;
                 if adds_voter || removes_me {
                     return Some(format!(
-                        "a change of who votes was under way when node {other} was lost, and may have happened there; start it"
+                        "the voters were being changed when node {other} was lost, and the \
+                         change may have taken effect there; start it"
                     ));
                 }
             }
@@ -456,7 +462,7 @@ impl Consensus {
             Licence::Fenced | Licence::Wiped => (current + 1, u64::from(me.0), false),
             Licence::Unlicensed => (current + 1, u64::from(me.0), true),
         };
-        self.abort_recovery("this node has continued by itself meanwhile", out);
+        self.abort_recovery("this node has continued alone in the meantime", out);
         self.abandon_half(out);
         self.forget_requests(None, out);
         let Some(raw) = self.phase.raw_mut() else { return };

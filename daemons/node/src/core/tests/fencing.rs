@@ -257,7 +257,7 @@ fn a_node_whose_resource_was_repaired_is_not_fenced_later() {
     assert_eq!(cluster.fenced, [format!("reboot n{first}")]);
     let dc = cluster.dc();
     let waiting = cluster.waiting(dc).join("\n");
-    assert!(waiting.contains("look what is wrong, then run 'pcs stonith fence"), "{waiting}");
+    assert!(waiting.contains("Find the cause, then run 'pcs stonith fence"), "{waiting}");
     cluster.host(second).executor.unstoppable.clear();
     let repaired = Target { resource: Some("a".into()), ..Target::default() };
     cluster.act(dc, Action::Cleanup(repaired));

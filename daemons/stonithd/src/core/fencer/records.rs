@@ -120,7 +120,7 @@ impl Fencer {
         let is_lost = |node| !cluster.is_present(node) || mute == Some(node);
         let orphaned = history.open().filter(|record| is_lost(record.id.by));
         for record in orphaned.cloned().collect::<Vec<_>>() {
-            let why = format!("{} was lost, which coordinated it", record.origin);
+            let why = format!("its coordinator {} was lost", record.origin);
             self.fail(record, why, out);
         }
     }

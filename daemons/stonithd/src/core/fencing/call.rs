@@ -120,10 +120,10 @@ impl OpenCall {
         let result = if let Some(result) = self.result.take() {
             result
         } else if !context.cluster.is_present(self.member) {
-            Err("it was lost meanwhile".to_owned())
+            Err("the node that ran the agent was lost".to_owned())
         } else if self.deadline <= now {
             self.withdraw(now, out);
-            Err("it gave no answer".to_owned())
+            Err("the node that ran the agent did not respond".to_owned())
         } else {
             self.resend_while_queued(context, out);
             return None;

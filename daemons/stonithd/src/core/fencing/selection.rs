@@ -162,7 +162,8 @@ impl Selection {
         }
         let names: Vec<&str> = context.catalog.devices().iter().map(|one| &*one.id).collect();
         if names.is_empty() {
-            return "there is no fence device that is enabled; make one with 'pcs stonith create', or enable one with 'pcs stonith enable'"
+            return "there is no fence device that is enabled; create one with 'pcs stonith \
+                 create', or enable one with 'pcs stonith enable'"
                 .to_owned();
         }
         let reason =
@@ -247,8 +248,9 @@ pub(in crate::core) fn distrust_reason(
     let name = &target.name;
     was_wrong.then(|| {
         format!(
-            "{device} is not used, because {name} went on answering when it had reported success; change it \
-             with 'pcs stonith update', or, if it is right, run 'pcs stonith history cleanup {name}'"
+            "{device} is not used, because it reported success while {name} kept responding; \
+             correct the device with 'pcs stonith update', or, if it is correct, run 'pcs \
+             stonith history cleanup {name}'"
         )
     })
 }

@@ -71,7 +71,7 @@ fn the_loss_of_the_coordinator_fails_the_fencing_on_other_members() {
     world.fence(1, request(3, Action::Off, true));
     world.run(100);
     world.view(&[NodeId(2)]);
-    assert_eq!(world.outcomes(2), ["n3 stays: n1 was lost, which coordinated it"]);
+    assert_eq!(world.outcomes(2), ["n3 stays: its coordinator n1 was lost"]);
 }
 
 #[test]
@@ -229,7 +229,7 @@ fn a_target_that_has_started_again_need_not_be_fenced() {
     world.boots.insert(NodeId(3), BootId(33));
     world.view(&[1, 2, 3].map(NodeId));
     assert_eq!(world.used.len(), 1, "{:?}", world.used);
-    assert_eq!(world.outcomes(1)[1], "n3 off: n3 has started again since");
+    assert_eq!(world.outcomes(1)[1], "n3 off: n3 has rebooted since the request");
 }
 
 #[test]

@@ -49,7 +49,7 @@ fn a_target_that_is_heard_again_is_spared_before_each_attempt() {
         assert_eq!(world.is_target(3, 4), elapsed_ms == 0, "only while the agent runs");
         world.run(60_000);
         assert_eq!(world.used.len(), 1, "{:?}", world.used);
-        assert_eq!(world.outcomes(3), ["n4 stays: n4 is back, so no device is tried again"]);
+        assert_eq!(world.outcomes(3), ["n4 stays: n4 has rejoined, so no device is tried again"]);
     }
 }
 
@@ -570,7 +570,7 @@ fn an_operator_learns_that_a_node_has_booted_instead_of_being_switched_off() {
     members(&mut world, &[1, 2, 3]);
     world.run(20_000);
     let state = &world.ended[&NodeId(1)][0].state;
-    assert!(matches!(state, State::Failed(why) if why.contains("started again")), "{state:?}");
+    assert!(matches!(state, State::Failed(why) if why.contains("has rebooted")), "{state:?}");
 }
 
 #[test]

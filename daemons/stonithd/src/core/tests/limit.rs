@@ -42,7 +42,7 @@ fn a_held_fencing_is_cancelled_when_it_is_no_longer_needed() {
     world.send_event(NodeId(1), Event::Forget { target: None });
     world.run(10_000);
     assert_eq!(world.used.len(), 1, "{:?}", world.used);
-    assert_eq!(world.outcomes(4)[1], "n3 stays: the cluster does not want it any more");
+    assert_eq!(world.outcomes(4)[1], "n3 stays: the cluster no longer needs this fencing");
 }
 
 #[test]

@@ -104,7 +104,7 @@ fn a_short_split_does_not_make_a_fencing_fail_that_goes_on() {
     world.run(500);
     world.cut_off = [NodeId(1)].into();
     world.split(&[2], &[]);
-    assert_eq!(world.outcomes(2), ["n3 stays: n1 was lost, which coordinated it"]);
+    assert_eq!(world.outcomes(2), ["n3 stays: its coordinator n1 was lost"]);
     world.cut_off.clear();
     members(&mut world, &[1, 2]);
     // `n2` presumes that the fencing has failed and sends that record to `n1`, which must not end
@@ -204,7 +204,7 @@ fn a_target_that_starts_again_while_a_device_waits_its_delay_is_left_alone() {
     members(&mut world, &[1, 2, 3]);
     world.run(60_000);
     assert_eq!(world.used, [""; 0]);
-    assert_eq!(world.outcomes(2), ["n3 off: n3 has started again since"]);
+    assert_eq!(world.outcomes(2), ["n3 off: n3 has rebooted since the request"]);
 }
 
 #[test]
@@ -230,7 +230,7 @@ fn a_device_that_fails_after_its_work_is_not_used_again() {
     members(&mut world, &[1, 2, 3]);
     world.run(60_000);
     assert_eq!(world.used, ["f reboot n3 on n1"]);
-    assert_eq!(world.outcomes(2), ["n3 off: n3 has started again since"]);
+    assert_eq!(world.outcomes(2), ["n3 off: n3 has rebooted since the request"]);
 }
 
 #[test]

@@ -67,7 +67,9 @@ fn a_boot_that_waits_for_the_fencing_of_an_earlier_one_is_not_fenced_for_its_abs
     world.run(30_000);
     assert_eq!(world.used, ["f reboot n3 on n1"]);
     assert!(
-        world.outcomes(2).contains(&"n3 stays: n3 is back, and no device had begun".to_owned())
+        world.outcomes(2).contains(
+            &"n3 stays: n3 rejoined before any device had started to fence it".to_owned()
+        )
     );
 }
 
@@ -82,7 +84,9 @@ fn a_pair_that_meets_again_before_a_device_has_begun_lives_on() {
     world.run(20_000);
     assert_eq!(world.used, [""; 0]);
     assert!(
-        world.outcomes(1).contains(&"n2 stays: n2 is back, and no device had begun".to_owned())
+        world.outcomes(1).contains(
+            &"n2 stays: n2 rejoined before any device had started to fence it".to_owned()
+        )
     );
     // A node that is a member at the time of the request is fenced.
     world.fence(1, request(2, Action::Reboot, true));

@@ -66,7 +66,12 @@ fn a_device_with_a_false_confirmation_is_not_retried_automatically() {
     }
     assert_eq!(world.used, ["a reboot n3 on n1"]);
     let last = world.outcomes(1).pop().unwrap();
-    assert!(last.starts_with("n3 stays: a is not used, because n3 went on answering"), "{last}");
+    assert!(
+        last.starts_with(
+            "n3 stays: a is not used, because it reported success while n3 kept responding"
+        ),
+        "{last}"
+    );
     // The administrator configures the correct outlet.
     world.wrong.clear();
     let fixed = config(&[("a", "pcmk_host_check=none|pcmk_host_map=n3:7")], "");

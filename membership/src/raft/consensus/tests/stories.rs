@@ -630,7 +630,7 @@ fn a_node_does_not_go_alone_if_the_voter_set_is_uncertain() {
     world.run(20);
     world.handle_event(1, Event::Condemned { node: NodeId(1), condemned: true });
     let why = world.core(1).why_not_alone(Licence::Fenced).expect("no licence");
-    assert!(why.contains("who votes"), "{why}");
+    assert!(why.contains("voters were being changed"), "{why}");
 }
 
 #[test]
