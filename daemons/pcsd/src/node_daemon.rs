@@ -50,6 +50,13 @@ async fn connect(socket: &Path) -> Result<ClusterClient<Channel>, RequestError> 
     wire::client::cluster(socket).await.map_err(|_| RequestError::NotRunning)
 }
 
+/// Fails a request that the node daemon does not answer within [`INFO_TIMEOUT`].
+async fn in_time<T>(
+    request: impl Future<Output = Result<T, RequestError>>,
+) -> Result<T, RequestError> {
+    tokio::time::timeout(INFO_TIMEOUT, request).await.map_err(|_| RequestError::daemon_timeout())?
+}
+
 fn require_success(outcome: Outcome) -> Result<(), RequestError> {
     match ExitCode::from_code(outcome.code) {
         ExitCode::Ok => Ok(()),
@@ -66,12 +73,9 @@ async fn info_for(socket: &Path, user: &str) -> Result<LiveInfo, RequestError> {
     let ask = async {
         let mut client = connect(socket).await?;
         let answer = client.info(InfoRequest { caller: caller(user) }).await?;
-        serde_json::from_str(&answer.into_inner().text)
-            .map_err(|error| RequestError::Host(error.to_string()))
+        serde_json::from_str(&answer.into_inner().text).map_err(RequestError::host)
     };
-    tokio::time::timeout(INFO_TIMEOUT, ask)
-        .await
-        .unwrap_or_else(|_| Err(RequestError::daemon_timeout()))
+    in_time(ask).await
 }
 
 /// Returns a section of this node's CIB, or the whole CIB if `name` is empty.
@@ -81,13 +85,10 @@ pub(crate) async fn section(socket: &Path, name: &str) -> Result<Element, Reques
         let request = QueryRequest { section: name.to_owned(), ..QueryRequest::default() };
         let answer = client.query(request).await?;
         let answer = answer.into_inner();
-        let text = std::str::from_utf8(&answer.xml)
-            .map_err(|error| RequestError::Host(error.to_string()))?;
-        cib::parse(text).map_err(|error| RequestError::Host(error.to_string()))
+        let text = std::str::from_utf8(&answer.xml).map_err(RequestError::host)?;
+        cib::parse(text).map_err(RequestError::host)
     };
-    tokio::time::timeout(INFO_TIMEOUT, ask)
-        .await
-        .unwrap_or_else(|_| Err(RequestError::daemon_timeout()))
+    in_time(ask).await
 }
 
 /// Subscribes to the journal events that `user` may see.
@@ -106,9 +107,7 @@ pub(crate) async fn watch_state(socket: &Path) -> Result<Streaming<Json>, Reques
 
 async fn watch(socket: &Path, request: WatchRequest) -> Result<Streaming<Json>, RequestError> {
     let ask = async { Ok(connect(socket).await?.watch(request).await?.into_inner()) };
-    tokio::time::timeout(INFO_TIMEOUT, ask)
-        .await
-        .unwrap_or_else(|_| Err(RequestError::daemon_timeout()))
+    in_time(ask).await
 }
 
 /// Returns this node's progress in joining the cluster. If the node is still waiting, the reason
@@ -171,8 +170,8 @@ pub(crate) async fn quorum_state(paths: &Paths) -> Result<QuorumState, RequestEr
     let bytes = std::fs::read(&path).map_err(|error| {
         RequestError::Host(format!("cannot read '{}': {error}", path.display()))
     })?;
-    let conf = corosync_conf::load(&bytes, &path.display().to_string())
-        .map_err(|error| RequestError::Host(error.to_string()))?;
+    let conf =
+        corosync_conf::load(&bytes, &path.display().to_string()).map_err(RequestError::host)?;
     Ok(votes(&info, &conf))
 }
 
@@ -219,8 +218,7 @@ pub(crate) async fn reload(paths: &Paths, all: bool) -> Result<String, RequestEr
         return Ok(String::new());
     };
     let action = Action { caller: caller(ROOT), kind: Some(Kind::Reload(Reload { all })) };
-    let asked = tokio::time::timeout(INFO_TIMEOUT, client.act(action));
-    require_success(asked.await.map_err(|_| RequestError::daemon_timeout())??.into_inner())?;
+    require_success(in_time(async { Ok(client.act(action).await?) }).await?.into_inner())?;
     Ok("Corosync configuration reloaded".to_owned())
 }
 

@@ -33,7 +33,7 @@ const TICKET_POLLS: u32 = 25;
 const TICKET_PAUSE: Duration = Duration::from_millis(200);
 
 /// The maximum time for which a grant with an expiry time waits for a DC.
-const RENEWAL_PATIENCE_MAX: Duration = Duration::from_secs(60);
+const RENEWAL_WAIT_MAX: Duration = Duration::from_secs(60);
 
 /// The time to wait for resource probes to finish before maintenance mode ends after a migration
 /// from Pacemaker.
@@ -581,7 +581,7 @@ impl Cluster for Live {
 fn renewal_patience(edit: &TicketEdit, now: Duration) -> Duration {
     let expires = edit.set.get(ticket::EXPIRES).filter(|_| edit.grants() && !edit.manual);
     let end = Duration::from_secs(expires.and_then(|secs| secs.parse().ok()).unwrap_or(0));
-    (end.saturating_sub(now) / 2).min(RENEWAL_PATIENCE_MAX)
+    (end.saturating_sub(now) / 2).min(RENEWAL_WAIT_MAX)
 }
 
 fn accepted(outcome: &Outcome) -> Result<(), SourceError> {

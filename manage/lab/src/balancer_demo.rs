@@ -49,27 +49,7 @@ pub(crate) fn run(
     let plan = ClusterPlan { nodes: 4, links: 1, token_ms, own_agents: false };
     let _power = keep.then(|| PowerSwitch::install(directory, |_| ())).transpose()?;
     let mut cluster = Cluster::boot(plan, program, directory)?;
-    let token = token_ms.map(|ms| format!(" totem token={ms}")).unwrap_or_default();
-    serve(&cluster, 2)?;
-    serve(&cluster, 3)?;
-    for line in [
-        format!("pcs host auth ser1 ser2 -u hacluster -p {PASSWORD}"),
-        format!("pcs cluster setup balancer ser1 ser2{token}"),
-        "pcs cluster start --all --wait".to_owned(),
-    ] {
-        show(&cluster, 0, &line)?;
-    }
-    // The configuration can only be changed once there is a DC.
-    let has_dc = |output: &crate::CommandOutput| output.stdout.contains(": ser");
-    cluster.wait(0, TIMEOUT, "a DC", has_dc, "crmadmin -D")?;
-    for line in [
-        "pcs property set stonith-enabled=false".to_owned(),
-        "pcs director create web 172.25.0.100:80 server=172.25.0.3 server=172.25.0.4 check=http:/ \
-         interval=500ms --wait"
-            .to_owned(),
-    ] {
-        show(&cluster, 0, &line)?;
-    }
+    set_up(&cluster, token_ms)?;
     let deadline = Instant::now() + TIMEOUT;
     while fetch_page(ADDRESS).is_err() {
         if Instant::now() > deadline {
@@ -80,8 +60,6 @@ pub(crate) fn run(
     }
     show(&cluster, 0, "pcs director status")?;
     let home = cluster.host_of(0, "web")?.unwrap_or(0);
-    let other = 1 - home;
-    let name = cluster.lab.hosts()[home].name().to_owned();
     let client = WebClient::start(ADDRESS);
     let began = Instant::now();
     pause(Duration::from_secs(1));
@@ -90,32 +68,7 @@ pub(crate) fn run(
         &client.stats(began),
     );
 
-    let mut since = Instant::now();
-    // End the web server with SIGKILL, because processes started by the demo inherit blocked SIGINT
-    // and SIGTERM.
-    cluster.must(2, "kill -9 $(cat /run/www.pid)")?;
-    wait_for_status(&cluster, home, "  down")?;
-    pause(Duration::from_secs(1));
-    print_summary("The web server of ser3 was killed and is out of rotation", &client.stats(since));
-    show(&cluster, other, "pcs director status")?;
-
-    since = Instant::now();
-    serve(&cluster, 2)?;
-    wait_for_status(&cluster, home, "answers again")?;
-    pause(Duration::from_secs(1));
-    print_summary("The web server of ser3 is back", &client.stats(since));
-
-    since = Instant::now();
-    cluster.lab.host(&name)?.crash()?;
-    let deadline = Instant::now() + TIMEOUT;
-    while client.stats(since).answers.values().sum::<usize>() < 50 && Instant::now() < deadline {
-        pause(Duration::from_millis(20));
-    }
-    print_summary(
-        &format!("{name}, the active director, has lost its power"),
-        &client.stats(since),
-    );
-    show(&cluster, other, "pcs director status")?;
+    show_faults(&mut cluster, home, &client)?;
 
     let seen = client.stats(began);
     let answered: usize = seen.answers.values().sum();
@@ -134,6 +87,65 @@ pub(crate) fn run(
         keep_running(&mut cluster, home, web_port)?;
     }
     Ok(is_good)
+}
+
+/// Starts the web servers, and creates the cluster with its director.
+fn set_up(cluster: &Cluster, token_ms: Option<u64>) -> Result<(), LabError> {
+    let token = token_ms.map(|ms| format!(" totem token={ms}")).unwrap_or_default();
+    serve(cluster, 2)?;
+    serve(cluster, 3)?;
+    for line in [
+        format!("pcs host auth ser1 ser2 -u hacluster -p {PASSWORD}"),
+        format!("pcs cluster setup balancer ser1 ser2{token}"),
+        "pcs cluster start --all --wait".to_owned(),
+    ] {
+        show(cluster, 0, &line)?;
+    }
+    // The configuration can only be changed once there is a DC.
+    let has_dc = |output: &crate::CommandOutput| output.stdout.contains(": ser");
+    cluster.wait(0, TIMEOUT, "a DC", has_dc, "crmadmin -D")?;
+    for line in [
+        "pcs property set stonith-enabled=false".to_owned(),
+        "pcs director create web 172.25.0.100:80 server=172.25.0.3 server=172.25.0.4 check=http:/ \
+         interval=500ms --wait"
+            .to_owned(),
+    ] {
+        show(cluster, 0, &line)?;
+    }
+    Ok(())
+}
+
+/// Kills and restarts a web server, then cuts the power of the director on the host `home`.
+fn show_faults(cluster: &mut Cluster, home: usize, client: &WebClient) -> Result<(), LabError> {
+    let other = 1 - home;
+    let name = cluster.lab.hosts()[home].name().to_owned();
+    let mut since = Instant::now();
+    // End the web server with SIGKILL, because processes started by the demo inherit blocked SIGINT
+    // and SIGTERM.
+    cluster.must(2, "kill -9 $(cat /run/www.pid)")?;
+    wait_for_status(cluster, home, "  down")?;
+    pause(Duration::from_secs(1));
+    print_summary("The web server of ser3 was killed and is out of rotation", &client.stats(since));
+    show(cluster, other, "pcs director status")?;
+
+    since = Instant::now();
+    serve(cluster, 2)?;
+    wait_for_status(cluster, home, "answers again")?;
+    pause(Duration::from_secs(1));
+    print_summary("The web server of ser3 is back", &client.stats(since));
+
+    since = Instant::now();
+    cluster.lab.host(&name)?.crash()?;
+    let deadline = Instant::now() + TIMEOUT;
+    while client.stats(since).answers.values().sum::<usize>() < 50 && Instant::now() < deadline {
+        pause(Duration::from_millis(20));
+    }
+    print_summary(
+        &format!("{name}, the active director, has lost its power"),
+        &client.stats(since),
+    );
+    show(cluster, other, "pcs director status")?;
+    Ok(())
 }
 
 /// Boots the lost director, adds fencing and more resources, and keeps the hosts running until the

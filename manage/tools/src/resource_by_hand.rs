@@ -127,19 +127,7 @@ fn run(
     // Use the name from the command line, so that a clone is reported under its own name.
     let resource = call.options.value("resource").unwrap_or_default();
     let mut report = CommandOutput::default();
-    let mut overrides = Element::new("overrides");
-    for (name, value) in &words {
-        let whose = if resource.is_empty() { String::new() } else { format!(" for '{resource}'") };
-        let _infallible = writeln!(
-            report.text,
-            "Overriding the cluster configuration{whose} with '{name}' = '{value}'"
-        );
-        let mut one = Element::new("override").with("name", &**name).with("value", &**value);
-        if !resource.is_empty() {
-            one.set("rsc", resource);
-        }
-        overrides.push(one);
-    }
+    let overrides = show_overrides(&words, resource, &mut report.text);
     let mut xml = Element::new("resource-agent-action")
         .with("action", word)
         .with("class", agent.standard.as_str())
@@ -184,6 +172,22 @@ fn run(
     let all = std::iter::once(overrides).chain(parts);
     report.xml.push(all.fold(xml, Element::with_child));
     Ok(report)
+}
+
+/// Appends the overridden parameters to `text`, and returns them as XML.
+fn show_overrides(words: &[(String, String)], resource: &str, text: &mut String) -> Element {
+    let mut overrides = Element::new("overrides");
+    for (name, value) in words {
+        let whose = if resource.is_empty() { String::new() } else { format!(" for '{resource}'") };
+        let _infallible =
+            writeln!(text, "Overriding the cluster configuration{whose} with '{name}' = '{value}'");
+        let mut one = Element::new("override").with("name", &**name).with("value", &**value);
+        if !resource.is_empty() {
+            one.set("rsc", resource);
+        }
+        overrides.push(one);
+    }
+    overrides
 }
 
 /// Returns the agent's output if the action failed or tracing is on, and an empty string otherwise.

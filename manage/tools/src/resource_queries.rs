@@ -1,5 +1,6 @@
 //! The `crm_resource` queries that list resources, locate them and explain why they are stopped.
 
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 use admin::explain::ExplainRequest;
@@ -245,53 +246,81 @@ pub(super) fn why(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> {
     let status = call.seen(&document)?.status;
     let node = call.node().map(str::to_owned);
     check_node_exists(&status, node.as_deref())?;
-    let lost = facts::lost_nodes(&status);
-    let is_here = |id: &str| {
-        let mut locations = locations(&status, id);
-        locations.retain(|location| !lost.contains(location.node));
-        match &node {
-            Some(node) => locations.iter().any(|location| location.node == node.as_str()),
-            None => !locations.is_empty(),
-        }
-    };
+    let node = node.as_deref();
     let mut text = String::new();
-    if call.options.has("resource") {
+    let reason = if call.options.has("resource") {
         call.check_exists(&document, &status)?;
         let is_live = call.is_live()?;
         let id = call.resource()?;
-        let here = is_here(id);
-        let mut reason = Element::new("reason");
-        match &node {
-            Some(node) if here => reason.set("running_on", node.as_str()),
-            Some(_) => {}
-            None => reason.set("running", if here { "true" } else { "false" }),
-        }
-        reason.push(explain(&document, &status, id, here, node.as_deref(), &mut text));
-        let locations = locations(&status, id);
-        if !here && locations.iter().any(|location| lost.contains(location.node)) {
-            text = text.replacen(" is not running", " is not running on any reachable node", 1);
-        }
-        for location in locations.iter().filter(|location| lost.contains(location.node)) {
-            let _infallible = writeln!(
-                text,
-                "  * It was running on {0}, which is lost: it may still run there until {0} is fenced",
-                location.node
-            );
-        }
+        let reason = why_one(&document, &status, id, node, &mut text);
         if is_live {
-            let id = Some(id.to_owned());
-            let request = ExplainRequest { id, without_runtime: true, ..ExplainRequest::default() };
-            // Append Systole's own explanation for the resource. Ignore errors, because Pacemaker's
-            // tool prints no such explanation.
-            let report = crate::resource_call::session().explain(&request).unwrap_or_default();
-            for resource in report.resources {
-                let remedy = resource.remedy.map(|remedy| format!(" ({remedy})"));
-                let _infallible =
-                    writeln!(text, "  * {}{}", resource.verdict, remedy.unwrap_or_default());
-            }
+            text.push_str(&verdicts(id));
         }
-        return Ok(CommandOutput { text, xml: vec![reason], ..CommandOutput::default() });
+        reason
+    } else {
+        why_all(&document, &status, node, &mut text)
+    };
+    Ok(CommandOutput { text, xml: vec![reason], ..CommandOutput::default() })
+}
+
+/// Returns `true` if a resource is active on `node`, or on any node, that is not lost.
+fn is_running(status: &Status, lost: &BTreeSet<&str>, id: &str, node: Option<&str>) -> bool {
+    let mut places = locations(status, id).into_iter().map(|location| location.node);
+    places.any(|place| !lost.contains(place) && node.is_none_or(|node| place == node))
+}
+
+/// Appends the state of one resource to `text`, and returns it as a `reason` element.
+fn why_one(
+    document: &Element,
+    status: &Status,
+    id: &str,
+    node: Option<&str>,
+    text: &mut String,
+) -> Element {
+    let lost = facts::lost_nodes(status);
+    let here = is_running(status, &lost, id, node);
+    let mut reason = Element::new("reason");
+    match node {
+        Some(node) if here => reason.set("running_on", node),
+        Some(_) => {}
+        None => reason.set("running", here.to_string()),
     }
+    let mut on_lost = locations(status, id);
+    on_lost.retain(|location| lost.contains(location.node));
+    let state = if !here && !on_lost.is_empty() {
+        "not running on any reachable node"
+    } else {
+        state_text(here)
+    };
+    reason.push(explain(document, status, id, state, node, text));
+    for location in on_lost {
+        let _infallible = writeln!(
+            text,
+            "  * It was running on {0}, which is lost: it may still run there until {0} is fenced",
+            location.node
+        );
+    }
+    reason
+}
+
+/// Returns Systole's own explanation of a resource. Errors are ignored, because Pacemaker's tool
+/// prints no such explanation.
+fn verdicts(id: &str) -> String {
+    let id = Some(id.to_owned());
+    let request = ExplainRequest { id, without_runtime: true, ..ExplainRequest::default() };
+    let report = crate::resource_call::session().explain(&request).unwrap_or_default();
+    let lines = report.resources.into_iter().map(|resource| {
+        let remedy = resource.remedy.map(|remedy| format!(" ({remedy})"));
+        format!("  * {}{}\n", resource.verdict, remedy.unwrap_or_default())
+    });
+    lines.collect()
+}
+
+/// Appends the state of all resources, or of those on `node`, to `text`, and returns it as a
+/// `reason` element.
+fn why_all(document: &Element, status: &Status, node: Option<&str>, text: &mut String) -> Element {
+    let lost = facts::lost_nodes(status);
+    let is_here = |id: &str| is_running(status, &lost, id, node);
     let ids: Vec<&str> = if node.is_some() {
         let all: Vec<&ResourceStatus> = status.resources.iter().flat_map(instances).collect();
         all.into_iter().map(|one| one.id.as_str()).filter(|id| is_here(id)).collect()
@@ -301,23 +330,17 @@ pub(super) fn why(call: &mut Invocation) -> Result<CommandOutput, ToolOutput> {
     let mut all = Element::new("resources");
     for id in ids {
         let here = is_here(id);
-        let mut item = Element::new("resource")
-            .with("id", id)
-            .with("running", if here { "true" } else { "false" });
-        if let Some(node) = &node {
-            item.set("host", node.as_str());
+        let mut item = Element::new("resource").with("id", id).with("running", here.to_string());
+        if let Some(node) = node {
+            item.set("host", node);
         }
-        all.push(item.with_child(explain(
-            &document,
-            &status,
-            id,
-            here,
-            node.as_deref(),
-            &mut text,
-        )));
+        all.push(item.with_child(explain(document, status, id, state_text(here), node, text)));
     }
-    let reason = Element::new("reason").with_child(all);
-    Ok(CommandOutput { text, xml: vec![reason], ..CommandOutput::default() })
+    Element::new("reason").with_child(all)
+}
+
+fn state_text(is_running: bool) -> &'static str {
+    if is_running { "running" } else { "not running" }
 }
 
 /// Returns the primitives within a resource, in CIB order.
@@ -335,13 +358,12 @@ fn explain(
     document: &Element,
     status: &Status,
     id: &str,
-    here: bool,
+    state: &str,
     node: Option<&str>,
     text: &mut String,
 ) -> Element {
     let host = node.map(|node| format!(" on host {node}")).unwrap_or_default();
-    let not = if here { "" } else { "not " };
-    let _infallible = writeln!(text, "Resource {id} is {not}running{host}");
+    let _infallible = writeln!(text, "Resource {id} is {state}{host}");
     check(document, status, id, node, text)
 }
 

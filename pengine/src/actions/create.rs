@@ -93,50 +93,25 @@ impl Planned {
         if cluster[rsc].next_role == Role::Unknown {
             cluster[rsc].next_role = if home.is_some() { Role::Started } else { Role::Stopped };
         }
-        for source in cluster[rsc].dangling_migrations.clone() {
-            let stop = book.simple(cluster, rsc, task::STOP, Some(source), false);
-            book[stop].migration_aborted = true;
-            if cluster.properties.remove_after_stop {
-                crate::constraints::config_change::schedule_delete(
-                    cluster, book, rsc, source, false,
-                );
-            }
-        }
-        let mut need_stop = false;
+        stop_dangling_migrations(cluster, book, rsc);
+        let moving = current.zip(home).is_some_and(|(current, home)| current != home)
+            && cluster[rsc].next_role >= Role::Started;
+        let mut need_stop = moving;
         let mut need_promote = false;
-        let mut may_migrate = false;
-        let moving = match (current, home) {
-            (Some(current), Some(home)) => {
-                current != home && cluster[rsc].next_role >= Role::Started
+        let mut may_migrate = moving && can_migrate(cluster, rsc, current, home);
+        let one = &mut cluster[rsc];
+        one.stop_unexpected = false;
+        if one.migration_source.is_some() || one.migration_target.is_some() {
+            let can_continue = may_migrate
+                && all_active == 2
+                && (current, home) == (one.migration_source, one.migration_target);
+            if !can_continue {
+                need_stop = true;
+                may_migrate = false;
+                one.migration_source = None;
+                one.migration_target = None;
             }
-            _ => false,
-        };
-        if moving {
-            may_migrate = can_migrate(cluster, rsc, current, home);
-            need_stop = true;
-        }
-        let one = &cluster[rsc];
-        let partial = one.migration_source.is_some() || one.migration_target.is_some();
-        let multiply_active;
-        if one.migration_source.is_some()
-            && one.migration_target.is_some()
-            && may_migrate
-            && all_active == 2
-            && current == one.migration_source
-            && home == one.migration_target
-        {
-            multiply_active = false;
-        } else if partial {
-            need_stop = true;
-            may_migrate = false;
-            multiply_active = false;
-            cluster[rsc].migration_source = None;
-            cluster[rsc].migration_target = None;
-        } else {
-            multiply_active = cluster.counted_active(rsc) > 1;
-        }
-        cluster[rsc].stop_unexpected = false;
-        if multiply_active {
+        } else if cluster.counted_active(rsc) > 1 {
             match cluster[rsc].multiple_active {
                 MultipleActive::StopStart => need_stop = true,
                 MultipleActive::StopUnexpected => {
@@ -385,6 +360,21 @@ impl Planned {
         }
         if let (Some(migrate_to), false) = (migrate_to, cluster[rsc].is_remote) {
             book[migrate_to].meta.insert("record-pending", "true");
+        }
+    }
+}
+
+/// Stops a resource on each source of a migration that was not finished there.
+fn stop_dangling_migrations(
+    cluster: &mut Cluster,
+    book: &mut crate::state::action::ActionBook,
+    rsc: ResourceIx,
+) {
+    for source in cluster[rsc].dangling_migrations.clone() {
+        let stop = book.simple(cluster, rsc, task::STOP, Some(source), false);
+        book[stop].migration_aborted = true;
+        if cluster.properties.remove_after_stop {
+            crate::constraints::config_change::schedule_delete(cluster, book, rsc, source, false);
         }
     }
 }

@@ -164,73 +164,30 @@ fn group(all: &mut Constrained, rsc: ResourceIx, ordered: bool, colocated: bool)
     let mut last_active: Option<ResourceIx> = None;
     for member in all.cluster[rsc].children.clone() {
         add_for_resource(all, member);
-        let mut down = THEN_IMPLIES_FIRST_GRAPHED;
-        let mut post_down = FIRST_IMPLIES_THEN_GRAPHED;
-        match previous {
-            None => {
-                if ordered {
-                    down |= ORDERED;
-                    post_down |= FIRST_IMPLIES_THEN;
-                }
-            }
-            Some(previous) if colocated => {
-                let influence = all.cluster[member].critical;
-                all.rules.colocate(|index| Colocation {
-                    index,
-                    id: "#group-members".into(),
-                    node_attribute: None,
-                    dependent: member,
-                    primary: previous,
-                    dependent_role: Role::Unknown,
-                    primary_role: Role::Unknown,
-                    score: Score::INFINITY,
-                    influence,
-                });
-            }
-            Some(_) => {}
+        if let Some(previous) = previous.filter(|_| colocated) {
+            let influence = all.cluster[member].critical;
+            all.rules.colocate(|index| Colocation {
+                index,
+                id: "#group-members".into(),
+                node_attribute: None,
+                dependent: member,
+                primary: previous,
+                dependent_role: Role::Unknown,
+                primary_role: Role::Unknown,
+                score: Score::INFINITY,
+                influence,
+            });
         }
-        let book = &mut all.book;
-        let up = UNRUNNABLE_FIRST_BLOCKS | FIRST_IMPLIES_THEN | FIRST_IMPLIES_THEN_GRAPHED;
-        if promotable {
-            book.order_tasks((rsc, task::DEMOTE), (member, task::DEMOTE), down);
-            book.order_tasks((member, task::DEMOTE), (rsc, task::DEMOTED), post_down);
-            book.order_tasks((member, task::PROMOTE), (rsc, task::PROMOTED), up);
-            book.order_tasks(
-                (rsc, task::PROMOTE),
-                (member, task::PROMOTE),
-                THEN_IMPLIES_FIRST_GRAPHED,
-            );
-        }
-        book.order_tasks((rsc, task::STOP), (member, task::STOP), down);
-        book.order_tasks((member, task::STOP), (rsc, task::STOPPED), post_down);
-        book.order_tasks((rsc, task::START), (member, task::START), THEN_IMPLIES_FIRST_GRAPHED);
-        book.order_tasks((member, task::START), (rsc, task::RUNNING), up);
-        let blocks = FIRST_IMPLIES_THEN | UNRUNNABLE_FIRST_BLOCKS;
+        order_within_group(all, rsc, member, ordered && previous.is_none(), promotable);
         if !ordered {
-            let flags = blocks | THEN_IMPLIES_FIRST_GRAPHED;
+            let book = &mut all.book;
+            let flags = FIRST_IMPLIES_THEN | UNRUNNABLE_FIRST_BLOCKS | THEN_IMPLIES_FIRST_GRAPHED;
             book.order_tasks((rsc, task::START), (member, task::START), flags);
             if promotable {
                 book.order_tasks((rsc, task::PROMOTE), (member, task::PROMOTE), flags);
             }
         } else if let Some(previous) = previous {
-            book.order_tasks((previous, task::START), (member, task::START), blocks);
-            book.order_tasks(
-                (member, task::STOP),
-                (previous, task::STOP),
-                ORDERED | INTERMEDIATE_STOP,
-            );
-            let active = |one: ResourceIx| !all.cluster[one].running_on.is_empty();
-            if active(member) && !active(previous) {
-                book.order_tasks(
-                    (member, task::STOP),
-                    (previous, task::START),
-                    THEN_IMPLIES_FIRST | UNRUNNABLE_FIRST_BLOCKS,
-                );
-            }
-            if promotable {
-                book.order_tasks((previous, task::PROMOTE), (member, task::PROMOTE), blocks);
-                book.order_tasks((member, task::DEMOTE), (previous, task::DEMOTE), ORDERED);
-            }
+            order_after_member(all, previous, member, promotable);
         }
         if !all.cluster[member].running_on.is_empty() {
             let gap = previous.is_some_and(|p| all.cluster[p].running_on.is_empty());
@@ -240,6 +197,60 @@ fn group(all: &mut Constrained, rsc: ResourceIx, ordered: bool, colocated: bool)
             last_active = Some(member);
         }
         previous = Some(member);
+    }
+}
+
+/// Orders a member's actions between those of its group `rsc`. `leads` is `true` for the first
+/// member of an ordered group.
+fn order_within_group(
+    all: &mut Constrained,
+    rsc: ResourceIx,
+    member: ResourceIx,
+    leads: bool,
+    promotable: bool,
+) {
+    let mut down = THEN_IMPLIES_FIRST_GRAPHED;
+    let mut post_down = FIRST_IMPLIES_THEN_GRAPHED;
+    if leads {
+        down |= ORDERED;
+        post_down |= FIRST_IMPLIES_THEN;
+    }
+    let book = &mut all.book;
+    let up = UNRUNNABLE_FIRST_BLOCKS | FIRST_IMPLIES_THEN | FIRST_IMPLIES_THEN_GRAPHED;
+    if promotable {
+        book.order_tasks((rsc, task::DEMOTE), (member, task::DEMOTE), down);
+        book.order_tasks((member, task::DEMOTE), (rsc, task::DEMOTED), post_down);
+        book.order_tasks((member, task::PROMOTE), (rsc, task::PROMOTED), up);
+        book.order_tasks((rsc, task::PROMOTE), (member, task::PROMOTE), THEN_IMPLIES_FIRST_GRAPHED);
+    }
+    book.order_tasks((rsc, task::STOP), (member, task::STOP), down);
+    book.order_tasks((member, task::STOP), (rsc, task::STOPPED), post_down);
+    book.order_tasks((rsc, task::START), (member, task::START), THEN_IMPLIES_FIRST_GRAPHED);
+    book.order_tasks((member, task::START), (rsc, task::RUNNING), up);
+}
+
+/// Orders the actions of two neighbours in an ordered group.
+fn order_after_member(
+    all: &mut Constrained,
+    previous: ResourceIx,
+    member: ResourceIx,
+    promotable: bool,
+) {
+    let book = &mut all.book;
+    let blocks = FIRST_IMPLIES_THEN | UNRUNNABLE_FIRST_BLOCKS;
+    book.order_tasks((previous, task::START), (member, task::START), blocks);
+    book.order_tasks((member, task::STOP), (previous, task::STOP), ORDERED | INTERMEDIATE_STOP);
+    let active = |one: ResourceIx| !all.cluster[one].running_on.is_empty();
+    if active(member) && !active(previous) {
+        book.order_tasks(
+            (member, task::STOP),
+            (previous, task::START),
+            THEN_IMPLIES_FIRST | UNRUNNABLE_FIRST_BLOCKS,
+        );
+    }
+    if promotable {
+        book.order_tasks((previous, task::PROMOTE), (member, task::PROMOTE), blocks);
+        book.order_tasks((member, task::DEMOTE), (previous, task::DEMOTE), ORDERED);
     }
 }
 

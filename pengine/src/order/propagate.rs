@@ -225,49 +225,40 @@ fn apply(
     let runnable = Filter { optional: false, runnable: true };
     let both = Filter { optional: true, runnable: true };
     let has = |flag: u32| kind & flag != 0;
-    let mut run = |planned: &mut Planned, rsc, flags, filter, kind| {
-        let one = dispatch(planned, rsc, first, then, node, flags, filter, kind);
-        changed.merge(one);
+    let run = |planned: &mut Planned, rsc, flags, filter, kind| {
+        dispatch(planned, rsc, first, then, node, flags, filter, kind)
     };
     if has(FIRST_IMPLIES_THEN) {
         if let Some(rsc) = then_rsc {
-            run(planned, rsc, only_optional, optional, FIRST_IMPLIES_THEN);
+            changed.merge(run(planned, rsc, only_optional, optional, FIRST_IMPLIES_THEN));
         } else if !first_flags.optional && planned.placed.book[then].optional {
             planned.placed.book[then].optional = false;
             changed.then = true;
         }
     }
-    let mut run = |planned: &mut Planned, rsc, flags, filter, kind| {
-        let one = dispatch(planned, rsc, first, then, node, flags, filter, kind);
-        changed.merge(one);
-    };
     if has(INTERMEDIATE_STOP)
         && let Some(rsc) = then_rsc
     {
-        run(planned, rsc, first_flags, both, INTERMEDIATE_STOP);
+        changed.merge(run(planned, rsc, first_flags, both, INTERMEDIATE_STOP));
     }
     if has(THEN_IMPLIES_FIRST) {
         if let Some(rsc) = first_rsc {
             // Make `first` required if `then` is required. For a clone, only the instances on the
             // first action's node are considered.
-            run(planned, rsc, first_flags, optional, THEN_IMPLIES_FIRST);
+            changed.merge(run(planned, rsc, first_flags, optional, THEN_IMPLIES_FIRST));
         } else if !first_flags.optional && planned.placed.book[first].runnable {
             planned.placed.book[first].runnable = false;
             changed.first = true;
         }
     }
-    let mut run = |planned: &mut Planned, rsc, flags, filter, kind| {
-        let one = dispatch(planned, rsc, first, then, node, flags, filter, kind);
-        changed.merge(one);
-    };
     if has(PROMOTED_IMPLIES_FIRST)
         && let Some(rsc) = then_rsc
     {
-        run(planned, rsc, only_optional, optional, PROMOTED_IMPLIES_FIRST);
+        changed.merge(run(planned, rsc, only_optional, optional, PROMOTED_IMPLIES_FIRST));
     }
     if has(MIN_RUNNABLE) {
         if let Some(rsc) = then_rsc {
-            run(planned, rsc, first_flags, runnable, MIN_RUNNABLE);
+            changed.merge(run(planned, rsc, first_flags, runnable, MIN_RUNNABLE));
         } else if first_flags.runnable {
             let action = &mut planned.placed.book[then];
             action.runnable_before += 1;
@@ -277,10 +268,6 @@ fn apply(
             }
         }
     }
-    let mut run = |planned: &mut Planned, rsc, flags, filter, kind| {
-        let one = dispatch(planned, rsc, first, then, node, flags, filter, kind);
-        changed.merge(one);
-    };
     if has(NESTED_PROBE)
         && let Some(rsc) = then_rsc
     {
@@ -289,21 +276,17 @@ fn apply(
         if about_to_stop {
             planned.placed.book[then].before[at].flags = 0;
         } else {
-            run(planned, rsc, first_flags, runnable, UNRUNNABLE_FIRST_BLOCKS);
+            changed.merge(run(planned, rsc, first_flags, runnable, UNRUNNABLE_FIRST_BLOCKS));
         }
     }
     if has(UNRUNNABLE_FIRST_BLOCKS) {
         if let Some(rsc) = then_rsc {
-            run(planned, rsc, first_flags, runnable, UNRUNNABLE_FIRST_BLOCKS);
+            changed.merge(run(planned, rsc, first_flags, runnable, UNRUNNABLE_FIRST_BLOCKS));
         } else if !first_flags.runnable && planned.placed.book[then].runnable {
             planned.placed.book[then].runnable = false;
             changed.then = true;
         }
     }
-    let mut run = |planned: &mut Planned, rsc, flags, filter, kind| {
-        let one = dispatch(planned, rsc, first, then, node, flags, filter, kind);
-        changed.merge(one);
-    };
     if let Some(rsc) = then_rsc {
         for (flag, filter) in [
             (UNMIGRATABLE_THEN_BLOCKS, optional),
@@ -312,12 +295,30 @@ fn apply(
             (ASYMMETRIC, runnable),
         ] {
             if has(flag) {
-                run(planned, rsc, first_flags, filter, flag);
+                changed.merge(run(planned, rsc, first_flags, filter, flag));
             }
         }
     }
-    let Planned { placed, .. } = planned;
-    let book = &mut placed.book;
+    keep_in_graph(planned, kind, (first, first_flags), (then, then_flags));
+    if has(FIRST_IMPLIES_THEN | THEN_IMPLIES_FIRST | INTERMEDIATE_STOP)
+        && is_blocked_stop(planned, first)
+        && planned.placed.book[then].runnable
+    {
+        planned.placed.book[then].runnable = false;
+        changed.then = true;
+    }
+    changed
+}
+
+/// Keeps an action in the graph if an ordering of this `kind` ties it to a required one.
+fn keep_in_graph(
+    planned: &mut Planned,
+    kind: u32,
+    (first, first_flags): (ActionIx, Flags),
+    (then, then_flags): (ActionIx, Flags),
+) {
+    let book = &mut planned.placed.book;
+    let has = |flag: u32| kind & flag != 0;
     let graphs_then =
         has(FIRST_IMPLIES_THEN_GRAPHED) && book[first].runnable && !first_flags.optional;
     let graphs_first = has(THEN_IMPLIES_FIRST_GRAPHED) && !then_flags.optional;
@@ -326,18 +327,14 @@ fn apply(
             book[action].always_in_graph = true;
         }
     }
-    if has(FIRST_IMPLIES_THEN | THEN_IMPLIES_FIRST | INTERMEDIATE_STOP)
-        && let Some(rsc) = first_rsc
-        && !placed.cluster[rsc].managed
-        && placed.cluster[rsc].blocked
-        && !book[first].runnable
-        && book[first].task == task::STOP
-        && book[then].runnable
-    {
-        book[then].runnable = false;
-        changed.then = true;
-    }
-    changed
+}
+
+/// Returns `true` if `action` is a stop that cannot run because its resource is unmanaged and blocked.
+fn is_blocked_stop(planned: &Planned, action: ActionIx) -> bool {
+    let (cluster, action) = (&planned.placed.cluster, &planned.placed.book[action]);
+    action.resource.is_some_and(|rsc| !cluster[rsc].managed && cluster[rsc].blocked)
+        && !action.runnable
+        && action.task == task::STOP
 }
 
 /// Applies an ordering to two actions. If `rsc` is a group, clone or bundle, also applies it to the

@@ -190,7 +190,7 @@ fn mark_known(cluster: &mut Cluster, rsc: ResourceIx, node: NodeIx) {
 
 /// Updates a resource's state after all its history entries on a node have been replayed.
 fn finish_replay(unpacked: &mut Unpacked, rsc: ResourceIx, node: NodeIx, on_fail: OnFail) {
-    let Unpacked { cluster, book, .. } = unpacked;
+    let cluster = &mut unpacked.cluster;
     if cluster[node].left_running {
         // The node stopped its cluster services but deliberately left this resource running. The
         // node will not be fenced, so treat the resource as unmanaged.
@@ -201,32 +201,9 @@ fn finish_replay(unpacked: &mut Unpacked, rsc: ResourceIx, node: NodeIx, on_fail
         && !cluster[node].maintenance
         && cluster[rsc].managed
     {
-        let mut fence = false;
-        let mut reason = format!("because {} is thought to be active there", cluster[rsc].id);
-        reason = reason.trim_start_matches("because ").to_owned();
-        if cluster.is_guest(node) {
-            cluster[rsc].failed = true;
-            cluster[rsc].stop_if_failed = true;
-            fence = true;
-        } else if cluster.properties.fencing {
-            if let Some(connection) = cluster[node].connection.filter(|_| cluster[node].remote)
-                && !cluster[connection].failed
-            {
-                // Mark the remote node as unseen, so that it is fenced only if its connection
-                // cannot be re-established elsewhere.
-                cluster[node].unseen = true;
-                reason = format!(
-                    "{} is active there (fencing will be revoked if remote connection can be re-established elsewhere)",
-                    cluster[rsc].id
-                );
-            }
-            fence = true;
-        }
-        if fence {
-            book.fence_node(cluster, node, &reason, false);
-        }
+        fence_for_resource(unpacked, rsc, node);
     }
-    let handled = if cluster[node].unclean { OnFail::Ignore } else { on_fail };
+    let handled = if unpacked.cluster[node].unclean { OnFail::Ignore } else { on_fail };
     handle_failure(unpacked, rsc, node, handled);
     let Unpacked { cluster, book, .. } = unpacked;
     if cluster[rsc].failed && cluster[rsc].is_remote {
@@ -271,6 +248,29 @@ fn finish_replay(unpacked: &mut Unpacked, rsc: ResourceIx, node: NodeIx, on_fail
     {
         rsc.role = Role::Started;
     }
+}
+
+/// Schedules the fencing of an offline node on which a resource is recorded as active.
+fn fence_for_resource(unpacked: &mut Unpacked, rsc: ResourceIx, node: NodeIx) {
+    let Unpacked { cluster, book, .. } = unpacked;
+    let mut reason = format!("{} is thought to be active there", cluster[rsc].id);
+    if cluster.is_guest(node) {
+        cluster[rsc].failed = true;
+        cluster[rsc].stop_if_failed = true;
+    } else if !cluster.properties.fencing {
+        return;
+    } else if let Some(connection) = cluster[node].connection.filter(|_| cluster[node].remote)
+        && !cluster[connection].failed
+    {
+        // Mark the remote node as unseen, so that it is fenced only if its connection
+        // cannot be re-established elsewhere.
+        cluster[node].unseen = true;
+        reason = format!(
+            "{} is active there (fencing will be revoked if remote connection can be re-established elsewhere)",
+            cluster[rsc].id
+        );
+    }
+    book.fence_node(cluster, node, &reason, false);
 }
 
 fn handle_failure(unpacked: &mut Unpacked, rsc: ResourceIx, node: NodeIx, on_fail: OnFail) {

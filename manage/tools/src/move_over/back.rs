@@ -9,12 +9,19 @@ use super::finding::{Finding, Report};
 use super::output::{print_line, progress};
 use super::{cluster, configuration, device, lockspaces};
 
-pub(super) const NEXT_STEPS: &str = "\
+/// Returns the instructions that follow `move-back prepare`.
+pub(super) fn next_steps(conf: &corosync_conf::Conf) -> String {
+    let (package, unit) = match conf.quorum.device {
+        Some(_) => (" and corosync-qdevice, with it,", " corosync-qdevice"),
+        None => (", with", ""),
+    };
+    format!("\
 The cluster is ready. Its resources keep running, but are not monitored until the last step.
   1. On one node:   cp /usr/sbin/systole /root/ && pcs cluster stop --all
-  2. On all nodes:  install the old packages, with corosync and pacemaker masked meanwhile (see moving.md)
-  3. On all nodes:  systemctl enable --now corosync pacemaker pcsd
-  4. On that node:  /root/systole move-back finish";
+  2. On all nodes:  install the old packages{package} corosync and pacemaker masked meanwhile (see moving.md)
+  3. On all nodes:  systemctl enable --now corosync{unit} pacemaker pcsd
+  4. On that node:  /root/systole move-back finish")
+}
 
 /// Runs `systole move-back prepare`.
 pub(super) fn prepare(force: bool) -> Result<(), MoveError> {
@@ -32,7 +39,7 @@ pub(super) fn prepare(force: bool) -> Result<(), MoveError> {
     for warning in super::remote_nodes::busy_warnings(&cluster::query()?) {
         progress(&warning);
     }
-    print_line(&device::with_client_service(NEXT_STEPS, &cluster::read_conf()?));
+    print_line(&next_steps(&cluster::read_conf()?));
     Ok(())
 }
 

@@ -36,24 +36,6 @@ pub(super) fn findings(conf: &Conf, paths: &Paths) -> Vec<Finding> {
     all
 }
 
-/// Adds the service corosync-qdevice to the steps that stop, mask or start corosync, if the cluster
-/// has a quorum device.
-pub(super) fn with_client_service(steps: &str, conf: &Conf) -> String {
-    if conf.quorum.device.is_none() {
-        return steps.to_owned();
-    }
-    steps
-        .replace(
-            "systemctl stop corosync,",
-            "systemctl disable --now corosync-qdevice, systemctl stop corosync,",
-        )
-        .replace(
-            "old packages, with corosync and",
-            "old packages and corosync-qdevice, with it, corosync and",
-        )
-        .replace("--now corosync pacemaker", "--now corosync corosync-qdevice pacemaker")
-}
-
 /// Returns a warning if the cluster has a quorum device and corosync-qdevice does not run here.
 pub(super) fn missing_client(conf: &Conf) -> Option<&'static str> {
     conf.quorum.device.as_ref()?;
@@ -91,9 +73,9 @@ mod tests {
 
     #[test]
     fn the_steps_stop_the_original_client_and_start_it_again() {
-        let over = with_client_service(super::super::NEXT_STEPS, &conf("on"));
+        let over = super::super::next_steps(&conf("on"));
         assert!(over.contains("disable --now corosync-qdevice"), "{over}");
-        let back = with_client_service(super::super::back::NEXT_STEPS, &conf("on"));
+        let back = super::super::back::next_steps(&conf("on"));
         assert_eq!(back.matches("corosync-qdevice").count(), 2, "{back}");
     }
 }

@@ -85,19 +85,29 @@ impl Over {
             Self::Prepare { force } => {
                 accept(&check(false)?, force)?;
                 cluster::save(Phase::Prepared)?;
-                print_line(&device::with_client_service(NEXT_STEPS, &cluster::read_conf()?));
+                print_line(&next_steps(&cluster::read_conf()?));
                 Ok(true)
             }
         })
     }
 }
 
-const NEXT_STEPS: &str = "\
+/// Returns the instructions that follow `move-over prepare`.
+fn next_steps(conf: &Conf) -> String {
+    let stop_client = if conf.quorum.device.is_some() {
+        "systemctl disable --now corosync-qdevice, "
+    } else {
+        ""
+    };
+    format!(
+        "\
 The cluster is ready. Its resources keep running, but are not monitored until the last step.
   1. On all nodes:       systemctl stop pacemaker
-  2. Then on all nodes:  systemctl stop corosync, and install Systole
+  2. Then on all nodes:  {stop_client}systemctl stop corosync, and install Systole
   3. On one node:        pcs cluster start --all --wait && pcs cluster enable --all
-  4. On one node:        pcs property set maintenance-mode=false";
+  4. On one node:        pcs property set maintenance-mode=false"
+    )
+}
 
 impl Back {
     /// Runs this `systole move-back` subcommand.
