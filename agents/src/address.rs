@@ -130,7 +130,7 @@ impl AddressConfig {
             && v6.is_unicast_link_local()
             && interface.is_none()
         {
-            return wrong(format!("{ip} is link-local: the nic parameter must say on which link"));
+            return wrong(format!("{ip} is link-local, so the nic parameter is required"));
         }
         let label = call.parameter("iflabel").or(alias).map(str::to_owned);
         let lvs = call.is_true("lvs_support");

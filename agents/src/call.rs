@@ -210,7 +210,9 @@ fn is_yes(value: &str) -> bool {
 fn split_words(parameter: &str, text: &str) -> Result<Vec<String>, Failure> {
     match shlex::split(text) {
         Some(words) => Ok(words),
-        None => fail(OcfCode::NotConfigured, format!("parameter {parameter} has an open quote")),
+        None => {
+            fail(OcfCode::NotConfigured, format!("parameter {parameter} has an unclosed quote"))
+        }
     }
 }
 

@@ -169,7 +169,7 @@ impl Test {
                     Some(status) => Some(format!("the command ended with {status}")),
                     None => {
                         child::terminate(&mut child);
-                        Some(format!("the command did not end within {} s", timeout.as_secs()))
+                        Some(format!("the command did not finish within {} s", timeout.as_secs()))
                     }
                 }
             }
@@ -186,7 +186,8 @@ impl Test {
             Self::Processes { words, comparison, min, max } => {
                 let count = processes::count(&words, comparison);
                 let count = with_context(count, || "processes cannot be listed".to_owned())?;
-                (!(min..=max).contains(&count)).then(|| format!("{count} such processes run"))
+                (!(min..=max).contains(&count))
+                    .then(|| format!("{count} matching processes are running"))
             }
             Self::Nothing => None,
         })

@@ -27,7 +27,7 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
                 match kill(pid, Signal::SIGTERM) {
                     // The process has just exited.
                     Err(Errno::ESRCH) => break,
-                    result => with_context(result, || "cannot end crm_mon".to_owned())?,
+                    result => with_context(result, || "cannot stop crm_mon".to_owned())?,
                 }
                 sleep(std::time::Duration::from_millis(50));
             }
@@ -87,7 +87,7 @@ fn start(call: &Call, pid_file: &str, html_file: &str) -> Result<OcfCode, Failur
     if with_context(began, || "crm_mon cannot be run".to_owned())? {
         return Ok(OcfCode::Ok);
     }
-    fail(OcfCode::UnknownError, "crm_mon ended at once; its own words are in the log")
+    fail(OcfCode::UnknownError, "crm_mon exited during its start; see the log for its output")
 }
 
 #[cfg(test)]

@@ -33,13 +33,17 @@ fn wanted(call: &Call) -> Result<Synchronisation, Failure> {
     let Some(interface) = call.parameter("interface") else {
         return fail(
             OcfCode::NotConfigured,
-            "interface: name the one to the other directors, as eth0",
+            "parameter interface is required: the interface that leads to the other directors, \
+             such as eth0",
         );
     };
     let id = call.number("id", 1)?;
     match u8::try_from(id) {
         Ok(id) if id > 0 => Ok(Synchronisation { interface: interface.to_owned(), id }),
-        _ => fail(OcfCode::NotConfigured, format!("id={id}: it is a number from 1 to 255")),
+        _ => fail(
+            OcfCode::NotConfigured,
+            format!("parameter id must be a number from 1 to 255, not '{id}'"),
+        ),
     }
 }
 

@@ -71,6 +71,6 @@ mod tests {
         assert_eq!(tunnel.code, OcfCode::NotConfigured);
         assert!(tunnel.reason.contains("forward=tun needs"), "{}", tunnel.reason);
         let wrong = act(&[("check", "telnet")]).unwrap_err();
-        assert!(wrong.reason.contains("is no check"), "{}", wrong.reason);
+        assert!(wrong.reason.contains("unknown check"), "{}", wrong.reason);
     }
 }

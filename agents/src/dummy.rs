@@ -46,7 +46,7 @@ fn act(call: &Call, state: &State) -> Result<OcfCode, Failure> {
 fn bogus_failure(call: &Call) -> Result<OcfCode, Failure> {
     match call.parameter("fail_start_on") {
         Some(node) if node == call.node() => {
-            fail(OcfCode::UnknownError, format!("failing on {node} as fail_start_on asks"))
+            fail(OcfCode::UnknownError, format!("failing on {node} because of fail_start_on"))
         }
         _ => Ok(OcfCode::Ok),
     }

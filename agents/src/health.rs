@@ -110,7 +110,8 @@ fn limits(call: &Call, measure: &CpuMetric) -> Result<(u64, u64), Failure> {
     fail(
         OcfCode::NotConfigured,
         format!(
-            "yellow_limit={yellow} and red_limit={red}: yellow must come before red, and both are percent"
+            "yellow_limit={yellow} and red_limit={red} must be percentages, and the yellow limit \
+             must be reached before the red one"
         ),
     )
 }

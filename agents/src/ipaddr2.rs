@@ -229,7 +229,7 @@ fn start(call: &Call, wanted: &AddressConfig) -> Result<OcfCode, Failure> {
     check_link(&place)?;
     let interface = place.interface.as_str();
     let Some(number) = index(interface) else {
-        return fail(OcfCode::UnknownError, format!("interface {interface} has just gone"));
+        return fail(OcfCode::UnknownError, format!("interface {interface} has disappeared"));
     };
     let label = wanted.full_label(interface)?;
     // The kernel allows an IPv6 address only once per interface, regardless of its prefix length.
@@ -250,8 +250,9 @@ fn start(call: &Call, wanted: &AddressConfig) -> Result<OcfCode, Failure> {
     if let IpAddr::V4(ip) = wanted.ip
         && call.is_true("run_arping")
     {
-        let asked =
-            with_context(announce::arp_probe(interface, ip), || format!("cannot ask for {ip}"))?;
+        let asked = with_context(announce::arp_probe(interface, ip), || {
+            format!("cannot check whether {ip} is in use")
+        })?;
         if let Some(mac) = asked {
             return fail(
                 OcfCode::UnknownError,
@@ -373,7 +374,7 @@ fn take_from_loopback(ip: IpAddr, record: &State) -> Result<(), Failure> {
         let label = assigned.label.as_deref().unwrap_or(LOOPBACK);
         record.write(&format!("{} {label}", assigned.prefix))?;
         with_context(netlink::remove(number, ip, assigned.prefix), || {
-            format!("{ip} cannot be taken from the loopback interface")
+            format!("{ip} cannot be removed from the loopback interface")
         })?;
     }
     // Record that the address was not on the loopback interface. An error is only logged, because a

@@ -176,7 +176,7 @@ fn act_on_unit(unit: &str, action: &str) -> ExitCode {
     let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
         Ok(runtime) => runtime,
         Err(error) => {
-            eprintln!("ocf-exit-reason:systemd cannot be asked: {error}");
+            eprintln!("ocf-exit-reason:cannot query systemd: {error}");
             return exit(OcfCode::UnknownError);
         }
     };

@@ -53,7 +53,10 @@ fn hosts(call: &Call) -> Result<Vec<&str>, Failure> {
     let hosts: Vec<&str> =
         call.parameter("host_list").unwrap_or_default().split_whitespace().collect();
     if hosts.is_empty() {
-        return fail(OcfCode::NotConfigured, "parameter host_list is empty: name hosts to ping");
+        return fail(
+            OcfCode::NotConfigured,
+            "parameter host_list is empty; list the hosts to ping",
+        );
     }
     // `ping` would interpret a host that starts with `-` as an option.
     match hosts.iter().find(|host| host.starts_with('-')) {
@@ -98,7 +101,7 @@ fn measure(call: &Call, hosts: &[&str]) -> Result<OcfCode, Failure> {
     match call.parameter("failure_score") {
         Some(_) if score < call.number("failure_score", 0)? => fail(
             OcfCode::UnknownError,
-            format!("{answering} of {} hosts answer: below failure_score", hosts.len()),
+            format!("{answering} of {} hosts answer, which is below failure_score", hosts.len()),
         ),
         _ => Ok(OcfCode::Ok),
     }

@@ -37,7 +37,7 @@ impl Comparison {
             Some("initial") => Ok(Self::Initial),
             Some(other) => fail(
                 OcfCode::NotConfigured,
-                format!("match={other} is none of name, command, exact, partial and initial"),
+                format!("match={other} is not valid; use name, command, exact, partial or initial"),
             ),
         }
     }

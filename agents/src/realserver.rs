@@ -33,7 +33,7 @@ impl InterfaceKind {
             None | Some("dr") => Ok(Self::Loopback),
             Some("tun") => Ok(Self::Tunnel),
             Some(other) => {
-                fail(OcfCode::NotConfigured, format!("forward={other}: there are dr, tun"))
+                fail(OcfCode::NotConfigured, format!("forward={other} is not valid; use dr or tun"))
             }
         }
     }
@@ -82,12 +82,18 @@ fn addresses(call: &Call) -> Result<Vec<IpAddr>, Failure> {
     let all: Vec<IpAddr> = words
         .map(|word| {
             word.parse().or_else(|_| {
-                fail(OcfCode::NotConfigured, format!("ip: `{word}` is no address like 10.0.0.100"))
+                fail(
+                    OcfCode::NotConfigured,
+                    format!("'{word}' in parameter ip is not an IP address such as 10.0.0.100"),
+                )
             })
         })
         .collect::<Result<_, _>>()?;
     if all.is_empty() {
-        return fail(OcfCode::NotConfigured, "ip: name the virtual address, as 10.0.0.100");
+        return fail(
+            OcfCode::NotConfigured,
+            "parameter ip is required: the virtual address, such as 10.0.0.100",
+        );
     }
     Ok(all)
 }
@@ -140,7 +146,7 @@ fn start(all: &[IpAddr], interface_kind: InterfaceKind, state: &State) -> Result
         if interface_kind == InterfaceKind::Tunnel {
             let kind = if ip.is_ipv4() { InfoKind::IpIp } else { InfoKind::Ip6Tnl };
             with_context(netlink::load_tunnel(interface, kind), || {
-                format!("this kernel has no tunnels, which {interface} is for")
+                format!("this kernel has no tunnel support, which {interface} needs")
             })?;
         }
         let Some(number) = index(interface) else {

@@ -89,7 +89,10 @@ struct Script<'a> {
 impl<'a> Script<'a> {
     fn find(call: &'a Call) -> Result<Self, Failure> {
         let Some(name) = call.parameter("script") else {
-            return fail(OcfCode::NotConfigured, "parameter script is empty: name the script");
+            return fail(
+                OcfCode::NotConfigured,
+                "parameter script is empty; set it to the script's name or path",
+            );
         };
         let is_program = |path: &PathBuf| {
             path.metadata()

@@ -128,7 +128,7 @@ fn evaluate_report(drive: &str, output: &[u8], limits: (i64, i64, i64)) -> Resul
         format!("smartctl gave no JSON for {drive} (version 7 or later is needed)")
     })?;
     let Some(status) = report.smart_status else {
-        return fail(OcfCode::UnknownError, format!("{drive} does not tell its SMART status"));
+        return fail(OcfCode::UnknownError, format!("{drive} does not report its SMART status"));
     };
     let (lowest, highest, near) = limits;
     Ok(match report.temperature.map(|temperature| temperature.current) {
@@ -157,7 +157,7 @@ mod tests {
         assert_eq!(of(true, 61), Ok(Colour::Red));
         assert_eq!(of(false, 30), Ok(Colour::Red));
         assert_eq!(evaluate_report("{\"smart_status\":{\"passed\":true}}"), Ok(Colour::Green));
-        assert!(evaluate_report("{}").unwrap_err().reason.contains("/dev/sda does not tell"));
+        assert!(evaluate_report("{}").unwrap_err().reason.contains("/dev/sda does not report"));
         assert!(evaluate_report("usage: smartctl").is_err());
     }
 }

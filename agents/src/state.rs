@@ -96,7 +96,7 @@ impl State {
         fail(
             OcfCode::InvalidParam,
             format!(
-                "state file {} cannot be made: there is no directory {}",
+                "state file {} cannot be created, because there is no directory {}",
                 self.path.display(),
                 directory.display()
             ),

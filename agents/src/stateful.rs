@@ -29,7 +29,7 @@ pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
         }
         "promote" => {
             if role(&state) == OcfCode::NotRunning {
-                return fail(OcfCode::NotRunning, "cannot be promoted: it does not run");
+                return fail(OcfCode::NotRunning, "cannot be promoted, because it is not running");
             }
             state.write("promoted")?;
             set_score(call, Some(PROMOTED_SCORE));

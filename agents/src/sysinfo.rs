@@ -120,7 +120,7 @@ fn free_bytes(disk: &str) -> Result<u64, Failure> {
         return fail(OcfCode::NotConfigured, format!("{disk} in parameter disks is not mounted"));
     };
     let about = with_context(nix::sys::statvfs::statvfs(place.as_str()), || {
-        format!("cannot ask for the free space of {disk}")
+        format!("cannot read the free space of {disk}")
     })?;
     Ok(about.blocks_available().saturating_mul(about.fragment_size()))
 }

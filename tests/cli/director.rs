@@ -49,7 +49,7 @@ fn an_invalid_director_command_is_refused_and_changes_nothing() {
     let before = home.document();
     for (line, output) in [
         ("director create web 10.0.0.100 server=10.0.0.11", "write 10.0.0.100:80"),
-        ("director create web 10.0.0.100:80", "server: there must be at least one"),
+        ("director create web 10.0.0.100:80", "server: at least one server is required"),
         (
             "director create web 10.0.0.100:80 server=10.0.0.11 scheduler=sed",
             "scheduler=sed needs the kernel's",
@@ -110,12 +110,12 @@ fn an_update_that_would_stop_the_service_is_refused() {
     home.assert_silent(&[WEB, "director create tls 10.0.0.100:443 server=10.0.0.11"]);
     let before = home.document();
     let output = home.pcs("resource update web check=tpc");
-    assert!(output.contains("`tpc` is no check") && output.contains("exit 1"), "{output}");
+    assert!(output.contains("unknown check 'tpc'") && output.contains("exit 1"), "{output}");
     assert_eq!(home.document(), before);
     // A misconfigured director must not hide the status of the others.
     home.pcs("resource update web check=tpc --force");
     let output = home.pcs("director status");
-    assert!(output.contains("its parameters are wrong: check: `tpc` is no check"), "{output}");
+    assert!(output.contains("its parameters are wrong: check: unknown check 'tpc'"), "{output}");
     assert!(output.contains("tls (10.0.0.100:443) does not run\n  server "), "{output}");
     assert!(output.ends_with("exit 1\n"), "{output}");
 }
@@ -133,7 +133,7 @@ fn servers_are_added_and_removed_by_their_names() {
     assert!(configured.contains(" server=10.0.0.11 server=10.0.0.13,weight=3 "), "{configured}");
     assert!(!configured.contains("drained"), "{configured}");
     for (line, output) in [
-        ("director server add web 10.0.0.13", "10.0.0.13 is there twice"),
+        ("director server add web 10.0.0.13", "10.0.0.13 is listed twice"),
         ("director server remove web 10.0.0.12", "no server '10.0.0.12', but: 10.0.0.11, "),
         ("director server remove web 10.0.0.11 10.0.0.13", "would have no server left"),
     ] {

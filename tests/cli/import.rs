@@ -22,7 +22,7 @@ fn the_files_of_a_directory_become_commands_that_are_a_script() {
         printed.contains("pcs cluster setup linux-ha ser1 ser2 totem token=10000\n"),
         "{printed}"
     );
-    assert!(printed.contains("#   ha.d/authkeys: the cluster makes its own key"), "{printed}");
+    assert!(printed.contains("#   ha.d/authkeys: the cluster generates its own key"), "{printed}");
     assert!(!printed.contains("geheim") && !printed.contains("exit "), "{printed}");
     // Run the printed configuration commands in a shell.
     let (_, commands) = printed.split_once("# Settings of the whole").expect("commands");
@@ -72,7 +72,10 @@ fn an_unrecognized_directive_gives_a_failure_exit_status() {
     let home = TestDir::new();
     home.write("ha.cf", "node ser1 ser2\nfrobnicate 7\n");
     let printed = home.pcs_without_file("import ha.cf");
-    assert!(printed.contains("#   ha.cf:2: 'frobnicate' is no directive of ha.cf\n"), "{printed}");
+    assert!(
+        printed.contains("#   ha.cf:2: unknown directive 'frobnicate' in ha.cf\n"),
+        "{printed}"
+    );
     assert!(printed.ends_with("exit 1\n"), "{printed}");
     let json = home.pcs_without_file("import ha.cf --output-format=json");
     assert!(json.contains("\"kind\": \"unread\"") && json.contains("\"line\": 2"), "{json}");
@@ -177,7 +180,7 @@ fn fence_devices_keep_the_locations_and_the_role_of_their_group_or_clone() {
     ] {
         home.write("crm.txt", &format!("{text}{constraint}\n"));
         let printed = home.pcs("import crm.txt");
-        assert!(printed.contains("crm.txt:10: 'x' is left out"), "{printed}");
+        assert!(printed.contains("crm.txt:10: 'x' is not imported"), "{printed}");
         assert!(!printed.contains("id=x") && printed.ends_with("exit 1\n"), "{printed}");
     }
 }
@@ -194,7 +197,7 @@ fn a_remark_in_haresources_that_may_hold_services_is_not_understood() {
     ] {
         home.write("ha.d/haresources", &format!("ser1 10.0.0.9/24/eth0 {rest}\n"));
         let printed = home.pcs_without_file("import ha.d");
-        assert!(printed.contains(&format!("'{shown}' is read as a remark")), "{printed}");
+        assert!(printed.contains(&format!("'{shown}' is read as a comment")), "{printed}");
         assert_eq!(!printed.ends_with("exit 1\n"), is_understood, "{printed}");
         assert!(!printed.contains("geheim"), "{printed}");
     }
@@ -211,7 +214,7 @@ fn files_that_one_includes_are_read_from_their_folder() {
     let printed = home.pcs_without_file("import k/keepalived.conf");
     assert!(printed.contains("10.0.0.9:80 server=10.0.0.11"), "{printed}");
     assert!(
-        printed.contains("k/keepalived.conf:2: includes more/web.conf: import it"),
+        printed.contains("k/keepalived.conf:2: the file includes more/web.conf; also import"),
         "{printed}"
     );
 }
@@ -244,7 +247,11 @@ fencing_topology ser1: st
     home.write("crm.txt", text);
     let printed = home.pcs_without_file("import crm.txt");
     assert!(!printed.contains("exit "), "{printed}");
-    assert!(printed.contains("crm.txt:10: 'in-group': the group 'g' has this order"), "{printed}");
+    assert!(
+        printed
+            .contains("crm.txt:10: 'in-group' is not needed, because the group 'g' has this order"),
+        "{printed}"
+    );
     assert!(printed.contains("\npcs resource group add g a b\n"), "{printed}");
     assert!(printed.contains(" order set c set g xs sequential=false "), "{printed}");
     assert!(printed.contains(" location add near-2 xs ser1 "), "{printed}");
@@ -322,8 +329,16 @@ fn input_past_a_limit_is_refused_as_a_whole() {
         ("keepalived.conf", "# a remark\n".repeat(1_600_000), "limit of 16 MiB"),
         ("keepalived.conf", "\n".repeat(1_000_001), "limit of 1000000 lines"),
         ("keepalived.conf", "block {\n".repeat(33), ":33: more than 32 blocks are open"),
-        ("haresources", "a \\\n".repeat(10_002), ":1: exceeds the limit of 10000 continued"),
-        ("haresources", "a ".repeat(40_000), ":1: exceeds the limit of 64 KiB"),
+        (
+            "haresources",
+            "a \\\n".repeat(10_002),
+            ":1: the line exceeds the limit of 10000 continued",
+        ),
+        (
+            "haresources",
+            "a ".repeat(40_000),
+            ":1: the line, with its continuations, exceeds the limit of 64 KiB",
+        ),
         ("crm.txt", "node a\nlocation l r rule 1: a eq \0\n".to_owned(), ":2: has a NUL"),
         ("crm.txt", rules, ":1: the result exceeds the limit of 100000 commands"),
     ] {

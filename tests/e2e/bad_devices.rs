@@ -105,7 +105,7 @@ fn faults(world: &mut World) -> TestResult {
         &world.cluster,
         "pcs qdevice destroy net --force && pcs qdevice setup model net --start",
     )?;
-    shown(world, "it is signed by another CA")?;
+    shown(world, "it is not signed by the CA")?;
     let found = problem(world, 0, "quorum_device_certificate", &[])?;
     apply_remedy(world, 0, &found)?;
     qnetd.wait_for_votes(&world.cluster, 2)?;

@@ -232,7 +232,7 @@ fn hand_over(world: &mut World) -> TestResult {
     wait_for_servers(world, &["ser3", "ser4"])?;
 
     world.run_ok(home, "touch /tmp/dead-172.25.0.4")?;
-    world.until_output(other, "pcs director status", &["172.25.0.4  down", "its check ends"])?;
+    world.until_output(other, "pcs director status", &["172.25.0.4  down", "the check failed"])?;
     world.until_output(other, "attrd_updater -n servers-of-web -Q -A", &[" ud\""])?;
     world.run_ok(other, "touch /tmp/hang")?;
     world.crash(home)?;

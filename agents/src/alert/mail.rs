@@ -121,8 +121,9 @@ fn server(alert: &Alert) -> Result<(&str, u16), String> {
             Ok((text.trim_start_matches('[').trim_end_matches(']'), usual))
         }
         Some((host, port)) => {
-            let port =
-                port.parse().map_err(|_| format!("smtp_server={text}: `{port}` is no port"))?;
+            let port = port
+                .parse()
+                .map_err(|_| format!("smtp_server={text}: '{port}' is not a valid port"))?;
             Ok((host.trim_start_matches('[').trim_end_matches(']'), port))
         }
         None => Ok((text, usual)),
@@ -143,7 +144,7 @@ fn message(alert: &Alert, local: &LocalHost) -> Result<Message, String> {
             text.push_str(&format!("{name}: {value}\n"));
         }
     }
-    text.push_str(&format!("\nTold by {host}. 'pcs status history' there tells more.\n"));
+    text.push_str(&format!("\nSent by {host}. For details, run 'pcs status history' there.\n"));
     let time = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_nanos();
     let id = format!("<{time}.{}@{}>", std::process::id(), local.full_name);
     let from = local.mailbox(from)?;

@@ -194,7 +194,8 @@ impl<H: Host> Controld<'_, H> {
             {
                 let grace = self.response_timeout().min(self.time_left()).max(self.timeout / 40);
                 if has_signalled && daemon.memberships.as_ref().is_some_and(Vec::is_empty) {
-                    self.host.warn("killing dlm_controld, which has no lockspace and does not end");
+                    self.host
+                        .warn("killing dlm_controld, which has no lockspace but does not exit");
                     let killed = self.host.kill(grace);
                     return killed.or_else(|error| fail(OcfCode::UnknownError, error.to_string()));
                 }
@@ -213,7 +214,9 @@ impl<H: Host> Controld<'_, H> {
 
     fn stop_obstacle(&self, in_kernel: &[String], daemon: Result<Daemon, ControlError>) -> String {
         match daemon.map(|daemon| daemon.memberships.unwrap_or_default()) {
-            Err(error) => format!("dlm_controld cannot be restarted to leave in order: {error}"),
+            Err(error) => {
+                format!("dlm_controld cannot be restarted to leave its lockspaces cleanly: {error}")
+            }
             Ok(_) if !in_kernel.is_empty() => format!(
                 "this node still uses {}; unmount the file systems and stop the volume groups and \
                  arrays first, or order their resources after {}",
@@ -251,7 +254,8 @@ impl<H: Host> Controld<'_, H> {
         }
         self.launch()?;
         let daemon = self.host.status(self.response_timeout())?;
-        daemon.ok_or_else(|| ControlError::Failed("dlm_controld has ended at once".to_owned()))
+        daemon
+            .ok_or_else(|| ControlError::Failed("dlm_controld exited during its start".to_owned()))
     }
 
     fn launch(&self) -> Result<(), ControlError> {
@@ -262,7 +266,7 @@ impl<H: Host> Controld<'_, H> {
     fn arguments(&self) -> Result<Vec<String>, Failure> {
         match shlex::split(self.call.parameter("args").unwrap_or("-s 0")) {
             Some(words) => Ok(words),
-            None => fail(OcfCode::NotConfigured, "parameter args has an open quote"),
+            None => fail(OcfCode::NotConfigured, "parameter args has an unclosed quote"),
         }
     }
 

@@ -160,7 +160,7 @@ fn start_refuses_what_is_unsafe_and_starts_nothing() {
         (unfenced("stonith-enabled"), &allowed, wrong, "even with allow_stonith_disabled"),
         (Node::default(), &unique, wrong, "globally-unique=false"),
         (Node::default(), &[("daemon", "gfs_controld")], wrong, "daemon=gfs_controld"),
-        (Node::default(), &[("args", "'-s")], wrong, "open quote"),
+        (Node::default(), &[("args", "'-s")], wrong, "unclosed quote"),
         (bare, &[], missing, "linux-modules-extra"),
         (original, &[], missing, "another package"),
     ];

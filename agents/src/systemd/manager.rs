@@ -270,7 +270,7 @@ impl Watch<'_> {
     async fn receive_signals(&mut self, mut max_wait: Duration) -> Result<(), SystemdError> {
         while let Ok(signal) = tokio::time::timeout(max_wait, self.signals.next()).await {
             let Some(signal) = signal else {
-                return Err(SystemdError::Unreachable("it hung up".to_owned()));
+                return Err(SystemdError::Unreachable("the connection was closed".to_owned()));
             };
             let removed = signal?.body();
             if let Ok((_, job, _, result)) =

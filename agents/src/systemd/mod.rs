@@ -106,7 +106,7 @@ impl Units {
                 Err(SystemdError::Unreachable(why)) => why,
             };
             if !is_logged {
-                log(&format!("systemd does not answer, so it is asked again: {why}"));
+                log(&format!("systemd does not respond ({why}); retrying"));
                 is_logged = true;
             }
             *self.manager.lock().await = None;

@@ -78,7 +78,7 @@ pub(super) async fn start(
         ("failed", _) => why_failed(manager, &unit, name).await?,
         (_, Some("dependency")) => format!("a unit that {name} needs did not start"),
         (_, Some("done")) => format!(
-            "{name} has ended already; a service that does its work and ends needs \
+            "{name} has already exited; a service that exits after its work needs \
              RemainAfterExit=yes"
         ),
         _ => job_failure_reason("start", name, &watch, &state),
@@ -145,8 +145,8 @@ fn load_error(unit: &Unit, name: &str) -> Option<String> {
     Some(match unit.load_state.as_str() {
         "loaded" => return None,
         "not-found" => format!("there is no unit {name} on this node"),
-        "masked" => format!("{name} is masked on this node; `systemctl unmask {name}` allows it"),
-        _ => format!("systemd cannot load {name}; `systemctl status {name}` says why"),
+        "masked" => format!("{name} is masked on this node; run `systemctl unmask {name}`"),
+        _ => format!("systemd cannot load {name}; see `systemctl status {name}`"),
     })
 }
 
@@ -165,5 +165,5 @@ async fn why_failed(manager: &Manager, unit: &Unit, name: &str) -> Result<String
         Err(SystemdError::Refused(_)) => String::new(),
         result => format!(" ({})", result?),
     };
-    Ok(format!("{name} failed{result}; `journalctl -u {name}` says more"))
+    Ok(format!("{name} failed{result}; see `journalctl -u {name}`"))
 }

@@ -70,7 +70,7 @@ pub(super) fn announce(call: &Call, state: VrrpState, priority: u8) {
         match child.map(|mut child| child::wait_until(&mut child, deadline)) {
             Ok(Some(status)) if status.success() => {}
             Ok(Some(status)) => note(&format!("the script of {parameter} ended with {status}")),
-            Ok(None) => note(&format!("the script of {parameter} goes on in the background")),
+            Ok(None) => note(&format!("the script of {parameter} continues in the background")),
             Err(error) => note(&format!("the script of {parameter} cannot be run: {error}")),
         }
     }

@@ -196,8 +196,7 @@ pub(super) fn read(
     if host.is_empty() {
         found.error(line, "section 'device' lacks 'net { host: ADDRESS }'");
     } else if host.contains(char::is_whitespace) {
-        found
-            .error(net.line("host"), format!("host is '{host}', which is no address or host name"));
+        found.error(net.line("host"), format!("host '{host}' is not an address or a host name"));
     }
     if document
         .section("totem")
@@ -284,9 +283,8 @@ fn read_tie_breaker(
         None | Some("lowest") => DeviceTieBreaker::Lowest,
         Some("highest") => DeviceTieBreaker::Highest,
         Some(other) => {
-            let text = format!(
-                "tie_breaker is '{other}', which is no node; use lowest, highest or a nodeid"
-            );
+            let text =
+                format!("tie_breaker '{other}' is not a node; use lowest, highest or a nodeid");
             let Some(id) = other.parse().ok().filter(|id| *id != 0).map(NodeId) else {
                 found.error(line, text);
                 return DeviceTieBreaker::Lowest;

@@ -88,7 +88,10 @@ impl Document {
                 if name.is_empty() || name.contains([':', '{', '}', ' ']) {
                     return Err(refuse(
                         number,
-                        format!("'{line}' is no section; write a name before the brace: totem {{"),
+                        format!(
+                            "'{line}' does not start a valid section; write a name before the \
+                             brace, as in 'totem {{'"
+                        ),
                     ));
                 }
                 if open.len() > DEPTH_MAX {
@@ -138,8 +141,8 @@ impl Document {
                     Some(setting) => refuse(
                         setting.line,
                         format!(
-                            "the '}}' behind the value of '{}' does not end the section; write it on \
-                             a line of its own",
+                            "the '}}' after the value of '{}' does not end the section; write it \
+                             on a line of its own",
                             setting.key
                         ),
                     ),
@@ -474,10 +477,10 @@ mod tests {
         );
         assert_eq!(
             refusal("totem {\n version: 2 }\nnodelist {\n}\n"),
-            "corosync.conf:2: the '}' behind the value of 'version' does not end the section; write \
+            "corosync.conf:2: the '}' after the value of 'version' does not end the section; write \
              it on a line of its own"
         );
-        assert!(refusal("{\n}\n").contains("is no section"));
+        assert!(refusal("{\n}\n").contains("does not start a valid section"));
         assert!(refusal("totem {\n : 3\n}").contains("has no key"));
     }
 }

@@ -178,10 +178,10 @@ pub(super) fn check(root: &Section, problems: &mut Vec<Problem>) {
         let home = [("totem", TOTEM), ("quorum", QUORUM), ("logging", LOGGING), ("node", NODE)]
             .into_iter()
             .find(|(_, keys)| keys.iter().any(|(key, _)| setting.key.eq_ignore_ascii_case(key)));
-        let outside = format!("'{}' stands outside of any section", setting.key);
+        let outside = format!("'{}' is outside of any section", setting.key);
         problems.push(match home {
             Some((name, _)) => {
-                Problem::error(setting.line, format!("{outside}; it belongs into section '{name}'"))
+                Problem::error(setting.line, format!("{outside}; it belongs in section '{name}'"))
             }
             None => Problem::warning(setting.line, format!("{outside} and is ignored")),
         });

@@ -450,7 +450,8 @@ fn read_nodes(
             problems.push(Problem::error(
                 section.line,
                 format!(
-                    "node {id} has {} links, but transport {} takes one; use 'transport: knet'",
+                    "node {id} has {} links, but transport {} supports only one; use 'transport: \
+                     knet'",
                     addresses.len(),
                     transport.as_str()
                 ),
@@ -461,7 +462,7 @@ fn read_nodes(
                 let line = section.setting(&format!("ring{link}_addr")).map(|s| s.line);
                 problems.push(Problem::error(
                     line,
-                    format!("ring{link}_addr is '{address}', which is no address or host name"),
+                    format!("ring{link}_addr '{address}' is not an address or a host name"),
                 ));
             }
         }
@@ -544,7 +545,10 @@ fn report_duplicates(
         };
         problems.push(Problem::error(
             node.line,
-            format!("{what} is also that of the node at line {}; make them differ", other.line),
+            format!(
+                "{what} is also used by the node at line {}; give each node its own",
+                other.line
+            ),
         ));
     }
 }
@@ -561,9 +565,9 @@ fn read_quorum(
     if quorum.is_none_or(|quorum| quorum.get("provider").is_none()) {
         problems.push(Problem::warning(
             quorum.map(|quorum| quorum.line),
-            "section 'quorum' lacks 'provider: corosync_votequorum'; votes are counted all the \
-             same, so only a side with more than half of them serves (for two nodes add 'two_node: \
-             1', too)",
+            "section 'quorum' lacks 'provider: corosync_votequorum'; votes are still counted, so \
+             only a partition with more than half of them runs resources (for two nodes, also add \
+             'two_node: 1')",
         ));
     }
     if two_node {
@@ -577,7 +581,7 @@ fn read_quorum(
         if is_on(quorum, "auto_tie_breaker") {
             problems.push(Problem::warning(
                 line("two_node"),
-                "two_node has no effect beside auto_tie_breaker; remove one of them",
+                "two_node has no effect together with auto_tie_breaker; remove one of them",
             ));
         }
     }
@@ -598,8 +602,8 @@ fn read_quorum(
                     Ok(_) | Err(_) => problems.push(Problem::error(
                         line("auto_tie_breaker_node"),
                         format!(
-                            "auto_tie_breaker_node names '{id}', which is no node; use lowest, \
-                             highest or node numbers"
+                            "'{id}' in auto_tie_breaker_node is not a node; use lowest, highest or \
+                             node IDs"
                         ),
                     )),
                 }

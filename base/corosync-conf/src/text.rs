@@ -46,8 +46,8 @@ fn utf8(bytes: &[u8]) -> Result<String, Problem> {
                 return Err(Problem::error(
                     number,
                     format!(
-                        "the character behind '{}' is not UTF-8; save the file as UTF-8, or \
-                         convert it, as with 'iconv -f WINDOWS-1252 -t UTF-8'",
+                        "the character after '{}' is not UTF-8; save the file as UTF-8, or convert \
+                         it, for example with 'iconv -f WINDOWS-1252 -t UTF-8'",
                         before.trim_start()
                     ),
                 ));
@@ -88,8 +88,8 @@ mod tests {
             decode(b"totem {\n    cluster_name: m\xfc\n}\n", "corosync.conf").unwrap_err();
         assert_eq!(
             refusal.to_string(),
-            "corosync.conf:2: the character behind 'cluster_name: m' is not UTF-8; save the file \
-             as UTF-8, or convert it, as with 'iconv -f WINDOWS-1252 -t UTF-8'"
+            "corosync.conf:2: the character after 'cluster_name: m' is not UTF-8; save the file \
+             as UTF-8, or convert it, for example with 'iconv -f WINDOWS-1252 -t UTF-8'"
         );
         let commented = decode(b"  # f\xfcr uns\ntotem {\n}\n", "corosync.conf").unwrap();
         assert_eq!(commented, "  # f\u{fc}r uns\ntotem {\n}\n");

@@ -82,7 +82,7 @@ fn try_run(paths: &Paths, options: &Options) -> Result<(), String> {
     }
     let settings = Mailboxes::of_host(paths, options).map_err(|error| error.to_string())?;
     if settings.disks.is_empty() {
-        let text = "no disk is named; use -d DISK, or set SBD_DEVICE in /etc/default/sbd";
+        let text = "no disk is given; use -d DISK, or set SBD_DEVICE in /etc/default/sbd";
         return Err(text.to_owned());
     }
     let all = |work: &dyn Fn(&Path) -> Result<(), String>| {
@@ -130,7 +130,7 @@ fn try_run(paths: &Paths, options: &Options) -> Result<(), String> {
             let node = if node == "LOCAL" { &settings.node } else { node };
             all(&|path| ping(path, node, &settings.node))
         }
-        _ => Err(format!("`{}` is no command; 'sbd -h' lists them", words.join(" "))),
+        _ => Err(format!("unknown command '{}'; see 'sbd -h'", words.join(" "))),
     }
 }
 
@@ -142,7 +142,7 @@ fn test_watchdog(paths: &Paths, path: &Path) -> Result<(), String> {
         path.display()
     ));
     if std::io::stdin().is_terminal() {
-        print_error("Type 'yes' to go on.");
+        print_error("Type 'yes' to continue.");
         let mut answer = String::new();
         let read = std::io::stdin().read_line(&mut answer);
         if read.is_err() || answer.trim() != "yes" {

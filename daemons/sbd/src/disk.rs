@@ -31,7 +31,7 @@ pub enum DiskError {
         #[source]
         source: io::Error,
     },
-    #[error("{path} is no block device")]
+    #[error("{path} is not a block device")]
     NoBlockDevice { path: PathBuf },
     #[error("failed to {verb} sector {sector} of {path}")]
     Sector {
@@ -48,8 +48,8 @@ pub enum DiskError {
     #[error("the header of {path} is for sectors of {header} bytes, and the disk has {disk}")]
     SectorSize { path: PathBuf, header: u32, disk: u32 },
     #[error(
-        "no node can end within the {msgwait} s that {path} gives it; create the disk again with a \
-         longer msgwait"
+        "the msgwait of {path} ({msgwait} s) is too short for a node to reset itself; create the \
+         disk again with a longer msgwait"
     )]
     MsgwaitTooShort { path: PathBuf, msgwait: u32 },
     #[error("all slots of {path} are taken")]
@@ -57,8 +57,8 @@ pub enum DiskError {
     #[error("{path} has no slot for {node}; create one: sbd -d {path} allocate {node}")]
     NoSlot { path: PathBuf, node: String },
     #[error(
-        "{node} has yet to obey '{message}' of {sender} on {path}; if it has ended and stays off: \
-         sbd -d {path} message {node} clear"
+        "{node} has not yet acted on the message '{message}' from {sender} on {path}; if {node} is \
+         off and stays off, run: sbd -d {path} message {node} clear"
     )]
     Unread { path: PathBuf, node: String, message: Message, sender: String },
     #[error("a message written to {path} was not there when it was read back: check the disk")]
@@ -67,7 +67,7 @@ pub enum DiskError {
     Changed { path: PathBuf },
     #[error(
         "this node was fenced through {path}, and SBD_STARTMODE=clean keeps it from starting; when \
-         the cause is known: sbd -d {path} message {node} clear"
+         you know the cause, run: sbd -d {path} message {node} clear"
     )]
     WasFenced { path: PathBuf, node: String },
 }

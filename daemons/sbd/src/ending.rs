@@ -90,10 +90,11 @@ pub(crate) fn end_host(ending: Ending, flush: bool) -> io::Error {
     }
     let namespace = fs::read_link("/proc/self/ns/pid").unwrap_or_default();
     let is_test = std::env::var_os(FILES_VARIABLE).is_some();
-    let mut refusal = io::Error::other("there is no way to end it");
+    let mut refusal = io::Error::other("no method is available");
     for way in methods(ending, has_own_machine(&namespace, is_test)) {
-        refusal =
-            try_method(*way, ending).err().unwrap_or_else(|| io::Error::other("the host goes on"));
+        refusal = try_method(*way, ending)
+            .err()
+            .unwrap_or_else(|| io::Error::other("the host is still running"));
         tracing::error!("cannot {} this host: {refusal}", way.verb());
     }
     refusal

@@ -62,14 +62,14 @@ impl Timeouts {
         let Self { watchdog, interval, msgwait, .. } = self;
         if msgwait / 2 < watchdog {
             return Some(format!(
-                "msgwait ({msgwait} s) must be at least twice the watchdog's time ({watchdog} s), or \
-                 a node that cannot read the disk runs on when its fencing counts as done"
+                "msgwait ({msgwait} s) must be at least twice the watchdog timeout ({watchdog} s); \
+                 otherwise a node that cannot read the disk may still run when it counts as fenced"
             ));
         }
         (interval >= watchdog.div_ceil(2)).then(|| {
             format!(
-                "loop ({interval} s) must be less than half of the watchdog's time ({watchdog} s), or \
-                 a node ends because it has read the disk once too late"
+                "loop ({interval} s) must be less than half of the watchdog timeout ({watchdog} \
+                 s); otherwise one late read of the disk resets the node"
             )
         })
     }
@@ -213,7 +213,7 @@ impl fmt::Display for Message {
 
 /// The error returned for a word that is not the name of a [`Message`].
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("`{0}` is no message; there are test, reset, off, crashdump, exit and clear")]
+#[error("unknown message '{0}'; use test, reset, off, crashdump, exit or clear")]
 pub struct UnknownMessage(String);
 
 impl FromStr for Message {

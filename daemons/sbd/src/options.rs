@@ -36,13 +36,13 @@ pub struct Options {
 /// An error in the command line of `sbd`.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum OptionError {
-    #[error("-{0} is no option; 'sbd -h' lists them")]
+    #[error("unknown option -{0}; see 'sbd -h'")]
     Unknown(char),
     #[error("-{0} needs a value")]
     MissingValue(char),
-    #[error("-{0} {1}: this is no number of seconds")]
+    #[error("-{0} needs a number of seconds, not '{1}'")]
     NotSeconds(char, String),
-    #[error("there can be {DISKS_MAX} disks, not more")]
+    #[error("at most {DISKS_MAX} disks are allowed")]
     TooManyDisks,
 }
 
@@ -162,7 +162,7 @@ mod tests {
             ("-4 soon create", "-4 soon"),
             ("-4 0 create", "-4 0"),
             ("-n", "-n needs"),
-            ("-x y", "-x is no option"),
+            ("-x y", "unknown option -x"),
         ] {
             let error = read(line).expect_err(line);
             assert!(error.contains(words), "{line}: {error}");

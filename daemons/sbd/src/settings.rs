@@ -26,15 +26,15 @@ const ALWAYS_OBEYED: [&str; 1] = ["SBD_SYNC_RESOURCE_STARTUP"];
 pub enum SettingsError {
     #[error("{name}={value} is neither yes nor no")]
     NotBoolean { name: String, value: String },
-    #[error("SBD_OPTS is wrong: {0}")]
+    #[error("SBD_OPTS is not valid: {0}")]
     Options(crate::options::OptionError),
     #[error("SBD_DEVICE names more than {DISKS_MAX} disks")]
     TooManyDisks,
-    #[error("SBD_WATCHDOG_TIMEOUT={0} is no time of at least one second")]
+    #[error("SBD_WATCHDOG_TIMEOUT={0} must be a duration of at least one second")]
     WatchdogTimeout(String),
-    #[error("SBD_DELAY_START={0} is neither yes, no nor a time")]
+    #[error("SBD_DELAY_START={0} must be yes, no or a duration")]
     Delay(String),
-    #[error("SBD_TIMEOUT_ACTION={value}: `{word}` has no meaning there")]
+    #[error("SBD_TIMEOUT_ACTION={value} contains the unknown value '{word}'")]
     TimeoutAction { value: String, word: String },
 }
 

@@ -78,7 +78,9 @@ pub(crate) fn run(paths: &Paths, options: &Options, signals: SigSet) -> Result<(
     }
     warn_of_ignored(settings);
     if !realtime::lock_memory() {
-        tracing::info!("memory may be swapped out: the limit on locked memory does not allow more");
+        tracing::info!(
+            "sbd's memory may be swapped out, because the limit on locked memory is too low"
+        );
     }
     let (events, inputs) = mpsc::channel();
     spawn("sbd-signals", events.clone(), move |events| {
@@ -161,7 +163,10 @@ fn write_pid(path: &Path) -> Result<File, String> {
     let file = options.create(true).truncate(false).write(true).open(path);
     let mut file = file.map_err(refuse)?;
     if !pid_file::lock(&file) {
-        return Err(format!("sbd runs already: another process has {}", path.display()));
+        return Err(format!(
+            "sbd is already running: another process has locked {}",
+            path.display()
+        ));
     }
     file.set_len(0).and_then(|()| writeln!(file, "{}", std::process::id())).map_err(refuse)?;
     Ok(file)
@@ -291,7 +296,7 @@ fn guard(settings: &Settings, paths: &Paths, inputs: &Receiver<Event>) -> Result
                     record_relied_on(settings, paths, relies, watchdog.as_ref());
                 }
                 Effect::End { ending, flush, why } => {
-                    tracing::error!("this host ends now: {why}");
+                    tracing::error!("this host goes down now: {why}");
                     loop {
                         let error = end_host(ending, flush);
                         tracing::error!(
@@ -407,8 +412,8 @@ impl Mailbox {
             safe.ok_or_else(|| DiskError::MsgwaitTooShort { path: self.path.clone(), msgwait })?;
         if let Some(fault) = header.timeouts.fault() {
             tracing::warn!(
-                "the times of {} do not fit together: {fault}. Until the disk is created again, this \
-                 node ends after {} s without it",
+                "the timeouts of {} are inconsistent: {fault}. Until the disk is created again, \
+                 this node goes down after {} s without the disk",
                 self.path.display(),
                 safe.watchdog
             );

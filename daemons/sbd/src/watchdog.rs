@@ -118,7 +118,7 @@ impl Watchdog {
             Err(error) => {
                 // Disarm the watchdog, so that a wrong setting does not reset the host.
                 let _given_back = watchdog.disarm();
-                Err(refuse(&format!("cannot wait {seconds} s"), error))
+                Err(refuse(&format!("does not support a timeout of {seconds} s"), error))
             }
         }
     }
@@ -131,7 +131,7 @@ impl Watchdog {
     /// Restarts the watchdog's timer.
     pub(crate) fn feed(&mut self) -> Result<(), String> {
         let fed = self.device.write_all(&[0]);
-        fed.map_err(|error| format!("the watchdog {} is not fed: {error}", self.path.display()))
+        fed.map_err(|error| format!("cannot feed the watchdog {}: {error}", self.path.display()))
     }
 
     /// Disables the watchdog. If it cannot be disabled, hands it over to a helper process that
@@ -281,7 +281,10 @@ pub fn test(paths: &Paths, path: &Path) -> String {
     };
     pause(Duration::from_secs(u64::from(armed.seconds) * 3));
     let given_back = armed.disarm().err().unwrap_or_default();
-    format!("{} has not reset this host within three times its time. {given_back}", path.display())
+    format!(
+        "{} has not reset this host within three times its timeout. {given_back}",
+        path.display()
+    )
 }
 
 /// Lists watchdogs as `sbd query-watchdog` does.

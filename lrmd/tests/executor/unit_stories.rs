@@ -76,8 +76,8 @@ fn a_failed_unit_start_reports_its_reason() {
     let systemd = Systemd::new(&node.path(""));
     let mut daemon = node.daemon();
     for (start, words, then) in [
-        (Start::Fails, "web.service failed (exit-code); `journalctl -u web.service`", "failed"),
-        (Start::Ends, "web.service has ended already", ""),
+        (Start::Fails, "web.service failed (exit-code); see `journalctl -u web.service`", "failed"),
+        (Start::Ends, "web.service has already exited", ""),
         (Start::DependencyFails, "a unit that web.service needs did not start", ""),
     ] {
         systemd.unit("web.service", start);

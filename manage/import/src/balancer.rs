@@ -130,13 +130,13 @@ impl VirtualServer {
     pub(crate) fn create(&self, group: Option<&str>, plan: &mut Plan) -> bool {
         plan.at(&self.place);
         if self.servers.is_empty() {
-            let text = format!("{} has no real server: it is left out", self.address);
+            let text = format!("{} is not imported, because it has no real server", self.address);
             plan.remark(RemarkKind::Todo, &self.place, text);
             return false;
         }
         if self.ip().is_some_and(|ip| !is_ip(ip)) {
             let text = format!(
-                "'{}' does not begin with an IP address: replace the host name with one",
+                "'{}' does not begin with an IP address; replace the host name with its address",
                 self.address
             );
             plan.remark(RemarkKind::NotUnderstood, &self.place, text);
@@ -174,7 +174,8 @@ impl VirtualServer {
                 }
                 if server.port.is_none() && ["tcp", "udp"].contains(&kind) {
                     let text = format!(
-                        "{}: a firewall mark has no port to check: the server is pinged; a port behind it changes that, as {}:80",
+                        "{} is checked with ping, because a firewall mark has no port. To check a \
+                         port, add it to the server, as in {}:80",
                         server.ip, server.ip
                     );
                     plan.remark(RemarkKind::Differs, &self.place, text);
@@ -188,7 +189,8 @@ impl VirtualServer {
         self.merge_response_options(plan);
         let first = self.servers.first().map(|server| server.check.clone()).unwrap_or_default();
         if self.servers.iter().any(|server| server.check.options != first.options) {
-            let text = "the servers were checked with different times: those of the first count";
+            let text = "the servers have different check times; those of the first server are used \
+                for all";
             plan.remark(RemarkKind::Differs, &self.place, text);
         }
         let all: Vec<_> = self.servers.iter().flat_map(|s| s.check.options.clone()).collect();
@@ -237,7 +239,8 @@ impl VirtualServer {
             }
             if is_lost {
                 let text = format!(
-                    "{name}: it was not the same for all servers, as it must be here: it is left out; for such a check use check=command:LINE"
+                    "{name} is not imported, because it differs between the servers and a director \
+                     has one value for all; use check=command:LINE instead"
                 );
                 plan.remark(RemarkKind::Differs, &place, text);
             }
@@ -251,7 +254,8 @@ impl VirtualServer {
             let is_first = seen.insert((server.ip.clone(), server.port.clone()));
             if !is_first {
                 let text = format!(
-                    "{} would get connections at one port more than once: only its first entry, with that weight and check, is used",
+                    "{} is listed more than once for the same port; only the weight and check of \
+                     its first entry are used",
                     server.ip
                 );
                 plan.remark(RemarkKind::Differs, &self.place, text);
@@ -265,8 +269,10 @@ impl VirtualServer {
     fn use_virtual_port(&mut self, plan: &mut Plan) {
         let port = self.address.rsplit(':').next().unwrap_or_default().to_owned();
         let mut differs = |who: &str| {
-            let text =
-                format!("{who} gets connections at port {port}: they are forwarded unchanged");
+            let text = format!(
+                "{who} receives connections on port {port}, because this forwarding method cannot \
+                 change the port"
+            );
             plan.remark(RemarkKind::Differs, &self.place, text);
         };
         for server in &mut self.servers {
@@ -295,11 +301,11 @@ impl VirtualServer {
         };
         self.options.retain(|(name, _)| match *name {
             "hysteresis" => {
-                left(name, "the quorum is lost and regained at the same number");
+                left(name, "not supported; the quorum is lost and regained at the same threshold");
                 false
             }
             "alpha" => {
-                left(name, "a director checks servers by itself when it starts");
+                left(name, "a director always checks its servers when it starts");
                 false
             }
             _ => true,
@@ -310,8 +316,10 @@ impl VirtualServer {
             }
         }
         if let Some(scheduler) = self.get("scheduler").filter(|word| !SCHEDULERS.contains(word)) {
-            let text =
-                format!("scheduler '{scheduler}': there is {}; wlc is used", SCHEDULERS.join(", "));
+            let text = format!(
+                "unknown scheduler '{scheduler}' (supported: {}); wlc is used",
+                SCHEDULERS.join(", ")
+            );
             plan.remark(RemarkKind::NotUnderstood, &self.place, text);
             self.set("scheduler", "wlc");
         }

@@ -89,7 +89,7 @@ fn read_lines(
             return Err(refusal((0, text)));
         }
         if all.len() == FILES_MAX {
-            return Err(refusal((0, format!("exceeds the limit of {FILES_MAX} files"))));
+            return Err(refusal((0, format!("this file exceeds the limit of {FILES_MAX} files"))));
         }
         limits::check_text(&text::decode(&source.bytes).0, &mut lines_left).map_err(refusal)?;
         plan.at(&SourceLocation { file: source.name.clone(), line: 0 });
@@ -123,18 +123,21 @@ fn read_files(sources: &[Source], plan: &mut Plan) -> Result<Vec<File>, (SourceL
         let is_program = programs.contains(base_name(&source.name));
         let format = if is_program { Some(Format::Script) } else { format };
         if !is_program && lines.iter().all(|line| line.text.trim().is_empty()) {
-            plan.remark(RemarkKind::NotUnderstood, &place, "is empty");
+            plan.remark(RemarkKind::NotUnderstood, &place, "the file is empty");
             continue;
         }
         if format != Some(Format::Script) && format::is_of_pacemaker(&lines) {
-            let text = "is a file of corosync or Pacemaker, which needs no import: the cluster continues with it, see 'systole move-over check'";
+            let text = "this file of corosync or Pacemaker needs no import, because the cluster \
+                uses it as it is; see 'systole move-over check'";
             plan.remark(RemarkKind::NotUnderstood, &place, text);
             continue;
         }
         let is_included = format != Some(Format::Script)
             && includes.iter().any(|pattern| matches_pattern(pattern, &source.name));
         let Some(format) = is_included.then_some(Format::Keepalived).or(format) else {
-            let text = "is none of ha.cf, haresources, authkeys, ldirectord.cf, keepalived.conf, lvs.cf and the text of 'crm configure show'";
+            let text = "the file's format is unknown; the import reads ha.cf, haresources, \
+                authkeys, ldirectord.cf, keepalived.conf, lvs.cf and the output of 'crm configure \
+                show'";
             plan.remark(RemarkKind::NotUnderstood, &place, text);
             continue;
         };
@@ -152,7 +155,7 @@ fn read_files(sources: &[Source], plan: &mut Plan) -> Result<Vec<File>, (SourceL
             // Skip a copy of an earlier file if its format is one that is identical on all nodes.
             let is_shared = matches!(format, Format::HaResources | Format::Piranha | Format::Crmsh);
             if is_shared && !seen.insert(text::without_layout(&lines)) {
-                plan.remark(RemarkKind::Skipped, &place, "is a copy of an earlier file");
+                plan.remark(RemarkKind::Skipped, &place, "the file is a copy of an earlier one");
                 continue;
             }
             files.push(File {
@@ -183,7 +186,7 @@ pub fn import(sources: &[Source], facts: &Facts) -> Plan {
         if is_alone && at == 0 {
             plan.note_no_fencing(&file.place(0));
             if !plan.facts.has_cluster {
-                let text = "form the cluster first: pcs cluster setup NAME NODE NODE";
+                let text = "create the cluster first: pcs cluster setup NAME NODE NODE";
                 plan.remark(RemarkKind::Todo, &file.place(0), text);
             }
         }

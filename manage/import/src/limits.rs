@@ -31,13 +31,13 @@ pub(crate) fn check_text(text: &str, lines_left: &mut usize) -> Result<(), Limit
             .checked_sub(1)
             .ok_or_else(|| (0, format!("the files exceed the limit of {LINES_MAX} lines")))?;
         if line.contains('\0') {
-            return Err((number, "has a NUL byte, so this is no text file".to_owned()));
+            return Err((number, "the file is not text; it contains a NUL byte".to_owned()));
         }
         bytes += line.len();
         if number - first > CONTINUATIONS_MAX {
             return Err((
                 first,
-                format!("exceeds the limit of {CONTINUATIONS_MAX} continued lines"),
+                format!("the line exceeds the limit of {CONTINUATIONS_MAX} continued lines"),
             ));
         }
         if bytes > LINE_BYTES_MAX {
@@ -53,7 +53,7 @@ pub(crate) fn check_text(text: &str, lines_left: &mut usize) -> Result<(), Limit
 /// Returns the error message for a line that is longer than [`LINE_BYTES_MAX`].
 pub(crate) fn long_line_message() -> String {
     let kibibytes = LINE_BYTES_MAX >> 10;
-    format!("exceeds the limit of {kibibytes} KiB for a line with the lines that continue it")
+    format!("the line, with its continuations, exceeds the limit of {kibibytes} KiB")
 }
 
 /// Checks the nesting depth of blocks. `depth` counts the open blocks, including those of earlier

@@ -171,7 +171,7 @@ impl Plan {
                     return true;
                 };
                 if known != value {
-                    let text = format!("{name} is given twice: the first value counts");
+                    let text = format!("{name} is given twice; the first value is used");
                     self.remark_here(RemarkKind::Skipped, text);
                 }
                 false
@@ -306,12 +306,13 @@ impl Plan {
                 "in a pair, a node that boots alone starts nothing until it has seen the other node",
             ),
             Some((3.., place)) => {
-                (place, "a node starts nothing until it is with more than half of the nodes")
+                (place, "a node starts nothing until more than half of the nodes are online")
             }
             _ => return,
         };
         let text = format!(
-            "{rule}; before, a lone node started the service. After you have made sure that every missing node is off, type: pcs quorum unblock"
+            "{rule}; previously, a single node started the service. After you have made sure that \
+             every missing node is off, run: pcs quorum unblock"
         );
         self.remark(RemarkKind::Differs, &place, text);
     }
@@ -339,7 +340,7 @@ impl Plan {
                     private: BTreeSet::new(),
                 },
             );
-            let text = "no fence device was configured: add one, then set stonith-enabled=true";
+            let text = "no fence device was configured; add one, then set stonith-enabled=true";
             self.remark(RemarkKind::Todo, &place, text);
         }
         self.remarks.sort();

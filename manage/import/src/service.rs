@@ -38,7 +38,7 @@ impl Address {
         let mut prefix = self.prefix.clone();
         if prefix.take_if(|prefix| prefix.parse() == Ok(0_u8)).is_some() {
             let text = format!(
-                "{}: the netmask 0 is read as that of the network that the address is in",
+                "{}: the netmask 0 is replaced with the netmask of the address's network",
                 self.ip
             );
             plan.remark_here(RemarkKind::Corrected, text);
@@ -48,7 +48,8 @@ impl Address {
         let before = self.interface.as_ref().map_or(1, String::len) + ":".len();
         if let Some(label) = label.take_if(|label| before + label.len() > LABEL_BYTES_MAX) {
             let text = format!(
-                "{}: the label '{label}' is left out: with its interface it has more than {LABEL_BYTES_MAX} characters, which Linux refuses",
+                "{}: the label '{label}' is ignored, because Linux allows at most \
+                 {LABEL_BYTES_MAX} characters for the interface and the label together",
                 self.ip
             );
             plan.remark_here(RemarkKind::Skipped, text);
@@ -99,9 +100,9 @@ pub(crate) fn agent(name: &str, place: &SourceLocation, plan: &mut Plan) -> Stri
     let longer = names().filter(|known| known.starts_with(name)).min_by_key(|known| known.len());
     let advice = match longer.or_else(|| model::nearest(name, names())) {
         Some(near) => {
-            format!("Perhaps it is '{near}': write that in the old file and repeat the import")
+            format!("If you mean '{near}', write that in the old file and repeat the import")
         }
-        None => "Write the name that it has here in the old file and repeat the import".to_owned(),
+        None => "Write its name on this host in the old file and repeat the import".to_owned(),
     };
     let text = format!("this host has no service '{name}'. {advice}");
     plan.remark(RemarkKind::Todo, place, text);
@@ -270,8 +271,9 @@ impl Links {
         let named = nodes.iter().map(|(_, addresses)| addresses.len()).min().unwrap_or(0);
         for (node, addresses) in &mut nodes {
             for address in addresses.split_off(named) {
-                let text =
-                    format!("{node}={address} is not used: name as many addresses for each node");
+                let text = format!(
+                    "{node}={address} is not used; give the same number of addresses for each node"
+                );
                 plan.remark(RemarkKind::NotUnderstood, place, text);
             }
             if named > 0 && names_are_link {
@@ -359,7 +361,7 @@ mod tests {
         assert_eq!(
             output,
             [
-                "this host has no service 'apache'. Perhaps it is 'apache2': write that in the old file and repeat the import"
+                "this host has no service 'apache'. If you mean 'apache2', write that in the old file and repeat the import"
             ]
         );
     }

@@ -90,7 +90,8 @@ pub(crate) fn merge_shared_services(place: &SourceLocation, plan: &mut Plan) {
             }
             let id = &first.id;
             let text = format!(
-                "{} {} had {service}: it now runs on all nodes, and each group runs only where {id} runs",
+                "{} {} had {service}. It now runs on all nodes, and each group runs only where \
+                 {id} runs",
                 join_names(&Vec::from_iter(groups.clone())),
                 if groups.len() == 2 { "both" } else { "all" }
             );
@@ -105,7 +106,8 @@ pub(crate) fn merge_shared_services(place: &SourceLocation, plan: &mut Plan) {
             let earlier: Vec<String> = earlier.into_iter().map(|(_, id)| id.clone()).collect();
             if !earlier.is_empty() {
                 let text = format!(
-                    "{id} now starts before {}, which stood before it: let it listen on all addresses, and have its files on each node",
+                    "{id} now starts before {}, although it was listed later; make it listen on \
+                     all addresses, and keep its files on each node",
                     join_names(&earlier)
                 );
                 plan.remark(RemarkKind::Todo, place, text);

@@ -37,7 +37,11 @@ pub(crate) fn lines(file: &str, bytes: &[u8], plan: &mut Plan) -> Vec<Line> {
     let (text, is_certain) = decode(bytes);
     let place = |line| SourceLocation { file: file.to_owned(), line };
     if !is_certain {
-        plan.remark(RemarkKind::Corrected, &place(0), "is not UTF-8: read as Latin-1");
+        plan.remark(
+            RemarkKind::Corrected,
+            &place(0),
+            "the file is not UTF-8, and is read as Latin-1",
+        );
     }
     let text = text.replace("\r\n", "\n").replace('\r', "\n");
     let mut lines: Vec<Line> = text
@@ -49,17 +53,13 @@ pub(crate) fn lines(file: &str, bytes: &[u8], plan: &mut Plan) -> Vec<Line> {
         plan.remark(
             RemarkKind::Corrected,
             &place(0),
-            "line numbers in front of the lines are left out",
+            "the line numbers at the start of the lines are ignored",
         );
     }
     let mut folded = Vec::new();
     for line in &mut lines {
         if is_prompt(&line.text) {
-            plan.remark(
-                RemarkKind::Corrected,
-                &place(line.number),
-                "a prompt of a shell is left out",
-            );
+            plan.remark(RemarkKind::Corrected, &place(line.number), "a shell prompt is ignored");
             line.text.clear();
         }
         let plain = normalize_characters(&line.text);

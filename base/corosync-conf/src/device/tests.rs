@@ -67,7 +67,7 @@ fn an_invalid_section_gives_a_warning_and_a_device_with_votes() {
         (with_net(2, "port: 70000", ""), "port is '70000'"),
         (with_net(2, "algorithm: test", ""), "algorithm is 'test'"),
         (with_net(2, "tls: requierd", ""), "did you mean 'required'?"),
-        (with_net(2, "tie_breaker: n1", ""), "tie_breaker is 'n1'"),
+        (with_net(2, "tie_breaker: n1", ""), "tie_breaker 'n1' is not a node"),
         (with_net(2, "", "votes: 2"), "needs 'votes: 1'"),
         (with_net(3, "algorithm: 2nodelms", ""), "exactly two nodes"),
         (with_net(2, "", "heuristics {\nmode: on\nexec_a: \"x\n}"), "exec_a ends inside quotes"),

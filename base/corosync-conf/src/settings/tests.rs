@@ -110,7 +110,7 @@ fn a_misspelled_key_is_refused_and_an_unknown_key_is_kept() {
     refused(
         "version: 2\n",
         "corosync.conf: there is no section 'totem'; make the file with 'pcs cluster setup'\n\
-         corosync.conf:1: 'version' stands outside of any section; it belongs into section \
+         corosync.conf:1: 'version' is outside of any section; it belongs in section \
          'totem'",
     );
 }
@@ -157,11 +157,11 @@ fn an_invalid_value_is_refused_with_the_allowed_values() {
 fn duplicate_or_incomplete_nodes_are_refused() {
     refused(
         &file("", &(node(1) + &node(1)), ""),
-        "corosync.conf:12: nodeid 1 is also that of the node at line 6; make them differ",
+        "corosync.conf:12: nodeid 1 is also used by the node at line 6; give each node its own",
     );
     refused(
         &file("", &(node(1) + "node {\nring0_addr: 10.0.0.1\nnodeid: 2\n}\n"), ""),
-        "corosync.conf:12: address 10.0.0.1 is also that of the node at line 6; make them differ",
+        "corosync.conf:12: address 10.0.0.1 is also used by the node at line 6; give each node its own",
     );
     refused(
         &file("", "node {\nring0_addr: a\n}\n", ""),
@@ -177,7 +177,7 @@ fn duplicate_or_incomplete_nodes_are_refused() {
     );
     refused(
         &file("transport: udpu\n", &node(1), ""),
-        "corosync.conf:7: node 1 has 2 links, but transport udpu takes one; use 'transport: knet'",
+        "corosync.conf:7: node 1 has 2 links, but transport udpu supports only one; use 'transport: knet'",
     );
     refused(
         "totem {\nversion: 2\n}\n",
@@ -201,8 +201,8 @@ fn the_quorum_section_is_read_and_its_contradictions_are_named() {
     assert_eq!(conf.warnings[0].text, "two_node has no effect: the cluster has 3 votes, not 2");
     refused(
         &file("", &nodes, "auto_tie_breaker: 1\nauto_tie_breaker_node: 9\n"),
-        "corosync.conf:28: auto_tie_breaker_node names '9', which is no node; use lowest, highest \
-         or node numbers",
+        "corosync.conf:28: '9' in auto_tie_breaker_node is not a node; use lowest, highest \
+         or node IDs",
     );
 }
 

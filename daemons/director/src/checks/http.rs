@@ -12,7 +12,7 @@ use crate::core::Status;
 /// The maximum number of response bytes to read.
 const RESPONSE_BYTES_MAX: usize = 1 << 20;
 
-const NOT_HTTP: &str = "its answer is not HTTP";
+const NOT_HTTP: &str = "the response is not HTTP";
 
 /// An HTTP request and the requirements for its response.
 #[derive(Clone, Copy, Debug)]
@@ -35,7 +35,7 @@ impl HttpRequest<'_> {
         mut stream: impl AsyncRead + AsyncWrite + Unpin,
         address: SocketAddr,
     ) -> Result<Option<String>, String> {
-        let broke = |error: std::io::Error| format!("the connection broke: {error}");
+        let broke = |error: std::io::Error| format!("the connection failed: {error}");
         let host = self.host.map_or_else(|| address.to_string(), str::to_owned);
         let request = format!(
             "GET {} HTTP/1.0\r\nHost: {host}\r\nUser-Agent: systole-director\r\nAccept: */*\r\n\
@@ -78,12 +78,12 @@ impl HttpRequest<'_> {
     fn check_digest(&self, body: &[u8]) -> CheckResult {
         let Some(wanted) = self.digest else { return Ok(()) };
         if body.len() >= RESPONSE_BYTES_MAX / 2 {
-            return Err("its answer is too long for a digest".to_owned());
+            return Err("the response is too long for a digest".to_owned());
         }
         let sum: String = Md5::digest(body).iter().map(|byte| format!("{byte:02x}")).collect();
         match sum == wanted {
             true => Ok(()),
-            false => Err(format!("its answer has the digest {sum}")),
+            false => Err(format!("the response has the unexpected digest {sum}")),
         }
     }
 

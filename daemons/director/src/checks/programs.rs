@@ -29,25 +29,25 @@ impl Drop for ProcessGroupGuard {
 
 /// Builds the command for a program. `words` holds the executable and its arguments.
 fn command(program: &Program, words: &[String]) -> Result<Command, String> {
-    let (file, arguments) = words.split_first().ok_or("there is no program")?;
+    let (file, arguments) = words.split_first().ok_or("no program is configured")?;
     let mut command = Command::new(file);
     command.args(arguments).env("PATH", path()).process_group(0);
     command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
     if let Some(names) = &program.user {
         let user = names.split(',').find_map(|name| User::from_name(name).ok().flatten());
-        let user = user.ok_or_else(|| format!("there is no user {names}"))?;
+        let user = user.ok_or_else(|| format!("user {names} does not exist"))?;
         command.uid(user.uid.as_raw()).gid(user.gid.as_raw());
     }
     if let Some(name) = &program.group {
         let group = unistd::Group::from_name(name).ok().flatten();
-        command.gid(group.ok_or_else(|| format!("there is no group {name}"))?.gid.as_raw());
+        command.gid(group.ok_or_else(|| format!("group {name} does not exist"))?.gid.as_raw());
     }
     Ok(command)
 }
 
 /// Runs a program and waits for it to exit.
 pub(crate) async fn run(program: &Program) -> Result<Output, String> {
-    let failed = |error: std::io::Error| format!("`{}` cannot be run: {error}", program.name());
+    let failed = |error: std::io::Error| format!("cannot run `{}`: {error}", program.name());
     let child = match command(program, &program.words)?.spawn() {
         // A script without a `#!` line is run by the shell.
         Err(error) if error.raw_os_error() == Some(nix::libc::ENOEXEC) => {
@@ -79,6 +79,6 @@ pub(super) async fn check(
     }
     let text = [output.stderr, output.stdout].concat();
     let text = String::from_utf8_lossy(&text);
-    let reason = text.lines().next().map(|line| format!(" and says: {line}")).unwrap_or_default();
-    Err(format!("its check ends with {}{reason}", output.status))
+    let reason = text.lines().next().map(|line| format!(" (output: {line})")).unwrap_or_default();
+    Err(format!("the check failed with {}{reason}", output.status))
 }

@@ -102,11 +102,11 @@ async fn nginx_is_checked_over_tls_with_redirects_and_several_pages() {
     let pages = "http:/ready digest=b2fdab230a2c39f3595a947861863cb7 http:/private";
     for (text, result) in [
         ("http:/", Ok(())),
-        ("http:/ status=200-299", Err("its answer is 302 instead of 200-299")),
+        ("http:/ status=200-299", Err("the HTTP status is 302 instead of 200-299")),
         ("http:/ status=200-299 follow=yes expect=name=shop", Ok(())),
         ("http:/loop follow=yes", Err("it redirects more than 7 times")),
         (&format!("{pages} status=200-299,401"), Ok(())),
-        (pages, Err("/private: its answer is 401")),
+        (pages, Err("/private: the HTTP status is 401")),
     ] {
         assert_eq!(check(text, plain).await, result.map_err(str::to_owned), "{text}");
     }
@@ -132,8 +132,8 @@ async fn dnsmasq_is_checked_by_name_and_address_over_udp_and_tcp() {
             ("2001:db8::7", Ok(())),
             ("text.example type=TXT", Ok(())),
             ("text.example type=MX", Err("it answers with error 5")),
-            ("mail.shop.example", Err("it knows no mail.shop.example")),
-            ("192.0.2.8", Err("it knows no 8.2.0.192.in-addr.arpa")),
+            ("mail.shop.example", Err("the DNS name mail.shop.example was not found")),
+            ("192.0.2.8", Err("the DNS name 8.2.0.192.in-addr.arpa was not found")),
         ] {
             let text = format!("dns:{query} protocol={protocol}");
             assert_eq!(check(&text, port).await, result.map_err(str::to_owned), "{text}");

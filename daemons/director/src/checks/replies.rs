@@ -37,10 +37,10 @@ async fn smtp_reply(stream: impl AsyncBufRead + Unpin, code: &str) -> Result<Str
         let mut line = String::new();
         stream.read_line(&mut line).await.map_err(|error| error_message(&error))?;
         if stream.limit() == 0 {
-            return Err("its answer does not end".to_owned());
+            return Err("the response is incomplete or too long".to_owned());
         }
         if !line.starts_with(code) {
-            return Err(format!("it says `{}` instead of {code}", line.trim()));
+            return Err(format!("the response is `{}` instead of {code}", line.trim()));
         }
         text.push_str(&line);
         if line.as_bytes().get(3) != Some(&b'-') {
@@ -56,8 +56,8 @@ pub fn dns(datagram: &[u8], name: &str) -> Option<CheckResult> {
     let is_response = header.starts_with(&DNS_ID) && header[2] & 0x80 != 0;
     is_response.then(|| match header[3] & 0x0f {
         0 => Ok(()),
-        3 => Err(format!("it knows no {name}")),
-        code => Err(format!("it answers with error {code}")),
+        3 => Err(format!("the DNS name {name} was not found")),
+        code => Err(format!("the DNS response has the error code {code}")),
     })
 }
 
@@ -83,7 +83,7 @@ mod tests {
     async fn an_endless_smtp_reply_is_read_only_up_to_the_limit() {
         let mut line = b"220 ".chain(repeat(b'a')).take(16 * SMTP_REPLY_BYTES_MAX);
         let result = smtp(join(&mut line, sink()), None).await;
-        assert_eq!(result, Err("its answer does not end".to_owned()));
+        assert_eq!(result, Err("the response is incomplete or too long".to_owned()));
         assert!(line.limit() >= 14 * SMTP_REPLY_BYTES_MAX);
 
         let lines = "220-more\r\n".repeat(10_000);

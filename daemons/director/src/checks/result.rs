@@ -20,14 +20,14 @@ pub(super) fn error_message(error: &io::Error) -> String {
 }
 
 pub(super) fn timeout_message(timeout: Duration) -> String {
-    format!("no answer within {} ms", timeout.as_millis())
+    format!("no response within {} ms", timeout.as_millis())
 }
 
 /// Returns an error if `expect` is set and does not match `text`.
 pub(super) fn check_expected(text: &[u8], expect: Option<&Regex>) -> CheckResult {
     match expect {
         Some(expect) if !expect.is_match(text) => {
-            Err(format!("its answer does not contain {expect}"))
+            Err(format!("the response does not contain {expect}"))
         }
         _ => Ok(()),
     }

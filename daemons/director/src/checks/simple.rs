@@ -39,8 +39,8 @@ pub(super) async fn name_server(address: SocketAddr, query: &DnsQuery) -> CheckR
     request.extend([0, high, low, 0, 1]);
     if query.is_tcp {
         let response = exchange(connect(address).await?, &request).await;
-        let response = response.map_err(|error| format!("the connection broke: {error}"))?;
-        return replies::dns(&response, name).unwrap_or(Err("its answer is not DNS".to_owned()));
+        let response = response.map_err(|error| format!("the connection failed: {error}"))?;
+        return replies::dns(&response, name).unwrap_or(Err("the response is not DNS".to_owned()));
     }
     let socket = socket(address).await?;
     socket.send(&request).await.map_err(|error| error_message(&error))?;

@@ -71,17 +71,17 @@ async fn a_web_server_must_answer_with_the_status_and_text_that_are_wanted() {
     let sum = "b2fdab230a2c39f3595a947861863cb7";
     assert_eq!(run_check("http:/", good, &[("digest", sum)]).await, Ok(()));
     let why = run_check("http:/", good, &[("digest", &sum.replace('b', "c"))]).await.unwrap_err();
-    assert_eq!(why, format!("its answer has the digest {sum}"));
+    assert_eq!(why, format!("the response has the unexpected digest {sum}"));
     let why = run_check("http:/", good, &[("expect", "HTTP")]).await.unwrap_err();
     assert!(why.contains("does not contain"), "{why}");
     let why = run_check("http:/", good, &[("status", "204")]).await.unwrap_err();
-    assert_eq!(why, "its answer is 200 instead of 204");
+    assert_eq!(why, "the HTTP status is 200 instead of 204");
     let bad = server(true, "HTTP/1.1 503 Busy\r\nContent-Length: 0\r\n\r\n").await;
-    assert_eq!(run_check("http:/", bad, &[]).await, Err("its answer is 503".into()));
+    assert_eq!(run_check("http:/", bad, &[]).await, Err("the HTTP status is 503".into()));
     assert_eq!(run_check("http:/", bad, &[("status", "503")]).await, Ok(()));
     assert_eq!(run_check("http:/", bad, &[("status", "any")]).await, Ok(()));
     let other = server(true, "SSH-2.0\r\n").await;
-    assert_eq!(run_check("http:/", other, &[]).await, Err("its answer is not HTTP".into()));
+    assert_eq!(run_check("http:/", other, &[]).await, Err("the response is not HTTP".into()));
     assert!(run_check("https:/", other, &[]).await.unwrap_err().contains("TLS failed"));
 }
 
@@ -119,7 +119,7 @@ async fn an_encrypted_site_is_asked_for_by_its_name() {
 async fn a_silent_server_fails_the_check_with_a_timeout() {
     let silent = server(true, "").await;
     let answer = run_check("smtp", silent, &[("timeout", "50ms")]).await;
-    assert_eq!(answer, Err("no answer within 50 ms".into()));
+    assert_eq!(answer, Err("no response within 50 ms".into()));
 }
 
 #[tokio::test]
@@ -127,7 +127,10 @@ async fn a_mail_server_greets() {
     let good = server(false, "220-mail\r\n220 ready\r\n250-mail\r\n250 SIZE\r\n").await;
     assert_eq!(run_check("smtp", good, &[("expect", "ready")]).await, Ok(()));
     let busy = server(false, "421 busy\r\n").await;
-    assert_eq!(run_check("smtp", busy, &[]).await, Err("it says `421 busy` instead of 220".into()));
+    assert_eq!(
+        run_check("smtp", busy, &[]).await,
+        Err("the response is `421 busy` instead of 220".into())
+    );
 }
 
 #[tokio::test]
@@ -146,7 +149,7 @@ async fn a_dns_check_fails_for_an_unknown_name() {
     assert_eq!(run_check("dns:good.example", port, &[]).await, Ok(()));
     assert_eq!(
         run_check("dns:bad.example", port, &[]).await,
-        Err("it knows no bad.example".into())
+        Err("the DNS name bad.example was not found".into())
     );
     assert_eq!(run_check("udp", port, &[]).await, Ok(()));
 }
@@ -155,13 +158,13 @@ async fn a_dns_check_fails_for_an_unknown_name() {
 async fn a_command_check_gets_the_server_address_and_uses_the_exit_status() {
     assert_eq!(run_check("command:test %h:%p = 127.0.0.1:99", 99, &[]).await, Ok(()));
     let why = run_check("command:echo broken; exit 3", 99, &[]).await.unwrap_err();
-    assert!(why.contains("3 and says: broken"), "{why}");
+    assert!(why.contains("3 (output: broken)"), "{why}");
     let dynamic = [("dynamic", "yes")];
     assert_eq!(answer("command:exit 7", 99, &dynamic).await, Ok(Some(5)));
     assert_eq!(answer("command:exit 0", 99, &dynamic).await, Ok(None));
     assert!(answer("command:exit 1", 99, &dynamic).await.is_err());
     let slow = run_check("command:sleep 60", 99, &[("timeout", "50ms")]).await;
-    assert_eq!(slow, Err("no answer within 50 ms".into()));
+    assert_eq!(slow, Err("no response within 50 ms".into()));
 }
 
 #[tokio::test]
@@ -169,7 +172,7 @@ async fn a_program_gets_its_words_unchanged_and_runs_as_its_user() {
     let expect = [("expect", r"^\$HOME;\|a b\|99\|$")];
     assert_eq!(run_check("exec:printf %s| $HOME; 'a b' %p", 99, &expect).await, Ok(()));
     let why = run_check("exec:user=no-such-user true", 99, &[]).await;
-    assert_eq!(why, Err("there is no user no-such-user".into()));
+    assert_eq!(why, Err("user no-such-user does not exist".into()));
     if nix::unistd::geteuid().is_root() {
         let check = "exec:user=no-such-user,nobody group=daemon id";
         assert_eq!(

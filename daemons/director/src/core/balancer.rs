@@ -82,7 +82,7 @@ impl Settings {
         {
             return Err(SettingsError::invalid(
                 "granularity",
-                format!("{mask} is no netmask like ffff:ffff:ffff:ffff::"),
+                format!("{mask} is not a netmask such as ffff:ffff:ffff:ffff::"),
             ));
         }
         self.check_ports(|ip| self.forward_to(ip) != Forward::Nat)?;

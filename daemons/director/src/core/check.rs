@@ -43,12 +43,12 @@ impl Check {
             "ping" if rest.is_empty() => Self::Ping,
             "command" if !rest.trim().is_empty() => Self::Command(Program::shell(rest).into()),
             "exec" if !rest.is_empty() => Self::Command(Program::parse(text)?.into()),
-            "command" => return Err("`command:` needs a command line behind it".to_owned()),
+            "command" => return Err("`command:` must be followed by a command line".to_owned()),
             "none" if rest.is_empty() => Self::Unchecked,
             _ => {
                 return Err(format!(
-                    "`{text}` is no check; there are tcp, http:/path, https:/path, smtp, dns:NAME, udp, ping, \
-                     command:LINE, exec:PROGRAM and none"
+                    "unknown check '{text}'; use tcp, http:/path, https:/path, smtp, dns:NAME, \
+                     udp, ping, command:LINE, exec:PROGRAM or none"
                 ));
             }
         })

@@ -37,7 +37,7 @@ impl DnsQuery {
             Err(_) if is_name(name) => (name.to_owned(), record_type("A")?),
             Err(_) => {
                 return Err(format!(
-                    "`dns:{text}` names nothing to look up; write dns:example.org"
+                    "'dns:{text}' needs a valid name to look up, as in dns:example.org"
                 ));
             }
         };
@@ -46,7 +46,11 @@ impl DnsQuery {
             match word.split_once('=') {
                 Some(("type", name)) => query.record_type = self::record_type(name)?,
                 Some(("protocol", name @ ("tcp" | "udp"))) => query.is_tcp = name == "tcp",
-                _ => return Err(format!("`{word}` is neither type=TYPE nor protocol=tcp")),
+                _ => {
+                    return Err(format!(
+                        "unknown option '{word}' of a DNS check; use type=TYPE or protocol=tcp"
+                    ));
+                }
             }
         }
         Ok(query)
@@ -55,7 +59,9 @@ impl DnsQuery {
 
 fn record_type(name: &str) -> Result<u16, String> {
     let known = TYPES.iter().find(|(known, _)| known.eq_ignore_ascii_case(name));
-    let wrong = || format!("type={name}: there are {}", TYPES.map(|(name, _)| name).join(", "));
+    let wrong = || {
+        format!("type={name} is not valid; use one of {}", TYPES.map(|(name, _)| name).join(", "))
+    };
     known.map(|(_, number)| *number).ok_or_else(wrong)
 }
 

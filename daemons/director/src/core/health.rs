@@ -198,7 +198,7 @@ impl ServerHealth {
         let is_other = weight.is_some() && weight != self.weight;
         self.weight = weight.or(self.weight);
         match self.health {
-            Health::Up => is_other.then(|| (true, "it wants another weight".to_owned())),
+            Health::Up => is_other.then(|| (true, "its check reports another weight".to_owned())),
             Health::Unknown | Health::Presumed => {
                 self.health = Health::Up;
                 Some((true, "it answers".to_owned()))

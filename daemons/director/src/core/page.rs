@@ -44,12 +44,12 @@ impl Page {
                 }
                 (Some(("follow", value)), Some(page)) => {
                     page.follows = model::read_boolean(value)
-                        .ok_or_else(|| format!("`{word}` is neither yes nor no"))?;
+                        .ok_or_else(|| format!("'{word}' is neither yes nor no"))?;
                 }
                 _ => {
                     return Err(format!(
-                        "`{word}` is no page and none of status=, digest=, expect=, virtualhost= and follow=; if the \
-                         path has blanks: write %20"
+                        "'{word}' is neither a page nor an option (status=, digest=, expect=, \
+                         virtualhost=, follow=); write a space in a path as %20"
                     ));
                 }
             }
@@ -63,12 +63,12 @@ impl Page {
         if url.starts_with("//") {
             let host = url.trim_start_matches('/').split('/').next().unwrap_or_default();
             return Err(format!(
-                "`{scheme}:{path}` names a host, but each server is asked: write {scheme}:/path, and \
-                 virtualhost={host} for the site"
+                "'{scheme}:{path}' must not contain a host, because the check goes to each server; \
+                 write {scheme}:/path and virtualhost={host}"
             ));
         }
         if path.chars().any(|letter| letter.is_whitespace() || letter.is_control()) {
-            return Err(format!("the path in `{scheme}:{path}` has blanks: write %20"));
+            return Err(format!("the path in '{scheme}:{path}' contains a space; write it as %20"));
         }
         let slash = if path.starts_with('/') { "" } else { "/" };
         Ok(Self { path: format!("{slash}{path}"), tls: scheme == "https", ..Self::default() })
@@ -84,7 +84,7 @@ impl fmt::Display for Page {
 /// Parses the value of `digest=`.
 pub(super) fn digest(text: &str) -> Result<String, String> {
     let is_sum = text.len() == 32 && text.bytes().all(|b| b.is_ascii_hexdigit());
-    let wrong = || format!("`{text}` is no MD5 sum: 32 digits from 0 to f");
+    let wrong = || format!("'{text}' is not an MD5 sum of 32 hexadecimal digits");
     is_sum.then(|| text.to_ascii_lowercase()).ok_or_else(wrong)
 }
 
@@ -92,14 +92,14 @@ pub(super) fn digest(text: &str) -> Result<String, String> {
 pub(super) fn pattern(text: &str) -> Result<String, String> {
     match regex::bytes::Regex::new(text) {
         Ok(_) => Ok(text.to_owned()),
-        Err(_) => Err(format!("`{text}` is no regular expression")),
+        Err(_) => Err(format!("'{text}' is not a valid regular expression")),
     }
 }
 
 /// Validates the value of `virtualhost=`.
 pub(super) fn virtual_host(text: &str) -> Result<String, String> {
     let is_clean = text.bytes().all(|b| b.is_ascii_graphic());
-    is_clean.then(|| text.to_owned()).ok_or_else(|| format!("`{text}` is no host name"))
+    is_clean.then(|| text.to_owned()).ok_or_else(|| format!("'{text}' is not a valid host name"))
 }
 
 /// The status that an HTTP response must have.
@@ -124,19 +124,21 @@ impl Status {
             let (first, last) = range.split_once('-').unwrap_or((range, range));
             code(first.trim()).zip(code(last.trim())).filter(|(first, last)| first <= last)
         });
-        let wrong = || format!("`{text}` is no status of HTTP like 200 or 200-299,401, nor any");
+        let wrong = || {
+            format!("'{text}' is not an HTTP status; write a value such as 200, 200-299,401 or any")
+        };
         ranges.collect::<Option<_>>().map(Self::Within).ok_or_else(wrong)
     }
 
     /// Returns an error if the status code is not accepted.
     pub(crate) fn check(&self, code: u16) -> Result<(), String> {
         match self {
-            Self::Good if !(200..400).contains(&code) => Err(format!("its answer is {code}")),
+            Self::Good if !(200..400).contains(&code) => Err(format!("the HTTP status is {code}")),
             Self::Within(ranges) if !ranges.iter().any(|(a, z)| (*a..=*z).contains(&code)) => {
                 let text =
                     |(a, z): &(u16, u16)| if a == z { a.to_string() } else { format!("{a}-{z}") };
                 let wanted: Vec<String> = ranges.iter().map(text).collect();
-                Err(format!("its answer is {code} instead of {}", wanted.join(",")))
+                Err(format!("the HTTP status is {code} instead of {}", wanted.join(",")))
             }
             Self::Good | Self::Any | Self::Within(_) => Ok(()),
         }
@@ -152,7 +154,7 @@ mod tests {
         let status = Status::parse("200-204,401").unwrap();
         let accepted: Vec<u16> = (100..600).filter(|code| status.check(*code).is_ok()).collect();
         assert_eq!(accepted, [200, 201, 202, 203, 204, 401]);
-        assert_eq!(status.check(302), Err("its answer is 302 instead of 200-204,401".into()));
+        assert_eq!(status.check(302), Err("the HTTP status is 302 instead of 200-204,401".into()));
         for text in ["", "299-200", "200,", "200-", "200-600", "2xx"] {
             assert!(Status::parse(text).is_err(), "{text}");
         }

@@ -36,7 +36,7 @@ impl Program {
             }
         }
         if program.words.is_empty() {
-            return Err("`exec:` needs a program behind it".to_owned());
+            return Err("`exec:` must be followed by a program".to_owned());
         }
         Ok(program)
     }

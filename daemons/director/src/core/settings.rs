@@ -243,7 +243,7 @@ impl<'a> Parameters<'a> {
 
     fn is_true(&self, name: &'static str) -> Result<bool, SettingsError> {
         let read = |text: &str| {
-            model::read_boolean(text).ok_or_else(|| format!("`{text}` is neither yes nor no"))
+            model::read_boolean(text).ok_or_else(|| format!("'{text}' is neither yes nor no"))
         };
         Ok(self.with(name, read)?.unwrap_or(false))
     }
@@ -270,7 +270,7 @@ fn mixed_families(server: &str) -> String {
 }
 
 fn number<T: std::str::FromStr>(text: &str) -> Result<T, String> {
-    text.parse().map_err(|_| format!("`{text}` is no number, or too large"))
+    text.parse().map_err(|_| format!("'{text}' is not a whole number in the allowed range"))
 }
 
 impl Settings {
@@ -305,7 +305,7 @@ impl Settings {
                 .filter(|ms| *ms > 0)
                 .map(|ms| ms.div_ceil(1000)),
             granularity: from.with("granularity", |text| {
-                text.parse().map_err(|_| format!("`{text}` is no netmask like 255.255.255.0"))
+                text.parse().map_err(|_| format!("'{text}' is not a netmask such as 255.255.255.0"))
             })?,
             one_packet: from.is_true("ops")?,
             sorry: from.with("sorry", socket_or_all_ports)?,
@@ -389,13 +389,13 @@ impl Settings {
             return Err(SettingsError::invalid("sorry", reason));
         }
         if self.one_packet && self.protocol != Protocol::Udp {
-            return Err(SettingsError::invalid(
-                "ops",
-                "one packet at a time is for protocol=udp only",
-            ));
+            return Err(SettingsError::invalid("ops", "ops=yes requires protocol=udp"));
         }
         if self.granularity.is_some() && self.persistence_s.is_none() {
-            return Err(SettingsError::invalid("granularity", "it needs persistence=SECONDS"));
+            return Err(SettingsError::invalid(
+                "granularity",
+                "this option needs persistence=SECONDS",
+            ));
         }
         let probes = self
             .virtuals
@@ -405,11 +405,11 @@ impl Settings {
         if self.digest.is_some() && !checks.iter().any(|c| matches!(c, Check::Http(_))) {
             return Err(SettingsError::invalid(
                 "digest",
-                "it needs check=http:/path or https:/path",
+                "this option needs check=http:/path or https:/path",
             ));
         }
         if self.is_dynamic && !checks.iter().any(|c| matches!(c, Check::Command(_))) {
-            return Err(SettingsError::invalid("dynamic", "it needs check=command:LINE"));
+            return Err(SettingsError::invalid("dynamic", "this option needs check=command:LINE"));
         }
         Ok(())
     }
@@ -424,7 +424,7 @@ impl Settings {
     ) -> Result<(), SettingsError> {
         for name in ["interval", "timeout"] {
             if Parameters(parameters).time(name, 1)? == 0 {
-                return Err(SettingsError::invalid(name, "it must be longer than 0"));
+                return Err(SettingsError::invalid(name, "the time must be longer than 0"));
             }
         }
         let Some(sorry) = self.sorry else { return Ok(()) };
@@ -471,7 +471,7 @@ fn virtual_address(word: &str) -> Result<VirtualAddress, String> {
     match word.strip_prefix("fwmark:") {
         Some(mark) => match mark.parse() {
             Ok(mark) if mark > 0 => Ok(VirtualAddress::Mark(mark)),
-            _ => Err(format!("`{word}`: a mark is a number above 0")),
+            _ => Err(format!("the firewall mark in '{word}' must be a number above 0")),
         },
         None => Ok(VirtualAddress::Socket(socket_or_all_ports(word)?)),
     }
@@ -498,13 +498,16 @@ fn server(word: &str, drained: &[String]) -> Result<Server, String> {
             "checkport" => server.check_port = Some(number(value).map_err(wrong)?),
             _ => {
                 return Err(format!(
-                    "`{part}` says nothing of {ip}; there are port=N, weight=N, max=N, checkport=N and, at the end, check=…"
+                    "unknown option '{part}' of server {ip}; separate servers with spaces. The \
+                     options are port=N, weight=N, max=N, checkport=N and, at the end, check=…"
                 ));
             }
         }
     }
     if [server.port, server.check_port].contains(&Some(0)) || server.weight > WEIGHT_MAX {
-        return Err(format!("{ip}: a port is 1 to 65535, a weight 0 to {WEIGHT_MAX}"));
+        return Err(format!(
+            "the port of {ip} must be from 1 to 65535, and its weight from 0 to {WEIGHT_MAX}"
+        ));
     }
     server.is_drained = drained.contains(&server.name());
     Ok(server)

@@ -64,7 +64,7 @@ pub(super) fn milliseconds(text: &str) -> Result<u64, String> {
         "h" | "hr" => 3_600_000,
         _ => 0,
     };
-    let wrong = || format!("`{text}` is no time; write it like 500ms, 2s or 3min");
+    let wrong = || format!("'{text}' is not a duration such as 500ms, 2s or 3min");
     let (whole, part) = number.split_once('.').unwrap_or((number, "0"));
     let thousandths = format!("{part:0<3}");
     let part: u64 = thousandths.get(..3).and_then(|part| part.parse().ok()).ok_or_else(wrong)?;
@@ -77,9 +77,11 @@ pub(super) fn milliseconds(text: &str) -> Result<u64, String> {
 pub(super) fn socket(text: &str) -> Result<SocketAddr, String> {
     let address = text.parse().ok().filter(|address: &SocketAddr| address.port() > 0);
     address.ok_or_else(|| match text.parse::<IpAddr>() {
-        Ok(IpAddr::V4(ip)) => format!("`{text}` has no port; write {ip}:80"),
-        Ok(IpAddr::V6(ip)) => format!("`{text}` has no port; write [{ip}]:80"),
-        Err(_) => format!("`{text}` is no address with a port like 10.0.0.100:80 or [fd00::1]:80"),
+        Ok(IpAddr::V4(ip)) => format!("'{text}' has no port; write {ip}:80"),
+        Ok(IpAddr::V6(ip)) => format!("'{text}' has no port; write [{ip}]:80"),
+        Err(_) => {
+            format!("'{text}' is not an address with a port, such as 10.0.0.100:80 or [fd00::1]:80")
+        }
     })
 }
 
@@ -95,7 +97,7 @@ pub(super) fn host(text: &str) -> Result<(IpAddr, Option<u16>), String> {
         return Ok((ip, None));
     }
     let address = socket(text).map_err(|_| {
-        format!("`{text}` is no address like 10.0.0.11, 10.0.0.11:8080 or [fd00::1]:8080")
+        format!("'{text}' is not an IP address such as 10.0.0.11, 10.0.0.11:8080 or [fd00::1]:8080")
     })?;
     Ok((address.ip(), Some(address.port())))
 }

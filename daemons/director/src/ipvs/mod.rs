@@ -41,8 +41,10 @@ pub(crate) fn is_available() -> bool {
 fn open() -> Result<Connection, String> {
     match Connection::open() {
         Ok(Some(kernel)) => Ok(kernel),
-        Ok(None) => Err("this kernel has no balancer IPVS: its module is ip_vs".to_owned()),
-        Err(error) => Err(format!("the kernel's balancer IPVS does not answer: {error}")),
+        Ok(None) => {
+            Err("this kernel has no load balancer IPVS; install the kernel module ip_vs".to_owned())
+        }
+        Err(error) => Err(format!("the kernel's balancer IPVS does not respond: {error}")),
     }
 }
 

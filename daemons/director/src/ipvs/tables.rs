@@ -151,10 +151,13 @@ pub(super) fn apply_step(kernel: &Connection, step: &Step) -> Result<(), String>
         {
             Ok(())
         }
-        Step::AddService(_, options) | Step::ChangeService(_, options) if is(Errno::ENOENT) => Err(
-            format!("this kernel has no scheduler {0}: its module is ip_vs_{0}", options.scheduler),
-        ),
-        _ => Err(format!("the kernel's balancer IPVS refuses {what}: {error}")),
+        Step::AddService(_, options) | Step::ChangeService(_, options) if is(Errno::ENOENT) => {
+            Err(format!(
+                "this kernel has no scheduler {0}; install the kernel module ip_vs_{0}",
+                options.scheduler
+            ))
+        }
+        _ => Err(format!("the kernel's balancer IPVS rejected {what}: {error}")),
     }
 }
 

@@ -37,7 +37,8 @@ pub(super) fn rules(
                 format!("fwd {word} to {} device \"{interface}\"", place.ip)
             } else {
                 return Err(format!(
-                    "forward=dr: {} is in no network of this node; use forward=nat or fullnat",
+                    "forward=dr requires a server in a network of this node, but {} is in none; \
+                     use forward=nat or fullnat",
                     place.ip
                 ));
             };
@@ -62,7 +63,9 @@ pub(super) fn rules(
         entries.push((base, priority, format!("{word} daddr {} {ports} goto {chain}", to.ip())));
     }
     if interfaces.is_empty() {
-        return Err("forward=dr: this node is in no network of the virtual address".to_owned());
+        return Err(
+            "forward=dr requires this node to be in the network of the virtual address".to_owned()
+        );
     }
     let names: Vec<String> = interfaces.iter().map(|name| format!("\"{name}\"")).collect();
     let hook = format!("type filter hook ingress devices = {{ {} }}", names.join(", "));
@@ -127,6 +130,6 @@ mod tests {
 
     #[test]
     fn a_server_elsewhere_is_refused() {
-        assert!(script(&[], &["192.168.0.1"]).unwrap_err().contains("no network of this node"));
+        assert!(script(&[], &["192.168.0.1"]).unwrap_err().contains("192.168.0.1 is in none"));
     }
 }

@@ -135,7 +135,7 @@ async fn run(script: &str) -> Result<(), String> {
         return Ok(());
     }
     let text = String::from_utf8_lossy(&output.stderr);
-    Err(format!("nft refuses the rules: {}", text.lines().next().unwrap_or("it says nothing")))
+    Err(format!("nft rejected the rules: {}", text.lines().next().unwrap_or("no error message")))
 }
 
 /// Returns `PATH` with the system directories appended, because an agent's `PATH` may lack them.

@@ -90,7 +90,7 @@ pub fn start(
         .process_group(0)
         .spawn()
         .map_err(|error| {
-            DirectorError::Failure(format!("the checks cannot be started: {error}"))
+            DirectorError::Failure(format!("cannot start the director process: {error}"))
         })?;
     // Pass the parameters through stdin. On the command line, they could match a health check that
     // searches for a process.
@@ -109,7 +109,7 @@ pub fn start(
         why => {
             stop(id)?;
             let why =
-                if why.is_empty() { "the process that checks servers ended at once" } else { why };
+                if why.is_empty() { "the director process exited during its start" } else { why };
             Err(DirectorError::Failure(why.to_owned()))
         }
     }
@@ -138,7 +138,9 @@ pub fn change(id: &str, parameters: &BTreeMap<String, String>) -> Result<(), Dir
         RequestOutcome::Responded(answer) => {
             answer.trouble.map_or(Ok(()), |why| Err(DirectorError::Failure(why)))
         }
-        RequestOutcome::Absent => Err(DirectorError::Failure("it does not run".to_owned())),
+        RequestOutcome::Absent => {
+            Err(DirectorError::Failure("the director is not running".to_owned()))
+        }
         RequestOutcome::Failed(why) => Err(DirectorError::Failure(why)),
     }
 }

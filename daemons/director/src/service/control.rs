@@ -72,16 +72,14 @@ pub(super) fn send_request(id: &str, request: &ControlRequest) -> RequestOutcome
         Ok(stream) => stream,
         Err(error) if error.kind() == io::ErrorKind::NotFound => return RequestOutcome::Absent,
         Err(error) => {
-            return RequestOutcome::Failed(format!(
-                "the process that checks servers is gone: {error}"
-            ));
+            return RequestOutcome::Failed(format!("the director process has exited: {error}"));
         }
     };
     match exchange(&stream, request) {
         Ok(answer) => RequestOutcome::Responded(answer),
-        Err(error) => RequestOutcome::Failed(format!(
-            "the process that checks servers does not answer: {error}"
-        )),
+        Err(error) => {
+            RequestOutcome::Failed(format!("the director process does not respond: {error}"))
+        }
     }
 }
 
@@ -90,7 +88,7 @@ pub(super) fn kill(id: &str) {
     let Ok(stream) = UnixStream::connect(socket(id)) else { return };
     let listener = getsockopt(&stream, PeerCredentials).map(|peer| Pid::from_raw(peer.pid()));
     if listener.and_then(|process| signal::kill(process, Signal::SIGKILL)).is_ok() {
-        tracing::warn!("director {id} did not answer and was killed");
+        tracing::warn!("director {id} did not respond and was killed");
     }
 }
 

@@ -59,14 +59,16 @@ pub fn main(arguments: &[OsString]) -> ExitCode {
     let setup = exec::log::Setup::shared("systole-director", &["director"], &settings, &paths);
     let _log = exec::log::start(&setup);
     let words: Vec<String> = arguments.iter().map(|w| w.to_string_lossy().into_owned()).collect();
-    let ended = match words.as_slice() {
-        [id] => tokio::runtime::Builder::new_current_thread()
-            .enable_all()
-            .build()
-            .map_err(|error| error.to_string())
-            .and_then(|runtime| runtime.block_on(serve(id))),
-        _ => Err("the resource agent calls this with an id".to_owned()),
-    };
+    let ended =
+        match words.as_slice() {
+            [id] => tokio::runtime::Builder::new_current_thread()
+                .enable_all()
+                .build()
+                .map_err(|error| error.to_string())
+                .and_then(|runtime| runtime.block_on(serve(id))),
+            _ => Err("the resource ID is missing; only the resource agent may start this process"
+                .to_owned()),
+        };
     match ended {
         Ok(()) => ExitCode::SUCCESS,
         Err(why) => {
@@ -224,7 +226,7 @@ impl Director {
                 name: name.clone(),
                 state: State::Unknown,
                 since: now_as_text(),
-                why: "its first check is under way".to_owned(),
+                why: "its first check is running".to_owned(),
                 connections: None,
                 rates: None,
             };

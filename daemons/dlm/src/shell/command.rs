@@ -76,7 +76,7 @@ fn keep(paths: &Paths, arguments: &[String], is_foreground: bool) -> Result<(), 
     } else {
         process::report_ready();
     }
-    Ok(keeper.run(&mut claim).inspect_err(|error| tracing::error!("the keeper ends: {error}"))?)
+    Ok(keeper.run(&mut claim).inspect_err(|error| tracing::error!("dlm-keeper exits: {error}"))?)
 }
 
 fn work(paths: &Paths, options: &Options) -> Result<(), ControlError> {
@@ -91,7 +91,9 @@ fn work(paths: &Paths, options: &Options) -> Result<(), ControlError> {
     let uevents = Uevents(io::stdin().as_fd().try_clone_to_owned()?);
     let worker = Worker::start(paths, settings, uevents, signals)?;
     process::report_ready();
-    Ok(worker.run(&mut claim).inspect_err(|error| tracing::error!("dlm_controld ends: {error}"))?)
+    Ok(worker
+        .run(&mut claim)
+        .inspect_err(|error| tracing::error!("dlm_controld exits: {error}"))?)
 }
 
 /// Names the process, exempts it from the OOM killer, and takes over its signals.

@@ -120,7 +120,7 @@ impl Keeper {
                 });
             }
             if renewal == Renewal::Taken {
-                tracing::warn!("the keeper ends, because another one has replaced its lock file");
+                tracing::warn!("dlm-keeper exits, because another one has replaced its lock file");
                 return Ok(true);
             }
             let fds = [worker.pidfd.as_fd(), self.signals.as_fd()].into_iter().chain(check.fd());

@@ -96,7 +96,7 @@ impl Narration {
                 Line::Warning(paused(&format!("for the fencing of {}", self.list(nodes))))
             }
             Some(Pause::Expelled) => Line::Warning(paused(
-                "for good, because the cluster has removed this node from it; reboot this node",
+                "permanently, because the cluster has removed this node from it; reboot this node",
             )),
         }
     }

@@ -35,11 +35,11 @@ pub enum Defect {
     Structure,
     #[error("no key belongs to the certificate")]
     NoKey,
-    #[error("the certificate is no well-formed X.509 version 3")]
+    #[error("the certificate is not a well-formed X.509 version 3 certificate")]
     UnsupportedCertificate,
     #[error(
-        "the key is none of RSA with 2048, 3072 or 4096 bits, ECDSA with P-256 or P-384, and \
-         Ed25519"
+        "the key has an unsupported type (supported: RSA with 2048, 3072 or 4096 bits, ECDSA with \
+         P-256 or P-384, and Ed25519)"
     )]
     UnsupportedKey,
 }

@@ -53,7 +53,9 @@ impl Dialer {
             IpVersion::V4ThenV6 | IpVersion::V6ThenV4 => addresses.extend(v4),
         }
         if addresses.is_empty() {
-            return Err("it has no address of the version in force_ip_version".to_owned());
+            return Err(
+                "it has no address of the IP version that force_ip_version requires".to_owned()
+            );
         }
         *self.known.lock().unwrap_or_else(PoisonError::into_inner) = addresses;
         Ok(())

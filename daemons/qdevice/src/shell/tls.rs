@@ -169,7 +169,7 @@ pub(super) fn failure(error: &io::Error) -> Option<DeviceFailure> {
             let error = match cause {
                 // All devices give their CA the same name, so another CA shows as a bad signature.
                 CertificateError::UnknownIssuer | CertificateError::BadSignature => {
-                    "it is signed by another CA than the node has".to_owned()
+                    "it is not signed by the CA that this node trusts".to_owned()
                 }
                 CertificateError::NotValidForName => format!("its name is not '{SERVER_NAME}'"),
                 other => other.to_string(),

@@ -171,7 +171,8 @@ impl Guard {
     fn disk_read(&mut self, disk: usize, at: Monotonic, found: Timeouts, out: &mut Vec<Effect>) {
         let first = *self.timeouts.get_or_insert(found);
         if first != found {
-            let why = "its timeouts are not those of the other disks; create them alike";
+            let why = "its timeouts differ from those of the other disks; create all disks with \
+                the same timeouts";
             return self.disk_lost(disk, why.to_owned(), out);
         }
         let Some(disk) = self.disks.get_mut(disk) else { return };
@@ -188,7 +189,7 @@ impl Guard {
     }
 
     fn handle_message(&mut self, message: Message, sender: &str, out: &mut Vec<Effect>) {
-        let why = format!("{sender} has told this node '{message}'");
+        let why = format!("{sender} has sent this node the message '{message}'");
         match message {
             Message::Reset => self.end(Ending::Reboot, false, why, out),
             Message::Crashdump => self.end(Ending::Crashdump, false, why, out),

@@ -35,7 +35,7 @@ pub(super) fn role(id: &str, object: &Object, plan: &mut Plan) {
             plan.remark(
                 RemarkKind::NotUnderstood,
                 &object.place,
-                format!("'{right}': read, write or deny?"),
+                format!("unknown permission '{right}'; use read, write or deny"),
             );
             return;
         }
@@ -73,8 +73,10 @@ pub(super) fn role(id: &str, object: &Object, plan: &mut Plan) {
             }
             "node" => format!("//nodes/node[@uname='{subject}']"),
             _ => {
-                let text =
-                    format!("'{what}' has no XPath here: add it with 'pcs acl permission add'");
+                let text = format!(
+                    "'{what}' cannot be converted to an XPath; add the permission with 'pcs acl \
+                     permission add'"
+                );
                 plan.remark(RemarkKind::NotUnderstood, &object.place, text);
                 continue;
             }

@@ -39,7 +39,8 @@ pub(super) fn create(object: &Object, plan: &mut Plan) {
             ("select", ..) => {
                 select(&mut words);
                 is_meta = false;
-                let text = "select: an alert is called for all events; CRM_alert_kind tells which one it is";
+                let text = "select: an alert is called for all events; its script can filter them \
+                    by CRM_alert_kind";
                 plan.remark(RemarkKind::Differs, &object.place, text);
             }
             (_, Some(pair), Some(target)) if is_meta => target.meta.push(pair),
@@ -60,9 +61,11 @@ pub(super) fn create(object: &Object, plan: &mut Plan) {
             None if number == 0 => {
                 plan.push(Step::CreateAlert(target.settings(&[("path", path), ("id", id)])));
             }
-            None => {
-                plan.remark(RemarkKind::NotUnderstood, &object.place, "'to' names no recipient")
-            }
+            None => plan.remark(
+                RemarkKind::NotUnderstood,
+                &object.place,
+                "'to' must be followed by a recipient",
+            ),
         }
     }
 }

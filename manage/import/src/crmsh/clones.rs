@@ -66,7 +66,7 @@ impl Clones {
             let clone = self.0.get(name);
             if let Some(clone) = clone.filter(|_| reported.insert(name)) {
                 let text = format!(
-                    "'{name}' is in '{clone}', which the constraint is about: read as that"
+                    "'{name}' is a member of '{clone}', so the constraint is applied to that clone"
                 );
                 plan.remark(RemarkKind::Corrected, &object.place, text);
             }
@@ -80,8 +80,10 @@ impl Clones {
         }
         let needs_two = !matches!(object.kind.as_str(), "location" | "rsc_ticket");
         if needs_two && resources.len() == 1 && !reported.is_empty() {
-            let text =
-                format!("'{}' is about members of one clone: it had no effect", object.word(0));
+            let text = format!(
+                "'{}' had no effect, because it only refers to members of one clone",
+                object.word(0)
+            );
             plan.remark(RemarkKind::Skipped, &object.place, text);
             return None;
         }

@@ -24,7 +24,7 @@ struct Set {
 /// Adds the steps that create a constraint.
 pub(super) fn create(object: &Object, groups: &Groups<'_>, plan: &mut Plan) {
     if object.words.len() < 3 {
-        let text = format!("{} '{}' names too little", object.kind, object.word(0));
+        let text = format!("{} '{}' is incomplete", object.kind, object.word(0));
         plan.remark(RemarkKind::NotUnderstood, &object.place, text);
         return;
     }
@@ -118,7 +118,7 @@ fn marked_role(mark: &str) -> Option<&str> {
 
 fn colocation(object: &Object, plan: &mut Plan) {
     let Some(score) = object.word(1).strip_suffix(':').and_then(score) else {
-        let text = format!("'{}' is no score, as in 'inf:'", object.word(1));
+        let text = format!("'{}' is not a score such as 'inf:'", object.word(1));
         plan.remark(RemarkKind::NotUnderstood, &object.place, text);
         return;
     };
@@ -149,7 +149,10 @@ fn order(object: &Object, groups: &Groups<'_>, plan: &mut Plan) {
         _ => None,
     };
     if let Some(group) = group {
-        let text = format!("'{}': the group '{group}' has this order already", object.word(0));
+        let text = format!(
+            "'{}' is not needed, because the group '{group}' has this order already",
+            object.word(0)
+        );
         plan.remark(RemarkKind::Skipped, &object.place, text);
         return;
     }
@@ -189,7 +192,8 @@ fn location(object: &Object, plan: &mut Plan) {
     if id.starts_with("cli-prefer-") || id.starts_with("cli-ban-") || id.starts_with("cli-standby-")
     {
         let text = format!(
-            "'{id}' is left from a move or a ban; if nobody needs it: pcs constraint delete {}",
+            "'{id}' was created by a move or a ban. If it is no longer needed, run: pcs constraint \
+             delete {}",
             quote(id)
         );
         plan.remark(RemarkKind::Todo, &object.place, text);
@@ -207,7 +211,7 @@ fn location(object: &Object, plan: &mut Plan) {
                 break;
             }
         }
-        let text = "a set of resources: each gets a constraint of its own";
+        let text = "each resource of the set gets a constraint of its own";
         plan.remark(RemarkKind::Differs, &object.place, text);
     } else if let Some(pattern) = first.strip_prefix('/').and_then(|text| text.strip_suffix('/')) {
         subjects.push(Subject::Pattern(pattern.to_owned()));
@@ -217,7 +221,7 @@ fn location(object: &Object, plan: &mut Plan) {
     let mut options = Vec::new();
     while let Some((name, value)) = words.peek().and_then(|word| pair(word)) {
         if !["role", "resource-discovery"].contains(&name) {
-            let text = format!("'{name}' is no option of a location");
+            let text = format!("unknown option '{name}' of a location constraint");
             plan.remark(RemarkKind::NotUnderstood, &object.place, text);
             return;
         }
@@ -245,7 +249,10 @@ fn location(object: &Object, plan: &mut Plan) {
         };
         let known = score_and_node.and_then(|(text, node)| Some((score(text)?, node)));
         let Some((score, node)) = known else {
-            let text = format!("'{}' is no score and node, as in 'inf: NODE'", rest.join(" "));
+            let text = format!(
+                "expected a score and a node, such as 'inf: NODE', but found '{}'",
+                rest.join(" ")
+            );
             plan.remark(RemarkKind::NotUnderstood, &object.place, text);
             return;
         };

@@ -55,7 +55,9 @@ impl ExtractedDevices {
                     }
                     removed.insert(id.clone());
                     freed.dissolved.insert(id.clone());
-                    format!("the {kind} '{id}' of fence devices is left out")
+                    format!(
+                        "the {kind} '{id}' is not imported, because it contains only fence devices"
+                    )
                 } else {
                     object.words.retain(|word| !removed.contains(word));
                     format!("the fence devices of '{id}' run outside this {kind}")
@@ -109,7 +111,8 @@ impl ExtractedDevices {
             let devices = self.replacements(name);
             if object.kind != "rsc_ticket" && (self.cloned.contains(name) || devices.len() > 1) {
                 let text = format!(
-                    "'{}' is left out: '{name}' becomes fence devices that each run alone on one node, so the constraint would have another effect",
+                    "'{}' is not imported, because it would have another effect: '{name}' is \
+                     imported as separate fence devices, each on one node",
                     object.word(0)
                 );
                 plan.remark(RemarkKind::NotUnderstood, &object.place, text);

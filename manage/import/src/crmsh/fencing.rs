@@ -41,7 +41,8 @@ pub(super) fn device(agent: &str, primitive: &Primitive, plan: &mut Plan) -> New
                 if ["interface=lan", "interface=lanplus", "passwd_method=param"]
                     .contains(&format!("{name}={value}").as_str()) => {}
             Some((_, "")) => {
-                let text = format!("'{}': {fence_agent} has no {name}={value}", primitive.id);
+                let text =
+                    format!("'{}': {fence_agent} does not support {name}={value}", primitive.id);
                 plan.remark(RemarkKind::NotUnderstood, &primitive.place, text);
             }
             Some((_, today)) => params.push(((*today).to_owned(), value.clone())),
@@ -51,8 +52,10 @@ pub(super) fn device(agent: &str, primitive: &Primitive, plan: &mut Plan) -> New
             params.push(("lanplus".to_owned(), "1".to_owned()));
         }
     }
-    let text =
-        format!("'{}' uses {fence_agent} instead of the plugin {agent}: test it", primitive.id);
+    let text = format!(
+        "'{}' uses {fence_agent} instead of the plugin {agent}; test the device",
+        primitive.id
+    );
     plan.remark(RemarkKind::Differs, &primitive.place, text);
     NewResource::new(&primitive.id, *fence_agent).parameters(params)
 }
@@ -66,11 +69,13 @@ fn unchanged_device(agent: &str, primitive: &Primitive, plan: &mut Plan) -> NewR
     }
     let text = if agent == model::fence_agent::SBD_PLUGIN {
         format!(
-            "'{id}' works only while sbd watches its disks on all nodes: keep sbd's settings, or see 'pcs stonith sbd enable'"
+            "'{id}' works only while sbd watches its disks on all nodes; keep sbd's settings, or \
+             see 'pcs stonith sbd enable'"
         )
     } else {
         format!(
-            "'{id}' needs the plugin {agent} of cluster-glue on all nodes: install it, and test the device"
+            "'{id}' needs the plugin {agent} of cluster-glue on all nodes; install it, and test \
+             the device"
         )
     };
     plan.remark(RemarkKind::Todo, &primitive.place, text);
@@ -102,7 +107,8 @@ pub(super) fn report_missing_device(plan: &mut Plan) {
         }
     }
     if let Some(place) = enabled_at {
-        let text = "fencing is on, but there is no fence device, so no resource would start: add the device to the file, or set stonith-enabled=false there";
+        let text = "fencing is on, but there is no fence device, so no resource would start; add \
+            the device to the file, or set stonith-enabled=false there";
         plan.remark(RemarkKind::NotUnderstood, &place, text);
     }
 }
@@ -120,7 +126,7 @@ pub(super) fn levels(object: &Object, plan: &mut Plan) {
                 Some(("pattern", pattern)) => Target::Pattern(pattern.to_owned()),
                 Some(("attr", text)) => {
                     let Some(pair) = pair(text) else {
-                        let text = format!("'{word}' is no attribute with a value");
+                        let text = format!("expected ATTRIBUTE=VALUE, but found '{word}'");
                         plan.remark(RemarkKind::NotUnderstood, &object.place, text);
                         return;
                     };
@@ -137,6 +143,10 @@ pub(super) fn levels(object: &Object, plan: &mut Plan) {
         plan.push(Step::AddFencingLevel { index: level, target: target.clone(), devices });
     }
     if level == 0 {
-        plan.remark(RemarkKind::NotUnderstood, &object.place, "names no fence device");
+        plan.remark(
+            RemarkKind::NotUnderstood,
+            &object.place,
+            "the fencing topology has a target without a fence device",
+        );
     }
 }

@@ -71,7 +71,11 @@ pub(crate) fn import(files: &[File], plan: &mut Plan) {
         each(&["user", "acl_target", "acl_group"], plan, &acls::user);
         each(&["alert"], plan, &alerts::create);
         if objects.is_empty() {
-            plan.remark(RemarkKind::NotUnderstood, &file.place(0), "has no object of crm");
+            plan.remark(
+                RemarkKind::NotUnderstood,
+                &file.place(0),
+                "the file contains no crm configuration",
+            );
         }
     }
     fencing::report_missing_device(plan);
@@ -87,12 +91,14 @@ fn node(object: &Object, plan: &mut Plan) {
         plan.remark(
             RemarkKind::Skipped,
             &object.place,
-            format!("'{name}': there are no nodes of type {kind}"),
+            format!("node '{name}' has the unsupported type {kind}"),
         );
     }
     if kind == "remote" {
-        let text =
-            format!("remote node: 'pcs cluster node add-remote {}' prepares it", quote(name));
+        let text = format!(
+            "this is a remote node; set it up with 'pcs cluster node add-remote {}'",
+            quote(name)
+        );
         plan.remark(RemarkKind::Todo, &object.place, text);
     }
     let step = |setting| Step::ConfigureNode { node: name.to_owned(), setting };

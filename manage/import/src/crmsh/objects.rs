@@ -97,14 +97,17 @@ pub(super) fn read(file: &File, plan: &mut Plan) -> Vec<Object> {
         if let Some((before, _)) =
             text.split_once(" # ").filter(|(before, _)| has_balanced_quotes(before))
         {
-            plan.remark(RemarkKind::Corrected, &place, "the remark behind the values is left out");
+            plan.remark(RemarkKind::Corrected, &place, "the comment after the values is ignored");
             text = before.trim_end().to_owned();
         }
         let is_open = text.ends_with('\\');
         let text = text.trim_end_matches('\\').trim_end();
         let first = text.split_whitespace().next().unwrap_or_default();
         if !continues && CONTINUE.contains(&first) && !joined.is_empty() {
-            let text = format!("'{first}' is read as the end of the line above, which has no '\\'");
+            let text = format!(
+                "'{first}' is read as a continuation of the previous line, although that line does \
+                 not end with '\\'"
+            );
             plan.remark(RemarkKind::Corrected, &place, text);
             continues = true;
         }
@@ -151,7 +154,11 @@ fn object(place: SourceLocation, text: &str, plan: &mut Plan) -> Option<Object> 
     let written = words.remove(0);
     let known = OBJECTS.iter().find(|known| **known == written).copied();
     let Some(kind) = known.or_else(|| model::nearest(&written, OBJECTS)) else {
-        plan.remark(RemarkKind::NotUnderstood, &place, format!("'{written}' is no object of crm"));
+        plan.remark(
+            RemarkKind::NotUnderstood,
+            &place,
+            format!("unknown crm object type '{written}'"),
+        );
         return None;
     };
     if kind != written {

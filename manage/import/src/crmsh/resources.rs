@@ -49,7 +49,7 @@ pub(super) fn create(objects: &[Object], plan: &mut Plan) {
     for object in of(&["rsc_template"]) {
         let template = primitive(object, &BTreeMap::new(), plan);
         templates.insert(template.id.clone(), template);
-        let text = "a template: its settings are written into each resource that uses it";
+        let text = "the settings of this template are copied into each resource that uses it";
         plan.remark(RemarkKind::Differs, &object.place, text);
     }
     let bundles: BTreeMap<String, String> =
@@ -92,7 +92,9 @@ pub(super) fn create(objects: &[Object], plan: &mut Plan) {
         let (mut members, mut meta) = members_and_meta(object, plan);
         let Some(resource) = members.pop() else { continue };
         if !members.is_empty() {
-            let text = format!("'{id}' has more than one member: clone a group of them");
+            let text = format!(
+                "'{id}' has more than one member; put the members into a group, and clone the group"
+            );
             plan.remark(RemarkKind::NotUnderstood, &object.place, text);
             continue;
         }
@@ -145,8 +147,11 @@ fn members_and_meta(object: &Object, plan: &mut Plan) -> (Vec<String>, Pairs) {
         match pair(word) {
             Some(("$id" | "description", _)) => {}
             Some(("$id-ref", name)) => {
-                let text =
-                    format!("'{}' uses the values of set '{name}': write them out", object.word(0));
+                let text = format!(
+                    "'{}' refers to the set '{name}', which is not supported; replace the \
+                     reference with the set's values",
+                    object.word(0)
+                );
                 plan.remark(RemarkKind::NotUnderstood, &object.place, text);
             }
             Some((name, value)) => meta.push(meta_attribute(without_id(name), value)),
@@ -210,7 +215,8 @@ fn primitive(
             ("op_params" | "op_meta", _) => section = "op",
             ("rule", _) => {
                 let text = format!(
-                    "'{}' has values with a rule: pcs can't create these, see 'pcs cluster edit'",
+                    "'{}' has values with a rule, which pcs cannot create; add them with 'pcs \
+                     cluster edit'",
                     read.id
                 );
                 plan.remark(RemarkKind::NotUnderstood, &object.place, text);
@@ -220,7 +226,11 @@ fn primitive(
                 while words.next_if(|word| !sections.contains(&word.as_str())).is_some() {}
             }
             (_, Some(("$id-ref", name))) => {
-                let text = format!("'{}' uses the values of set '{name}': write them out", read.id);
+                let text = format!(
+                    "'{}' refers to the set '{name}', which is not supported; replace the \
+                     reference with the set's values",
+                    read.id
+                );
                 plan.remark(RemarkKind::NotUnderstood, &object.place, text);
             }
             (_, Some(("$id", _))) => {}
@@ -228,12 +238,13 @@ fn primitive(
                 read.description = Some(text.to_owned());
             }
             (_, Some((name, _))) if section != "op" && !given.insert((section, name)) => {
-                let text = format!("'{}' has {name} twice: the first value counts", read.id);
+                let text = format!("'{}' has {name} twice; the first value is used", read.id);
                 plan.remark(RemarkKind::Skipped, &object.place, text);
             }
             (_, Some((name, value))) => match section {
                 "op" if !OPERATION.contains(&name) => {
-                    let text = format!("{name}={value}: pcs has no such option of an operation");
+                    let text =
+                        format!("{name}={value}: pcs does not support this operation option");
                     plan.remark(RemarkKind::Skipped, &object.place, text);
                 }
                 "op" => {
@@ -331,7 +342,8 @@ impl Primitive {
         let has_monitor = self.operations.iter().any(|(name, _)| name == "monitor");
         if !has_monitor && fence_agent.is_none() {
             let text = format!(
-                "'{}' was not monitored: it is now, and recovered when it fails. To leave it alone: pcs resource op remove {} monitor",
+                "'{}' had no monitor. It now has one, and is recovered when it fails. To remove \
+                 the monitor, run: pcs resource op remove {} monitor",
                 self.id,
                 quote(&self.id)
             );
@@ -351,7 +363,7 @@ fn monitor(object: &Object, plan: &mut Plan) -> (String, Pairs) {
         plan.remark(
             RemarkKind::NotUnderstood,
             &object.place,
-            format!("'{word}' stands behind the interval"),
+            format!("unexpected '{word}' after the interval"),
         );
     }
     let (interval, timeout) = object.word(1).split_once(':').unwrap_or((object.word(1), ""));
@@ -400,7 +412,9 @@ fn bundle(object: &Object, plan: &mut Plan) -> Option<(String, String)> {
                         options.push((name.to_owned(), value.to_owned()));
                         continue;
                     }
-                    (Some((name, _)), None) => format!("'{name}' stands before the container type"),
+                    (Some((name, _)), None) => {
+                        format!("'{name}' must come after the container type")
+                    }
                     (None, _) => format!("'{word}' has no value"),
                 };
                 plan.remark(RemarkKind::NotUnderstood, &object.place, problem);

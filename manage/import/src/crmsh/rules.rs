@@ -29,7 +29,7 @@ pub(super) fn location(
                 other => plan.remark(
                     RemarkKind::NotUnderstood,
                     &object.place,
-                    format!("'{other}' of a rule"),
+                    format!("unknown rule option '{other}'"),
                 ),
             }
             rest.next();

@@ -28,7 +28,8 @@ pub(super) fn set(object: &Object, plan: &mut Plan) {
         }
         if word == "rule" {
             let text = format!(
-                "{} with a rule: create the set with 'pcs resource defaults set create … rule …'",
+                "{} with a rule is not imported; create the set with 'pcs resource defaults set \
+                 create … rule …'",
                 object.kind
             );
             plan.remark(RemarkKind::Todo, &object.place, text);
@@ -43,7 +44,7 @@ pub(super) fn set(object: &Object, plan: &mut Plan) {
                 plan.remark(
                     RemarkKind::NotUnderstood,
                     &object.place,
-                    format!("'{name}': write the values out"),
+                    format!("'{name}' is not supported; replace the reference with its values"),
                 );
             }
             "property" => settings.extend(property(name, value, object, plan)),
@@ -73,7 +74,7 @@ fn property<'a>(
     plan: &mut Plan,
 ) -> Option<(OptionSection, &'a str, &'a str)> {
     if CLUSTER_MANAGED.contains(&name) {
-        let text = format!("{name}: the cluster sets it by itself");
+        let text = format!("{name}: the cluster sets this property automatically");
         plan.remark(RemarkKind::Skipped, &object.place, text);
         return None;
     }
@@ -88,7 +89,7 @@ fn property<'a>(
             plan.remark(
                 RemarkKind::Skipped,
                 &object.place,
-                format!("{name}: there is no such property any more"),
+                format!("{name}: this property no longer exists"),
             );
             None
         }

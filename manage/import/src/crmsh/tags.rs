@@ -82,7 +82,8 @@ impl<'a> Tags<'a> {
                 return None;
             }
             let text = format!(
-                "'{}' names the members of '{name}', so it does not cover later ones",
+                "'{}' lists the current members of '{name}', so it does not apply to members that \
+                 are added later",
                 object.word(0)
             );
             plan.remark(RemarkKind::Differs, &object.place, text);

@@ -31,7 +31,7 @@ pub(super) fn create_other(object: &Object, plan: &mut Plan) {
         plan.remark(
             RemarkKind::NotUnderstood,
             &object.place,
-            "the text behind 'xml' is not well-formed XML",
+            "the text after 'xml' is not well-formed XML",
         );
         return;
     };
@@ -42,7 +42,10 @@ pub(super) fn create_other(object: &Object, plan: &mut Plan) {
             text: object.word(0).to_owned(),
         });
     } else if !is_whole_resource(&element) {
-        let text = format!("<{}> in XML: add it with 'pcs cluster edit'", element.name());
+        let text = format!(
+            "the XML element <{}> is not imported; add it with 'pcs cluster edit'",
+            element.name()
+        );
         plan.remark(RemarkKind::NotUnderstood, &object.place, text);
         if let Some(id) = element.id() {
             plan.note_missing(id, &object.place);

@@ -38,29 +38,29 @@ const SUPPORTED: [&str; 23] = [
 
 /// The directives that are not needed and are skipped, with the reason.
 const SKIPPED: [(&str, &str); 23] = [
-    ("keepalive", "follows from the token"),
-    ("warntime", "late heartbeats are logged by themselves"),
-    ("hopfudge", "there are no rings of serial links"),
+    ("keepalive", "the heartbeat interval is derived from the token timeout"),
+    ("warntime", "late heartbeats are logged automatically"),
+    ("hopfudge", "serial links are not supported"),
     ("logfacility", "the cluster logs to the journal"),
     ("logfile", "the cluster logs to the journal"),
     ("debugfile", "the cluster logs to the journal"),
     ("debug", "the cluster logs to the journal"),
     ("use_logd", "the cluster logs to the journal"),
     ("conn_logd_time", "the cluster logs to the journal"),
-    ("realtime", "heartbeats have a real-time thread by themselves"),
-    ("rtprio", "heartbeats have a real-time thread by themselves"),
-    ("compression", "the cluster chooses by itself"),
-    ("compression_threshold", "the cluster chooses by itself"),
-    ("traditional_compression", "the cluster chooses by itself"),
+    ("realtime", "heartbeats always use a real-time thread"),
+    ("rtprio", "heartbeats always use a real-time thread"),
+    ("compression", "the cluster decides on compression automatically"),
+    ("compression_threshold", "the cluster decides on compression automatically"),
+    ("traditional_compression", "the cluster decides on compression automatically"),
     ("msgfmt", "the cluster has its own protocol"),
     ("hbgenmethod", "the cluster has its own protocol"),
     ("uuidfrom", "the cluster has its own protocol"),
     ("max_rexmit_delay", "the cluster has its own protocol"),
-    ("coredumps", "systemd collects them"),
-    ("env", "the daemons need no variables"),
+    ("coredumps", "systemd collects core dumps"),
+    ("env", "the daemons need no environment variables"),
     ("udpport", "the cluster has its own port, 5405"),
-    ("baud", "there are no serial links"),
-    ("apiauth", "'pcs acl' says who may do what"),
+    ("baud", "serial links are not supported"),
+    ("apiauth", "use 'pcs acl' to control access"),
 ];
 
 /// All known directives.
@@ -196,13 +196,19 @@ impl HaCf {
             plan.remark(
                 RemarkKind::Skipped,
                 &line,
-                format!("'{directive} {earlier}': {place} sets it to {first}"),
+                format!(
+                    "'{directive} {earlier}' is overridden by {place}, which sets it to {first}"
+                ),
             );
         }
         let mut time = || {
             let mut ms = time(directive, values, place, plan);
             if ms.take_if(|ms| *ms == 0).is_some() {
-                plan.remark(RemarkKind::Skipped, place, format!("{directive}: the time is 0"));
+                plan.remark(
+                    RemarkKind::Skipped,
+                    place,
+                    format!("{directive}: a time of 0 is ignored"),
+                );
             }
             ms
         };
@@ -213,7 +219,7 @@ impl HaCf {
                         plan.remark(
                             RemarkKind::NotUnderstood,
                             place,
-                            format!("more than {NODES_MAX} nodes"),
+                            format!("the file has more than {NODES_MAX} nodes"),
                         );
                         return;
                     }
@@ -244,7 +250,7 @@ impl HaCf {
                     plan.remark(
                         RemarkKind::NotUnderstood,
                         place,
-                        format!("'{directive} {first}': on or off?"),
+                        format!("{directive} must be on or off, not '{first}'"),
                     );
                 }
             },
@@ -255,7 +261,7 @@ impl HaCf {
                 plan.remark(
                     RemarkKind::NotUnderstood,
                     place,
-                    format!("'{directive}' names no host"),
+                    format!("'{directive}' needs at least one host"),
                 );
             }
             "ping" => {
@@ -273,7 +279,7 @@ impl HaCf {
                 plan.remark(
                     RemarkKind::NotUnderstood,
                     place,
-                    format!("'{directive} {first}': on or off?"),
+                    format!("{directive} must be on or off, not '{first}'"),
                 );
             }
             "crm" | "pacemaker" => {
@@ -289,11 +295,13 @@ impl HaCf {
                     }
                     _ => (
                         values.get(1).copied().unwrap_or_default(),
-                        format!("; it may run on {first} only"),
+                        format!(". The device may run only on {first}"),
                     ),
                 };
                 let text = format!(
-                    "fence device of type {kind}: create it with 'pcs stonith create', see 'pcs stonith list'{run}. Fencing stays on, so no resource starts before"
+                    "the fence device of type {kind} is not imported; create it with 'pcs stonith \
+                     create' (see 'pcs stonith list'){run}. Fencing stays on, so no resource \
+                     starts until the device exists"
                 );
                 plan.remark(RemarkKind::NotUnderstood, place, text);
             }
@@ -308,16 +316,14 @@ impl HaCf {
             }
             "autojoin" if first == "none" => {}
             "autojoin" => {
-                let text =
-                    "nodes that are not listed could join: add each with 'pcs cluster node add'";
+                let text = "autojoin is not supported; add each node that is not listed with 'pcs \
+                    cluster node add'";
                 plan.remark(RemarkKind::Todo, place, text);
             }
             "serial" => {
-                plan.remark(RemarkKind::Skipped, place, "serial: there are no serial links")
+                plan.remark(RemarkKind::Skipped, place, "serial: serial links are not supported")
             }
-            _ => {
-                plan.remark(RemarkKind::Skipped, place, format!("{directive}: has no counterpart"))
-            }
+            _ => plan.remark(RemarkKind::Skipped, place, format!("{directive}: not supported")),
         }
     }
 
@@ -348,7 +354,7 @@ impl HaCf {
                 }
                 if !others.is_empty() {
                     let text = format!(
-                        "'{}': of pingd's options only -m POINTS and -d TIME count",
+                        "'{}' is ignored; only the pingd options -m POINTS and -d TIME are imported",
                         others.join(" ")
                     );
                     plan.remark(RemarkKind::Skipped, place, text);
@@ -357,11 +363,13 @@ impl HaCf {
                 self.dampen_ms =
                     of("-d").and_then(|text| milliseconds(text, 1_000.0)).or(self.dampen_ms);
             }
-            "dopd" => {
-                plan.remark(RemarkKind::Skipped, place, "dopd: DRBD's own fence handlers do that")
-            }
+            "dopd" => plan.remark(
+                RemarkKind::Skipped,
+                place,
+                "dopd: use DRBD's own fence handlers instead",
+            ),
             name => {
-                let text = format!("{name} ran beside Heartbeat: make it a systemd unit");
+                let text = format!("Heartbeat also ran {name}; create a systemd unit for it");
                 plan.remark(RemarkKind::Todo, place, text);
             }
         }
@@ -391,7 +399,10 @@ fn without_trailing_comment<'a>(
     };
     let (values, remark) = values.split_at(count);
     if !remark.is_empty() {
-        let text = format!("'{}' is no value of '{directive}': read as a remark", remark.join(" "));
+        let text = format!(
+            "'{}' is not a value of '{directive}', and is read as a comment",
+            remark.join(" ")
+        );
         plan.remark(RemarkKind::Corrected, place, text);
     }
     values
@@ -410,7 +421,7 @@ fn directive(written: &str, place: &SourceLocation, plan: &mut Plan) -> Option<&
         None => plan.remark(
             RemarkKind::NotUnderstood,
             place,
-            format!("'{written}' is no directive of ha.cf"),
+            format!("unknown directive '{written}' in ha.cf"),
         ),
     }
     near
@@ -423,7 +434,7 @@ fn time(directive: &str, values: &[&str], place: &SourceLocation, plan: &mut Pla
         plan.remark(
             RemarkKind::NotUnderstood,
             place,
-            format!("'{directive} {}' is no time", values[0]),
+            format!("'{directive} {}' does not have a valid duration", values[0]),
         );
         return None;
     };

@@ -83,7 +83,9 @@ fn report_remark(words: &[&str], place: &SourceLocation, plan: &mut Plan) {
     });
     let rest = shown.collect::<Vec<_>>().join(" ");
     let rest = model::secret::mask("", &rest, false);
-    let text = format!("'{rest}' is read as a remark: its first word cannot be a node or a script");
+    let text = format!(
+        "'{rest}' is read as a comment, because its first word cannot be a node or a script"
+    );
     plan.remark(
         if may_have_resource { RemarkKind::NotUnderstood } else { RemarkKind::Corrected },
         place,
@@ -103,8 +105,8 @@ pub(crate) fn read(file: &File, nodes: &[String], plan: &mut Plan) -> Vec<Group>
             None => (line.text.as_str(), None),
         };
         if continues && comment.is_some() {
-            let text =
-                "Heartbeat took the remark behind a continued line for resources; it is left out";
+            let text = "the comment after a continued line is ignored; Heartbeat read it as \
+                resources";
             plan.remark(RemarkKind::Corrected, &place, text);
         }
         let is_open = text.trim_end().ends_with('\\');
@@ -118,7 +120,8 @@ pub(crate) fn read(file: &File, nodes: &[String], plan: &mut Plan) -> Vec<Group>
         };
         let is_resource = first.contains("::") || is_address(first);
         if !continues && is_resource && !groups.is_empty() {
-            let text = "begins with a resource, not with a node: read as the end of the line above";
+            let text = "the line begins with a resource instead of a node, and is read as a \
+                continuation of the previous line";
             plan.remark(RemarkKind::Corrected, &place, text);
             continues = true;
         }
@@ -131,7 +134,7 @@ pub(crate) fn read(file: &File, nodes: &[String], plan: &mut Plan) -> Vec<Group>
                 plan.remark(
                     RemarkKind::NotUnderstood,
                     &place,
-                    format!("'{first}' is no node: begin the line with one"),
+                    format!("the line must begin with a node name, not '{first}'"),
                 );
             }
             None => {
@@ -176,7 +179,8 @@ fn node(written: &str, nodes: &[String], place: &SourceLocation, plan: &mut Plan
         }
         None => {
             let text = format!(
-                "node '{written}' is not in ha.cf, which has {}: the resources get no preference",
+                "node '{written}' is not in ha.cf, which lists {}; its resources get no preferred \
+                 node",
                 nodes.join(", ")
             );
             plan.remark(RemarkKind::NotUnderstood, place, text);

@@ -29,7 +29,7 @@ const START_WAIT_MS: u64 = 20_000;
 /// that were imported as part of a haresources group.
 pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) -> BTreeSet<String> {
     for file in files.iter().filter(|file| file.format == Format::AuthKeys) {
-        let text = "the cluster makes its own key, and the old one is not used";
+        let text = "the cluster generates its own key, and the old one is not used";
         plan.remark(RemarkKind::Skipped, &file.place(0), text);
     }
     let settings = ha_cf::read(files, plan);
@@ -38,11 +38,13 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) -> BTreeSet
     if let Some(settings) = &settings {
         form_cluster(settings, names, plan);
         if settings.uses_pacemaker {
-            let text = "'crm yes': haresources was not used. Import the text of 'crm configure show' as well";
+            let text = "haresources is not imported, because Heartbeat ignored it with 'crm yes'. \
+                Also import the output of 'crm configure show'";
             plan.remark(RemarkKind::Todo, &settings.place, text);
             let pings = settings.pings.iter().chain(settings.ping_groups.values());
             for place in pings.map(|ping| &ping.place).chain(&settings.deadping) {
-                let text = "with 'crm yes' the import does not ping these hosts: use a clone of ocf:pacemaker:ping";
+                let text = "these hosts are not pinged, because ha.cf has 'crm yes'; use a clone \
+                    of ocf:pacemaker:ping";
                 plan.remark(RemarkKind::Todo, place, text);
             }
             return BTreeSet::new();
@@ -52,7 +54,7 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) -> BTreeSet
             plan.remark(
                 RemarkKind::Todo,
                 &settings.place,
-                "import it with haresources, which says what runs",
+                "import this file together with haresources, which lists the resources",
             );
         }
     }
@@ -71,7 +73,7 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) -> BTreeSet
         if settings.is_none() {
             if !plan.facts.has_cluster {
                 let text =
-                    "ha.cf is missing: the cluster must be formed by hand, see 'pcs cluster setup'";
+                    "ha.cf is missing, so create the cluster manually with 'pcs cluster setup'";
                 plan.remark(RemarkKind::Todo, &file.place(0), text);
             }
             plan.note_no_fencing(&file.place(0));
@@ -79,7 +81,8 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) -> BTreeSet
         for line in haresources::read(file, &known, plan) {
             groups.extend(scripts::create(&line, &mut context, plan));
         }
-        let text = "every resource is monitored each 10 s; Heartbeat monitored none";
+        let text =
+            "every resource is now monitored every 10 s; Heartbeat did not monitor resources";
         plan.remark(RemarkKind::Differs, &file.place(0), text);
     }
     context.mail.create(plan);
@@ -94,7 +97,7 @@ fn form_cluster(settings: &HaCf, names: &Names, plan: &mut Plan) {
         plan.remark(
             RemarkKind::NotUnderstood,
             &settings.place,
-            "names no node: add lines 'node NAME'",
+            "the file lists no node; add a line 'node NAME' for each",
         );
         return;
     }
@@ -111,13 +114,16 @@ fn links(settings: &HaCf, names: &Names, plan: &mut Plan) -> Vec<(String, Vec<St
         _ if plan.facts.has_cluster => (RemarkKind::Skipped, "the cluster keeps its links"),
         0 => (
             RemarkKind::Todo,
-            "the cluster uses the addresses that the nodes' names have; to add this link as a second one, name each node's address on it: 'pcs import NODE=ADDRESS … FILE…'",
+            "the cluster uses the addresses that the node names resolve to. To add this link as a \
+             second one, give each node's address on it: 'pcs import NODE=ADDRESS … FILE…'",
         ),
         1 if !names_are_link => (
             RemarkKind::Todo,
-            "the named addresses are the cluster's only link, because the nodes' names give no other. If the clients use another network, the loss of this link starts the service on both nodes: name each node's address in that network, too",
+            "the given addresses are the cluster's only link, because the node names resolve to no \
+             others. If the clients use another network, the loss of this link starts the service \
+             on both nodes; also give each node's address in that network",
         ),
-        _ => (RemarkKind::Skipped, "the cluster's links are those in 'pcs cluster setup'"),
+        _ => (RemarkKind::Skipped, "the cluster uses the links given to 'pcs cluster setup'"),
     };
     for (place, what) in &settings.links {
         plan.remark(kind, place, format!("{what}: {advice}"));
@@ -149,7 +155,8 @@ fn add_ping_resources(settings: &HaCf, groups: &[String], plan: &mut Plan) {
     }
     for (ping, attribute) in watched.chain(several) {
         if !settings.uses_ping {
-            let text = "no 'respawn … ipfail': the answers of these hosts moved nothing";
+            let text = "these hosts are not pinged; without 'respawn … ipfail', Heartbeat did not \
+                move resources because of them";
             plan.remark(RemarkKind::Skipped, &ping.place, text);
             continue;
         }

@@ -104,7 +104,8 @@ pub(super) fn create(
         plan.push(Constraint::together((None, &group), (Some("Promoted"), clone)));
         plan.push(Constraint::order(["promote", clone], ["start", &group], &[]));
         if line.resources.first().is_some_and(|first| first.script != "drbddisk") {
-            let text = "all of the group starts after DRBD is promoted, also what was before it";
+            let text = "the whole group starts after DRBD is promoted, including the resources \
+                listed before DRBD";
             plan.remark(RemarkKind::Differs, &line.place, text);
         }
     }
@@ -151,8 +152,7 @@ fn create_resource(
     if let Some(count) =
         count.filter(|count| resource.arguments.iter().skip(*count).any(|word| !word.is_empty()))
     {
-        let text =
-            format!("'{script}': the arguments behind the first {count} have no counterpart");
+        let text = format!("only the first {count} arguments of '{script}' are supported");
         plan.remark(RemarkKind::NotUnderstood, place, text);
     }
     if let Some((_, agent, parameters, fixed)) = AGENTS.iter().find(|(name, ..)| *name == script)
@@ -160,7 +160,8 @@ fn create_resource(
     {
         if script == "Filesystem" && resource.argument(2).is_none() {
             let text = format!(
-                "'{}' has no type, which the agent needs: write it behind the directory, as in ::ext4; 'blkid' tells it",
+                "'{}' needs a file system type; add it after the directory, as in ::ext4 ('blkid' \
+                 shows the type)",
                 first.unwrap_or_default()
             );
             plan.remark(RemarkKind::NotUnderstood, place, text);
@@ -183,7 +184,8 @@ fn create_resource(
                 .in_group(group),
         );
         if script == "LVM" {
-            let text = "set system_id_source=uname in lvm.conf of both nodes: only one may use the volume group";
+            let text = "set system_id_source=uname in lvm.conf on both nodes, so that only one \
+                node can use the volume group";
             plan.remark(RemarkKind::Todo, place, text);
         }
         return None;
@@ -194,7 +196,7 @@ fn create_resource(
                 address.create(group, plan);
             }
             None => {
-                let text = format!("'{}' is no address", first.unwrap_or_default());
+                let text = format!("'{}' is not an IP address", first.unwrap_or_default());
                 plan.remark(RemarkKind::NotUnderstood, place, text);
             }
         },
@@ -202,7 +204,7 @@ fn create_resource(
         "ldirectord" => {
             let file = first.map_or("ldirectord.cf", crate::file::base_name);
             let Some(file) = context.files.iter().find(|known| known.base_name() == file) else {
-                let text = format!("the virtual servers are in {file}: import it, too");
+                let text = format!("the virtual servers are in {file}; also import that file");
                 plan.remark(RemarkKind::Todo, place, text);
                 return None;
             };
@@ -210,7 +212,7 @@ fn create_resource(
                 plan.remark(
                     RemarkKind::NotUnderstood,
                     place,
-                    format!("an earlier line has the virtual servers of {}", file.name),
+                    format!("an earlier line already uses the virtual servers of {}", file.name),
                 );
                 return None;
             }
@@ -219,13 +221,17 @@ fn create_resource(
         "LVSSyncDaemonSwap" => {
             crate::balancer::copy_connections(resource.argument(1), None, plan);
         }
-        "SendArp" => plan.remark(RemarkKind::Skipped, place, "an address announces itself"),
+        "SendArp" => {
+            plan.remark(RemarkKind::Skipped, place, "addresses are announced automatically")
+        }
         "MailTo" => {
             let all = first.unwrap_or_default().split([',', ' ']).filter(|to| !to.is_empty());
             context.mail.to.extend(all.map(str::to_owned));
             if let Some(subject) = resource.argument(1) {
-                let text =
-                    format!("subject '{subject}': mail has a subject that says what happened");
+                let text = format!(
+                    "the subject '{subject}' is not used; the subject of each mail describes its \
+                     event"
+                );
                 plan.remark(RemarkKind::Skipped, place, text);
             }
         }
@@ -234,7 +240,9 @@ fn create_resource(
             let (kind, name) =
                 (first.unwrap_or_default(), resource.argument(1).unwrap_or_default());
             let text = format!(
-                "agent {kind}: its parameters are in /etc/ha.d/conf/OCF/{kind}/{name}. Create it with 'pcs resource create {} ocf:heartbeat:{} … group {group} --future'",
+                "the resource with the agent {kind} is not imported, because its parameters are in \
+                 /etc/ha.d/conf/OCF/{kind}/{name}. Create it with 'pcs resource create {} \
+                 ocf:heartbeat:{} … group {group} --future'",
                 quote(name),
                 quote(kind)
             );
@@ -243,7 +251,8 @@ fn create_resource(
         name if !needs_script(name, resource, plan) => {
             if service::create(name, group, place, plan) {
                 let text = format!(
-                    "'{name}' is taken for the systemd unit of that name, which must not start with the machine: systemctl disable {}",
+                    "'{name}' is imported as the systemd unit of that name. The unit must not \
+                     start at boot, so run: systemctl disable {}",
                     quote(name)
                 );
                 plan.remark(RemarkKind::Differs, place, text);
@@ -292,7 +301,7 @@ fn drbd(resource: &Resource, plan: &mut Plan) -> Option<String> {
         plan.remark(
             RemarkKind::NotUnderstood,
             &resource.place,
-            "drbddisk without the name of its resource",
+            "drbddisk needs the name of a DRBD resource",
         );
         return None;
     };

@@ -50,7 +50,7 @@ pub(super) fn read(line: &Entry, interface: &str, plan: &mut Plan) -> Vec<Virtua
                 plan.remark(
                     RemarkKind::NotUnderstood,
                     place,
-                    format!("'{mask}' is no prefix length"),
+                    format!("'{mask}' is not a valid prefix length"),
                 );
             }
             let interface = Some(interface.to_owned()).filter(|name| !name.is_empty());
@@ -60,7 +60,7 @@ pub(super) fn read(line: &Entry, interface: &str, plan: &mut Plan) -> Vec<Virtua
             continue;
         }
         let Some(last) = all.last_mut() else {
-            plan.remark(RemarkKind::NotUnderstood, place, format!("'{word}' is no address"));
+            plan.remark(RemarkKind::NotUnderstood, place, format!("'{word}' is not an IP address"));
             continue;
         };
         if word == "no_track" {
@@ -70,7 +70,7 @@ pub(super) fn read(line: &Entry, interface: &str, plan: &mut Plan) -> Vec<Virtua
             plan.remark(
                 RemarkKind::Skipped,
                 place,
-                format!("{word}: the address is set without this"),
+                format!("{word}: not supported; the address is configured without this option"),
             );
         } else if let Some(key) = model::nearest(word, KEYS) {
             if key != word {
@@ -83,7 +83,7 @@ pub(super) fn read(line: &Entry, interface: &str, plan: &mut Plan) -> Vec<Virtua
                 }
             }
         } else {
-            plan.remark(RemarkKind::NotUnderstood, place, format!("'{word}' is no address"));
+            plan.remark(RemarkKind::NotUnderstood, place, format!("'{word}' is not an IP address"));
         }
     }
     all
@@ -104,7 +104,7 @@ impl VirtualAddress {
             ("label", Some((_, label))) => self.address.label = Some(label.to_owned()),
             ("label", None) => left("a label must have the form INTERFACE:TEXT"),
             ("scope", _) if value == "global" => {}
-            ("scope", _) => left("the address has global scope"),
+            ("scope", _) => left("the address always gets global scope"),
             // `+` selects the default broadcast address.
             _ if value == "+" => {}
             _ => self.address.broadcast = Some(value.to_owned()),
@@ -140,7 +140,10 @@ pub(super) fn create(
         let known = taken.entry(first.ip).or_default();
         let is_repeated = !known.is_empty();
         if is_repeated && !(first.is_link_local() && known.is_disjoint(&links)) {
-            let text = format!("another instance has {} already: it is left out here", first.ip);
+            let text = format!(
+                "{} already belongs to another instance, and is skipped in this one",
+                first.ip
+            );
             plan.remark(RemarkKind::NotUnderstood, &first.place, text);
             continue;
         }
@@ -196,15 +199,19 @@ fn match_versions(sides: &[Instance]) -> Vec<Vec<Version<'_>>> {
 fn report_differences(versions: &[Version<'_>], nodes: usize, plan: &mut Plan) {
     let first = versions[0].line;
     if versions.len() < nodes {
-        let text =
-            format!("only this node has {} in the instance: now each node sets it", first.ip);
+        let text = format!(
+            "only this node has {} in the instance; it is now configured on whichever node runs \
+             the instance",
+            first.ip
+        );
         plan.remark(RemarkKind::NotUnderstood, &first.place, text);
     }
     for other in versions[1..].iter().map(|version| version.line) {
         let interface = first.address.interface.clone();
         if (Address { interface, ..other.address.clone() }) != first.address {
             let text = format!(
-                "{} has another prefix, broadcast address or label at {}: that one is used on all nodes",
+                "{} has another prefix, broadcast address or label at {}, which is used on all \
+                 nodes",
                 first.ip, first.place
             );
             plan.remark(RemarkKind::NotUnderstood, &other.place, text);
@@ -228,7 +235,8 @@ fn keep_interfaces(id: &str, versions: &[Version<'_>], plan: &mut Plan) {
             plan.push(Step::node_parameter(id, &set, node, ("nic", interface)));
         } else {
             let text = format!(
-                "{} has another interface at {}, and that one is used. Each node can have one interface of its own: 'pcs import NODE=FILE NODE=FILE'",
+                "{} has another interface at {}, which is used. To give each node its own \
+                 interface, run 'pcs import NODE=FILE NODE=FILE'",
                 first.ip, first.place
             );
             plan.remark(RemarkKind::NotUnderstood, &line.place, text);

@@ -76,7 +76,8 @@ pub(super) fn read(file: &File, all: &[File], plan: &mut Plan) -> Vec<Entry> {
     let mut tokenizer = Tokenizer { all, names, tokens: Vec::new(), bytes_left, plan };
     if let Err(place) = tokenizer.tokenize(file, 0) {
         let text = format!(
-            "variables or includes make {} too long, so it is not read: look for one that names itself",
+            "{} is not read, because variables or includes make it too long; check whether one of \
+             them refers to itself",
             file.name
         );
         plan.remark(RemarkKind::NotUnderstood, &place, text);
@@ -87,7 +88,11 @@ pub(super) fn read(file: &File, all: &[File], plan: &mut Plan) -> Vec<Entry> {
     while reader.at < reader.tokens.len() {
         entries.extend(reader.entries());
         if let Some((Token::Close, place)) = reader.tokens.get(reader.at).cloned() {
-            reader.plan.remark(RemarkKind::Corrected, &place, "this '}' closes nothing: left out");
+            reader.plan.remark(
+                RemarkKind::Corrected,
+                &place,
+                "this '}' has no matching opening brace, and is ignored",
+            );
             reader.at += 1;
         }
     }
@@ -156,8 +161,8 @@ impl Tokenizer<'_> {
                 );
             }
             if text.starts_with('$') && text.ends_with('\\') {
-                let text =
-                    "a variable of several lines is not read: write its lines where it is used";
+                let text = "a variable with several lines is not supported; copy its lines to \
+                    where it is used";
                 self.plan.remark(RemarkKind::NotUnderstood, &place, text);
                 continue;
             }
@@ -167,7 +172,7 @@ impl Tokenizer<'_> {
                 continue;
             }
             if text.starts_with('~') {
-                let text = "repeated lines (~SEQ, ~LST) are not read: write them out";
+                let text = "repetitions (~SEQ, ~LST) are not supported; write each line in full";
                 self.plan.remark(RemarkKind::NotUnderstood, &place, text);
                 continue;
             }
@@ -176,7 +181,7 @@ impl Tokenizer<'_> {
                 let written = written.trim_matches(['"', '\'']);
                 let files = resolve_include(file, written, self.all);
                 if files.is_empty() {
-                    let text = format!("includes {written}: import it, too");
+                    let text = format!("the file includes {written}; also import that file");
                     self.plan.remark(RemarkKind::NotUnderstood, &place, text);
                 }
                 for other in files {
@@ -210,7 +215,8 @@ fn conditional<'a>(text: &'a str, file: &File, place: &SourceLocation, plan: &mu
         Some(_) => "",
         None => {
             let text = format!(
-                "counts only where the configuration is called '{id}': name the node, 'pcs import NODE={}'",
+                "this line applies only if the configuration ID is '{id}'; give the node's name: \
+                 'pcs import NODE={}'",
                 file.name
             );
             plan.remark(RemarkKind::NotUnderstood, place, text);
@@ -319,7 +325,7 @@ impl Reader<'_> {
                     self.at += 1;
                     let head = Entry { place: place.clone(), ..Entry::default() };
                     self.block(&head);
-                    let text = "a block without a name in front of its '{' is left out";
+                    let text = "a block without a name before its '{' is ignored";
                     self.plan.remark(RemarkKind::NotUnderstood, &place, text);
                     continue;
                 }
@@ -342,7 +348,7 @@ impl Reader<'_> {
                 self.at += 1;
                 entry.children = self.block(&entry);
             } else if keys::is_block(&entry.key, &entry.values) && self.next_is_key_of(&entry.key) {
-                let text = format!("'{}' has no '{{': read as if it had", entry.key);
+                let text = format!("the '{{' after '{}' is missing, and is assumed", entry.key);
                 self.plan.remark(RemarkKind::Corrected, &entry.place, text);
                 entry.children = self.block(&entry);
             } else {
@@ -361,7 +367,8 @@ impl Reader<'_> {
     fn block(&mut self, head: &Entry) -> Vec<Entry> {
         if self.open.len() == NESTING_MAX {
             let text = format!(
-                "more than {NESTING_MAX} blocks are open, so the rest is not read: add the missing '}}'"
+                "more than {NESTING_MAX} blocks are open, so the rest is not read; add the missing \
+                 '}}'"
             );
             self.plan.remark(RemarkKind::NotUnderstood, &head.place, text);
             self.at = self.tokens.len();
@@ -410,8 +417,8 @@ mod tests {
         let text =
             "$A= \\\npriority 1\nvrrp_instance a {\nnotify ${B}/x\nnotify_stop ${_PWD}/y\n}\n";
         let output = remarks(&[("keepalived.conf", text.to_owned())]);
-        assert!(output.contains(":1: a variable of several lines"), "{output}");
-        assert!(output.contains(":4: the name of this script has a variable"), "{output}");
+        assert!(output.contains(":1: a variable with several lines"), "{output}");
+        assert!(output.contains(":4: the name of this script contains an undefined"), "{output}");
         assert!(!output.contains(":5: the name"), "{output}");
     }
 

@@ -199,7 +199,7 @@ impl<'a> Checks<'a> {
     pub(super) fn finish(&self, plan: &mut Plan) {
         let unused = self.definitions.iter().filter(|(key, _)| !self.used.contains(*key));
         for definition in unused.flat_map(|(_, sides)| sides) {
-            let text = format!("'{}': no instance tracks it", definition.name);
+            let text = format!("'{}' is not tracked by any instance", definition.name);
             plan.remark(RemarkKind::Skipped, &definition.place, text);
         }
     }

@@ -38,11 +38,11 @@ pub(super) fn read_notify(
         return plan.remark(
             RemarkKind::NotUnderstood,
             &entry.place,
-            format!("{} names no script", entry.key),
+            format!("{} needs a script", entry.key),
         );
     };
     if all.contains_key(&entry.key) {
-        let text = format!("{} stands twice: the first one counts, as in keepalived", entry.key);
+        let text = format!("{} appears twice; the first one is used, as in keepalived", entry.key);
         return plan.remark(RemarkKind::Corrected, &entry.place, text);
     }
     let is_name = |word: &String| {
@@ -85,7 +85,8 @@ pub(super) fn command_line(text: &str, place: &SourceLocation, plan: &mut Plan) 
     let words = shell_words(text);
     let first = words.first().map_or("", String::as_str);
     if SHELL_WORDS.contains(&first) || first.starts_with(['<', '(']) || first.starts_with("$(") {
-        let remark = "this command needs a shell, so only keepalived 1 ran it: bash runs it now";
+        let remark = "this command needs a shell, so only keepalived 1 could run it; it now runs \
+            in bash";
         plan.remark(RemarkKind::Corrected, place, remark);
         return join(["bash", "-c", text]);
     }
@@ -93,7 +94,7 @@ pub(super) fn command_line(text: &str, place: &SourceLocation, plan: &mut Plan) 
         plan.remark(
             RemarkKind::NotUnderstood,
             place,
-            "the name of this script has a variable that nothing defines",
+            "the name of this script contains an undefined variable",
         );
     } else if let Some(operator) = shell_operator(text) {
         let remark = format!(

@@ -58,7 +58,7 @@ impl Definition {
             definition.parameters.entry("timeout").or_insert_with(|| seconds.to_string());
         }
         if definition.text.is_empty() {
-            let text = format!("'{}' names nothing to track", definition.name);
+            let text = format!("'{}' does not specify what to track", definition.name);
             plan.remark(RemarkKind::NotUnderstood, &block.place, text);
         }
         definition
@@ -129,7 +129,8 @@ impl Definition {
             "init_file" if entry.values.iter().all(|word| word == "0") => return,
             _ => {
                 let text = format!(
-                    "{key}: nothing writes this file, and a missing one counts as 0: create it at boot"
+                    "{key}: this file is no longer initialized, and a missing file counts as 0; \
+                     create it at boot"
                 );
                 return plan.remark(RemarkKind::Todo, place, text);
             }
@@ -143,7 +144,7 @@ impl Definition {
             return plan.remark(
                 RemarkKind::NotUnderstood,
                 &entry.place,
-                format!("{key} '{value}' is no time"),
+                format!("{key} '{value}' is not a valid duration"),
             );
         };
         let seconds = ms.div_ceil(1_000);
@@ -174,7 +175,8 @@ fn script_line(entry: &Entry, plan: &mut Plan) -> String {
     if entry.values.len() < 2 {
         return command_line(entry.value(), &entry.place, plan);
     }
-    let text = "the command has no quotes around it, so keepalived 2 ran it without arguments: it gets them now";
+    let text = "the command is not in quotes, so keepalived 2 ran it without its arguments; it now \
+        runs with them";
     plan.remark(RemarkKind::Corrected, &entry.place, text);
     let mut words = crate::text::shell_words(entry.value());
     words.extend(entry.values[1..].iter().cloned());

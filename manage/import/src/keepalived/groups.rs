@@ -58,7 +58,7 @@ pub(super) fn build(instances: Vec<Instance>, sync: &[SyncGroup], plan: &mut Pla
         });
         if (!own.is_empty() && own.len() < sides.len()) || known.iter().any(|other| *other != at) {
             let text = format!(
-                "the nodes differ on the sync group of '{}': it moves with '{}' on all of them",
+                "the nodes have different sync groups for '{}'; it now moves with '{}' on all nodes",
                 sides[0].name, groups[at].name
             );
             plan.remark(RemarkKind::NotUnderstood, &sides[0].place, text);
@@ -168,7 +168,8 @@ fn match_instances(instances: Vec<Instance>, plan: &mut Plan) -> Vec<Vec<Instanc
         };
         if sides[0].router_id != instance.router_id {
             let text = format!(
-                "the same address has another virtual_router_id at {}, so keepalived did not pair the two: they are one instance now",
+                "the same address has another virtual_router_id at {}, so keepalived did not pair \
+                 the two instances; they are now one instance",
                 sides[0].place
             );
             plan.remark(RemarkKind::Corrected, &instance.place, text);

@@ -37,12 +37,12 @@ pub(super) struct Instance {
 
 /// The keys that are not needed and are skipped, with the reason.
 const SKIPPED: [(&str, &str); 12] = [
-    ("authentication", "the cluster makes its own key, and the old password is not used"),
-    ("virtual_rules", "rules for routes are settings of the network"),
+    ("authentication", "the cluster generates its own key, and the old password is not used"),
+    ("virtual_rules", "add routing rules to the network configuration of each node"),
     ("unicast_peer", "the cluster has its own links"),
-    ("use_vmac", "the address moves without its hardware address"),
-    ("vmac_xmit_base", "the address moves without its hardware address"),
-    ("accept", "the address takes connections by itself"),
+    ("use_vmac", "the address moves without a virtual MAC address"),
+    ("vmac_xmit_base", "the address moves without a virtual MAC address"),
+    ("accept", "the address always accepts connections"),
     ("version", "the cluster has its own protocol"),
     ("strict_mode", "the cluster has its own protocol"),
     ("native_ipv6", "the cluster has its own protocol"),
@@ -112,7 +112,8 @@ impl Instance {
         for tracked in self.tracked.extract_if(.., is_needed) {
             if let Some(weight) = tracked.weight.filter(|weight| *weight != 0) {
                 let text = format!(
-                    "weight {weight}: the instance needs {}, so its addresses leave a node that loses it, whatever the weight is",
+                    "weight {weight} is ignored: the instance needs {}, so its addresses always \
+                     leave a node that loses it",
                     tracked.name
                 );
                 plan.remark(RemarkKind::Skipped, &tracked.place, text);
@@ -135,7 +136,7 @@ impl Instance {
                 plan.remark(
                     RemarkKind::NotUnderstood,
                     place,
-                    format!("{key} '{value}' is no time"),
+                    format!("{key} '{value}' is not a valid duration"),
                 );
             }
             ms
@@ -172,7 +173,7 @@ impl Instance {
                 plan.remark(
                     RemarkKind::Skipped,
                     place,
-                    format!("{key}: an address announces itself"),
+                    format!("{key}: addresses are announced automatically"),
                 );
             }
             _ if key.starts_with("lvs_sync") => {
@@ -227,9 +228,10 @@ impl SyncGroup {
 fn report_unsupported(entry: &Entry, plan: &mut Plan) {
     match entry.key.as_str() {
         "track_bfd" => {
-            let text = "track_bfd: nothing watches BFD sessions, so their loss moves no address; track a script instead";
+            let text = "track_bfd is not supported, so the loss of a BFD session moves no address; \
+                track a script instead";
             plan.remark(RemarkKind::NotUnderstood, &entry.place, text);
         }
-        key => plan.remark(RemarkKind::Skipped, &entry.place, format!("{key}: has no counterpart")),
+        key => plan.remark(RemarkKind::Skipped, &entry.place, format!("{key}: not supported")),
     }
 }

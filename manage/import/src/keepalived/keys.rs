@@ -313,14 +313,16 @@ pub(super) fn unsupported_at_top(key: &str) -> Option<(RemarkKind, &'static str)
             (RemarkKind::NotUnderstood, "a director runs in the host's own network namespace")
         }
         "namespace_with_ipsets" | "instance" | "use_pid_dir" | "child_wait_time" => {
-            (RemarkKind::Skipped, "only concerns the processes of keepalived")
+            (RemarkKind::Skipped, "this setting only affects keepalived's own processes")
         }
         "linkbeat_use_polling" | "interface_up_down_delays" => {
             (RemarkKind::Skipped, "a check reads the state of each link once a second")
         }
-        "track_group" => {
-            (RemarkKind::Skipped, "belongs to the settings of the network, and never moved")
-        }
+        "track_group" => (
+            RemarkKind::Skipped,
+            "this setting never moved between nodes; add it to the network configuration of each \
+             node",
+        ),
         _ => return None,
     })
 }
@@ -379,12 +381,13 @@ pub(super) fn valid_entries(block: &Entry, plan: &mut Plan) -> Vec<Entry> {
     let mut entries = Vec::new();
     for entry in &block.children {
         let Some(key) = key(&entry.key, known) else {
-            let text = format!("'{}' is no key of {}", entry.key, block.key);
+            let text = format!("unknown keyword '{}' in {}", entry.key, block.key);
             plan.remark(RemarkKind::NotUnderstood, &entry.place, text);
             continue;
         };
         if key != entry.key {
-            let text = format!("'{}' is read as '{key}', which keepalived did not", entry.key);
+            let text =
+                format!("'{}' is read as '{key}'; keepalived did not recognize it", entry.key);
             plan.remark(RemarkKind::Corrected, &entry.place, text);
         }
         let is_command = ["script", "notify", "quorum_", "regex", "path", "process"]

@@ -60,7 +60,7 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) {
         own.iter().filter(|file| !included.contains(file.name.as_str())).collect();
     let Some(first) = main.first() else {
         if let Some(file) = own.first() {
-            let text = "no file is the first: they include each other";
+            let text = "cannot find the main file, because the files include each other";
             plan.remark(RemarkKind::NotUnderstood, &file.place(0), text);
         }
         return;
@@ -116,7 +116,8 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) {
     for server in servers.into_values().flatten().chain(strays) {
         if server.create(None, plan) && server.ip().is_some() {
             let text = format!(
-                "no instance has the address of {}: the cluster brings it, and nothing else may configure it any more",
+                "no instance has the address of {}, so the cluster now manages that address; \
+                 remove it from any other configuration",
                 server.address
             );
             plan.remark(RemarkKind::Differs, &server.place, text);
@@ -158,12 +159,13 @@ fn top_blocks(entries: Vec<Entry>, plan: &mut Plan) -> Vec<Entry> {
         }
         let known = keys::TOP.iter().chain(&["track_file"]).find(|key| **key == entry.key).copied();
         let Some(key) = known.or_else(|| model::nearest(&entry.key, keys::TOP)) else {
-            let text = format!("'{}' is no block of keepalived.conf", entry.key);
+            let text = format!("unknown block '{}' in keepalived.conf", entry.key);
             plan.remark(RemarkKind::NotUnderstood, &entry.place, text);
             continue;
         };
         if key != entry.key {
-            let text = format!("'{}' is read as '{key}', which keepalived did not", entry.key);
+            let text =
+                format!("'{}' is read as '{key}'; keepalived did not recognize it", entry.key);
             plan.remark(RemarkKind::Corrected, &entry.place, text);
         }
         // `track_file` is the newer name of `vrrp_track_file`. The old name is used internally,
@@ -206,8 +208,10 @@ impl Config {
                     }
                 }
                 key => {
-                    let text =
-                        format!("{key}: belongs to the settings of the network, and never moved");
+                    let text = format!(
+                        "{key}: this setting never moved between nodes; add it to the network \
+                         configuration of each node"
+                    );
                     plan.remark(RemarkKind::Skipped, &block.place, text);
                 }
             }
@@ -221,14 +225,15 @@ impl Config {
             Some(known) if known.is_equivalent_to(&definition) => {}
             Some(known) => {
                 let text = format!(
-                    "'{}' is defined differently at {}: that definition is used",
+                    "'{}' is defined differently at {}; that definition is used",
                     known.name, known.place
                 );
                 plan.remark(RemarkKind::NotUnderstood, &block.place, text);
             }
             None => {
                 if self.tracked_so_far.contains(&(subject, definition.name.clone())) {
-                    let text = "stands below an instance that tracks it, where keepalived did not find it: it counts now";
+                    let text = "keepalived ignored this definition, because it comes after an \
+                        instance that tracks it; it now takes effect";
                     plan.remark(RemarkKind::Corrected, &block.place, text);
                 }
                 sides.push(definition);
@@ -246,7 +251,7 @@ impl Config {
         };
         if known.options != server.options || known.servers != server.servers {
             let text = format!(
-                "{} is defined differently at {}: that definition is used on all nodes",
+                "{} is defined differently at {}; that definition is used on all nodes",
                 server.address, known.place
             );
             plan.remark(RemarkKind::NotUnderstood, &server.place, text);
@@ -283,7 +288,8 @@ impl Config {
                     origin.script_user = commands::user(&entry.values, &entry.place, plan)
                 }
                 "enable_script_security" => {
-                    let text = "enable_script_security: scripts run whoever may change them; let only root do so";
+                    let text = "enable_script_security: the permissions of scripts are not \
+                        checked; make sure that only root can change them";
                     plan.remark(RemarkKind::Differs, &entry.place, text);
                 }
                 "lvs_sync_daemon" => {
@@ -292,8 +298,7 @@ impl Config {
                     crate::balancer::copy_connections(Some(entry.value()), id, plan);
                 }
                 key if key.ends_with("notify_fifo") || key.ends_with("_script") => {
-                    let text =
-                        format!("{key}: nothing writes to it or calls it; use a notify script");
+                    let text = format!("{key}: not supported; use a notify script instead");
                     plan.remark(RemarkKind::Todo, &entry.place, text);
                 }
                 key => {
@@ -331,7 +336,8 @@ fn form_cluster(
     let token = pairs().flatten().map(|instance| instance.advert_ms * 3).min();
     let place: SourceLocation = files.first().map(|file| file.place(0)).unwrap_or_default();
     if files.len() == 1 && pairs().all(|sides| sides.len() == 1) {
-        let text = "this is the file of one node: import that of the other node, too, 'pcs import NODE=FILE NODE=FILE'";
+        let text = "this is the file of only one node; also import the other node's file: 'pcs \
+            import NODE=FILE NODE=FILE'";
         plan.remark(RemarkKind::Todo, &place, text);
     }
     // Raise the token timeout to at least one second. Otherwise a busy node could be mistaken for a
@@ -340,7 +346,7 @@ fn form_cluster(
     if named.len() < 2 {
         if !plan.facts.has_cluster {
             let token = token.map(|ms| format!(" totem token={ms}")).unwrap_or_default();
-            let text = format!("form the cluster first: pcs cluster setup NAME NODE NODE{token}");
+            let text = format!("create the cluster first: pcs cluster setup NAME NODE NODE{token}");
             plan.remark(RemarkKind::Todo, &place, text);
         }
         return;
@@ -369,7 +375,9 @@ fn links(
     if named == 0 && (sources.is_none() || interfaces.len() > 1) && !interfaces.is_empty() {
         let list = Vec::from_iter(interfaces.into_iter().take(8)).join(", ");
         let text = format!(
-            "keepalived watched its peer on {list}. If the cluster's link is in another network and only that one fails, both nodes take the addresses: add a link with 'pcs import NODE=ADDRESS …'"
+            "keepalived watched its peer on {list}. If the cluster's link is in another network \
+             and only that link fails, both nodes take the addresses. Add a link with 'pcs import \
+             NODE=ADDRESS …'"
         );
         plan.remark(RemarkKind::Differs, place, text);
     }

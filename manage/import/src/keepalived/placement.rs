@@ -228,7 +228,8 @@ fn report_nodes(
     {
         let master = if instance.is_master { " (the master)" } else { "" };
         let text = format!(
-            "priority {}{master}: of which node? Name it: 'pcs import NODE={}', or: pcs constraint location {id} prefers NODE={}",
+            "the node with priority {}{master} is unknown. Give its name with 'pcs import \
+             NODE={}', or run: pcs constraint location {id} prefers NODE={}",
             instance.priority, instance.place.file, instance.priority
         );
         plan.remark(RemarkKind::Todo, &instance.place, text);
@@ -240,7 +241,7 @@ fn report_nodes(
     {
         plan.push(Constraint::Avoid { resource: id.to_owned(), node: node.clone() });
         let text = format!(
-            "the file of {node} lacks '{}', so it never runs there",
+            "the file of {node} does not have '{}', so that instance never runs on {node}",
             sides[0].instance.name
         );
         plan.remark(RemarkKind::Todo, &sides[0].instance.place, text);
@@ -250,7 +251,8 @@ fn report_nodes(
     };
     for other in group.members.iter().filter(|other| best(other) != best(&group.members[0])) {
         let text = format!(
-            "'{}' prefers another node than '{}' of the same sync group: the priorities of that one count",
+            "'{}' prefers another node than '{}' in the same sync group; the priorities of the \
+             latter are used",
             other[0].name, sides[0].instance.name
         );
         plan.remark(RemarkKind::Differs, &other[0].place, text);

@@ -89,8 +89,9 @@ impl Route {
                         value = words.next().unwrap_or_default();
                     }
                     if value.is_empty() || (["via", "src"].contains(&name) && !is_ip(value)) {
-                        let text =
-                            format!("'{word} {value}' lacks a valid value: the route is left out");
+                        let text = format!(
+                            "the route is not imported, because '{word} {value}' has no valid value"
+                        );
                         plan.remark(RemarkKind::NotUnderstood, &line.place, text);
                         return None;
                     }
@@ -108,7 +109,9 @@ impl Route {
                     name.clone_into(&mut route.destination);
                 }
                 _ => {
-                    let text = format!("'{word}' is no part of a route: the route is left out");
+                    let text = format!(
+                        "the route is not imported, because it has the unknown keyword '{word}'"
+                    );
                     plan.remark(RemarkKind::NotUnderstood, &line.place, text);
                     return None;
                 }

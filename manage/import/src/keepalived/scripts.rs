@@ -77,7 +77,9 @@ impl<'a> Scripts<'a> {
         let inline = names_keepalived(&script.text).then_some(&script.place);
         if let Some(place) = files().flatten().next().or(inline) {
             let text = format!(
-                "'{}' names keepalived, which no longer runs, so stopping it moves no address. Let the script fail with 'exit 1' instead, track it with weight 0, and repeat the import",
+                "'{}' refers to keepalived, which no longer runs, so stopping it moves no address. \
+                 Make the script fail with 'exit 1' instead, track it with weight 0, and repeat \
+                 the import",
                 script.name
             );
             return plan.remark(RemarkKind::NotUnderstood, place, text);
@@ -87,7 +89,8 @@ impl<'a> Scripts<'a> {
         if files().next().is_none() && is_custom_script(program) {
             let program = if has_secret(program) { "the script" } else { program };
             let text = format!(
-                "{program} was not read, and its check fails where it is missing. If it stops keepalived, let it fail with 'exit 1' instead, and track it with weight 0"
+                "{program} was not read, and its check fails on a node that lacks it. If it stops \
+                 keepalived, make it fail with 'exit 1' instead, and track it with weight 0"
             );
             plan.remark(RemarkKind::Todo, &script.place, text);
         }

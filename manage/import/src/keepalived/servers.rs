@@ -71,7 +71,7 @@ impl Timers {
         match milliseconds(entry.value(), 1_000.0) {
             Some(ms) => *slot = Some(duration(ms)),
             None => {
-                let text = format!("{} '{}' is no time", entry.key, entry.value());
+                let text = format!("{} '{}' is not a valid duration", entry.key, entry.value());
                 plan.remark(RemarkKind::NotUnderstood, &entry.place, text);
             }
         }
@@ -106,7 +106,7 @@ pub(super) fn read(
     }
     let is_mark = block.value() == "fwmark";
     if !is_mark && !entries.iter().any(|entry| entry.key == "protocol") {
-        let text = "no protocol is said: read as TCP; keepalived 2 took UDP";
+        let text = "no protocol is given, so TCP is assumed; keepalived 2 used UDP";
         plan.remark(RemarkKind::Corrected, &server.place, text);
     }
     if server.get("scheduler").is_none() {
@@ -159,7 +159,11 @@ fn addresses(
             let port = service::port(port).unwrap_or_default();
             let all = range(ip);
             if all.is_empty() {
-                plan.remark(RemarkKind::NotUnderstood, place, format!("'{ip}' is no address"));
+                plan.remark(
+                    RemarkKind::NotUnderstood,
+                    place,
+                    format!("'{ip}' is not an IP address"),
+                );
             }
             all.into_iter().map(|ip| (Some(ip), port.clone())).collect()
         }
@@ -171,7 +175,11 @@ fn addresses(
         // A missing port means port 0, which stands for all ports.
         [ip] if is_ip(ip) => vec![(Some((*ip).to_owned()), "0".to_owned())],
         _ => {
-            plan.remark(RemarkKind::NotUnderstood, place, "needs an address and a port");
+            plan.remark(
+                RemarkKind::NotUnderstood,
+                place,
+                "the virtual server needs an address and a port",
+            );
             Vec::new()
         }
     }
@@ -210,7 +218,7 @@ fn option(server: &mut VirtualServer, entry: &Entry, script_user: Option<&str>, 
         plan.remark(
             RemarkKind::NotUnderstood,
             place,
-            format!("{} '{value}' is no {what}", entry.key),
+            format!("{} '{value}' is not a valid {what}", entry.key),
         );
     };
     match entry.key.as_str() {
@@ -232,12 +240,12 @@ fn option(server: &mut VirtualServer, entry: &Entry, script_user: Option<&str>, 
             "nat" => server.set("forward", "nat"),
             "dr" => server.set("forward", "dr"),
             "tun" => server.set("forward", "tun"),
-            _ => unknown("way to forward: NAT, DR or TUN"),
+            _ => unknown("forwarding method; use NAT, DR or TUN"),
         },
         "protocol" => match value.to_lowercase().as_str() {
             "tcp" => {}
             protocol @ ("udp" | "sctp") => server.set("protocol", protocol),
-            _ => unknown("protocol: TCP, UDP or SCTP"),
+            _ => unknown("protocol; use TCP, UDP or SCTP"),
         },
         "persistence_timeout" if value == "0" => {}
         "persistence_timeout" if value.is_empty() => server.set("persistence", "360"),
@@ -268,7 +276,7 @@ fn option(server: &mut VirtualServer, entry: &Entry, script_user: Option<&str>, 
         }
         "virtualhost" => server.set("virtualhost", value),
         "smtp_alert" | "hysteresis" => {}
-        key => plan.remark(RemarkKind::Skipped, place, format!("{key}: has no counterpart")),
+        key => plan.remark(RemarkKind::Skipped, place, format!("{key}: not supported")),
     }
 }
 
@@ -282,13 +290,21 @@ fn real_server(
 ) {
     let ip = block.value().to_owned();
     if !is_ip(&ip) {
-        plan.remark(RemarkKind::NotUnderstood, &block.place, format!("'{ip}' is no address"));
+        plan.remark(
+            RemarkKind::NotUnderstood,
+            &block.place,
+            format!("'{ip}' is not an IP address"),
+        );
         return;
     }
     let port = block.values.get(1).and_then(|written| {
         let port = service::port(written);
         if port.is_none() {
-            plan.remark(RemarkKind::NotUnderstood, &block.place, format!("'{written}' is no port"));
+            plan.remark(
+                RemarkKind::NotUnderstood,
+                &block.place,
+                format!("'{written}' is not a valid port"),
+            );
         }
         port.filter(|port| port != virtual_port && port != "0")
     });
@@ -303,7 +319,7 @@ fn real_server(
         }
         match entry.key.as_str() {
             "weight" if entry.value().parse::<u32>().is_err() => {
-                let text = format!("weight '{}' is no number", entry.value());
+                let text = format!("weight '{}' is not a number", entry.value());
                 plan.remark(RemarkKind::NotUnderstood, &entry.place, text);
             }
             "weight" => real.weight = Some(entry.value().to_owned()).filter(|text| text != "1"),
@@ -311,21 +327,25 @@ fn real_server(
             "inhibit_on_failure" | "alpha" => option(server, entry, script_user, plan),
             key @ ("notify_up" | "notify_down") => {
                 let text = format!(
-                    "{key}: this script was called when the real server changed, and is not called now. An alert is called with each change, and CRM_alert_attribute_name and CRM_alert_attribute_value tell which: adapt the script, then 'pcs alert create path=SCRIPT'"
+                    "{key}: this script is no longer called when the real server changes its \
+                     state. Use an alert instead: adapt the script to read \
+                     CRM_alert_attribute_name and CRM_alert_attribute_value, then run 'pcs alert \
+                     create path=SCRIPT'"
                 );
                 plan.remark(RemarkKind::Todo, &entry.place, text);
             }
             "virtualhost" => site = Some(entry.value().to_owned()),
             key if key.ends_with("_CHECK") || key.ends_with("_GET") => checks.push(entry),
             "smtp_alert" => {}
-            key => {
-                plan.remark(RemarkKind::Skipped, &entry.place, format!("{key}: has no counterpart"))
-            }
+            key => plan.remark(RemarkKind::Skipped, &entry.place, format!("{key}: not supported")),
         }
     }
     for more in checks.iter().skip(1) {
-        let text =
-            format!("{}: a server has one check, the first; use check=command:LINE", more.key);
+        let text = format!(
+            "{}: only the first check of a server is used; to combine checks, use \
+             check=command:LINE",
+            more.key
+        );
         plan.remark(RemarkKind::Todo, &more.place, text);
     }
     real.check = match checks.first() {
@@ -372,7 +392,8 @@ fn program(line: &str, user: Option<&str>, place: &SourceLocation, plan: &mut Pl
     if words.iter().any(|word| {
         word.starts_with(['|', '&', '<', '>']) || word.starts_with("2>") || word.ends_with(';')
     }) {
-        let text = "the command runs without a shell, as under keepalived 2, so signs such as ; | > are arguments. If a shell should read them, write: /bin/sh -c 'LINE'";
+        let text = "the command runs without a shell, as under keepalived 2, so characters such as \
+            ; | > are passed as arguments. If a shell must interpret them, write: /bin/sh -c 'LINE'";
         plan.remark(RemarkKind::Todo, place, text);
     }
     let user = user.filter(|user| *user != "root").unwrap_or_default().split_whitespace();

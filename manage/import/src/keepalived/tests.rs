@@ -45,7 +45,7 @@ fn a_script_stays_the_check_and_must_not_depend_on_keepalived() {
         assert_eq!(commands(&plan, "check command=/etc/keepalived/watch.sh ").len(), 1, "{script}");
         assert_eq!(commands(&plan, "check-watch ne 1").len(), 1, "{script}");
         assert_eq!(plan.is_incomplete(), is_refused, "{script}");
-        let remark = "watch.sh:2: 'watch' names keepalived";
+        let remark = "watch.sh:2: 'watch' refers to keepalived";
         assert_eq!(plan.remarks_text().contains(remark), is_refused, "{script}");
     }
 }
@@ -72,7 +72,7 @@ fn a_script_needs_no_interpreter_line_but_an_argument_does() {
 
     let sources = [configuration.clone(), source("/opt/watch", stop)];
     let remarks = crate::import(&sources, &Facts::default()).remarks_text();
-    assert!(remarks.contains("/opt/watch:1: 'watch' names keepalived"), "{remarks}");
+    assert!(remarks.contains("/opt/watch:1: 'watch' refers to keepalived"), "{remarks}");
 }
 
 #[test]
@@ -81,7 +81,7 @@ fn an_instance_without_an_address_runs_its_notify_scripts() {
     let file = |interface| format!("{WATCH}{}", instance("cloud", interface, 7, more));
     let plan = pair([&file("eth0"), &file("ens5")], "true");
     let remarks = plan.remarks_text();
-    assert!(!plan.is_incomplete() && !remarks.contains("no instance tracks"), "{remarks}");
+    assert!(!plan.is_incomplete() && !remarks.contains("not tracked by any"), "{remarks}");
     assert_eq!(
         commands(&plan, "Dummy"),
         [
@@ -144,6 +144,6 @@ fn a_network_namespace_is_reported_as_a_known_key() {
     let file = format!("net_namespace blue;use_pid_dir;{address}");
     let plan = pair([&file, &file], "true");
     let remarks = plan.remarks_text();
-    assert!(plan.is_incomplete() && !remarks.contains("is no block"), "{remarks}");
+    assert!(plan.is_incomplete() && !remarks.contains("unknown block"), "{remarks}");
     assert!(remarks.contains(":1: net_namespace: the commands set addresses"), "{remarks}");
 }

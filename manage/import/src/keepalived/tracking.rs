@@ -86,7 +86,8 @@ pub(super) fn read(block: &Entry, subject: Subject, plan: &mut Plan) -> Vec<Trac
     }
     let mut names = BTreeSet::new();
     for again in all.extract_if(.., |tracked| !names.insert(tracked.name.clone())) {
-        let text = format!("'{}' stands twice: the first one counts, as in keepalived", again.name);
+        let text =
+            format!("'{}' appears twice; the first one is used, as in keepalived", again.name);
         plan.remark(RemarkKind::Corrected, &again.place, text);
     }
     all
@@ -117,14 +118,16 @@ fn read_one(
         match written.parse::<i32>() {
             Ok(number) if (-max..=max).contains(&number) => weight = Some(number),
             Ok(_) => {
-                let text =
-                    format!("weight {written} is not from -{max} to {max}: keepalived ignored it");
+                let text = format!(
+                    "weight {written} is outside the range -{max} to {max}, so keepalived ignored \
+                     it"
+                );
                 plan.remark(RemarkKind::Corrected, place, text);
             }
             Err(_) => plan.remark(
                 RemarkKind::NotUnderstood,
                 place,
-                format!("weight '{written}' is no number"),
+                format!("weight '{written}' is not a number"),
             ),
         }
     }
@@ -134,7 +137,8 @@ fn read_one(
     }
     if is_reversed.is_some() && !has_weight {
         let text = format!(
-            "'{name}' is not tracked: keepalived ignored a line with a direction but no weight"
+            "'{name}' is not tracked, because keepalived ignored a line with a direction but no \
+             weight"
         );
         plan.remark(RemarkKind::Corrected, place, text);
         return None;

@@ -73,14 +73,15 @@ pub(super) fn number(entry: &Entry, range: RangeInclusive<i32>, plan: &mut Plan)
         Ok(number) if range.contains(&number) => return Some(number),
         Ok(_) => {
             let (min, max) = range.into_inner();
-            let text =
-                format!("{key} {value} is not from {min} to {max}: keepalived took the default");
+            let text = format!(
+                "{key} {value} is outside the range {min} to {max}, so keepalived used the default"
+            );
             plan.remark(RemarkKind::Corrected, &entry.place, text);
         }
         Err(_) => plan.remark(
             RemarkKind::NotUnderstood,
             &entry.place,
-            format!("{key} '{value}' is no number"),
+            format!("{key} '{value}' is not a number"),
         ),
     }
     None
@@ -94,7 +95,7 @@ pub(super) fn report_surplus(words: &[String], place: &SourceLocation, plan: &mu
         plan.remark(
             RemarkKind::Corrected,
             place,
-            format!("'{shown}' is left out, as keepalived ignored it"),
+            format!("'{shown}' is ignored, as it was by keepalived"),
         );
     }
 }

@@ -80,7 +80,8 @@ impl Checks<'_> {
             kind => {
                 if kind != "negotiate" {
                     let text = format!(
-                        "checktype={kind} asked for an answer each {kind} checks only: each check does now"
+                        "checktype={kind} sent a request only once in {kind} checks; every check \
+                         now sends one"
                     );
                     plan.remark(RemarkKind::Differs, &self.section.place, text);
                 }
@@ -130,7 +131,8 @@ impl Checks<'_> {
             "dns" => {
                 if let Some(expected) = receive {
                     let text = format!(
-                        "receive '{expected}': that the name is found is enough; to compare the answer use check=command:LINE"
+                        "receive '{expected}' is not compared; the check passes if the name is \
+                         found. To compare the response, use check=command:LINE"
                     );
                     plan.remark(RemarkKind::Differs, place, text);
                 }
@@ -141,7 +143,8 @@ impl Checks<'_> {
             "none" => Check::new(plain),
             _ => {
                 let text = format!(
-                    "{service}: a connection is checked, not the answer; for that use check=command:LINE"
+                    "{service}: only the connection is checked. To check the response, use \
+                     check=command:LINE"
                 );
                 plan.remark(RemarkKind::Differs, place, text);
                 Check::new(plain)

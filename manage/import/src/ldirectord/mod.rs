@@ -16,7 +16,7 @@ pub(crate) fn create(file: &File, files: &[File], group: Option<&str>, plan: &mu
     let (global, sections) = options::read(file, plan);
     for (_, other, place) in global.0.iter().filter(|(name, ..)| *name == "execute") {
         if !files.iter().any(|known| known.base_name() == crate::file::base_name(other)) {
-            let text = format!("execute: a second ldirectord works with {other}: import it, too");
+            let text = format!("execute: a second ldirectord uses {other}; also import that file");
             plan.remark(RemarkKind::Todo, place, text);
         }
     }
@@ -30,7 +30,8 @@ pub(crate) fn create(file: &File, files: &[File], group: Option<&str>, plan: &mu
             && let Some(ip) = server.ip().filter(|_| group.is_none())
         {
             let text = format!(
-                "the cluster brings the address {ip}, too: nothing else may configure it any more"
+                "the cluster now also manages the address {ip}; remove it from any other \
+                 configuration"
             );
             plan.remark(RemarkKind::Differs, &file.place(0), text);
         }
@@ -39,7 +40,7 @@ pub(crate) fn create(file: &File, files: &[File], group: Option<&str>, plan: &mu
         plan.remark(
             RemarkKind::NotUnderstood,
             &file.place(0),
-            "has no line 'virtual=ADDRESS:PORT'",
+            "the file has no line 'virtual=ADDRESS:PORT'",
         );
     }
     mail.create(plan);
@@ -108,7 +109,7 @@ fn virtual_server(section: &Section, global: &Options, plan: &mut Plan) -> Optio
             Some(port) => server.set("sorry", endpoint(&ip, port)),
             None => {
                 let text = format!(
-                    "fallback {ip}: a firewall mark has no port to send its clients to: add sorry={}",
+                    "fallback {ip} needs a port, because a firewall mark has none; add sorry={}",
                     endpoint(&ip, "PORT")
                 );
                 plan.remark(RemarkKind::Todo, &section.place, text);
@@ -139,7 +140,7 @@ fn set_timing<'a>(
         let written = names.iter().find_map(|name| of(name));
         let ms = written.map(|text| milliseconds(text, 1_000.0));
         if ms == Some(None) {
-            let text = format!("'{}' is no time", written.unwrap_or_default());
+            let text = format!("'{}' is not a valid duration", written.unwrap_or_default());
             plan.remark(RemarkKind::NotUnderstood, place, text);
         }
         duration(ms.flatten().unwrap_or(default))

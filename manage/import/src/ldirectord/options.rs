@@ -62,21 +62,21 @@ const SECTION: [&str; 23] = [
 ];
 /// The options that are not needed and are skipped, with the reason.
 const SKIPPED: [(&str, &str); 19] = [
-    ("httpmethod", "pages are asked for with GET"),
+    ("httpmethod", "checks always use GET"),
     ("emailalertfreq", "mail is sent once for each change"),
     ("emailalertstatus", "mail is sent for each change"),
-    ("autoreload", "a change counts at once"),
-    ("callback", "the configuration is the same on all nodes by itself"),
-    ("supervised", "the cluster watches over the director"),
-    ("fork", "all checks run side by side"),
+    ("autoreload", "changes take effect immediately"),
+    ("callback", "the cluster copies the configuration to all nodes"),
+    ("supervised", "the cluster monitors the director"),
+    ("fork", "all checks run in parallel"),
     ("logfile", "the cluster logs to the journal"),
-    ("maintenancedir", "'pcs director drain SERVER' takes a server out"),
-    ("cleanstop", "the table is emptied at the end"),
-    ("readdquiescent", "a server that returns is checked before"),
-    ("monitorfile", "has no counterpart"),
-    ("servicename", "has no counterpart"),
-    ("comment", "has no counterpart"),
-    ("schedflags", "has no counterpart"),
+    ("maintenancedir", "use 'pcs director drain SERVER' to take a server out of service"),
+    ("cleanstop", "the table is always emptied when the director stops"),
+    ("readdquiescent", "a returning server is checked before it receives connections"),
+    ("monitorfile", "not supported"),
+    ("servicename", "not supported"),
+    ("comment", "not supported"),
+    ("schedflags", "not supported"),
     ("login", "checks do not log in"),
     ("passwd", "checks do not log in"),
     ("secret", "checks do not log in"),
@@ -143,11 +143,12 @@ pub(super) fn read(file: &File, plan: &mut Plan) -> (Options, Vec<Section>) {
         if belongs && !(is_indented && is_inside) && !reported_indent {
             let text = if is_indented {
                 format!(
-                    "'{name}' stands behind a blank line: read as an option of the 'virtual' above"
+                    "'{name}' follows a blank line, and is read as an option of the 'virtual' above"
                 )
             } else {
                 format!(
-                    "'{name}' should be indented by 4 blanks: read as an option of the 'virtual' above"
+                    "'{name}' is not indented by 4 spaces, but is read as an option of the \
+                     'virtual' above"
                 )
             };
             plan.remark(RemarkKind::Corrected, &place, text);
@@ -167,7 +168,7 @@ pub(super) fn read(file: &File, plan: &mut Plan) -> (Options, Vec<Section>) {
                 plan.remark(
                     RemarkKind::NotUnderstood,
                     &place,
-                    format!("'{name}' belongs below a line 'virtual='"),
+                    format!("'{name}' must come after a line 'virtual='"),
                 );
             }
             None => global.0.push((name, value, place)),
@@ -190,7 +191,7 @@ fn option(written: &str, place: &SourceLocation, plan: &mut Plan) -> Option<&'st
         None => plan.remark(
             RemarkKind::NotUnderstood,
             place,
-            format!("'{written}' is no option of ldirectord.cf"),
+            format!("unknown option '{written}' in ldirectord.cf"),
         ),
     }
     near
@@ -214,7 +215,10 @@ fn normalize(name: &str, value: String, place: &SourceLocation, plan: &mut Plan)
         match model::nearest(&plain, CHECK_TYPES) {
             Some(near) => near.clone_into(&mut plain),
             None => {
-                let text = format!("checktype={value}: there are {}", CHECK_TYPES.join(", "));
+                let text = format!(
+                    "checktype={value} is not valid; use one of {}",
+                    CHECK_TYPES.join(", ")
+                );
                 plan.remark(RemarkKind::NotUnderstood, place, text);
                 "negotiate".clone_into(&mut plain);
                 return plain;

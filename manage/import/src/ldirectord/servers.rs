@@ -50,7 +50,8 @@ pub(super) fn add(
         let real = RealOptions::read(rest, line.contains('"'), place, plan);
         if server.get("forward").is_some_and(|known| known != real.forward) {
             let text = format!(
-                "forwards by {}, the servers above do not: all servers of a director are reached in one way",
+                "this server uses the forwarding method {}, unlike the servers above; all servers \
+                 of a director must use the same method",
                 real.forward
             );
             plan.remark(RemarkKind::NotUnderstood, place, text);
@@ -72,7 +73,9 @@ pub(super) fn add(
                 plan,
             );
             let Some(check) = check else {
-                let text = format!("{ip} is left out: checktype=off gave it no connections");
+                let text = format!(
+                    "{ip} is not imported, because it received no connections with checktype=off"
+                );
                 plan.remark(RemarkKind::Skipped, place, text);
                 continue;
             };
@@ -116,14 +119,15 @@ impl RealOptions {
                 plan.remark(
                     RemarkKind::Skipped,
                     place,
-                    "l: a server returns when it is below its upper limit",
+                    "the lower limit (l:) is not supported; a server receives connections again \
+                     when it is below its upper limit",
                 );
             } else if word == "-w" {
                 is_weight = true;
                 plan.remark(
                     RemarkKind::Corrected,
                     place,
-                    "'-w' is an option of ipvsadm: read as the weight",
+                    "'-w' is an option of ipvsadm, and is read as the weight",
                 );
             } else if word.parse::<u32>().is_ok() && real.texts.is_empty() {
                 real.weight = Some(word.clone()).filter(|weight| weight != "1");
@@ -131,15 +135,12 @@ impl RealOptions {
             } else if has_texts && !is_weight {
                 real.texts.push(word.trim_matches(',').to_owned());
             } else {
-                plan.remark(
-                    RemarkKind::Corrected,
-                    place,
-                    format!("'{word}' is taken for a remark"),
-                );
+                plan.remark(RemarkKind::Corrected, place, format!("'{word}' is read as a comment"));
             }
         }
         if forward.is_none() {
-            let text = "says neither gate, masq nor ipip: read as gate (direct routing)";
+            let text = "no forwarding method (gate, masq or ipip) is given, so gate (direct \
+                routing) is assumed";
             plan.remark(RemarkKind::Corrected, place, text);
         }
         real.forward = forward.unwrap_or("dr");
@@ -155,7 +156,8 @@ fn range(text: &str, place: &SourceLocation, plan: &mut Plan) -> (Vec<String>, O
         }
         let (host, port) = host_and_port(text);
         if !is_ip(&host) {
-            let text = format!("'{host}' is no address: write it instead of the name");
+            let text =
+                format!("'{host}' is not an IP address; replace the host name with its address");
             plan.remark(RemarkKind::NotUnderstood, place, text);
             return (Vec::new(), port);
         }
@@ -164,14 +166,18 @@ fn range(text: &str, place: &SourceLocation, plan: &mut Plan) -> (Vec<String>, O
     let (last, port) = host_and_port(rest);
     let both = (first.parse::<Ipv4Addr>().map(u32::from), last.parse::<Ipv4Addr>().map(u32::from));
     let (Ok(low), Ok(high)) = both else {
-        plan.remark(RemarkKind::NotUnderstood, place, format!("'{text}' is no range of addresses"));
+        plan.remark(
+            RemarkKind::NotUnderstood,
+            place,
+            format!("'{text}' is not a valid address range"),
+        );
         return (Vec::new(), port);
     };
     if high < low || high - low >= RANGE_MAX {
         plan.remark(
             RemarkKind::NotUnderstood,
             place,
-            format!("'{text}' ends before it begins, or is too long"),
+            format!("the range '{text}' ends before it begins, or is too long"),
         );
         return (Vec::new(), port);
     }

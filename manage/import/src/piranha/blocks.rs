@@ -103,7 +103,7 @@ impl Block {
             plan.remark(
                 RemarkKind::Skipped,
                 place,
-                format!("{key}: has no effect with the other settings"),
+                format!("{key} has no effect with the other settings"),
             );
         }
     }
@@ -150,7 +150,11 @@ pub(super) fn read(file: &File, plan: &mut Plan) -> Block {
                 value(&mut open, text, &place, plan);
             }
             if open.len() == 1 {
-                plan.remark(RemarkKind::Corrected, &place, "this '}' closes nothing: left out");
+                plan.remark(
+                    RemarkKind::Corrected,
+                    &place,
+                    "this '}' has no matching opening brace, and is ignored",
+                );
             }
             close(&mut open);
             continue;
@@ -171,7 +175,7 @@ pub(super) fn read(file: &File, plan: &mut Plan) -> Block {
                 plan.remark(
                     RemarkKind::Corrected,
                     &place,
-                    format!("'{head}' has no '{{': read as if it had"),
+                    format!("the '{{' after '{head}' is missing, and is assumed"),
                 );
             }
             let name = text[head.len()..].trim_end_matches('{').trim();
@@ -214,7 +218,11 @@ fn value(open: &mut [Block], text: &str, place: &SourceLocation, plan: &mut Plan
     let keys = block.keys();
     let known = keys.iter().find(|key| **key == written).copied();
     let Some(key) = known.or_else(|| model::nearest(written, keys.iter().copied())) else {
-        plan.remark(RemarkKind::NotUnderstood, place, format!("'{written}' is no key here"));
+        plan.remark(
+            RemarkKind::NotUnderstood,
+            place,
+            format!("the key '{written}' is not valid here"),
+        );
         return;
     };
     if key != written {
@@ -241,7 +249,7 @@ fn value(open: &mut [Block], text: &str, place: &SourceLocation, plan: &mut Plan
         values.truncate(comment.unwrap_or(count));
     }
     if values.len() > count {
-        let text = format!("what stands behind the value of '{key}' is taken for a remark");
+        let text = format!("the text after the value of '{key}' is read as a comment");
         plan.remark(RemarkKind::Corrected, place, text);
         values.truncate(count);
     }
@@ -263,7 +271,7 @@ fn value(open: &mut [Block], text: &str, place: &SourceLocation, plan: &mut Plan
             plan.remark(
                 RemarkKind::Skipped,
                 &line,
-                format!("{key}: line {} sets it again", place.line),
+                format!("{key} is overridden by line {}", place.line),
             );
         }
     }

@@ -20,18 +20,18 @@ const STICKINESS: u32 = 100;
 
 /// The keys that are not needed and are skipped, with the reason.
 const SKIPPED: [(&str, &str); 15] = [
-    ("serial_no", "counted the changes of the web page"),
+    ("serial_no", "only Piranha's web page used this counter"),
     ("heartbeat_port", "the cluster has its own port, 5405"),
-    ("keepalive", "follows from the token"),
-    ("rsh_command", "the cluster copies the configuration by itself"),
+    ("keepalive", "the heartbeat interval is derived from the token timeout"),
+    ("rsh_command", "the cluster copies the configuration to all nodes"),
     ("debug_level", "the cluster logs to the journal"),
-    ("monitor_links", "lost links are noticed by themselves"),
-    ("hard_shutdown", "has no counterpart"),
-    ("primary_shared", "has no counterpart"),
-    ("backup_shared", "has no counterpart"),
-    ("reservation_conflict_action", "has no counterpart"),
-    ("sync", "the cluster copies the configuration by itself"),
-    ("ipvsadm", "the director needs no program"),
+    ("monitor_links", "lost links are detected automatically"),
+    ("hard_shutdown", "not supported"),
+    ("primary_shared", "not supported"),
+    ("backup_shared", "not supported"),
+    ("reservation_conflict_action", "not supported"),
+    ("sync", "the cluster copies the configuration to all nodes"),
+    ("ipvsadm", "the director does not need this program"),
     ("tcp_timeout", "set it with 'ipvsadm --set' on both nodes"),
     ("tcpfin_timeout", "set it with 'ipvsadm --set' on both nodes"),
     ("udp_timeout", "set it with 'ipvsadm --set' on both nodes"),
@@ -49,7 +49,9 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) {
                 config.all(key);
                 let when = if *key == "active_cmd" { "became" } else { "was no longer" };
                 let text = format!(
-                    "{key}: it was called when a node {when} the active one. Make a systemd unit of what is started and stopped there, and add it with 'pcs resource create NAME systemd:NAME group GROUP --future'"
+                    "{key} is no longer called; it ran when a node {when} the active one. Create a \
+                     systemd unit for what it starts and stops, and add it with 'pcs resource \
+                     create NAME systemd:NAME group GROUP --future'"
                 );
                 plan.remark(RemarkKind::Todo, place, text);
             }
@@ -75,7 +77,7 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) {
             plan.remark(
                 RemarkKind::NotUnderstood,
                 &file.place(0),
-                "has no active service that could be read",
+                "the file has no active service that could be read",
             );
             continue;
         }
@@ -98,13 +100,14 @@ fn form_cluster(config: &Block, names: &Names, plan: &mut Plan) -> Option<String
     let is_active = config.get("backup_active").is_none() || config.is_on("backup_active");
     let Some(backup) = backup.filter(|_| is_active) else {
         plan.note_node_count(1, place);
-        let text = "has no active backup: with one node nothing can move";
+        let text = "the file has no active backup, so the service cannot fail over";
         plan.remark(RemarkKind::Todo, place, text);
         return names.get(primary).cloned();
     };
     let (Some(first), Some(second)) = (names.get(primary), names.get(backup)) else {
         let text = format!(
-            "how are the nodes called that have these addresses? 'pcs import NODE={} NODE={} {}'",
+            "the names of the nodes with these addresses are unknown; give them with 'pcs import \
+             NODE={} NODE={} {}'",
             quote(primary),
             quote(backup),
             quote(&place.file)
@@ -138,7 +141,7 @@ fn create(config: &Block, group: &str, plan: &mut Plan) {
         let (words, mask, place) = (block.all(key), block.get(mask), block.place_of(key));
         let Some(ip) = words.first() else { return };
         if !service::is_ip(ip) {
-            plan.remark(RemarkKind::NotUnderstood, place, format!("'{ip}' is no address"));
+            plan.remark(RemarkKind::NotUnderstood, place, format!("'{ip}' is not an IP address"));
             return;
         }
         let settings = (words.get(1).cloned(), mask.map(str::to_owned));
@@ -172,7 +175,10 @@ fn create(config: &Block, group: &str, plan: &mut Plan) {
     };
     for block in &config.children {
         if block.kind != wanted {
-            let text = format!("'{}': the file says that {wanted} services count", block.name);
+            let text = format!(
+                "'{}' is not imported, because the file enables only {wanted} services",
+                block.name
+            );
             plan.remark(RemarkKind::Skipped, &block.place, text);
             continue;
         }
@@ -233,7 +239,7 @@ fn virtual_server(block: &Block, forward: &str, plan: &mut Plan) -> VirtualServe
     let reentry = block.get("reentry").and_then(|text| milliseconds(text, 1_000.0));
     server.set("return", duration(reentry.unwrap_or(180_000)));
     if block.get("load_monitor").is_some_and(|program| program != "none") {
-        let text = "load_monitor: weights stay as they are";
+        let text = "load_monitor: not supported; the weights stay fixed";
         plan.remark(RemarkKind::Skipped, &block.place, text);
     }
     let is_mark = block.get("fwmark").is_some();
@@ -256,13 +262,14 @@ fn virtual_server(block: &Block, forward: &str, plan: &mut Plan) -> VirtualServe
             continue;
         }
         if !service::is_ip(ip) {
-            let text = format!("'{ip}' is no address: write it instead of the name");
+            let text =
+                format!("'{ip}' is not an IP address; replace the host name with its address");
             plan.remark(RemarkKind::NotUnderstood, &real.place, text);
             continue;
         }
         let weight = real.get("weight").filter(|weight| *weight != "1");
         if weight.is_some_and(|weight| weight.parse::<u32>().is_err()) {
-            let text = format!("weight '{}' is no number", weight.unwrap_or_default());
+            let text = format!("weight '{}' is not a number", weight.unwrap_or_default());
             plan.remark(RemarkKind::NotUnderstood, &real.place, text);
         }
         let own_port = &self::port(real, port, plan);
@@ -283,7 +290,11 @@ fn virtual_server(block: &Block, forward: &str, plan: &mut Plan) -> VirtualServe
 fn port(block: &Block, usual: &str, plan: &mut Plan) -> String {
     let Some(written) = block.get("port") else { return usual.to_owned() };
     service::port(written).unwrap_or_else(|| {
-        plan.remark(RemarkKind::NotUnderstood, &block.place, format!("'{written}' is no port"));
+        plan.remark(
+            RemarkKind::NotUnderstood,
+            &block.place,
+            format!("'{written}' is not a valid port"),
+        );
         usual.to_owned()
     })
 }
@@ -311,7 +322,8 @@ fn check(block: &Block, port: &str, plan: &mut Plan) -> Check {
     };
     let Some(path) = request else {
         if !send.is_empty() || expect.is_some() {
-            let text = "a connection is checked, not the answer; for that use check=command:LINE";
+            let text = "only the connection is checked. To check the response, use \
+                check=command:LINE";
             plan.remark(RemarkKind::Differs, &block.place, text);
         }
         return Check::new(if is_udp { "udp" } else { "tcp" });
@@ -333,7 +345,8 @@ fn check(block: &Block, port: &str, plan: &mut Plan) -> Check {
             check.options.push(("status", code.unwrap_or("any").to_owned()));
         }
         Some(_) => {
-            let text = "the status of the answer is checked, not its first words; for these use expect=REGEX";
+            let text = "the status of the response is checked instead of its first words; to check \
+                the text, use expect=REGEX";
             plan.remark(RemarkKind::Differs, &block.place, text);
         }
     }
@@ -352,7 +365,8 @@ fn failover(block: &Block, group: &str, plan: &mut Plan) {
     };
     let Some(name) = name else {
         let text = format!(
-            "'{}' is started by a command of its own: make it a systemd unit, and add it with 'pcs resource create {} systemd:… group {group} --future'",
+            "'{}' has its own start command. Create a systemd unit for it, and add it with 'pcs \
+             resource create {} systemd:… group {group} --future'",
             block.name,
             quote(&block.name)
         );
@@ -375,7 +389,7 @@ fn failover(block: &Block, group: &str, plan: &mut Plan) {
     let checks = ["send", "expect", "send_program"].map(|key| block.get(key));
     if checks.iter().any(Option::is_some) {
         let text =
-            format!("'{}': systemd tells whether it runs, its answers are not checked", block.name);
+            format!("'{}' is monitored through systemd; its responses are not checked", block.name);
         plan.remark(RemarkKind::Differs, &block.place, text);
     }
 }

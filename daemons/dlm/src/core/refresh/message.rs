@@ -71,7 +71,7 @@ impl Outcome {
 pub enum Rejection {
     #[error("its volume group is not shared, or 'vgchange --lockstart' has not run on this node")]
     NotShared,
-    #[error("too many refreshes are under way; run 'dlm_tool refresh' for it later")]
+    #[error("too many refreshes are in progress; run 'dlm_tool refresh' for this volume later")]
     Busy,
 }
 

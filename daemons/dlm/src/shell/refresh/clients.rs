@@ -45,7 +45,7 @@ where
                 let serve = Arc::clone(&serve);
                 let _turned_away = thread::Builder::new().spawn(move || {
                     if let Err(error) = (*serve)(stream) {
-                        tracing::debug!("a request to refresh a volume broke off: {error}");
+                        tracing::debug!("a request to refresh a volume was interrupted: {error}");
                     }
                 });
             }

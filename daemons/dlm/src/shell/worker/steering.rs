@@ -120,7 +120,9 @@ impl Steering {
 
     fn configure(&self) -> io::Result<()> {
         for name in self.kernel.configure(&self.settings)? {
-            tracing::warn!("the kernel does not take the setting {name} now, and keeps its value");
+            tracing::warn!(
+                "the kernel does not accept the setting {name} now, and keeps its value"
+            );
         }
         Ok(())
     }

@@ -61,7 +61,7 @@ pub(super) fn read(
                     command(path, user.as_deref().or(script_user), plan)
                 }
                 None => {
-                    let text = "MISC_CHECK has no misc_path, the command that checks";
+                    let text = "MISC_CHECK needs a command in misc_path";
                     plan.remark(RemarkKind::NotUnderstood, &block.place, text);
                     "tcp".to_owned()
                 }
@@ -71,7 +71,7 @@ pub(super) fn read(
             plan.remark(
                 RemarkKind::Todo,
                 &block.place,
-                format!("{other}: has no counterpart: choose another"),
+                format!("{other} is not supported; choose another check"),
             );
             "none".to_owned()
         }
@@ -88,9 +88,7 @@ pub(super) fn read(
             "connect_port" => check.port = Some(entry.value().to_owned()),
             "url" | "virtualhost" | "enable_sni" | "name" | "type" | "misc_path"
             | "misc_dynamic" | "user" => {}
-            key => {
-                plan.remark(RemarkKind::Skipped, &entry.place, format!("{key}: has no counterpart"))
-            }
+            key => plan.remark(RemarkKind::Skipped, &entry.place, format!("{key}: not supported")),
         }
     }
     let (retries, delay) = match block.key.as_str() {
@@ -123,7 +121,7 @@ fn url(block: &Entry, scheme: &str, site: Option<&str>, plan: &mut Plan) -> Chec
             key => plan.remark(
                 RemarkKind::NotUnderstood,
                 &entry.place,
-                format!("{key}: has no counterpart"),
+                format!("{key}: not supported"),
             ),
         }
     }
@@ -145,7 +143,8 @@ fn command(path: &Entry, user: Option<&str>, plan: &mut Plan) -> String {
     if let [_, arguments @ ..] = path.values.as_slice()
         && !arguments.is_empty()
     {
-        let text = "misc_path: the words behind the first are read as arguments; keepalived needs quotes around the whole command";
+        let text = "misc_path: the words after the first are read as arguments; keepalived needs \
+            quotes around the whole command";
         plan.remark(RemarkKind::Corrected, &path.place, text);
         line.extend(arguments.iter().map(|word| format!(" {}", quote(word))));
     }
