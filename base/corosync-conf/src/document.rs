@@ -58,6 +58,24 @@ impl Setting {
     }
 }
 
+/// Parses `key: value` in the line with this number.
+fn parse_setting(line: &str, number: u32) -> Result<Setting, String> {
+    let Some((key, value)) = line.split_once(':') else {
+        let hint = line.split_once([' ', '\t', '=']).map(|(key, value)| {
+            format!("; did you mean '{}: {}'?", key.trim(), value.trim_matches([' ', '\t', '=']))
+        });
+        let hint = hint.unwrap_or_default();
+        return Err(format!(
+            "'{line}' is neither 'key: value' nor the beginning or end of a section{hint}"
+        ));
+    };
+    let (key, value) = (key.trim(), value.trim());
+    if key.is_empty() || key.contains([' ', '\t', '{', '}']) {
+        return Err(format!("'{line}' has no key before the colon"));
+    }
+    Ok(Setting { key: key.to_owned(), value: value.to_owned(), line: number })
+}
+
 impl Document {
     /// Parses a `corosync.conf`. `file` is the name used in error messages.
     ///
@@ -99,61 +117,29 @@ impl Document {
                 }
                 open.push(Section { name: name.to_owned(), line: number, items: Vec::new() });
                 continue;
-            } else if let Some((key, value)) = line.split_once(':') {
-                let (key, value) = (key.trim(), value.trim());
-                if key.is_empty() || key.contains([' ', '\t', '{', '}']) {
-                    return Err(refuse(number, format!("'{line}' has no key before the colon")));
-                }
-                Item::Setting(Setting {
-                    key: key.to_owned(),
-                    value: value.to_owned(),
-                    line: number,
-                })
             } else {
-                let hint = match line.split_once([' ', '\t', '=']) {
-                    Some((key, value)) => format!(
-                        "; did you mean '{}: {}'?",
-                        key.trim(),
-                        value.trim_matches([' ', '\t', '='])
-                    ),
-                    None => String::new(),
-                };
-                return Err(refuse(
-                    number,
-                    format!(
-                        "'{line}' is neither 'key: value' nor the beginning or end of a \
-                         section{hint}"
-                    ),
-                ));
+                Item::Setting(parse_setting(line, number).map_err(|text| refuse(number, text))?)
             };
             if let Some(section) = open.last_mut() {
                 section.items.push(item);
             }
         }
         let root = open.swap_remove(0);
-        match open.last() {
-            Some(_) => {
-                // Report the unclosed section that `swap_remove` has moved to index 0, which is the
-                // innermost one.
-                let section = &open[0];
-                let swallowed = section.settings().find(|setting| setting.value.ends_with('}'));
-                Err(match swallowed {
-                    Some(setting) => refuse(
-                        setting.line,
-                        format!(
-                            "the '}}' after the value of '{}' does not end the section; write it \
-                             on a line of its own",
-                            setting.key
-                        ),
-                    ),
-                    None => refuse(
-                        section.line,
-                        format!("section '{}' is not closed; add a '}}'", section.name),
-                    ),
-                })
-            }
-            None => Ok(Self { root: root.merged() }),
-        }
+        // `swap_remove` has moved the innermost unclosed section to index 0.
+        let Some(section) = open.first() else { return Ok(Self { root: root.merged() }) };
+        Err(match section.settings().find(|setting| setting.value.ends_with('}')) {
+            Some(Setting { key, line, .. }) => refuse(
+                *line,
+                format!(
+                    "the '}}' after the value of '{key}' does not end the section; write it on a \
+                     line of its own"
+                ),
+            ),
+            None => refuse(
+                section.line,
+                format!("section '{}' is not closed; add a '}}'", section.name),
+            ),
+        })
     }
 
     /// Returns the first top-level section with this name.

@@ -446,26 +446,7 @@ fn read_nodes(
             ));
             continue;
         };
-        if transport != Transport::Knet && addresses.len() > 1 {
-            problems.push(Problem::error(
-                section.line,
-                format!(
-                    "node {id} has {} links, but transport {} supports only one; use 'transport: \
-                     knet'",
-                    addresses.len(),
-                    transport.as_str()
-                ),
-            ));
-        }
-        for (link, address) in &addresses {
-            if address.is_empty() || address.contains(char::is_whitespace) {
-                let line = section.setting(&format!("ring{link}_addr")).map(|s| s.line);
-                problems.push(Problem::error(
-                    line,
-                    format!("ring{link}_addr '{address}' is not an address or a host name"),
-                ));
-            }
-        }
+        check_addresses(section, id, &addresses, transport, problems);
         let name = section.get("name").filter(|name| !name.is_empty());
         if !addresses.contains_key(&0) && (name.is_none() || transport != Transport::Knet) {
             problems.push(Problem::error(
@@ -487,22 +468,61 @@ fn read_nodes(
         report_duplicates(&node, &nodes, problems);
         nodes.insert(node.id, node);
     }
+    check_node_list(list, &nodes, problems);
+    nodes
+}
+
+fn check_addresses(
+    section: &Section,
+    id: u32,
+    addresses: &BTreeMap<u8, String>,
+    transport: Transport,
+    problems: &mut Vec<Problem>,
+) {
+    if transport != Transport::Knet && addresses.len() > 1 {
+        problems.push(Problem::error(
+            section.line,
+            format!(
+                "node {id} has {} links, but transport {} supports only one; use 'transport: \
+                     knet'",
+                addresses.len(),
+                transport.as_str()
+            ),
+        ));
+    }
+    for (link, address) in addresses {
+        if address.is_empty() || address.contains(char::is_whitespace) {
+            let line = section.setting(&format!("ring{link}_addr")).map(|s| s.line);
+            problems.push(Problem::error(
+                line,
+                format!("ring{link}_addr '{address}' is not an address or a host name"),
+            ));
+        }
+    }
+}
+
+fn check_node_list(
+    list: Option<&Section>,
+    nodes: &BTreeMap<NodeId, NodeEntry>,
+    problems: &mut Vec<Problem>,
+) {
+    let line = list.map(|list| list.line);
     if nodes.is_empty() && problems.iter().all(|p| p.severity == Severity::Warning) {
         problems.push(Problem::error(
-            list.map(|list| list.line),
+            line,
             "there are no nodes; add 'nodelist { node { … } }' or make the file with 'pcs cluster \
              setup'",
         ));
     }
     if !nodes.is_empty() && nodes.values().all(|node| node.arbitrator) {
         problems.push(Problem::error(
-            list.map(|list| list.line),
+            line,
             "all nodes are arbitrators, so no resource could run; remove 'arbitrator' from a node",
         ));
     }
     if nodes.len() > NODES_MAX {
         problems.push(Problem::error(
-            list.map(|list| list.line),
+            line,
             format!("there are {} nodes, but a cluster has {NODES_MAX} at most", nodes.len()),
         ));
     }
@@ -513,7 +533,6 @@ fn read_nodes(
             format!("node '{}' has fewer links than others", node.name),
         ));
     }
-    nodes
 }
 
 /// Derives a node ID from an IPv4 address, as corosync does for a node without `nodeid`.

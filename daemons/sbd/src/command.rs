@@ -62,24 +62,26 @@ fn try_run(paths: &Paths, options: &Options) -> Result<(), String> {
         print_line(HELP.trim_end());
         return Ok(());
     }
-    if words == ["query-watchdog"] {
-        print_line(crate::watchdog::describe(&crate::watchdog::all()).trim_end());
-        return Ok(());
+    match words[..] {
+        ["query-watchdog"] => {
+            print_line(crate::watchdog::describe(&crate::watchdog::all()).trim_end());
+            Ok(())
+        }
+        ["test-watchdog"] => {
+            let settings = Settings::of_host(paths, options).map_err(|error| error.to_string())?;
+            test_watchdog(paths, &settings.watchdog.ok_or("no watchdog is configured")?)
+        }
+        ["watch"] => watch(paths, options),
+        [crate::feeder::COMMAND] => {
+            let Err(error) = crate::feeder::run();
+            Err(format!("cannot feed the watchdog: {error}"))
+        }
+        _ => run_on_disks(paths, options, &words),
     }
-    if words == ["test-watchdog"] {
-        let path = Settings::of_host(paths, options)
-            .map_err(|error| error.to_string())?
-            .watchdog
-            .ok_or("no watchdog is configured")?;
-        return test_watchdog(paths, &path);
-    }
-    if words == ["watch"] {
-        return watch(paths, options);
-    }
-    if words == [crate::feeder::COMMAND] {
-        let Err(error) = crate::feeder::run();
-        return Err(format!("cannot feed the watchdog: {error}"));
-    }
+}
+
+/// Runs a command that reads or writes the shared disks.
+fn run_on_disks(paths: &Paths, options: &Options, words: &[&str]) -> Result<(), String> {
     let settings = Mailboxes::of_host(paths, options).map_err(|error| error.to_string())?;
     if settings.disks.is_empty() {
         let text = "no disk is given; use -d DISK, or set SBD_DEVICE in /etc/default/sbd";

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, Ipv6Addr};
 
 use crate::plan::Plan;
-use crate::remark::{RemarkKind, SourceLocation};
+use crate::remark::SourceLocation;
 use crate::service::is_ip;
 use crate::step::{CONNECTIONS_AGENT, NewResource, Step, pairs, quote};
 
@@ -131,7 +131,7 @@ impl VirtualServer {
         plan.at(&self.place);
         if self.servers.is_empty() {
             let text = format!("{} is not imported, because it has no real server", self.address);
-            plan.remark(RemarkKind::Todo, &self.place, text);
+            plan.to_do(&self.place, text);
             return false;
         }
         if self.ip().is_some_and(|ip| !is_ip(ip)) {
@@ -139,7 +139,7 @@ impl VirtualServer {
                 "'{}' does not begin with an IP address; replace the host name with its address",
                 self.address
             );
-            plan.remark(RemarkKind::NotUnderstood, &self.place, text);
+            plan.not_understood(&self.place, text);
             return false;
         }
         let mut whole = self.clone();
@@ -178,7 +178,7 @@ impl VirtualServer {
                          port, add it to the server, as in {}:80",
                         server.ip, server.ip
                     );
-                    plan.remark(RemarkKind::Differs, &self.place, text);
+                    plan.differs(&self.place, text);
                     server.check.what = "ping".to_owned();
                 }
             } else {
@@ -191,7 +191,7 @@ impl VirtualServer {
         if self.servers.iter().any(|server| server.check.options != first.options) {
             let text = "the servers have different check times; those of the first server are used \
                 for all";
-            plan.remark(RemarkKind::Differs, &self.place, text);
+            plan.differs(&self.place, text);
         }
         let all: Vec<_> = self.servers.iter().flat_map(|s| s.check.options.clone()).collect();
         for (name, value) in all {
@@ -242,7 +242,7 @@ impl VirtualServer {
                     "{name} is not imported, because it differs between the servers and a director \
                      has one value for all; use check=command:LINE instead"
                 );
-                plan.remark(RemarkKind::Differs, &place, text);
+                plan.differs(&place, text);
             }
         }
     }
@@ -258,7 +258,7 @@ impl VirtualServer {
                      its first entry are used",
                     server.ip
                 );
-                plan.remark(RemarkKind::Differs, &self.place, text);
+                plan.differs(&self.place, text);
             }
             is_first
         });
@@ -273,7 +273,7 @@ impl VirtualServer {
                 "{who} receives connections on port {port}, because this forwarding method cannot \
                  change the port"
             );
-            plan.remark(RemarkKind::Differs, &self.place, text);
+            plan.differs(&self.place, text);
         };
         for server in &mut self.servers {
             if let Some(own) = server.port.take_if(|own| *own != port) {
@@ -297,7 +297,7 @@ impl VirtualServer {
     fn adapt_options(&mut self, plan: &mut Plan) {
         let place = self.place.clone();
         let mut left = |name: &str, why: &str| {
-            plan.remark(RemarkKind::Skipped, &place, format!("{name}: {why}"));
+            plan.skipped(&place, format!("{name}: {why}"));
         };
         self.options.retain(|(name, _)| match *name {
             "hysteresis" => {
@@ -320,7 +320,7 @@ impl VirtualServer {
                 "unknown scheduler '{scheduler}' (supported: {}); wlc is used",
                 SCHEDULERS.join(", ")
             );
-            plan.remark(RemarkKind::NotUnderstood, &self.place, text);
+            plan.not_understood(&self.place, text);
             self.set("scheduler", "wlc");
         }
         let has_one_port = self.ip().is_some() && !self.address.ends_with(":0");

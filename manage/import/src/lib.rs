@@ -123,13 +123,13 @@ fn read_files(sources: &[Source], plan: &mut Plan) -> Result<Vec<File>, (SourceL
         let is_program = programs.contains(base_name(&source.name));
         let format = if is_program { Some(Format::Script) } else { format };
         if !is_program && lines.iter().all(|line| line.text.trim().is_empty()) {
-            plan.remark(RemarkKind::NotUnderstood, &place, "the file is empty");
+            plan.not_understood(&place, "the file is empty");
             continue;
         }
         if format != Some(Format::Script) && format::is_of_pacemaker(&lines) {
             let text = "this file of corosync or Pacemaker needs no import, because the cluster \
                 uses it as it is; see 'systole move-over check'";
-            plan.remark(RemarkKind::NotUnderstood, &place, text);
+            plan.not_understood(&place, text);
             continue;
         }
         let is_included = format != Some(Format::Script)
@@ -138,7 +138,7 @@ fn read_files(sources: &[Source], plan: &mut Plan) -> Result<Vec<File>, (SourceL
             let text = "the file's format is unknown; the import reads ha.cf, haresources, \
                 authkeys, ldirectord.cf, keepalived.conf, lvs.cf and the output of 'crm configure \
                 show'";
-            plan.remark(RemarkKind::NotUnderstood, &place, text);
+            plan.not_understood(&place, text);
             continue;
         };
         if format == Format::Keepalived {
@@ -155,7 +155,7 @@ fn read_files(sources: &[Source], plan: &mut Plan) -> Result<Vec<File>, (SourceL
             // Skip a copy of an earlier file if its format is one that is identical on all nodes.
             let is_shared = matches!(format, Format::HaResources | Format::Piranha | Format::Crmsh);
             if is_shared && !seen.insert(text::without_layout(&lines)) {
-                plan.remark(RemarkKind::Skipped, &place, "the file is a copy of an earlier one");
+                plan.skipped(&place, "the file is a copy of an earlier one");
                 continue;
             }
             files.push(File {
@@ -187,7 +187,7 @@ pub fn import(sources: &[Source], facts: &Facts) -> Plan {
             plan.note_no_fencing(&file.place(0));
             if !plan.facts.has_cluster {
                 let text = "create the cluster first: pcs cluster setup NAME NODE NODE";
-                plan.remark(RemarkKind::Todo, &file.place(0), text);
+                plan.to_do(&file.place(0), text);
             }
         }
         plan.at(&file.place(0));

@@ -218,6 +218,31 @@ impl Plan {
         }
     }
 
+    /// Reports a setting that may matter and was not understood.
+    pub(crate) fn not_understood(&mut self, place: &SourceLocation, text: impl Into<String>) {
+        self.remark(RemarkKind::NotUnderstood, place, text);
+    }
+
+    /// Reports something that the user must do or decide.
+    pub(crate) fn to_do(&mut self, place: &SourceLocation, text: impl Into<String>) {
+        self.remark(RemarkKind::Todo, place, text);
+    }
+
+    /// Reports a setting that is not needed or has no equivalent.
+    pub(crate) fn skipped(&mut self, place: &SourceLocation, text: impl Into<String>) {
+        self.remark(RemarkKind::Skipped, place, text);
+    }
+
+    /// Reports a mistake in the input that was corrected.
+    pub(crate) fn corrected(&mut self, place: &SourceLocation, text: impl Into<String>) {
+        self.remark(RemarkKind::Corrected, place, text);
+    }
+
+    /// Reports a setting that now behaves differently.
+    pub(crate) fn differs(&mut self, place: &SourceLocation, text: impl Into<String>) {
+        self.remark(RemarkKind::Differs, place, text);
+    }
+
     /// Derives a valid, unique id from `text` and reserves it.
     pub(crate) fn id(&mut self, text: &str) -> String {
         let allowed = |c: char| c.is_alphanumeric() || "._-".contains(c);
@@ -288,7 +313,7 @@ impl Plan {
             };
             let (id, place) = &cause;
             let text = format!("when '{id}' exists, run: {}", step.command_line());
-            self.remark(RemarkKind::Todo, place, text);
+            self.to_do(place, text);
             let group = group.filter(|group| !groups.contains(group));
             for id in step.created_id().map(str::to_owned).into_iter().chain(group) {
                 causes.entry(id).or_insert_with(|| cause.clone());
@@ -314,7 +339,7 @@ impl Plan {
             "{rule}; previously, a single node started the service. After you have made sure that \
              every missing node is off, run: pcs quorum unblock"
         );
-        self.remark(RemarkKind::Differs, &place, text);
+        self.differs(&place, text);
     }
 
     /// Completes the import: postpones steps that need a missing resource, disables fencing if
@@ -341,7 +366,7 @@ impl Plan {
                 },
             );
             let text = "no fence device was configured; add one, then set stonith-enabled=true";
-            self.remark(RemarkKind::Todo, &place, text);
+            self.to_do(&place, text);
         }
         self.remarks.sort();
         self.remarks.dedup();

@@ -105,7 +105,7 @@ pub(crate) fn agent(name: &str, place: &SourceLocation, plan: &mut Plan) -> Stri
         None => "Write its name on this host in the old file and repeat the import".to_owned(),
     };
     let text = format!("this host has no service '{name}'. {advice}");
-    plan.remark(RemarkKind::Todo, place, text);
+    plan.to_do(place, text);
     unit
 }
 
@@ -217,15 +217,11 @@ fn usable_token(ms: u64, place: &SourceLocation, plan: &mut Plan) -> u64 {
     match ShortToken::of(ms) {
         None => ms,
         Some(token @ ShortToken::Risky(_)) => {
-            plan.remark(RemarkKind::Differs, place, token.to_string());
+            plan.differs(place, token.to_string());
             ms
         }
         Some(token @ ShortToken::Unusable(_)) => {
-            plan.remark(
-                RemarkKind::Differs,
-                place,
-                format!("{token}. The cluster gets {TOKEN_MS_SAFE} ms"),
-            );
+            plan.differs(place, format!("{token}. The cluster gets {TOKEN_MS_SAFE} ms"));
             TOKEN_MS_SAFE
         }
     }
@@ -274,7 +270,7 @@ impl Links {
                 let text = format!(
                     "{node}={address} is not used; give the same number of addresses for each node"
                 );
-                plan.remark(RemarkKind::NotUnderstood, place, text);
+                plan.not_understood(place, text);
             }
             if named > 0 && names_are_link {
                 addresses.insert(0, node.clone());

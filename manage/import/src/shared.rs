@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use pcs::resource::create::Target;
 
 use crate::plan::Plan;
-use crate::remark::{RemarkKind, SourceLocation};
+use crate::remark::SourceLocation;
 use crate::step::{Constraint, Step};
 
 /// The agents of system services. Two resources control the same service if they use the same one
@@ -95,28 +95,41 @@ pub(crate) fn merge_shared_services(place: &SourceLocation, plan: &mut Plan) {
                 join_names(&Vec::from_iter(groups.clone())),
                 if groups.len() == 2 { "both" } else { "all" }
             );
-            plan.remark(RemarkKind::Differs, place, text);
-            let last: BTreeMap<&String, usize> =
-                members.iter().map(|member| (&member.group, member.at)).collect();
-            let earlier = last.into_iter().flat_map(|(group, last)| {
-                staying.get(group).into_iter().flatten().take_while(move |(at, _)| *at < last)
-            });
-            let mut earlier: Vec<&(usize, String)> = earlier.collect();
-            earlier.sort();
-            let earlier: Vec<String> = earlier.into_iter().map(|(_, id)| id.clone()).collect();
+            plan.differs(place, text);
+            let earlier = listed_before(members, &staying);
             if !earlier.is_empty() {
                 let text = format!(
                     "{id} now starts before {}, although it was listed later; make it listen on \
                      all addresses, and keep its files on each node",
                     join_names(&earlier)
                 );
-                plan.remark(RemarkKind::Todo, place, text);
+                plan.to_do(place, text);
             }
             shared.push((format!("{}-clone", first.id), groups));
         }
     }
     plan.retain(|at, _| !doubles.contains(&at));
     plan.at(place);
+    tie_groups(&shared, plan);
+}
+
+/// Returns the resources of `staying` that come before one of `members` in its group.
+fn listed_before(
+    members: &[Member],
+    staying: &BTreeMap<String, Vec<(usize, String)>>,
+) -> Vec<String> {
+    let last: BTreeMap<&String, usize> =
+        members.iter().map(|member| (&member.group, member.at)).collect();
+    let earlier = last.into_iter().flat_map(|(group, last)| {
+        staying.get(group).into_iter().flatten().take_while(move |(at, _)| *at < last)
+    });
+    let mut earlier: Vec<&(usize, String)> = earlier.collect();
+    earlier.sort();
+    earlier.into_iter().map(|(_, id)| id.clone()).collect()
+}
+
+/// Makes the groups depend on the clone that has replaced one of their members.
+fn tie_groups(shared: &[(String, BTreeSet<String>)], plan: &mut Plan) {
     let mut emptied = BTreeSet::new();
     for (clone, group) in shared.iter().flat_map(|(c, groups)| groups.iter().map(move |g| (c, g))) {
         if plan.has_members(group) {

@@ -3,7 +3,7 @@
 use encoding_rs::{Encoding, UTF_16BE, UTF_16LE, WINDOWS_1252};
 
 use crate::plan::Plan;
-use crate::remark::{RemarkKind, SourceLocation};
+use crate::remark::SourceLocation;
 
 /// A line with its number in the file.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -37,11 +37,7 @@ pub(crate) fn lines(file: &str, bytes: &[u8], plan: &mut Plan) -> Vec<Line> {
     let (text, is_certain) = decode(bytes);
     let place = |line| SourceLocation { file: file.to_owned(), line };
     if !is_certain {
-        plan.remark(
-            RemarkKind::Corrected,
-            &place(0),
-            "the file is not UTF-8, and is read as Latin-1",
-        );
+        plan.corrected(&place(0), "the file is not UTF-8, and is read as Latin-1");
     }
     let text = text.replace("\r\n", "\n").replace('\r', "\n");
     let mut lines: Vec<Line> = text
@@ -50,16 +46,12 @@ pub(crate) fn lines(file: &str, bytes: &[u8], plan: &mut Plan) -> Vec<Line> {
         .map(|(at, text)| Line { number: at + 1, text: text.to_owned() })
         .collect();
     if strip_line_numbers(&mut lines) {
-        plan.remark(
-            RemarkKind::Corrected,
-            &place(0),
-            "the line numbers at the start of the lines are ignored",
-        );
+        plan.corrected(&place(0), "the line numbers at the start of the lines are ignored");
     }
     let mut folded = Vec::new();
     for line in &mut lines {
         if is_prompt(&line.text) {
-            plan.remark(RemarkKind::Corrected, &place(line.number), "a shell prompt is ignored");
+            plan.corrected(&place(line.number), "a shell prompt is ignored");
             line.text.clear();
         }
         let plain = normalize_characters(&line.text);
@@ -75,7 +67,7 @@ pub(crate) fn lines(file: &str, bytes: &[u8], plan: &mut Plan) -> Vec<Line> {
             [.., last] => format!(", also in {} more lines up to line {last}", others.len()),
         };
         let text = format!("typographic or full-width characters are read as plain ones{others}");
-        plan.remark(RemarkKind::Corrected, &place(*first), text);
+        plan.corrected(&place(*first), text);
     }
     lines
 }

@@ -4,7 +4,6 @@ use pcs::acl::Permission;
 
 use super::objects::Object;
 use crate::plan::Plan;
-use crate::remark::RemarkKind;
 use crate::step::Step;
 
 const RIGHTS: [&str; 3] = ["read", "write", "deny"];
@@ -32,8 +31,7 @@ pub(super) fn role(id: &str, object: &Object, plan: &mut Plan) {
     while let Some(right) = words.next() {
         let what = words.next().map(String::as_str).unwrap_or_default();
         if !RIGHTS.contains(&right.as_str()) {
-            plan.remark(
-                RemarkKind::NotUnderstood,
+            plan.not_understood(
                 &object.place,
                 format!("unknown permission '{right}'; use read, write or deny"),
             );
@@ -77,7 +75,7 @@ pub(super) fn role(id: &str, object: &Object, plan: &mut Plan) {
                     "'{what}' cannot be converted to an XPath; add the permission with 'pcs acl \
                      permission add'"
                 );
-                plan.remark(RemarkKind::NotUnderstood, &object.place, text);
+                plan.not_understood(&object.place, text);
                 continue;
             }
         };

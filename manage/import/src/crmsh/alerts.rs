@@ -5,7 +5,6 @@ use pcs::alert::AlertSettings;
 use super::objects::Object;
 use super::words::pair;
 use crate::plan::Plan;
-use crate::remark::RemarkKind;
 use crate::step::{Step, pairs};
 
 /// An alert, or one of its recipients.
@@ -41,7 +40,7 @@ pub(super) fn create(object: &Object, plan: &mut Plan) {
                 is_meta = false;
                 let text = "select: an alert is called for all events; its script can filter them \
                     by CRM_alert_kind";
-                plan.remark(RemarkKind::Differs, &object.place, text);
+                plan.differs(&object.place, text);
             }
             (_, Some(pair), Some(target)) if is_meta => target.meta.push(pair),
             (_, Some(pair), Some(target)) => target.options.push(pair),
@@ -61,11 +60,7 @@ pub(super) fn create(object: &Object, plan: &mut Plan) {
             None if number == 0 => {
                 plan.push(Step::CreateAlert(target.settings(&[("path", path), ("id", id)])));
             }
-            None => plan.remark(
-                RemarkKind::NotUnderstood,
-                &object.place,
-                "'to' must be followed by a recipient",
-            ),
+            None => plan.not_understood(&object.place, "'to' must be followed by a recipient"),
         }
     }
 }

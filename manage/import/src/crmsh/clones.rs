@@ -6,7 +6,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::objects::Object;
 use super::words::pair;
 use crate::plan::Plan;
-use crate::remark::RemarkKind;
 
 /// The clone or bundle that contains each resource, directly or through a group.
 #[derive(Debug)]
@@ -68,7 +67,7 @@ impl Clones {
                 let text = format!(
                     "'{name}' is a member of '{clone}', so the constraint is applied to that clone"
                 );
-                plan.remark(RemarkKind::Corrected, &object.place, text);
+                plan.corrected(&object.place, text);
             }
             let is_new = resources.insert(clone.map_or(name, String::as_str));
             named.words.push(match clone {
@@ -84,7 +83,7 @@ impl Clones {
                 "'{}' had no effect, because it only refers to members of one clone",
                 object.word(0)
             );
-            plan.remark(RemarkKind::Skipped, &object.place, text);
+            plan.skipped(&object.place, text);
             return None;
         }
         named.words.retain(|word| !word.is_empty());

@@ -8,7 +8,6 @@ use super::objects::Object;
 use super::rules;
 use super::words::{pair, role, score};
 use crate::plan::Plan;
-use crate::remark::RemarkKind;
 use crate::step::{Constraint, SetKind, pairs, quote};
 
 /// A resource set whose members share a role or an action.
@@ -25,7 +24,7 @@ struct Set {
 pub(super) fn create(object: &Object, groups: &Groups<'_>, plan: &mut Plan) {
     if object.words.len() < 3 {
         let text = format!("{} '{}' is incomplete", object.kind, object.word(0));
-        plan.remark(RemarkKind::NotUnderstood, &object.place, text);
+        plan.not_understood(&object.place, text);
         return;
     }
     match object.kind.as_str() {
@@ -119,7 +118,7 @@ fn marked_role(mark: &str) -> Option<&str> {
 fn colocation(object: &Object, plan: &mut Plan) {
     let Some(score) = object.word(1).strip_suffix(':').and_then(score) else {
         let text = format!("'{}' is not a score such as 'inf:'", object.word(1));
-        plan.remark(RemarkKind::NotUnderstood, &object.place, text);
+        plan.not_understood(&object.place, text);
         return;
     };
     let (sets, mut options) = sets(object.words.iter().skip(2));
@@ -153,7 +152,7 @@ fn order(object: &Object, groups: &Groups<'_>, plan: &mut Plan) {
             "'{}' is not needed, because the group '{group}' has this order already",
             object.word(0)
         );
-        plan.remark(RemarkKind::Skipped, &object.place, text);
+        plan.skipped(&object.place, text);
         return;
     }
     let kind = kind.as_deref().map(|kind| ("kind", kind));
@@ -196,7 +195,7 @@ fn location(object: &Object, plan: &mut Plan) {
              delete {}",
             quote(id)
         );
-        plan.remark(RemarkKind::Todo, &object.place, text);
+        plan.to_do(&object.place, text);
     }
     let mut words = object.words.iter().skip(1).peekable();
     let mut subjects = Vec::new();
@@ -212,7 +211,7 @@ fn location(object: &Object, plan: &mut Plan) {
             }
         }
         let text = "each resource of the set gets a constraint of its own";
-        plan.remark(RemarkKind::Differs, &object.place, text);
+        plan.differs(&object.place, text);
     } else if let Some(pattern) = first.strip_prefix('/').and_then(|text| text.strip_suffix('/')) {
         subjects.push(Subject::Pattern(pattern.to_owned()));
     } else {
@@ -222,7 +221,7 @@ fn location(object: &Object, plan: &mut Plan) {
     while let Some((name, value)) = words.peek().and_then(|word| pair(word)) {
         if !["role", "resource-discovery"].contains(&name) {
             let text = format!("unknown option '{name}' of a location constraint");
-            plan.remark(RemarkKind::NotUnderstood, &object.place, text);
+            plan.not_understood(&object.place, text);
             return;
         }
         // Leave out `role=Started`, because a constraint applies to every running resource by
@@ -253,7 +252,7 @@ fn location(object: &Object, plan: &mut Plan) {
                 "expected a score and a node, such as 'inf: NODE', but found '{}'",
                 rest.join(" ")
             );
-            plan.remark(RemarkKind::NotUnderstood, &object.place, text);
+            plan.not_understood(&object.place, text);
             return;
         };
         let has_role = options.iter().any(|(name, _)| *name == "role");

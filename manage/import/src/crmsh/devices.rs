@@ -6,7 +6,6 @@ use super::clones::BRACKETS;
 use super::objects::Object;
 use super::words::pair;
 use crate::plan::Plan;
-use crate::remark::RemarkKind;
 
 /// The fence devices that were taken out of groups and clones.
 #[derive(Debug, Default)]
@@ -65,7 +64,7 @@ impl ExtractedDevices {
                 let text = format!(
                     "{text}: every node can use a device, wherever it runs. Each device gets its locations and target-role, but no other option"
                 );
-                plan.remark(RemarkKind::Differs, &object.place, text);
+                plan.differs(&object.place, text);
                 inside.insert(id.clone(), devices.clone());
                 freed.devices.insert(id, devices);
             }
@@ -115,7 +114,7 @@ impl ExtractedDevices {
                      imported as separate fence devices, each on one node",
                     object.word(0)
                 );
-                plan.remark(RemarkKind::NotUnderstood, &object.place, text);
+                plan.not_understood(&object.place, text);
                 return None;
             }
             if !self.dissolved.contains(name) || !seen.insert(name) {

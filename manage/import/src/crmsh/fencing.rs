@@ -7,7 +7,6 @@ use super::objects::Object;
 use super::resources::Primitive;
 use super::words::pair;
 use crate::plan::Plan;
-use crate::remark::RemarkKind;
 use crate::service::milliseconds;
 use crate::step::{NewResource, OptionSection, Step};
 
@@ -43,7 +42,7 @@ pub(super) fn device(agent: &str, primitive: &Primitive, plan: &mut Plan) -> New
             Some((_, "")) => {
                 let text =
                     format!("'{}': {fence_agent} does not support {name}={value}", primitive.id);
-                plan.remark(RemarkKind::NotUnderstood, &primitive.place, text);
+                plan.not_understood(&primitive.place, text);
             }
             Some((_, today)) => params.push(((*today).to_owned(), value.clone())),
             None => params.push((name.clone(), value.clone())),
@@ -56,7 +55,7 @@ pub(super) fn device(agent: &str, primitive: &Primitive, plan: &mut Plan) -> New
         "'{}' uses {fence_agent} instead of the plugin {agent}; test the device",
         primitive.id
     );
-    plan.remark(RemarkKind::Differs, &primitive.place, text);
+    plan.differs(&primitive.place, text);
     NewResource::new(&primitive.id, *fence_agent).parameters(params)
 }
 
@@ -78,7 +77,7 @@ fn unchanged_device(agent: &str, primitive: &Primitive, plan: &mut Plan) -> NewR
              the device"
         )
     };
-    plan.remark(RemarkKind::Todo, &primitive.place, text);
+    plan.to_do(&primitive.place, text);
     // The metadata of a plugin does not declare the plugin's own parameters.
     device.forced_if(primitive.params.iter().any(|(name, _)| !name.starts_with("pcmk_")))
 }
@@ -109,7 +108,7 @@ pub(super) fn report_missing_device(plan: &mut Plan) {
     if let Some(place) = enabled_at {
         let text = "fencing is on, but there is no fence device, so no resource would start; add \
             the device to the file, or set stonith-enabled=false there";
-        plan.remark(RemarkKind::NotUnderstood, &place, text);
+        plan.not_understood(&place, text);
     }
 }
 
@@ -127,7 +126,7 @@ pub(super) fn levels(object: &Object, plan: &mut Plan) {
                 Some(("attr", text)) => {
                     let Some(pair) = pair(text) else {
                         let text = format!("expected ATTRIBUTE=VALUE, but found '{word}'");
-                        plan.remark(RemarkKind::NotUnderstood, &object.place, text);
+                        plan.not_understood(&object.place, text);
                         return;
                     };
                     attribute(pair)
@@ -143,8 +142,7 @@ pub(super) fn levels(object: &Object, plan: &mut Plan) {
         plan.push(Step::AddFencingLevel { index: level, target: target.clone(), devices });
     }
     if level == 0 {
-        plan.remark(
-            RemarkKind::NotUnderstood,
+        plan.not_understood(
             &object.place,
             "the fencing topology has a target without a fence device",
         );

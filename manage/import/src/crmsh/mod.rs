@@ -19,7 +19,6 @@ use std::collections::BTreeSet;
 
 use crate::file::{File, Format};
 use crate::plan::Plan;
-use crate::remark::RemarkKind;
 use crate::step::{NodeSetting, Step, pairs, quote};
 use objects::Object;
 use words::{is_label, pair};
@@ -71,11 +70,7 @@ pub(crate) fn import(files: &[File], plan: &mut Plan) {
         each(&["user", "acl_target", "acl_group"], plan, &acls::user);
         each(&["alert"], plan, &alerts::create);
         if objects.is_empty() {
-            plan.remark(
-                RemarkKind::NotUnderstood,
-                &file.place(0),
-                "the file contains no crm configuration",
-            );
+            plan.not_understood(&file.place(0), "the file contains no crm configuration");
         }
     }
     fencing::report_missing_device(plan);
@@ -88,18 +83,14 @@ fn node(object: &Object, plan: &mut Plan) {
     let Some(name) = words.next() else { return };
     let (name, kind) = name.split_once(':').unwrap_or((name, "member"));
     if !["member", "normal", "remote"].contains(&kind) {
-        plan.remark(
-            RemarkKind::Skipped,
-            &object.place,
-            format!("node '{name}' has the unsupported type {kind}"),
-        );
+        plan.skipped(&object.place, format!("node '{name}' has the unsupported type {kind}"));
     }
     if kind == "remote" {
         let text = format!(
             "this is a remote node; set it up with 'pcs cluster node add-remote {}'",
             quote(name)
         );
-        plan.remark(RemarkKind::Todo, &object.place, text);
+        plan.to_do(&object.place, text);
     }
     let step = |setting| Step::ConfigureNode { node: name.to_owned(), setting };
     let mut setting: fn(_) -> NodeSetting = NodeSetting::Attributes;
@@ -113,11 +104,7 @@ fn node(object: &Object, plan: &mut Plan) {
                 }
             }
             Some(pair) => plan.push(step(setting(pairs([pair])))),
-            None => plan.remark(
-                RemarkKind::NotUnderstood,
-                &object.place,
-                format!("'{word}' has no value"),
-            ),
+            None => plan.not_understood(&object.place, format!("'{word}' has no value")),
         }
     }
 }

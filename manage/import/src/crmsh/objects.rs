@@ -3,7 +3,7 @@
 use crate::file::File;
 use crate::limits::{LINE_BYTES_MAX, long_line_message};
 use crate::plan::Plan;
-use crate::remark::{RemarkKind, SourceLocation};
+use crate::remark::SourceLocation;
 use crate::text::shell_words;
 
 /// The keywords that start an object or a shell command.
@@ -97,7 +97,7 @@ pub(super) fn read(file: &File, plan: &mut Plan) -> Vec<Object> {
         if let Some((before, _)) =
             text.split_once(" # ").filter(|(before, _)| has_balanced_quotes(before))
         {
-            plan.remark(RemarkKind::Corrected, &place, "the comment after the values is ignored");
+            plan.corrected(&place, "the comment after the values is ignored");
             text = before.trim_end().to_owned();
         }
         let is_open = text.ends_with('\\');
@@ -108,7 +108,7 @@ pub(super) fn read(file: &File, plan: &mut Plan) -> Vec<Object> {
                 "'{first}' is read as a continuation of the previous line, although that line does \
                  not end with '\\'"
             );
-            plan.remark(RemarkKind::Corrected, &place, text);
+            plan.corrected(&place, text);
             continues = true;
         }
         match joined.last_mut().filter(|_| continues) {
@@ -141,7 +141,7 @@ pub(crate) fn without_prompt(line: &str) -> &str {
 
 fn object(place: SourceLocation, text: &str, plan: &mut Plan) -> Option<Object> {
     if text.len() > LINE_BYTES_MAX {
-        plan.remark(RemarkKind::NotUnderstood, &place, long_line_message());
+        plan.not_understood(&place, long_line_message());
         return None;
     }
     if let Some(xml) = text.strip_prefix("xml ") {
@@ -154,15 +154,11 @@ fn object(place: SourceLocation, text: &str, plan: &mut Plan) -> Option<Object> 
     let written = words.remove(0);
     let known = OBJECTS.iter().find(|known| **known == written).copied();
     let Some(kind) = known.or_else(|| model::nearest(&written, OBJECTS)) else {
-        plan.remark(
-            RemarkKind::NotUnderstood,
-            &place,
-            format!("unknown crm object type '{written}'"),
-        );
+        plan.not_understood(&place, format!("unknown crm object type '{written}'"));
         return None;
     };
     if kind != written {
-        plan.remark(RemarkKind::Corrected, &place, format!("'{written}' is read as '{kind}'"));
+        plan.corrected(&place, format!("'{written}' is read as '{kind}'"));
     }
     let is_command =
         ["commit", "exit", "quit", "end", "edit", "show", "up", "verify"].contains(&kind);

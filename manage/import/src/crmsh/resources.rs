@@ -10,7 +10,7 @@ use super::fencing;
 use super::objects::Object;
 use super::words::{pair, role};
 use crate::plan::Plan;
-use crate::remark::{RemarkKind, SourceLocation};
+use crate::remark::SourceLocation;
 use crate::step::{NewResource, Step, pairs, quote};
 
 /// The operation options that pcs supports.
@@ -50,7 +50,7 @@ pub(super) fn create(objects: &[Object], plan: &mut Plan) {
         let template = primitive(object, &BTreeMap::new(), plan);
         templates.insert(template.id.clone(), template);
         let text = "the settings of this template are copied into each resource that uses it";
-        plan.remark(RemarkKind::Differs, &object.place, text);
+        plan.differs(&object.place, text);
     }
     let bundles: BTreeMap<String, String> =
         of(&["bundle"]).filter_map(|object| bundle(object, plan)).collect();
@@ -70,11 +70,7 @@ pub(super) fn create(objects: &[Object], plan: &mut Plan) {
         primitive.create(bundles.get(&primitive.id), plan);
     }
     for (id, object) in monitors.iter().flat_map(|(id, all)| all.iter().map(move |one| (id, one))) {
-        plan.remark(
-            RemarkKind::NotUnderstood,
-            &object.place,
-            format!("there is no primitive '{id}'"),
-        );
+        plan.not_understood(&object.place, format!("there is no primitive '{id}'"));
     }
     for object in of(&["group"]) {
         let (members, meta) = members_and_meta(object, plan);
@@ -95,7 +91,7 @@ pub(super) fn create(objects: &[Object], plan: &mut Plan) {
             let text = format!(
                 "'{id}' has more than one member; put the members into a group, and clone the group"
             );
-            plan.remark(RemarkKind::NotUnderstood, &object.place, text);
+            plan.not_understood(&object.place, text);
             continue;
         }
         let is_promotable = object.kind != "clone"
@@ -152,24 +148,20 @@ fn members_and_meta(object: &Object, plan: &mut Plan) -> (Vec<String>, Pairs) {
                      reference with the set's values",
                     object.word(0)
                 );
-                plan.remark(RemarkKind::NotUnderstood, &object.place, text);
+                plan.not_understood(&object.place, text);
             }
             Some((name, value)) => meta.push(meta_attribute(without_id(name), value)),
             None if word == "params" && object.words.last() != Some(word) => {
                 let text =
                     format!("the params of '{}' are read as meta attributes", object.word(0));
-                plan.remark(RemarkKind::Differs, &object.place, text);
+                plan.differs(&object.place, text);
             }
             None if ["meta", "params"].contains(&word.as_str()) => {}
             None => members.push(word.clone()),
         }
     }
     if members.is_empty() {
-        plan.remark(
-            RemarkKind::NotUnderstood,
-            &object.place,
-            format!("'{}' has no member", object.word(0)),
-        );
+        plan.not_understood(&object.place, format!("'{}' has no member", object.word(0)));
     }
     (members, meta)
 }
@@ -180,21 +172,7 @@ fn primitive(
     templates: &BTreeMap<String, Primitive>,
     plan: &mut Plan,
 ) -> Primitive {
-    let agent = object.word(1);
-    let mut read = match agent.strip_prefix('@') {
-        Some(name) => templates.get(name).cloned().unwrap_or_else(|| {
-            plan.remark(
-                RemarkKind::NotUnderstood,
-                &object.place,
-                format!("there is no rsc_template '{name}'"),
-            );
-            Primitive::default()
-        }),
-        None => Primitive { agent: full_name(agent, &object.place, plan), ..Primitive::default() },
-    };
-    read.place = object.place.clone();
-    object.word(0).clone_into(&mut read.id);
-    read.description = None;
+    let mut read = Primitive::begin(object, templates, plan);
     let mut section = "";
     let mut given = BTreeSet::new();
     let mut own_operations: Vec<(String, Pairs)> = Vec::new();
@@ -219,7 +197,7 @@ fn primitive(
                      cluster edit'",
                     read.id
                 );
-                plan.remark(RemarkKind::NotUnderstood, &object.place, text);
+                plan.not_understood(&object.place, text);
                 // Skip the rule and its values, which end where the next attribute set or operation
                 // begins.
                 let sections = ["params", "meta", "utilization", "operations", "op"];
@@ -231,7 +209,7 @@ fn primitive(
                      reference with the set's values",
                     read.id
                 );
-                plan.remark(RemarkKind::NotUnderstood, &object.place, text);
+                plan.not_understood(&object.place, text);
             }
             (_, Some(("$id", _))) => {}
             (_, Some(("description", text))) if !matches!(section, "params" | "op") => {
@@ -239,22 +217,13 @@ fn primitive(
             }
             (_, Some((name, _))) if section != "op" && !given.insert((section, name)) => {
                 let text = format!("'{}' has {name} twice; the first value is used", read.id);
-                plan.remark(RemarkKind::Skipped, &object.place, text);
+                plan.skipped(&object.place, text);
             }
             (_, Some((name, value))) => match section {
-                "op" if !OPERATION.contains(&name) => {
-                    let text =
-                        format!("{name}={value}: pcs does not support this operation option");
-                    plan.remark(RemarkKind::Skipped, &object.place, text);
-                }
                 "op" => {
+                    let option = operation_option(name, value, &object.place, plan);
                     if let Some((_, options)) = own_operations.last_mut() {
-                        let value = match name {
-                            "role" => role(value).to_owned(),
-                            "on-fail" => value.to_lowercase(),
-                            _ => value.to_owned(),
-                        };
-                        options.push((name.to_owned(), value));
+                        options.extend(option);
                     }
                 }
                 "meta" => {
@@ -265,23 +234,33 @@ fn primitive(
                 _ => set(&mut read.params, name, value),
             },
             (other, None) => {
-                plan.remark(
-                    RemarkKind::NotUnderstood,
-                    &object.place,
-                    format!("'{other}' has no value"),
-                );
+                plan.not_understood(&object.place, format!("'{other}' has no value"));
             }
         }
     }
     for (name, options) in own_operations {
-        let interval = |options: &Pairs| {
-            options.iter().find(|(name, _)| name == "interval").map(|(_, value)| value.clone())
-        };
-        let own = interval(&options);
-        read.operations.retain(|(known, of)| *known != name || interval(of) != own);
-        read.operations.push((name, options));
+        read.set_operation(name, options);
     }
     read
+}
+
+/// Converts an option of an operation, or reports that pcs does not have it.
+fn operation_option(
+    name: &str,
+    value: &str,
+    place: &SourceLocation,
+    plan: &mut Plan,
+) -> Option<(String, String)> {
+    if !OPERATION.contains(&name) {
+        plan.skipped(place, format!("{name}={value}: pcs does not support this operation option"));
+        return None;
+    }
+    let value = match name {
+        "role" => role(value).to_owned(),
+        "on-fail" => value.to_lowercase(),
+        _ => value.to_owned(),
+    };
+    Some((name.to_owned(), value))
 }
 
 fn set(pairs: &mut Pairs, name: &str, value: &str) {
@@ -293,7 +272,7 @@ fn set(pairs: &mut Pairs, name: &str, value: &str) {
 fn full_name(agent: &str, place: &SourceLocation, plan: &mut Plan) -> String {
     if agent.contains("::") {
         let plain = agent.replace("::", ":");
-        plan.remark(RemarkKind::Corrected, place, format!("'{agent}' is read as '{plain}'"));
+        plan.corrected(place, format!("'{agent}' is read as '{plain}'"));
         return plain;
     }
     match agent.contains(':') {
@@ -303,6 +282,32 @@ fn full_name(agent: &str, place: &SourceLocation, plan: &mut Plan) -> String {
 }
 
 impl Primitive {
+    /// Returns a primitive with the ID and the agent of `object`, and the values of its template.
+    fn begin(object: &Object, templates: &BTreeMap<String, Self>, plan: &mut Plan) -> Self {
+        let agent = object.word(1);
+        let mut read = match agent.strip_prefix('@') {
+            Some(name) => templates.get(name).cloned().unwrap_or_else(|| {
+                plan.not_understood(&object.place, format!("there is no rsc_template '{name}'"));
+                Self::default()
+            }),
+            None => Self { agent: full_name(agent, &object.place, plan), ..Self::default() },
+        };
+        read.place = object.place.clone();
+        object.word(0).clone_into(&mut read.id);
+        read.description = None;
+        read
+    }
+
+    /// Adds an operation, replacing one with the same name and interval.
+    fn set_operation(&mut self, name: String, options: Pairs) {
+        let interval = |options: &Pairs| {
+            options.iter().find(|(name, _)| name == "interval").map(|(_, value)| value.clone())
+        };
+        let own = interval(&options);
+        self.operations.retain(|(known, of)| *known != name || interval(of) != own);
+        self.operations.push((name, options));
+    }
+
     fn create(&self, bundle: Option<&String>, plan: &mut Plan) {
         plan.at(&self.place);
         if self.agent.is_empty() {
@@ -328,7 +333,7 @@ impl Primitive {
             if let Some(bundle) = bundle {
                 let text =
                     format!("the fence device '{}' cannot be in the bundle '{bundle}'", self.id);
-                plan.remark(RemarkKind::NotUnderstood, &self.place, text);
+                plan.not_understood(&self.place, text);
             }
             plan.push(Step::CreateFenceDevice(request));
         } else {
@@ -347,7 +352,7 @@ impl Primitive {
                 self.id,
                 quote(&self.id)
             );
-            plan.remark(RemarkKind::Differs, &self.place, text);
+            plan.differs(&self.place, text);
         }
         if !self.utilization.is_empty() {
             let (resource, values) = (self.id.clone(), self.utilization.clone());
@@ -360,11 +365,7 @@ impl Primitive {
 fn monitor(object: &Object, plan: &mut Plan) -> (String, Pairs) {
     let (_, of_role) = object.word(0).split_once(':').unwrap_or_default();
     for word in object.words.iter().skip(2) {
-        plan.remark(
-            RemarkKind::NotUnderstood,
-            &object.place,
-            format!("unexpected '{word}' after the interval"),
-        );
+        plan.not_understood(&object.place, format!("unexpected '{word}' after the interval"));
     }
     let (interval, timeout) = object.word(1).split_once(':').unwrap_or((object.word(1), ""));
     let all = [("interval", interval), ("timeout", timeout), ("role", role(of_role))];
@@ -417,7 +418,7 @@ fn bundle(object: &Object, plan: &mut Plan) -> Option<(String, String)> {
                     }
                     (None, _) => format!("'{word}' has no value"),
                 };
-                plan.remark(RemarkKind::NotUnderstood, &object.place, problem);
+                plan.not_understood(&object.place, problem);
             }
         }
     }

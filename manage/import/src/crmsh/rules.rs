@@ -5,7 +5,6 @@ use pcs::constraint::location::{RuleOptions, Subject};
 use super::objects::Object;
 use super::words::{role, score};
 use crate::plan::Plan;
-use crate::remark::RemarkKind;
 use crate::step::{Constraint, pairs};
 
 /// Creates one location constraint for each rule of a crmsh location.
@@ -26,11 +25,9 @@ pub(super) fn location(
                 "id" => rule_id = Some(value.to_owned()),
                 "role" if role(value) == "Started" => {}
                 "role" => options.push(("role", role(value))),
-                other => plan.remark(
-                    RemarkKind::NotUnderstood,
-                    &object.place,
-                    format!("unknown rule option '{other}'"),
-                ),
+                other => {
+                    plan.not_understood(&object.place, format!("unknown rule option '{other}'"))
+                }
             }
             rest.next();
         }
@@ -50,7 +47,7 @@ pub(super) fn location(
             }
             None => {
                 let text = format!("the rule '{}' is not understood", rest.join(" "));
-                plan.remark(RemarkKind::NotUnderstood, &object.place, text);
+                plan.not_understood(&object.place, text);
             }
         }
     }

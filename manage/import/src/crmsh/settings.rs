@@ -5,7 +5,6 @@ use cib::upgrade::{OptionUpgrade, option_upgrade};
 use super::objects::Object;
 use super::words::{is_label, pair};
 use crate::plan::Plan;
-use crate::remark::RemarkKind;
 use crate::step::{OptionSection, Step, pairs};
 
 /// The properties that the cluster sets by itself.
@@ -32,17 +31,16 @@ pub(super) fn set(object: &Object, plan: &mut Plan) {
                  create … rule …'",
                 object.kind
             );
-            plan.remark(RemarkKind::Todo, &object.place, text);
+            plan.to_do(&object.place, text);
             return;
         }
         let Some((name, value)) = pair(word) else {
-            plan.remark(RemarkKind::NotUnderstood, &object.place, format!("'{word}' has no value"));
+            plan.not_understood(&object.place, format!("'{word}' has no value"));
             continue;
         };
         match object.kind.as_str() {
             _ if name.starts_with('$') => {
-                plan.remark(
-                    RemarkKind::NotUnderstood,
+                plan.not_understood(
                     &object.place,
                     format!("'{name}' is not supported; replace the reference with its values"),
                 );
@@ -75,7 +73,7 @@ fn property<'a>(
 ) -> Option<(OptionSection, &'a str, &'a str)> {
     if CLUSTER_MANAGED.contains(&name) {
         let text = format!("{name}: the cluster sets this property automatically");
-        plan.remark(RemarkKind::Skipped, &object.place, text);
+        plan.skipped(&object.place, text);
         return None;
     }
     match option_upgrade(name) {
@@ -86,11 +84,7 @@ fn property<'a>(
         }
         OptionUpgrade::Default(_, today) => Some((OptionSection::ResourceDefaults, today, value)),
         OptionUpgrade::Drop => {
-            plan.remark(
-                RemarkKind::Skipped,
-                &object.place,
-                format!("{name}: this property no longer exists"),
-            );
+            plan.skipped(&object.place, format!("{name}: this property no longer exists"));
             None
         }
     }

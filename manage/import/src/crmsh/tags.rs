@@ -8,7 +8,6 @@ use super::objects::Object;
 use super::words::pair;
 use crate::limits::{LINE_BYTES_MAX, long_line_message};
 use crate::plan::Plan;
-use crate::remark::RemarkKind;
 
 /// The members of each tag, and the resources that use each template.
 #[derive(Debug)]
@@ -74,8 +73,7 @@ impl<'a> Tags<'a> {
             };
             bytes += members.iter().map(|member| member.len() + core.len()).sum::<usize>();
             if bytes > LINE_BYTES_MAX {
-                plan.remark(
-                    RemarkKind::NotUnderstood,
+                plan.not_understood(
                     &object.place,
                     format!("with the members of '{name}', {}", long_line_message()),
                 );
@@ -86,7 +84,7 @@ impl<'a> Tags<'a> {
                  are added later",
                 object.word(0)
             );
-            plan.remark(RemarkKind::Differs, &object.place, text);
+            plan.differs(&object.place, text);
             let (before, behind) = word.split_once(core).unwrap_or_default();
             let members = members.iter().map(|member| core.replacen(name, member, 1));
             let all = [before, open]

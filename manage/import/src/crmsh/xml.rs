@@ -5,7 +5,6 @@ use cib::Element;
 
 use super::objects::Object;
 use crate::plan::Plan;
-use crate::remark::RemarkKind;
 use crate::step::Step;
 
 const RESOURCES: [&str; 5] = ["primitive", "template", "group", "clone", "bundle"];
@@ -28,11 +27,7 @@ pub(super) fn create_resource(object: &Object, plan: &mut Plan) {
 /// neither a constraint nor a complete resource.
 pub(super) fn create_other(object: &Object, plan: &mut Plan) {
     let Ok(element) = cib::parse(object.word(0)) else {
-        plan.remark(
-            RemarkKind::NotUnderstood,
-            &object.place,
-            "the text after 'xml' is not well-formed XML",
-        );
+        plan.not_understood(&object.place, "the text after 'xml' is not well-formed XML");
         return;
     };
     if CONSTRAINTS.contains(&element.name()) {
@@ -46,7 +41,7 @@ pub(super) fn create_other(object: &Object, plan: &mut Plan) {
             "the XML element <{}> is not imported; add it with 'pcs cluster edit'",
             element.name()
         );
-        plan.remark(RemarkKind::NotUnderstood, &object.place, text);
+        plan.not_understood(&object.place, text);
         if let Some(id) = element.id() {
             plan.note_missing(id, &object.place);
         }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::file::{File, Format};
 use crate::plan::Plan;
-use crate::remark::{RemarkKind, SourceLocation};
+use crate::remark::SourceLocation;
 use crate::service::{is_host, milliseconds};
 use crate::step::quote;
 use crate::text::without_comment;
@@ -180,11 +180,11 @@ impl HaCf {
         let Some(directive) = directive(written, place, plan) else { return };
         let first = values.first().copied().unwrap_or_default();
         if values.is_empty() {
-            plan.remark(RemarkKind::NotUnderstood, place, format!("'{directive}' has no value"));
+            plan.not_understood(place, format!("'{directive}' has no value"));
             return;
         }
         if let Some((_, why)) = SKIPPED.iter().find(|(name, _)| *name == directive) {
-            plan.remark(RemarkKind::Skipped, place, format!("{directive}: {why}"));
+            plan.skipped(place, format!("{directive}: {why}"));
             return;
         }
         let values = without_trailing_comment(directive, values, place, plan);
@@ -193,62 +193,27 @@ impl HaCf {
                 self.values.insert(directive, (first.to_owned(), place.clone()))
             && earlier != first
         {
-            plan.remark(
-                RemarkKind::Skipped,
+            plan.skipped(
                 &line,
                 format!(
                     "'{directive} {earlier}' is overridden by {place}, which sets it to {first}"
                 ),
             );
         }
-        let mut time = || {
-            let mut ms = time(directive, values, place, plan);
-            if ms.take_if(|ms| *ms == 0).is_some() {
-                plan.remark(
-                    RemarkKind::Skipped,
-                    place,
-                    format!("{directive}: a time of 0 is ignored"),
-                );
-            }
-            ms
-        };
+        self.apply(directive, values, place, plan);
+    }
+
+    /// Applies a directive that the import supports.
+    fn apply(&mut self, directive: &str, values: &[&str], place: &SourceLocation, plan: &mut Plan) {
+        let first = values.first().copied().unwrap_or_default();
         match directive {
-            "node" => {
-                for node in values {
-                    if self.nodes.len() == NODES_MAX {
-                        plan.remark(
-                            RemarkKind::NotUnderstood,
-                            place,
-                            format!("the file has more than {NODES_MAX} nodes"),
-                        );
-                        return;
-                    }
-                    if !self.nodes.iter().any(|known| known.eq_ignore_ascii_case(node)) {
-                        self.nodes.push((*node).to_owned());
-                    }
-                }
-            }
-            "deadtime" => self.deadtime_ms = time().or(self.deadtime_ms),
-            "initdead" => {
-                self.initdead_ms = time().or(self.initdead_ms);
-                if self.initdead_ms.is_some_and(|ms| ms < super::START_WAIT_MS) {
-                    plan.remark(
-                        RemarkKind::Skipped,
-                        place,
-                        "initdead: the cluster waits 20 s for the other nodes",
-                    );
-                }
-            }
-            "deadping" => {
-                self.dampen_ms = time().or(self.dampen_ms);
-                self.deadping = Some(place.clone());
-            }
+            "node" => self.add_nodes(values, place, plan),
+            "deadtime" | "initdead" | "deadping" => self.set_time(directive, values, place, plan),
             "auto_failback" | "nice_failback" => match yes(first) {
                 _ if first.eq_ignore_ascii_case("legacy") => self.fails_back = true,
                 Some(yes) => self.fails_back = yes == (directive == "auto_failback"),
                 None => {
-                    plan.remark(
-                        RemarkKind::NotUnderstood,
+                    plan.not_understood(
                         place,
                         format!("{directive} must be on or off, not '{first}'"),
                     );
@@ -257,30 +222,10 @@ impl HaCf {
             "bcast" | "mcast" | "mcast6" | "ucast" | "ucast6" => {
                 self.links.push((place.clone(), format!("{directive} {}", values.join(" "))));
             }
-            "ping" | "ping_group" if values.len() <= usize::from(directive == "ping_group") => {
-                plan.remark(
-                    RemarkKind::NotUnderstood,
-                    place,
-                    format!("'{directive}' needs at least one host"),
-                );
-            }
-            "ping" => {
-                let ping = self.pings.get_or_insert_with(Ping::default);
-                ping.place = place.clone();
-                ping.add(values);
-            }
-            "ping_group" => {
-                let ping = self.ping_groups.entry(first.to_owned()).or_default();
-                ping.place = place.clone();
-                ping.add(&values[1..]);
-            }
+            "ping" | "ping_group" => self.add_pings(directive, values, place, plan),
             "respawn" => self.respawn(values, place, plan),
             "crm" | "pacemaker" if yes(first).is_none() && first != "respawn" => {
-                plan.remark(
-                    RemarkKind::NotUnderstood,
-                    place,
-                    format!("{directive} must be on or off, not '{first}'"),
-                );
+                plan.not_understood(place, format!("{directive} must be on or off, not '{first}'"));
             }
             "crm" | "pacemaker" => {
                 self.uses_pacemaker |= yes(first) == Some(true) || first == "respawn";
@@ -288,43 +233,69 @@ impl HaCf {
             "cluster" => first.clone_into(&mut self.name),
             "stonith" | "stonith_host" => {
                 self.has_fencing = true;
-                let (kind, run) = match directive {
-                    "stonith" => (first, String::new()),
-                    _ if first == "*" => {
-                        (values.get(1).copied().unwrap_or_default(), String::new())
-                    }
-                    _ => (
-                        values.get(1).copied().unwrap_or_default(),
-                        format!(". The device may run only on {first}"),
-                    ),
-                };
-                let text = format!(
-                    "the fence device of type {kind} is not imported; create it with 'pcs stonith \
-                     create' (see 'pcs stonith list'){run}. Fencing stays on, so no resource \
-                     starts until the device exists"
-                );
-                plan.remark(RemarkKind::NotUnderstood, place, text);
+                report_fence_device(directive, values, place, plan);
             }
-            "watchdog" => {
-                let text = format!(
-                    "a watchdog can fence the nodes. With two nodes and no shared disk, a failure of the first node then \
-                     also resets the second one, and only an orderly stop is safe, so add a third node or a shared disk first: \
-                     pcs stonith sbd enable watchdog={}",
-                    quote(first)
-                );
-                plan.remark(RemarkKind::Todo, place, text);
-            }
-            "autojoin" if first == "none" => {}
-            "autojoin" => {
-                let text = "autojoin is not supported; add each node that is not listed with 'pcs \
-                    cluster node add'";
-                plan.remark(RemarkKind::Todo, place, text);
-            }
-            "serial" => {
-                plan.remark(RemarkKind::Skipped, place, "serial: serial links are not supported")
-            }
-            _ => plan.remark(RemarkKind::Skipped, place, format!("{directive}: not supported")),
+            _ => report_unsupported(directive, first, place, plan),
         }
+    }
+
+    fn add_nodes(&mut self, values: &[&str], place: &SourceLocation, plan: &mut Plan) {
+        for node in values {
+            if self.nodes.len() == NODES_MAX {
+                plan.not_understood(place, format!("the file has more than {NODES_MAX} nodes"));
+                return;
+            }
+            if !self.nodes.iter().any(|known| known.eq_ignore_ascii_case(node)) {
+                self.nodes.push((*node).to_owned());
+            }
+        }
+    }
+
+    fn set_time(
+        &mut self,
+        directive: &str,
+        values: &[&str],
+        place: &SourceLocation,
+        plan: &mut Plan,
+    ) {
+        let mut ms = time(directive, values, place, plan);
+        if ms.take_if(|ms| *ms == 0).is_some() {
+            plan.skipped(place, format!("{directive}: a time of 0 is ignored"));
+        }
+        match directive {
+            "deadtime" => self.deadtime_ms = ms.or(self.deadtime_ms),
+            "initdead" => {
+                self.initdead_ms = ms.or(self.initdead_ms);
+                if self.initdead_ms.is_some_and(|ms| ms < super::START_WAIT_MS) {
+                    plan.skipped(place, "initdead: the cluster waits 20 s for the other nodes");
+                }
+            }
+            _ => {
+                self.dampen_ms = ms.or(self.dampen_ms);
+                self.deadping = Some(place.clone());
+            }
+        }
+    }
+
+    fn add_pings(
+        &mut self,
+        directive: &str,
+        values: &[&str],
+        place: &SourceLocation,
+        plan: &mut Plan,
+    ) {
+        let (ping, hosts) = match (directive, values) {
+            ("ping", [_, ..]) => (self.pings.get_or_insert_default(), values),
+            ("ping_group", [name, hosts @ ..]) if !hosts.is_empty() => {
+                (self.ping_groups.entry((*name).to_owned()).or_default(), hosts)
+            }
+            _ => {
+                return plan
+                    .not_understood(place, format!("'{directive}' needs at least one host"));
+            }
+        };
+        ping.place = place.clone();
+        ping.add(hosts);
     }
 
     fn respawn(&mut self, values: &[&str], place: &SourceLocation, plan: &mut Plan) {
@@ -357,22 +328,56 @@ impl HaCf {
                         "'{}' is ignored; only the pingd options -m POINTS and -d TIME are imported",
                         others.join(" ")
                     );
-                    plan.remark(RemarkKind::Skipped, place, text);
+                    plan.skipped(place, text);
                 }
                 self.multiplier = of("-m").and_then(|text| text.parse().ok());
                 self.dampen_ms =
                     of("-d").and_then(|text| milliseconds(text, 1_000.0)).or(self.dampen_ms);
             }
-            "dopd" => plan.remark(
-                RemarkKind::Skipped,
-                place,
-                "dopd: use DRBD's own fence handlers instead",
-            ),
+            "dopd" => plan.skipped(place, "dopd: use DRBD's own fence handlers instead"),
             name => {
                 let text = format!("Heartbeat also ran {name}; create a systemd unit for it");
-                plan.remark(RemarkKind::Todo, place, text);
+                plan.to_do(place, text);
             }
         }
+    }
+}
+
+/// Reports a `stonith` or `stonith_host` line, which cannot be converted.
+fn report_fence_device(directive: &str, values: &[&str], place: &SourceLocation, plan: &mut Plan) {
+    let word = |at| values.get(at).copied().unwrap_or_default();
+    let (kind, run) = match (directive, word(0)) {
+        ("stonith", kind) => (kind, String::new()),
+        (_, "*") => (word(1), String::new()),
+        (_, node) => (word(1), format!(". The device may run only on {node}")),
+    };
+    let text = format!(
+        "the fence device of type {kind} is not imported; create it with 'pcs stonith create' (see \
+         'pcs stonith list'){run}. Fencing stays on, so no resource starts until the device exists"
+    );
+    plan.not_understood(place, text);
+}
+
+/// Reports a known directive that has no equivalent setting.
+fn report_unsupported(directive: &str, first: &str, place: &SourceLocation, plan: &mut Plan) {
+    match directive {
+        "watchdog" => {
+            let text = format!(
+                "a watchdog can fence the nodes. With two nodes and no shared disk, a failure of the \
+                 first node then also resets the second one, and only an orderly stop is safe, so \
+                 add a third node or a shared disk first: pcs stonith sbd enable watchdog={}",
+                quote(first)
+            );
+            plan.to_do(place, text);
+        }
+        "autojoin" if first == "none" => {}
+        "autojoin" => {
+            let text = "autojoin is not supported; add each node that is not listed with 'pcs \
+                    cluster node add'";
+            plan.to_do(place, text);
+        }
+        "serial" => plan.skipped(place, "serial: serial links are not supported"),
+        _ => plan.skipped(place, format!("{directive}: not supported")),
     }
 }
 
@@ -403,7 +408,7 @@ fn without_trailing_comment<'a>(
             "'{}' is not a value of '{directive}', and is read as a comment",
             remark.join(" ")
         );
-        plan.remark(RemarkKind::Corrected, place, text);
+        plan.corrected(place, text);
     }
     values
 }
@@ -415,14 +420,8 @@ fn directive(written: &str, place: &SourceLocation, plan: &mut Plan) -> Option<&
     }
     let near = model::nearest(written, KNOWN);
     match near {
-        Some(near) => {
-            plan.remark(RemarkKind::Corrected, place, format!("'{written}' is read as '{near}'"))
-        }
-        None => plan.remark(
-            RemarkKind::NotUnderstood,
-            place,
-            format!("unknown directive '{written}' in ha.cf"),
-        ),
+        Some(near) => plan.corrected(place, format!("'{written}' is read as '{near}'")),
+        None => plan.not_understood(place, format!("unknown directive '{written}' in ha.cf")),
     }
     near
 }
@@ -431,8 +430,7 @@ fn directive(written: &str, place: &SourceLocation, plan: &mut Plan) -> Option<&
 fn time(directive: &str, values: &[&str], place: &SourceLocation, plan: &mut Plan) -> Option<u64> {
     let written = values.join(" ");
     let Some(ms) = milliseconds(values[0], 1_000.0) else {
-        plan.remark(
-            RemarkKind::NotUnderstood,
+        plan.not_understood(
             place,
             format!("'{directive} {}' does not have a valid duration", values[0]),
         );
@@ -448,7 +446,7 @@ fn time(directive: &str, values: &[&str], place: &SourceLocation, plan: &mut Pla
     };
     if !is_clean {
         let text = format!("'{directive} {written}' is read as {}", crate::service::duration(ms));
-        plan.remark(RemarkKind::Corrected, place, text);
+        plan.corrected(place, text);
     }
     Some(ms)
 }

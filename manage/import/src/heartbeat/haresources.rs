@@ -107,7 +107,7 @@ pub(crate) fn read(file: &File, nodes: &[String], plan: &mut Plan) -> Vec<Group>
         if continues && comment.is_some() {
             let text = "the comment after a continued line is ignored; Heartbeat read it as \
                 resources";
-            plan.remark(RemarkKind::Corrected, &place, text);
+            plan.corrected(&place, text);
         }
         let is_open = text.trim_end().ends_with('\\');
         let words: Vec<&str> = text.trim_end().trim_end_matches('\\').split_whitespace().collect();
@@ -122,7 +122,7 @@ pub(crate) fn read(file: &File, nodes: &[String], plan: &mut Plan) -> Vec<Group>
         if !continues && is_resource && !groups.is_empty() {
             let text = "the line begins with a resource instead of a node, and is read as a \
                 continuation of the previous line";
-            plan.remark(RemarkKind::Corrected, &place, text);
+            plan.corrected(&place, text);
             continues = true;
         }
         let resources = |words: &[&str]| -> Vec<Resource> {
@@ -131,8 +131,7 @@ pub(crate) fn read(file: &File, nodes: &[String], plan: &mut Plan) -> Vec<Group>
         match groups.last_mut().filter(|_| continues) {
             Some(group) => group.resources.extend(resources(words)),
             None if is_resource => {
-                plan.remark(
-                    RemarkKind::NotUnderstood,
+                plan.not_understood(
                     &place,
                     format!("the line must begin with a node name, not '{first}'"),
                 );
@@ -146,11 +145,7 @@ pub(crate) fn read(file: &File, nodes: &[String], plan: &mut Plan) -> Vec<Group>
     }
     groups.retain(|group| {
         if group.resources.is_empty() {
-            plan.remark(
-                RemarkKind::NotUnderstood,
-                &group.place,
-                format!("'{}' has no resource", group.node),
-            );
+            plan.not_understood(&group.place, format!("'{}' has no resource", group.node));
         }
         !group.resources.is_empty()
     });
@@ -170,11 +165,7 @@ fn node(written: &str, nodes: &[String], place: &SourceLocation, plan: &mut Plan
     let mut same = nodes.iter().filter(|node| letters(node) == letters(written));
     match same.next().filter(|_| same.next().is_none()) {
         Some(near) => {
-            plan.remark(
-                RemarkKind::Corrected,
-                place,
-                format!("node '{written}' is read as '{near}'"),
-            );
+            plan.corrected(place, format!("node '{written}' is read as '{near}'"));
             near.clone()
         }
         None => {
@@ -183,7 +174,7 @@ fn node(written: &str, nodes: &[String], place: &SourceLocation, plan: &mut Plan
                  node",
                 nodes.join(", ")
             );
-            plan.remark(RemarkKind::NotUnderstood, place, text);
+            plan.not_understood(place, text);
             String::new()
         }
     }

@@ -30,7 +30,7 @@ const START_WAIT_MS: u64 = 20_000;
 pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) -> BTreeSet<String> {
     for file in files.iter().filter(|file| file.format == Format::AuthKeys) {
         let text = "the cluster generates its own key, and the old one is not used";
-        plan.remark(RemarkKind::Skipped, &file.place(0), text);
+        plan.skipped(&file.place(0), text);
     }
     let settings = ha_cf::read(files, plan);
     let resources: Vec<&File> =
@@ -40,19 +40,18 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) -> BTreeSet
         if settings.uses_pacemaker {
             let text = "haresources is not imported, because Heartbeat ignored it with 'crm yes'. \
                 Also import the output of 'crm configure show'";
-            plan.remark(RemarkKind::Todo, &settings.place, text);
+            plan.to_do(&settings.place, text);
             let pings = settings.pings.iter().chain(settings.ping_groups.values());
             for place in pings.map(|ping| &ping.place).chain(&settings.deadping) {
                 let text = "these hosts are not pinged, because ha.cf has 'crm yes'; use a clone \
                     of ocf:pacemaker:ping";
-                plan.remark(RemarkKind::Todo, place, text);
+                plan.to_do(place, text);
             }
             return BTreeSet::new();
         }
         set_properties(settings, plan);
         if resources.is_empty() {
-            plan.remark(
-                RemarkKind::Todo,
+            plan.to_do(
                 &settings.place,
                 "import this file together with haresources, which lists the resources",
             );
@@ -74,7 +73,7 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) -> BTreeSet
             if !plan.facts.has_cluster {
                 let text =
                     "ha.cf is missing, so create the cluster manually with 'pcs cluster setup'";
-                plan.remark(RemarkKind::Todo, &file.place(0), text);
+                plan.to_do(&file.place(0), text);
             }
             plan.note_no_fencing(&file.place(0));
         }
@@ -83,7 +82,7 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) -> BTreeSet
         }
         let text =
             "every resource is now monitored every 10 s; Heartbeat did not monitor resources";
-        plan.remark(RemarkKind::Differs, &file.place(0), text);
+        plan.differs(&file.place(0), text);
     }
     context.mail.create(plan);
     if let Some(settings) = &settings {
@@ -94,8 +93,7 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) -> BTreeSet
 
 fn form_cluster(settings: &HaCf, names: &Names, plan: &mut Plan) {
     if settings.nodes.is_empty() {
-        plan.remark(
-            RemarkKind::NotUnderstood,
+        plan.not_understood(
             &settings.place,
             "the file lists no node; add a line 'node NAME' for each",
         );
@@ -147,17 +145,13 @@ fn add_ping_resources(settings: &HaCf, groups: &[String], plan: &mut Plan) {
     let several = settings.ping_groups.iter().map(|(name, ping)| (ping, format!("pingd-{name}")));
     let has_hosts = settings.pings.is_some() || !settings.ping_groups.is_empty();
     if let Some(place) = settings.deadping.as_ref().filter(|_| !settings.uses_ping || !has_hosts) {
-        plan.remark(
-            RemarkKind::Skipped,
-            place,
-            "deadping: no resource depends on hosts that are pinged",
-        );
+        plan.skipped(place, "deadping: no resource depends on hosts that are pinged");
     }
     for (ping, attribute) in watched.chain(several) {
         if !settings.uses_ping {
             let text = "these hosts are not pinged; without 'respawn … ipfail', Heartbeat did not \
                 move resources because of them";
-            plan.remark(RemarkKind::Skipped, &ping.place, text);
+            plan.skipped(&ping.place, text);
             continue;
         }
         if plan.is_full() {

@@ -6,7 +6,6 @@ use super::haresources::{Group, Resource};
 use super::{prefer, prefer_promotion};
 use crate::file::File;
 use crate::plan::Plan;
-use crate::remark::RemarkKind;
 use crate::service::{self, Address, Mail, is_ip, prefix};
 use crate::step::{Constraint, NewResource, quote};
 
@@ -106,7 +105,7 @@ pub(super) fn create(
         if line.resources.first().is_some_and(|first| first.script != "drbddisk") {
             let text = "the whole group starts after DRBD is promoted, including the resources \
                 listed before DRBD";
-            plan.remark(RemarkKind::Differs, &line.place, text);
+            plan.differs(&line.place, text);
         }
     }
     if !line.node.is_empty() {
@@ -128,7 +127,7 @@ fn script(resource: &Resource, plan: &mut Plan) -> String {
         Some(name) => {
             if name != written {
                 let text = format!("'{written}' is read as '{name}'");
-                plan.remark(RemarkKind::Corrected, &resource.place, text);
+                plan.corrected(&resource.place, text);
             }
             name.to_owned()
         }
@@ -153,41 +152,9 @@ fn create_resource(
         count.filter(|count| resource.arguments.iter().skip(*count).any(|word| !word.is_empty()))
     {
         let text = format!("only the first {count} arguments of '{script}' are supported");
-        plan.remark(RemarkKind::NotUnderstood, place, text);
+        plan.not_understood(place, text);
     }
-    if let Some((_, agent, parameters, fixed)) = AGENTS.iter().find(|(name, ..)| *name == script)
-        && first.is_some()
-    {
-        if script == "Filesystem" && resource.argument(2).is_none() {
-            let text = format!(
-                "'{}' needs a file system type; add it after the directory, as in ::ext4 ('blkid' \
-                 shows the type)",
-                first.unwrap_or_default()
-            );
-            plan.remark(RemarkKind::NotUnderstood, place, text);
-            return None;
-        }
-        let name = match script.as_str() {
-            "Filesystem" => resource.argument(1).unwrap_or_default(),
-            _ => first.unwrap_or_default(),
-        };
-        let id = plan.id(&format!("{}-{}", script.to_lowercase(), name.trim_matches('/')));
-        let given = parameters
-            .iter()
-            .enumerate()
-            .filter_map(|(at, parameter)| Some((*parameter, resource.argument(at)?)));
-        plan.push(
-            NewResource::new(id, *agent)
-                .parameters(given)
-                .parameters(fixed.iter().copied())
-                .monitored()
-                .in_group(group),
-        );
-        if script == "LVM" {
-            let text = "set system_id_source=uname in lvm.conf on both nodes, so that only one \
-                node can use the volume group";
-            plan.remark(RemarkKind::Todo, place, text);
-        }
+    if first.is_some() && create_with_agent(&script, resource, group, plan) {
         return None;
     }
     match script.as_str() {
@@ -197,33 +164,15 @@ fn create_resource(
             }
             None => {
                 let text = format!("'{}' is not an IP address", first.unwrap_or_default());
-                plan.remark(RemarkKind::NotUnderstood, place, text);
+                plan.not_understood(place, text);
             }
         },
         "drbddisk" => return drbd(resource, plan),
-        "ldirectord" => {
-            let file = first.map_or("ldirectord.cf", crate::file::base_name);
-            let Some(file) = context.files.iter().find(|known| known.base_name() == file) else {
-                let text = format!("the virtual servers are in {file}; also import that file");
-                plan.remark(RemarkKind::Todo, place, text);
-                return None;
-            };
-            if !context.used.insert(file.name.clone()) {
-                plan.remark(
-                    RemarkKind::NotUnderstood,
-                    place,
-                    format!("an earlier line already uses the virtual servers of {}", file.name),
-                );
-                return None;
-            }
-            crate::ldirectord::create(file, context.files, Some(group), plan);
-        }
+        "ldirectord" => create_directors(resource, group, context, plan),
         "LVSSyncDaemonSwap" => {
             crate::balancer::copy_connections(resource.argument(1), None, plan);
         }
-        "SendArp" => {
-            plan.remark(RemarkKind::Skipped, place, "addresses are announced automatically")
-        }
+        "SendArp" => plan.skipped(place, "addresses are announced automatically"),
         "MailTo" => {
             let all = first.unwrap_or_default().split([',', ' ']).filter(|to| !to.is_empty());
             context.mail.to.extend(all.map(str::to_owned));
@@ -232,7 +181,7 @@ fn create_resource(
                     "the subject '{subject}' is not used; the subject of each mail describes its \
                      event"
                 );
-                plan.remark(RemarkKind::Skipped, place, text);
+                plan.skipped(place, text);
             }
         }
         "OCF" => {
@@ -246,7 +195,7 @@ fn create_resource(
                 quote(name),
                 quote(kind)
             );
-            plan.remark(RemarkKind::Todo, place, text);
+            plan.to_do(place, text);
         }
         name if !needs_script(name, resource, plan) => {
             if service::create(name, group, place, plan) {
@@ -255,12 +204,76 @@ fn create_resource(
                      start at boot, so run: systemctl disable {}",
                     quote(name)
                 );
-                plan.remark(RemarkKind::Differs, place, text);
+                plan.differs(place, text);
             }
         }
         name => create_script_resource(name, resource, group, plan),
     }
     None
+}
+
+/// Creates a resource whose script has an equivalent in [`AGENTS`]. Returns `false` if it has none.
+fn create_with_agent(script: &str, resource: &Resource, group: &str, plan: &mut Plan) -> bool {
+    let Some((_, agent, parameters, fixed)) = AGENTS.iter().find(|(name, ..)| *name == script)
+    else {
+        return false;
+    };
+    let (place, first) = (&resource.place, resource.argument(0));
+    if script == "Filesystem" && resource.argument(2).is_none() {
+        let text = format!(
+            "'{}' needs a file system type; add it after the directory, as in ::ext4 ('blkid' \
+                 shows the type)",
+            first.unwrap_or_default()
+        );
+        plan.not_understood(place, text);
+        return true;
+    }
+    let name = match script {
+        "Filesystem" => resource.argument(1).unwrap_or_default(),
+        _ => first.unwrap_or_default(),
+    };
+    let id = plan.id(&format!("{}-{}", script.to_lowercase(), name.trim_matches('/')));
+    let given = parameters
+        .iter()
+        .enumerate()
+        .filter_map(|(at, parameter)| Some((*parameter, resource.argument(at)?)));
+    plan.push(
+        NewResource::new(id, *agent)
+            .parameters(given)
+            .parameters(fixed.iter().copied())
+            .monitored()
+            .in_group(group),
+    );
+    if script == "LVM" {
+        let text = "set system_id_source=uname in lvm.conf on both nodes, so that only one \
+                node can use the volume group";
+        plan.to_do(place, text);
+    }
+    true
+}
+
+/// Creates the load balancers of the file that an `ldirectord` resource names.
+fn create_directors(
+    resource: &Resource,
+    group: &str,
+    context: &mut ImportContext<'_>,
+    plan: &mut Plan,
+) {
+    let place = &resource.place;
+    let file = resource.argument(0).map_or("ldirectord.cf", crate::file::base_name);
+    let Some(file) = context.files.iter().find(|known| known.base_name() == file) else {
+        let text = format!("the virtual servers are in {file}; also import that file");
+        plan.to_do(place, text);
+        return;
+    };
+    if !context.used.insert(file.name.clone()) {
+        plan.not_understood(
+            place,
+            format!("an earlier line already uses the virtual servers of {}", file.name),
+        );
+        return;
+    }
+    crate::ldirectord::create(file, context.files, Some(group), plan);
 }
 
 /// Returns `true` if a resource must keep its script instead of becoming a systemd unit. Units take
@@ -293,16 +306,12 @@ fn create_script_resource(name: &str, resource: &Resource, group: &str, plan: &m
     let text = format!(
         "keep the script {path} on all nodes. Its 'status' must print 'running' or 'OK' only on a node where it is started"
     );
-    plan.remark(RemarkKind::Todo, &resource.place, text);
+    plan.to_do(&resource.place, text);
 }
 
 fn drbd(resource: &Resource, plan: &mut Plan) -> Option<String> {
     let Some(name) = resource.argument(0) else {
-        plan.remark(
-            RemarkKind::NotUnderstood,
-            &resource.place,
-            "drbddisk needs the name of a DRBD resource",
-        );
+        plan.not_understood(&resource.place, "drbddisk needs the name of a DRBD resource");
         return None;
     };
     let id = plan.id(&format!("drbd-{name}"));

@@ -6,7 +6,7 @@ use std::net::IpAddr;
 use super::blocks::{Entry, Origin};
 use super::instances::Instance;
 use crate::plan::Plan;
-use crate::remark::{RemarkKind, SourceLocation};
+use crate::remark::SourceLocation;
 use crate::service::{Address, prefix};
 use crate::step::Step;
 
@@ -47,11 +47,7 @@ pub(super) fn read(line: &Entry, interface: &str, plan: &mut Plan) -> Vec<Virtua
             let mask = mask.unwrap_or(if ip.is_ipv6() { "128" } else { "32" });
             let prefix = prefix(written, mask);
             if prefix.is_none() {
-                plan.remark(
-                    RemarkKind::NotUnderstood,
-                    place,
-                    format!("'{mask}' is not a valid prefix length"),
-                );
+                plan.not_understood(place, format!("'{mask}' is not a valid prefix length"));
             }
             let interface = Some(interface.to_owned()).filter(|name| !name.is_empty());
             let address =
@@ -60,30 +56,27 @@ pub(super) fn read(line: &Entry, interface: &str, plan: &mut Plan) -> Vec<Virtua
             continue;
         }
         let Some(last) = all.last_mut() else {
-            plan.remark(RemarkKind::NotUnderstood, place, format!("'{word}' is not an IP address"));
+            plan.not_understood(place, format!("'{word}' is not an IP address"));
             continue;
         };
         if word == "no_track" {
             last.is_untracked = true;
         } else if let Some((_, values)) = DROPPED.iter().find(|(name, _)| name == word) {
             words.by_ref().take(*values).count();
-            plan.remark(
-                RemarkKind::Skipped,
+            plan.skipped(
                 place,
                 format!("{word}: not supported; the address is configured without this option"),
             );
         } else if let Some(key) = model::nearest(word, KEYS) {
             if key != word {
-                plan.remark(RemarkKind::Corrected, place, format!("'{word}' is read as '{key}'"));
+                plan.corrected(place, format!("'{word}' is read as '{key}'"));
             }
             match words.next() {
                 Some(value) => last.take(key, value, plan),
-                None => {
-                    plan.remark(RemarkKind::NotUnderstood, place, format!("'{word}' has no value"))
-                }
+                None => plan.not_understood(place, format!("'{word}' has no value")),
             }
         } else {
-            plan.remark(RemarkKind::NotUnderstood, place, format!("'{word}' is not an IP address"));
+            plan.not_understood(place, format!("'{word}' is not an IP address"));
         }
     }
     all
@@ -96,9 +89,7 @@ impl VirtualAddress {
     }
 
     fn take(&mut self, key: &str, value: &str, plan: &mut Plan) {
-        let mut left = |why: &str| {
-            plan.remark(RemarkKind::Skipped, &self.place, format!("{key} {value}: {why}"))
-        };
+        let mut left = |why: &str| plan.skipped(&self.place, format!("{key} {value}: {why}"));
         match (key, value.split_once(':')) {
             ("dev", _) => self.address.interface = Some(value.to_owned()),
             ("label", Some((_, label))) => self.address.label = Some(label.to_owned()),
@@ -144,7 +135,7 @@ pub(super) fn create(
                 "{} already belongs to another instance, and is skipped in this one",
                 first.ip
             );
-            plan.remark(RemarkKind::NotUnderstood, &first.place, text);
+            plan.not_understood(&first.place, text);
             continue;
         }
         known.extend(links);
@@ -204,7 +195,7 @@ fn report_differences(versions: &[Version<'_>], nodes: usize, plan: &mut Plan) {
              the instance",
             first.ip
         );
-        plan.remark(RemarkKind::NotUnderstood, &first.place, text);
+        plan.not_understood(&first.place, text);
     }
     for other in versions[1..].iter().map(|version| version.line) {
         let interface = first.address.interface.clone();
@@ -214,7 +205,7 @@ fn report_differences(versions: &[Version<'_>], nodes: usize, plan: &mut Plan) {
                  nodes",
                 first.ip, first.place
             );
-            plan.remark(RemarkKind::NotUnderstood, &other.place, text);
+            plan.not_understood(&other.place, text);
         }
     }
 }
@@ -239,7 +230,7 @@ fn keep_interfaces(id: &str, versions: &[Version<'_>], plan: &mut Plan) {
                  interface, run 'pcs import NODE=FILE NODE=FILE'",
                 first.ip, first.place
             );
-            plan.remark(RemarkKind::NotUnderstood, &line.place, text);
+            plan.not_understood(&line.place, text);
         }
     }
 }

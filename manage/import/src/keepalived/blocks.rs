@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::keys;
 use crate::file::{File, base_name, matches_pattern, resolve_relative};
 use crate::plan::Plan;
-use crate::remark::{RemarkKind, SourceLocation};
+use crate::remark::SourceLocation;
 use crate::text::{Line, shell_words, without_comment};
 
 /// The source of a definition: one node's main configuration file and the files that it includes.
@@ -80,7 +80,7 @@ pub(super) fn read(file: &File, all: &[File], plan: &mut Plan) -> Vec<Entry> {
              them refers to itself",
             file.name
         );
-        plan.remark(RemarkKind::NotUnderstood, &place, text);
+        plan.not_understood(&place, text);
         return Vec::new();
     }
     let mut reader = Reader { tokens: tokenizer.tokens, at: 0, open: Vec::new(), plan };
@@ -88,11 +88,7 @@ pub(super) fn read(file: &File, all: &[File], plan: &mut Plan) -> Vec<Entry> {
     while reader.at < reader.tokens.len() {
         entries.extend(reader.entries());
         if let Some((Token::Close, place)) = reader.tokens.get(reader.at).cloned() {
-            reader.plan.remark(
-                RemarkKind::Corrected,
-                &place,
-                "this '}' has no matching opening brace, and is ignored",
-            );
+            reader.plan.corrected(&place, "this '}' has no matching opening brace, and is ignored");
             reader.at += 1;
         }
     }
@@ -154,16 +150,12 @@ impl Tokenizer<'_> {
             let text = without_comment(&line.text, &['#', '!']).trim();
             let text = conditional(text, file, &place, self.plan);
             if text.contains("${_PWD}") {
-                self.plan.remark(
-                    RemarkKind::Differs,
-                    &place,
-                    format!("${{_PWD}} is read as {DIRECTORY}"),
-                );
+                self.plan.differs(&place, format!("${{_PWD}} is read as {DIRECTORY}"));
             }
             if text.starts_with('$') && text.ends_with('\\') {
                 let text = "a variable with several lines is not supported; copy its lines to \
                     where it is used";
-                self.plan.remark(RemarkKind::NotUnderstood, &place, text);
+                self.plan.not_understood(&place, text);
                 continue;
             }
             let definition = text.strip_prefix('$').and_then(|text| text.split_once('='));
@@ -173,7 +165,7 @@ impl Tokenizer<'_> {
             }
             if text.starts_with('~') {
                 let text = "repetitions (~SEQ, ~LST) are not supported; write each line in full";
-                self.plan.remark(RemarkKind::NotUnderstood, &place, text);
+                self.plan.not_understood(&place, text);
                 continue;
             }
             if text.starts_with("include") && depth < DEPTH_MAX {
@@ -182,7 +174,7 @@ impl Tokenizer<'_> {
                 let files = resolve_include(file, written, self.all);
                 if files.is_empty() {
                     let text = format!("the file includes {written}; also import that file");
-                    self.plan.remark(RemarkKind::NotUnderstood, &place, text);
+                    self.plan.not_understood(&place, text);
                 }
                 for other in files {
                     self.tokenize(other, depth + 1)?;
@@ -219,7 +211,7 @@ fn conditional<'a>(text: &'a str, file: &File, place: &SourceLocation, plan: &mu
                  'pcs import NODE={}'",
                 file.name
             );
-            plan.remark(RemarkKind::NotUnderstood, place, text);
+            plan.not_understood(place, text);
             ""
         }
     }
@@ -326,7 +318,7 @@ impl Reader<'_> {
                     let head = Entry { place: place.clone(), ..Entry::default() };
                     self.block(&head);
                     let text = "a block without a name before its '{' is ignored";
-                    self.plan.remark(RemarkKind::NotUnderstood, &place, text);
+                    self.plan.not_understood(&place, text);
                     continue;
                 }
                 Token::Word(word) => word,
@@ -349,7 +341,7 @@ impl Reader<'_> {
                 entry.children = self.block(&entry);
             } else if keys::is_block(&entry.key, &entry.values) && self.next_is_key_of(&entry.key) {
                 let text = format!("the '{{' after '{}' is missing, and is assumed", entry.key);
-                self.plan.remark(RemarkKind::Corrected, &entry.place, text);
+                self.plan.corrected(&entry.place, text);
                 entry.children = self.block(&entry);
             } else {
                 self.at = after_line;
@@ -370,7 +362,7 @@ impl Reader<'_> {
                 "more than {NESTING_MAX} blocks are open, so the rest is not read; add the missing \
                  '}}'"
             );
-            self.plan.remark(RemarkKind::NotUnderstood, &head.place, text);
+            self.plan.not_understood(&head.place, text);
             self.at = self.tokens.len();
             return Vec::new();
         }
@@ -381,11 +373,11 @@ impl Reader<'_> {
             Some((Token::Close, _)) => self.at += 1,
             Some((_, place)) => {
                 let text = format!("'}}' of '{}' is missing before line {}", head.key, place.line);
-                self.plan.remark(RemarkKind::Corrected, &head.place, text);
+                self.plan.corrected(&head.place, text);
             }
             None => {
                 let text = format!("'}}' of '{}' is missing at the end of the file", head.key);
-                self.plan.remark(RemarkKind::Corrected, &head.place, text);
+                self.plan.corrected(&head.place, text);
             }
         }
         let marked = |entry: Entry| Entry { is_inline: entry.place == head.place, ..entry };

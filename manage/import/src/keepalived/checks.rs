@@ -9,7 +9,6 @@ use super::tracking::{Subject, Tracked};
 use super::values::{NodeValue, for_all_nodes};
 use crate::file::File;
 use crate::plan::Plan;
-use crate::remark::RemarkKind;
 use crate::service::duration;
 use crate::step::NewResource;
 
@@ -114,17 +113,9 @@ impl<'a> Checks<'a> {
         let (key, name) = (tracked.subject.definition_key(), &tracked.name);
         match near {
             Some(near) => {
-                plan.remark(
-                    RemarkKind::Corrected,
-                    &tracked.place,
-                    format!("'{name}' is read as '{}'", near.name),
-                );
+                plan.corrected(&tracked.place, format!("'{name}' is read as '{}'", near.name));
             }
-            None => plan.remark(
-                RemarkKind::NotUnderstood,
-                &tracked.place,
-                format!("there is no {key} '{name}'"),
-            ),
+            None => plan.not_understood(&tracked.place, format!("there is no {key} '{name}'")),
         }
         near
     }
@@ -178,7 +169,7 @@ impl<'a> Checks<'a> {
         let interval_ms = sides.iter().map(|side| side.interval_ms).min().unwrap_or(INTERVAL_MS);
         for side in sides.iter().filter(|side| side.interval_ms != interval_ms) {
             let text = format!("'{}' runs every {} on all nodes", side.name, duration(interval_ms));
-            plan.remark(RemarkKind::Differs, &side.place, text);
+            plan.differs(&side.place, text);
         }
         let limits =
             sides.iter().filter_map(|side| side.parameters.get("timeout")?.parse::<u64>().ok());
@@ -200,7 +191,7 @@ impl<'a> Checks<'a> {
         let unused = self.definitions.iter().filter(|(key, _)| !self.used.contains(*key));
         for definition in unused.flat_map(|(_, sides)| sides) {
             let text = format!("'{}' is not tracked by any instance", definition.name);
-            plan.remark(RemarkKind::Skipped, &definition.place, text);
+            plan.skipped(&definition.place, text);
         }
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::blocks::Entry;
 use super::values::{join, report_surplus};
 use crate::plan::Plan;
-use crate::remark::{RemarkKind, SourceLocation};
+use crate::remark::SourceLocation;
 use crate::text::shell_words;
 
 /// The keys that define notify scripts. They are also parameters of `ocf:systole:vrrp`.
@@ -35,15 +35,11 @@ pub(super) fn read_notify(
     plan: &mut Plan,
 ) {
     let Some((command, rest)) = entry.values.split_first() else {
-        return plan.remark(
-            RemarkKind::NotUnderstood,
-            &entry.place,
-            format!("{} needs a script", entry.key),
-        );
+        return plan.not_understood(&entry.place, format!("{} needs a script", entry.key));
     };
     if all.contains_key(&entry.key) {
         let text = format!("{} appears twice; the first one is used, as in keepalived", entry.key);
-        return plan.remark(RemarkKind::Corrected, &entry.place, text);
+        return plan.corrected(&entry.place, text);
     }
     let is_name = |word: &String| {
         word.starts_with(|c: char| c.is_alphabetic() || c == '_')
@@ -54,7 +50,7 @@ pub(super) fn read_notify(
             "{}: only a user and a group may follow the script. Put arguments in quotes together with the script",
             entry.key
         );
-        return plan.remark(RemarkKind::NotUnderstood, &entry.place, text);
+        return plan.not_understood(&entry.place, text);
     }
     let line = command_line(command, &entry.place, plan);
     let user =
@@ -64,7 +60,7 @@ pub(super) fn read_notify(
             "{}: the script runs as '{}'. If that is an argument, put it in quotes together with the script",
             entry.key, rest[0]
         );
-        plan.remark(RemarkKind::Todo, &entry.place, text);
+        plan.to_do(&entry.place, text);
     }
     all.insert(entry.key.clone(), Notify { line, user });
 }
@@ -87,20 +83,16 @@ pub(super) fn command_line(text: &str, place: &SourceLocation, plan: &mut Plan) 
     if SHELL_WORDS.contains(&first) || first.starts_with(['<', '(']) || first.starts_with("$(") {
         let remark = "this command needs a shell, so only keepalived 1 could run it; it now runs \
             in bash";
-        plan.remark(RemarkKind::Corrected, place, remark);
+        plan.corrected(place, remark);
         return join(["bash", "-c", text]);
     }
     if first.contains('$') {
-        plan.remark(
-            RemarkKind::NotUnderstood,
-            place,
-            "the name of this script contains an undefined variable",
-        );
+        plan.not_understood(place, "the name of this script contains an undefined variable");
     } else if let Some(operator) = shell_operator(text) {
         let remark = format!(
             "'{operator}' is passed to the program as an argument, as keepalived 2 does. If a shell must read the line, as in keepalived 1, write \"/bin/sh -c 'LINE'\" and repeat the import"
         );
-        plan.remark(RemarkKind::Todo, place, remark);
+        plan.to_do(place, remark);
     }
     join(words)
 }

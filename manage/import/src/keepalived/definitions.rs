@@ -8,7 +8,7 @@ use super::keys::valid_entries;
 use super::tracking::Subject;
 use super::values::{join, number, report_surplus};
 use crate::plan::Plan;
-use crate::remark::{RemarkKind, SourceLocation};
+use crate::remark::SourceLocation;
 use crate::service::milliseconds;
 
 /// keepalived's default check interval in milliseconds, which is also the shortest one that the
@@ -59,7 +59,7 @@ impl Definition {
         }
         if definition.text.is_empty() {
             let text = format!("'{}' does not specify what to track", definition.name);
-            plan.remark(RemarkKind::NotUnderstood, &block.place, text);
+            plan.not_understood(&block.place, text);
         }
         definition
     }
@@ -78,7 +78,7 @@ impl Definition {
             self.weight = weight.clamp(-max, max);
             if self.weight != weight {
                 let text = format!("weight {weight} is read as {}, the limit", self.weight);
-                plan.remark(RemarkKind::Corrected, &entry.place, text);
+                plan.corrected(&entry.place, text);
             }
         }
         self.is_reversed = entry.values.get(1).is_some_and(|word| word == "reverse");
@@ -121,7 +121,7 @@ impl Definition {
             }
             "param_match" => {
                 let text = format!("param_match '{value}' is neither initial nor partial");
-                return plan.remark(RemarkKind::NotUnderstood, place, text);
+                return plan.not_understood(place, text);
             }
             "interval" | "timeout" | "delay" | "fork_delay" | "terminate_delay" => {
                 return self.take_time(entry, plan);
@@ -132,7 +132,7 @@ impl Definition {
                     "{key}: this file is no longer initialized, and a missing file counts as 0; \
                      create it at boot"
                 );
-                return plan.remark(RemarkKind::Todo, place, text);
+                return plan.to_do(place, text);
             }
         };
         self.parameters.extend(value.map(|value| (name, value)));
@@ -141,17 +141,14 @@ impl Definition {
     fn take_time(&mut self, entry: &Entry, plan: &mut Plan) {
         let (key, value) = (entry.key.as_str(), entry.value());
         let Some(ms) = milliseconds(value, 1_000.0) else {
-            return plan.remark(
-                RemarkKind::NotUnderstood,
-                &entry.place,
-                format!("{key} '{value}' is not a valid duration"),
-            );
+            return plan
+                .not_understood(&entry.place, format!("{key} '{value}' is not a valid duration"));
         };
         let seconds = ms.div_ceil(1_000);
         let names: &[&str] = match key {
             "interval" => {
                 if ms < INTERVAL_MS {
-                    plan.remark(RemarkKind::Differs, &entry.place, "the script runs once a second");
+                    plan.differs(&entry.place, "the script runs once a second");
                 }
                 self.interval_ms = ms.max(INTERVAL_MS);
                 return;
@@ -177,7 +174,7 @@ fn script_line(entry: &Entry, plan: &mut Plan) -> String {
     }
     let text = "the command is not in quotes, so keepalived 2 ran it without its arguments; it now \
         runs with them";
-    plan.remark(RemarkKind::Corrected, &entry.place, text);
+    plan.corrected(&entry.place, text);
     let mut words = crate::text::shell_words(entry.value());
     words.extend(entry.values[1..].iter().cloned());
     join(words)

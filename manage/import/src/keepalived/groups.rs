@@ -7,7 +7,6 @@ use std::net::IpAddr;
 use super::addresses::VirtualAddress;
 use super::instances::{Instance, SyncGroup};
 use crate::plan::Plan;
-use crate::remark::RemarkKind;
 
 /// The maximum cluster size, which also limits the number of definitions of one VRRP instance.
 const NODES_MAX: usize = 32;
@@ -61,7 +60,7 @@ pub(super) fn build(instances: Vec<Instance>, sync: &[SyncGroup], plan: &mut Pla
                 "the nodes have different sync groups for '{}'; it now moves with '{}' on all nodes",
                 sides[0].name, groups[at].name
             );
-            plan.remark(RemarkKind::NotUnderstood, &sides[0].place, text);
+            plan.not_understood(&sides[0].place, text);
         }
         for index in own {
             group_of_sync.entry(index).or_insert_with(|| {
@@ -72,11 +71,7 @@ pub(super) fn build(instances: Vec<Instance>, sync: &[SyncGroup], plan: &mut Pla
         groups[at].members.push(sides);
     }
     for ((_, name), (index, _)) in sync_of.iter().filter(|(_, (_, is_found))| !is_found) {
-        plan.remark(
-            RemarkKind::NotUnderstood,
-            &sync[*index].place,
-            format!("there is no vrrp_instance '{name}'"),
-        );
+        plan.not_understood(&sync[*index].place, format!("there is no vrrp_instance '{name}'"));
     }
     groups
 }
@@ -172,7 +167,7 @@ fn match_instances(instances: Vec<Instance>, plan: &mut Plan) -> Vec<Vec<Instanc
                  the two instances; they are now one instance",
                 sides[0].place
             );
-            plan.remark(RemarkKind::Corrected, &instance.place, text);
+            plan.corrected(&instance.place, text);
         }
         sides.push(instance);
     }

@@ -8,7 +8,7 @@ use super::routes::Route;
 use super::tracking::{self, Subject, Tracked};
 use super::values::{number, report_surplus};
 use crate::plan::Plan;
-use crate::remark::{RemarkKind, SourceLocation};
+use crate::remark::SourceLocation;
 use crate::service::milliseconds;
 
 /// The VRRP priority of the address owner.
@@ -89,7 +89,7 @@ impl Instance {
         let set = [("nopreempt", self.nopreempt), ("preempt_delay", self.preempt_delay_ms > 0)];
         for (key, _) in set.into_iter().filter(|(_, is_set)| *is_set) {
             let text = format!("{key} is left out, because keepalived ignored it with {reason}");
-            plan.remark(RemarkKind::Corrected, &self.place, text);
+            plan.corrected(&self.place, text);
         }
         (self.nopreempt, self.preempt_delay_ms) = (false, 0);
     }
@@ -116,7 +116,7 @@ impl Instance {
                      leave a node that loses it",
                     tracked.name
                 );
-                plan.remark(RemarkKind::Skipped, &tracked.place, text);
+                plan.skipped(&tracked.place, text);
             }
         }
         self.tracked.splice(0..0, needed.iter().map(|name| Tracked::interface(name, &self.place)));
@@ -125,7 +125,7 @@ impl Instance {
     fn take(&mut self, entry: &Entry, plan: &mut Plan) {
         let (key, place, value) = (entry.key.as_str(), &entry.place, entry.value());
         if let Some((_, why)) = SKIPPED.iter().find(|(name, _)| *name == key) {
-            return plan.remark(RemarkKind::Skipped, place, format!("{key}: {why}"));
+            return plan.skipped(place, format!("{key}: {why}"));
         }
         if let Some(subject) = Subject::of_list(key) {
             return self.tracked.extend(tracking::read(entry, subject, plan));
@@ -133,11 +133,7 @@ impl Instance {
         let mut time = || {
             let ms = milliseconds(value, 1_000.0);
             if ms.is_none() {
-                plan.remark(
-                    RemarkKind::NotUnderstood,
-                    place,
-                    format!("{key} '{value}' is not a valid duration"),
-                );
+                plan.not_understood(place, format!("{key} '{value}' is not a valid duration"));
             }
             ms
         };
@@ -147,7 +143,7 @@ impl Instance {
                 self.is_master = value == "MASTER";
                 if !self.is_master && value != "BACKUP" {
                     let text = format!("state '{value}' is read as BACKUP, as keepalived did");
-                    plan.remark(RemarkKind::Corrected, place, text);
+                    plan.corrected(place, text);
                 }
             }
             "virtual_router_id" => value.clone_into(&mut self.router_id),
@@ -170,11 +166,7 @@ impl Instance {
                 read_notify(entry, &self.origin.script_user, &mut self.notifications, plan);
             }
             _ if key.starts_with("garp") => {
-                plan.remark(
-                    RemarkKind::Skipped,
-                    place,
-                    format!("{key}: addresses are announced automatically"),
-                );
+                plan.skipped(place, format!("{key}: addresses are announced automatically"));
             }
             _ if key.starts_with("lvs_sync") => {
                 crate::balancer::copy_connections(Some(value), None, plan);
@@ -230,8 +222,8 @@ fn report_unsupported(entry: &Entry, plan: &mut Plan) {
         "track_bfd" => {
             let text = "track_bfd is not supported, so the loss of a BFD session moves no address; \
                 track a script instead";
-            plan.remark(RemarkKind::NotUnderstood, &entry.place, text);
+            plan.not_understood(&entry.place, text);
         }
-        key => plan.remark(RemarkKind::Skipped, &entry.place, format!("{key}: not supported")),
+        key => plan.skipped(&entry.place, format!("{key}: not supported")),
     }
 }

@@ -382,13 +382,13 @@ pub(super) fn valid_entries(block: &Entry, plan: &mut Plan) -> Vec<Entry> {
     for entry in &block.children {
         let Some(key) = key(&entry.key, known) else {
             let text = format!("unknown keyword '{}' in {}", entry.key, block.key);
-            plan.remark(RemarkKind::NotUnderstood, &entry.place, text);
+            plan.not_understood(&entry.place, text);
             continue;
         };
         if key != entry.key {
             let text =
                 format!("'{}' is read as '{key}'; keepalived did not recognize it", entry.key);
-            plan.remark(RemarkKind::Corrected, &entry.place, text);
+            plan.corrected(&entry.place, text);
         }
         let is_command = ["script", "notify", "quorum_", "regex", "path", "process"]
             .iter()
@@ -399,7 +399,7 @@ pub(super) fn valid_entries(block: &Entry, plan: &mut Plan) -> Vec<Entry> {
             || (value.starts_with('<') && value.ends_with('>'));
         if !is_command && is_placeholder {
             let text = format!("{key}: '{value}' is a placeholder, not a value");
-            plan.remark(RemarkKind::NotUnderstood, &entry.place, text);
+            plan.not_understood(&entry.place, text);
             continue;
         }
         if NO_VALUE.contains(&key) || ONE_VALUE.contains(&key) {

@@ -23,7 +23,7 @@ use std::net::IpAddr;
 use crate::balancer::VirtualServer;
 use crate::file::{File, Format, Names};
 use crate::plan::Plan;
-use crate::remark::{RemarkKind, SourceLocation};
+use crate::remark::SourceLocation;
 use crate::service::{self, Mail};
 use crate::step::NewResource;
 pub(crate) use blocks::includes;
@@ -61,7 +61,7 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) {
     let Some(first) = main.first() else {
         if let Some(file) = own.first() {
             let text = "cannot find the main file, because the files include each other";
-            plan.remark(RemarkKind::NotUnderstood, &file.place(0), text);
+            plan.not_understood(&file.place(0), text);
         }
         return;
     };
@@ -120,7 +120,7 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) {
                  remove it from any other configuration",
                 server.address
             );
-            plan.remark(RemarkKind::Differs, &server.place, text);
+            plan.differs(&server.place, text);
         }
     }
     checks.finish(plan);
@@ -140,7 +140,7 @@ fn report_empty(group: &Group, checks: &mut checks::Checks<'_>, plan: &mut Plan)
     let instances = || group.members.iter().flatten();
     for instance in instances().filter(|instance| instance.addresses.is_empty()) {
         let text = format!("'{}' has no address", instance.name);
-        plan.remark(RemarkKind::NotUnderstood, &instance.place, text);
+        plan.not_understood(&instance.place, text);
     }
     let of_sync = group.sync.iter().flat_map(|sync| &sync.tracked);
     for tracked in instances().flat_map(|instance| &instance.tracked).chain(of_sync) {
@@ -160,13 +160,13 @@ fn top_blocks(entries: Vec<Entry>, plan: &mut Plan) -> Vec<Entry> {
         let known = keys::TOP.iter().chain(&["track_file"]).find(|key| **key == entry.key).copied();
         let Some(key) = known.or_else(|| model::nearest(&entry.key, keys::TOP)) else {
             let text = format!("unknown block '{}' in keepalived.conf", entry.key);
-            plan.remark(RemarkKind::NotUnderstood, &entry.place, text);
+            plan.not_understood(&entry.place, text);
             continue;
         };
         if key != entry.key {
             let text =
                 format!("'{}' is read as '{key}'; keepalived did not recognize it", entry.key);
-            plan.remark(RemarkKind::Corrected, &entry.place, text);
+            plan.corrected(&entry.place, text);
         }
         // `track_file` is the newer name of `vrrp_track_file`. The old name is used internally,
         // because inside an instance `track_file` is a list.
@@ -212,7 +212,7 @@ impl Config {
                         "{key}: this setting never moved between nodes; add it to the network \
                          configuration of each node"
                     );
-                    plan.remark(RemarkKind::Skipped, &block.place, text);
+                    plan.skipped(&block.place, text);
                 }
             }
         }
@@ -228,13 +228,13 @@ impl Config {
                     "'{}' is defined differently at {}; that definition is used",
                     known.name, known.place
                 );
-                plan.remark(RemarkKind::NotUnderstood, &block.place, text);
+                plan.not_understood(&block.place, text);
             }
             None => {
                 if self.tracked_so_far.contains(&(subject, definition.name.clone())) {
                     let text = "keepalived ignored this definition, because it comes after an \
                         instance that tracks it; it now takes effect";
-                    plan.remark(RemarkKind::Corrected, &block.place, text);
+                    plan.corrected(&block.place, text);
                 }
                 sides.push(definition);
             }
@@ -254,7 +254,7 @@ impl Config {
                 "{} is defined differently at {}; that definition is used on all nodes",
                 server.address, known.place
             );
-            plan.remark(RemarkKind::NotUnderstood, &server.place, text);
+            plan.not_understood(&server.place, text);
         }
     }
 
@@ -290,7 +290,7 @@ impl Config {
                 "enable_script_security" => {
                     let text = "enable_script_security: the permissions of scripts are not \
                         checked; make sure that only root can change them";
-                    plan.remark(RemarkKind::Differs, &entry.place, text);
+                    plan.differs(&entry.place, text);
                 }
                 "lvs_sync_daemon" => {
                     let mut words = entry.values.iter().skip_while(|word| *word != "id");
@@ -299,11 +299,11 @@ impl Config {
                 }
                 key if key.ends_with("notify_fifo") || key.ends_with("_script") => {
                     let text = format!("{key}: not supported; use a notify script instead");
-                    plan.remark(RemarkKind::Todo, &entry.place, text);
+                    plan.to_do(&entry.place, text);
                 }
                 key => {
                     let text = format!("{key}: the cluster has its own protocol and settings");
-                    plan.remark(RemarkKind::Skipped, &entry.place, text);
+                    plan.skipped(&entry.place, text);
                 }
             }
         }
@@ -314,11 +314,7 @@ impl Config {
 fn set_once(slot: &mut Option<String>, value: String, entry: &Entry, plan: &mut Plan) {
     let known = slot.get_or_insert_with(|| value.clone());
     if *known != value {
-        plan.remark(
-            RemarkKind::Differs,
-            &entry.place,
-            format!("{}: all nodes use {known}", entry.key),
-        );
+        plan.differs(&entry.place, format!("{}: all nodes use {known}", entry.key));
     }
 }
 
@@ -338,7 +334,7 @@ fn form_cluster(
     if files.len() == 1 && pairs().all(|sides| sides.len() == 1) {
         let text = "this is the file of only one node; also import the other node's file: 'pcs \
             import NODE=FILE NODE=FILE'";
-        plan.remark(RemarkKind::Todo, &place, text);
+        plan.to_do(&place, text);
     }
     // Raise the token timeout to at least one second. Otherwise a busy node could be mistaken for a
     // lost one.
@@ -347,7 +343,7 @@ fn form_cluster(
         if !plan.facts.has_cluster {
             let token = token.map(|ms| format!(" totem token={ms}")).unwrap_or_default();
             let text = format!("create the cluster first: pcs cluster setup NAME NODE NODE{token}");
-            plan.remark(RemarkKind::Todo, &place, text);
+            plan.to_do(&place, text);
         }
         return;
     }
@@ -379,7 +375,7 @@ fn links(
              and only that link fails, both nodes take the addresses. Add a link with 'pcs import \
              NODE=ADDRESS …'"
         );
-        plan.remark(RemarkKind::Differs, place, text);
+        plan.differs(place, text);
     }
     sources.filter(|_| named == 0).unwrap_or(nodes)
 }

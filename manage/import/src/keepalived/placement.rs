@@ -13,7 +13,7 @@ use super::instances::{Instance, OWNER_PRIORITY};
 use super::tracking::Subject;
 use super::values::{NodeValue, for_all_nodes, join};
 use crate::plan::Plan;
-use crate::remark::{RemarkKind, SourceLocation};
+use crate::remark::SourceLocation;
 use crate::service;
 use crate::step::{Constraint, NewResource, pairs};
 
@@ -64,7 +64,7 @@ impl<'a> NodeConfig<'a> {
                     "'{}' is not tracked, because keepalived ignored a weight {reason}",
                     tracked.name
                 );
-                plan.remark(RemarkKind::Corrected, &tracked.place, text);
+                plan.corrected(&tracked.place, text);
                 continue;
             }
             plan.at(&tracked.place);
@@ -232,7 +232,7 @@ fn report_nodes(
              NODE={}', or run: pcs constraint location {id} prefers NODE={}",
             instance.priority, instance.place.file, instance.priority
         );
-        plan.remark(RemarkKind::Todo, &instance.place, text);
+        plan.to_do(&instance.place, text);
     }
     let named: Option<Vec<&String>> =
         sides.iter().map(|side| side.instance.origin.node.as_ref()).collect();
@@ -244,7 +244,7 @@ fn report_nodes(
             "the file of {node} does not have '{}', so that instance never runs on {node}",
             sides[0].instance.name
         );
-        plan.remark(RemarkKind::Todo, &sides[0].instance.place, text);
+        plan.to_do(&sides[0].instance.place, text);
     }
     let best = |sides: &[Instance]| {
         sides.iter().max_by_key(|side| side.priority).map(|side| side.origin.file)
@@ -255,7 +255,7 @@ fn report_nodes(
              latter are used",
             other[0].name, sides[0].instance.name
         );
-        plan.remark(RemarkKind::Differs, &other[0].place, text);
+        plan.differs(&other[0].place, text);
     }
 }
 

@@ -4,7 +4,7 @@ use super::blocks::Entry;
 use super::instances::Instance;
 use super::values::{NodeValue, for_all_nodes, join};
 use crate::plan::Plan;
-use crate::remark::{RemarkKind, SourceLocation};
+use crate::remark::SourceLocation;
 use crate::service::is_ip;
 use crate::step::NewResource;
 
@@ -92,7 +92,7 @@ impl Route {
                         let text = format!(
                             "the route is not imported, because '{word} {value}' has no valid value"
                         );
-                        plan.remark(RemarkKind::NotUnderstood, &line.place, text);
+                        plan.not_understood(&line.place, text);
                         return None;
                     }
                     // The gateway's family must be stated only for an IPv4 route with an IPv6
@@ -112,14 +112,14 @@ impl Route {
                     let text = format!(
                         "the route is not imported, because it has the unknown keyword '{word}'"
                     );
-                    plan.remark(RemarkKind::NotUnderstood, &line.place, text);
+                    plan.not_understood(&line.place, text);
                     return None;
                 }
             }
         }
         route.share_device();
         if route.destination.is_empty() {
-            plan.remark(RemarkKind::NotUnderstood, &line.place, "this route has no destination");
+            plan.not_understood(&line.place, "this route has no destination");
             return None;
         }
         Some(route)

@@ -9,7 +9,7 @@ use super::definitions::Definition;
 use crate::file::{File, Format, base_name};
 use crate::limits::{LINES_MAX, check_text};
 use crate::plan::Plan;
-use crate::remark::{RemarkKind, SourceLocation};
+use crate::remark::SourceLocation;
 use crate::step::has_secret;
 use crate::text::{Line, decode, without_comment};
 
@@ -82,7 +82,7 @@ impl<'a> Scripts<'a> {
                  the import",
                 script.name
             );
-            return plan.remark(RemarkKind::NotUnderstood, place, text);
+            return plan.not_understood(place, text);
         }
         // Only the program is shown, because the command may contain a password.
         let program = wrapped_program(&script.text);
@@ -92,7 +92,7 @@ impl<'a> Scripts<'a> {
                 "{program} was not read, and its check fails on a node that lacks it. If it stops \
                  keepalived, make it fail with 'exit 1' instead, and track it with weight 0"
             );
-            plan.remark(RemarkKind::Todo, &script.place, text);
+            plan.to_do(&script.place, text);
         }
     }
 }

@@ -9,7 +9,7 @@ use super::keys::valid_entries;
 use super::values::report_surplus;
 use crate::balancer::{Check, Server, VirtualServer};
 use crate::plan::Plan;
-use crate::remark::{RemarkKind, SourceLocation};
+use crate::remark::SourceLocation;
 use crate::service::{self, duration, endpoint, is_ip, milliseconds};
 use crate::step::quote;
 use crate::text::shell_words;
@@ -72,7 +72,7 @@ impl Timers {
             Some(ms) => *slot = Some(duration(ms)),
             None => {
                 let text = format!("{} '{}' is not a valid duration", entry.key, entry.value());
-                plan.remark(RemarkKind::NotUnderstood, &entry.place, text);
+                plan.not_understood(&entry.place, text);
             }
         }
         true
@@ -107,7 +107,7 @@ pub(super) fn read(
     let is_mark = block.value() == "fwmark";
     if !is_mark && !entries.iter().any(|entry| entry.key == "protocol") {
         let text = "no protocol is given, so TCP is assumed; keepalived 2 used UDP";
-        plan.remark(RemarkKind::Corrected, &server.place, text);
+        plan.corrected(&server.place, text);
     }
     if server.get("scheduler").is_none() {
         server.set("scheduler", "wlc");
@@ -145,7 +145,7 @@ fn addresses(
         ["group", name, ..] => {
             let Some(group) = groups.iter().find(|group| group.value() == *name) else {
                 let text = format!("there is no virtual_server_group '{name}'");
-                plan.remark(RemarkKind::NotUnderstood, place, text);
+                plan.not_understood(place, text);
                 return Vec::new();
             };
             let members = group.children.iter().flat_map(|line| {
@@ -159,27 +159,19 @@ fn addresses(
             let port = service::port(port).unwrap_or_default();
             let all = range(ip);
             if all.is_empty() {
-                plan.remark(
-                    RemarkKind::NotUnderstood,
-                    place,
-                    format!("'{ip}' is not an IP address"),
-                );
+                plan.not_understood(place, format!("'{ip}' is not an IP address"));
             }
             all.into_iter().map(|ip| (Some(ip), port.clone())).collect()
         }
         [both, ..] if both.rsplit_once(':').is_some_and(|(ip, _)| is_ip(ip)) => {
             let (ip, port) = both.rsplit_once(':').unwrap_or_default();
-            plan.remark(RemarkKind::Corrected, place, format!("'{both}' is read as '{ip} {port}'"));
+            plan.corrected(place, format!("'{both}' is read as '{ip} {port}'"));
             vec![(Some(ip.to_owned()), port.to_owned())]
         }
         // A missing port means port 0, which stands for all ports.
         [ip] if is_ip(ip) => vec![(Some((*ip).to_owned()), "0".to_owned())],
         _ => {
-            plan.remark(
-                RemarkKind::NotUnderstood,
-                place,
-                "the virtual server needs an address and a port",
-            );
+            plan.not_understood(place, "the virtual server needs an address and a port");
             Vec::new()
         }
     }
@@ -215,11 +207,7 @@ fn range(text: &str) -> Vec<String> {
 fn option(server: &mut VirtualServer, entry: &Entry, script_user: Option<&str>, plan: &mut Plan) {
     let (place, value) = (&entry.place, entry.value());
     let mut unknown = |what: &str| {
-        plan.remark(
-            RemarkKind::NotUnderstood,
-            place,
-            format!("{} '{value}' is not a valid {what}", entry.key),
-        );
+        plan.not_understood(place, format!("{} '{value}' is not a valid {what}", entry.key));
     };
     match entry.key.as_str() {
         "lvs_sched" | "lb_algo" => server.set("scheduler", value.to_lowercase()),
@@ -234,7 +222,7 @@ fn option(server: &mut VirtualServer, entry: &Entry, script_user: Option<&str>, 
                 entry.key,
                 entry.text()
             );
-            plan.remark(RemarkKind::NotUnderstood, place, text);
+            plan.not_understood(place, text);
         }
         "lvs_method" | "lb_kind" => match value.to_lowercase().as_str() {
             "nat" => server.set("forward", "nat"),
@@ -260,9 +248,7 @@ fn option(server: &mut VirtualServer, entry: &Entry, script_user: Option<&str>, 
             let name = if entry.key == "quorum" { "quorum" } else { "hysteresis" };
             server.set(name, value);
         }
-        "quorum" => {
-            plan.remark(RemarkKind::Differs, place, "quorum 0: at least one server must work")
-        }
+        "quorum" => plan.differs(place, "quorum 0: at least one server must work"),
         "quorum_up" | "quorum_down" => {
             let own = entry.values.get(1..).unwrap_or_default().join(" ");
             let user = Some(own.as_str()).filter(|own| !own.is_empty()).or(script_user);
@@ -276,7 +262,7 @@ fn option(server: &mut VirtualServer, entry: &Entry, script_user: Option<&str>, 
         }
         "virtualhost" => server.set("virtualhost", value),
         "smtp_alert" | "hysteresis" => {}
-        key => plan.remark(RemarkKind::Skipped, place, format!("{key}: not supported")),
+        key => plan.skipped(place, format!("{key}: not supported")),
     }
 }
 
@@ -290,21 +276,13 @@ fn real_server(
 ) {
     let ip = block.value().to_owned();
     if !is_ip(&ip) {
-        plan.remark(
-            RemarkKind::NotUnderstood,
-            &block.place,
-            format!("'{ip}' is not an IP address"),
-        );
+        plan.not_understood(&block.place, format!("'{ip}' is not an IP address"));
         return;
     }
     let port = block.values.get(1).and_then(|written| {
         let port = service::port(written);
         if port.is_none() {
-            plan.remark(
-                RemarkKind::NotUnderstood,
-                &block.place,
-                format!("'{written}' is not a valid port"),
-            );
+            plan.not_understood(&block.place, format!("'{written}' is not a valid port"));
         }
         port.filter(|port| port != virtual_port && port != "0")
     });
@@ -320,7 +298,7 @@ fn real_server(
         match entry.key.as_str() {
             "weight" if entry.value().parse::<u32>().is_err() => {
                 let text = format!("weight '{}' is not a number", entry.value());
-                plan.remark(RemarkKind::NotUnderstood, &entry.place, text);
+                plan.not_understood(&entry.place, text);
             }
             "weight" => real.weight = Some(entry.value().to_owned()).filter(|text| text != "1"),
             "uthreshold" => real.max = Some(entry.value().to_owned()),
@@ -332,12 +310,12 @@ fn real_server(
                      CRM_alert_attribute_name and CRM_alert_attribute_value, then run 'pcs alert \
                      create path=SCRIPT'"
                 );
-                plan.remark(RemarkKind::Todo, &entry.place, text);
+                plan.to_do(&entry.place, text);
             }
             "virtualhost" => site = Some(entry.value().to_owned()),
             key if key.ends_with("_CHECK") || key.ends_with("_GET") => checks.push(entry),
             "smtp_alert" => {}
-            key => plan.remark(RemarkKind::Skipped, &entry.place, format!("{key}: not supported")),
+            key => plan.skipped(&entry.place, format!("{key}: not supported")),
         }
     }
     for more in checks.iter().skip(1) {
@@ -346,7 +324,7 @@ fn real_server(
              check=command:LINE",
             more.key
         );
-        plan.remark(RemarkKind::Todo, &more.place, text);
+        plan.to_do(&more.place, text);
     }
     real.check = match checks.first() {
         Some(entry) => check::read(entry, &timers, site, script_user, plan),
@@ -394,7 +372,7 @@ fn program(line: &str, user: Option<&str>, place: &SourceLocation, plan: &mut Pl
     }) {
         let text = "the command runs without a shell, as under keepalived 2, so characters such as \
             ; | > are passed as arguments. If a shell must interpret them, write: /bin/sh -c 'LINE'";
-        plan.remark(RemarkKind::Todo, place, text);
+        plan.to_do(place, text);
     }
     let user = user.filter(|user| *user != "root").unwrap_or_default().split_whitespace();
     let user = ["user", "group"].into_iter().zip(user).map(|(key, name)| format!("{key}={name}"));

@@ -113,7 +113,7 @@ fn a_link_local_address_counts_once_for_each_interface() {
     }
     let twice =
         format!("{lan}{}", instance("again", "eth0", 8, "virtual_ipaddress {;fe80::1/64;}"));
-    assert!(pair([&twice, &twice], "true").remarks_text().contains("has fe80::1 already"));
+    assert!(pair([&twice, &twice], "true").remarks_text().contains("fe80::1 already belongs"));
 }
 
 #[test]

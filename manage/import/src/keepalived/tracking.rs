@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::blocks::Entry;
 use super::values::report_surplus;
 use crate::plan::Plan;
-use crate::remark::{RemarkKind, SourceLocation};
+use crate::remark::SourceLocation;
 
 /// The kind of thing that a keepalived `track_…` block lists. Each kind has its own namespace.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -71,7 +71,7 @@ pub(super) fn read(block: &Entry, subject: Subject, plan: &mut Plan) -> Vec<Trac
     let mut all = Vec::new();
     if !block.values.is_empty() {
         let text = format!("{} needs its names between braces", block.key);
-        plan.remark(RemarkKind::NotUnderstood, &block.place, text);
+        plan.not_understood(&block.place, text);
     }
     for line in &block.children {
         let words: Vec<String> = std::iter::once(&line.key).chain(&line.values).cloned().collect();
@@ -88,7 +88,7 @@ pub(super) fn read(block: &Entry, subject: Subject, plan: &mut Plan) -> Vec<Trac
     for again in all.extract_if(.., |tracked| !names.insert(tracked.name.clone())) {
         let text =
             format!("'{}' appears twice; the first one is used, as in keepalived", again.name);
-        plan.remark(RemarkKind::Corrected, &again.place, text);
+        plan.corrected(&again.place, text);
     }
     all
 }
@@ -108,7 +108,7 @@ fn read_one(
     let is_number = words.first().is_some_and(|word| word.parse::<i32>().is_ok());
     let joined = name.strip_suffix("weight").filter(|start| !start.is_empty());
     if let Some(start) = joined.filter(|_| !has_weight && is_number) {
-        plan.remark(RemarkKind::Corrected, place, format!("'{name}' is read as '{start} weight'"));
+        plan.corrected(place, format!("'{name}' is read as '{start} weight'"));
         (name, has_weight) = (start, true);
     }
     let mut weight = None;
@@ -122,13 +122,9 @@ fn read_one(
                     "weight {written} is outside the range -{max} to {max}, so keepalived ignored \
                      it"
                 );
-                plan.remark(RemarkKind::Corrected, place, text);
+                plan.corrected(place, text);
             }
-            Err(_) => plan.remark(
-                RemarkKind::NotUnderstood,
-                place,
-                format!("weight '{written}' is not a number"),
-            ),
+            Err(_) => plan.not_understood(place, format!("weight '{written}' is not a number")),
         }
     }
     let mut is_reversed = take(words, "reverse").then_some(true);
@@ -140,7 +136,7 @@ fn read_one(
             "'{name}' is not tracked, because keepalived ignored a line with a direction but no \
              weight"
         );
-        plan.remark(RemarkKind::Corrected, place, text);
+        plan.corrected(place, text);
         return None;
     }
     Some(Tracked { place: place.clone(), subject, name: name.to_owned(), weight, is_reversed })

@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 
 use super::blocks::Entry;
 use crate::plan::Plan;
-use crate::remark::{RemarkKind, SourceLocation};
+use crate::remark::SourceLocation;
 
 /// Quotes and joins words so that a shell or an agent splits the result into the same words.
 pub(super) fn join<T: AsRef<str>>(words: impl IntoIterator<Item = T>) -> String {
@@ -56,7 +56,7 @@ pub(super) fn for_all_nodes<'a>(
             "{name} differs at {}, and that value is used on all nodes. To keep both, import one file for each node: 'pcs import NODE=FILE NODE=FILE'",
             first.place
         );
-        plan.remark(RemarkKind::NotUnderstood, other.place, text);
+        plan.not_understood(other.place, text);
         return Some(first.text.clone()).filter(|text| !text.is_empty());
     }
     let own = values.iter().filter(|value| !value.text.is_empty());
@@ -76,13 +76,9 @@ pub(super) fn number(entry: &Entry, range: RangeInclusive<i32>, plan: &mut Plan)
             let text = format!(
                 "{key} {value} is outside the range {min} to {max}, so keepalived used the default"
             );
-            plan.remark(RemarkKind::Corrected, &entry.place, text);
+            plan.corrected(&entry.place, text);
         }
-        Err(_) => plan.remark(
-            RemarkKind::NotUnderstood,
-            &entry.place,
-            format!("{key} '{value}' is not a number"),
-        ),
+        Err(_) => plan.not_understood(&entry.place, format!("{key} '{value}' is not a number")),
     }
     None
 }
@@ -92,11 +88,7 @@ pub(super) fn report_surplus(words: &[String], place: &SourceLocation, plan: &mu
     if !words.is_empty() {
         let line = words.join(" ");
         let shown = if crate::step::has_secret(&line) { "the rest of the line" } else { &line };
-        plan.remark(
-            RemarkKind::Corrected,
-            place,
-            format!("'{shown}' is ignored, as it was by keepalived"),
-        );
+        plan.corrected(place, format!("'{shown}' is ignored, as it was by keepalived"));
     }
 }
 

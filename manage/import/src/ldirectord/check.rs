@@ -3,7 +3,7 @@
 use super::options::{Options, Section};
 use crate::balancer::{Check, page};
 use crate::plan::Plan;
-use crate::remark::{RemarkKind, SourceLocation};
+use crate::remark::SourceLocation;
 
 /// The default service for each virtual port.
 const PORTS: [(&str, &str); 18] = [
@@ -83,7 +83,7 @@ impl Checks<'_> {
                         "checktype={kind} sent a request only once in {kind} checks; every check \
                          now sends one"
                     );
-                    plan.remark(RemarkKind::Differs, &self.section.place, text);
+                    plan.differs(&self.section.place, text);
                 }
                 self.negotiation(request, receive, place, plan)
             }
@@ -134,7 +134,7 @@ impl Checks<'_> {
                         "receive '{expected}' is not compared; the check passes if the name is \
                          found. To compare the response, use check=command:LINE"
                     );
-                    plan.remark(RemarkKind::Differs, place, text);
+                    plan.differs(place, text);
                 }
                 let protocol = if self.is_udp { "" } else { " protocol=tcp" };
                 Check::new(format!("dns:{}{protocol}", request.unwrap_or(".")))
@@ -146,7 +146,7 @@ impl Checks<'_> {
                     "{service}: only the connection is checked. To check the response, use \
                      check=command:LINE"
                 );
-                plan.remark(RemarkKind::Differs, place, text);
+                plan.differs(place, text);
                 Check::new(plain)
             }
         }

@@ -7,7 +7,7 @@ mod servers;
 use crate::balancer::VirtualServer;
 use crate::file::File;
 use crate::plan::Plan;
-use crate::remark::{RemarkKind, SourceLocation};
+use crate::remark::SourceLocation;
 use crate::service::{Mail, duration, endpoint, milliseconds};
 use options::{Options, Section};
 
@@ -17,7 +17,7 @@ pub(crate) fn create(file: &File, files: &[File], group: Option<&str>, plan: &mu
     for (_, other, place) in global.0.iter().filter(|(name, ..)| *name == "execute") {
         if !files.iter().any(|known| known.base_name() == crate::file::base_name(other)) {
             let text = format!("execute: a second ldirectord uses {other}; also import that file");
-            plan.remark(RemarkKind::Todo, place, text);
+            plan.to_do(place, text);
         }
     }
     let mut mail =
@@ -33,15 +33,11 @@ pub(crate) fn create(file: &File, files: &[File], group: Option<&str>, plan: &mu
                 "the cluster now also manages the address {ip}; remove it from any other \
                  configuration"
             );
-            plan.remark(RemarkKind::Differs, &file.place(0), text);
+            plan.differs(&file.place(0), text);
         }
     }
     if sections.is_empty() {
-        plan.remark(
-            RemarkKind::NotUnderstood,
-            &file.place(0),
-            "the file has no line 'virtual=ADDRESS:PORT'",
-        );
+        plan.not_understood(&file.place(0), "the file has no line 'virtual=ADDRESS:PORT'");
     }
     mail.create(plan);
 }
@@ -65,7 +61,7 @@ fn virtual_server(section: &Section, global: &Options, plan: &mut Plan) -> Optio
     let of = |name: &str| section.options.get(name).or_else(|| global.get(name));
     let Some(service) = servers::service(&section.address) else {
         let text = format!("'{}' is neither ADDRESS:PORT nor a firewall mark", section.address);
-        plan.remark(RemarkKind::NotUnderstood, place, text);
+        plan.not_understood(place, text);
         return None;
     };
     let (ip, port) = &service;
@@ -112,7 +108,7 @@ fn virtual_server(section: &Section, global: &Options, plan: &mut Plan) -> Optio
                     "fallback {ip} needs a port, because a firewall mark has none; add sorry={}",
                     endpoint(&ip, "PORT")
                 );
-                plan.remark(RemarkKind::Todo, &section.place, text);
+                plan.to_do(&section.place, text);
             }
         }
     }
@@ -141,7 +137,7 @@ fn set_timing<'a>(
         let ms = written.map(|text| milliseconds(text, 1_000.0));
         if ms == Some(None) {
             let text = format!("'{}' is not a valid duration", written.unwrap_or_default());
-            plan.remark(RemarkKind::NotUnderstood, place, text);
+            plan.not_understood(place, text);
         }
         duration(ms.flatten().unwrap_or(default))
     };

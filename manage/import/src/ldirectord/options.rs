@@ -2,7 +2,7 @@
 
 use crate::file::File;
 use crate::plan::Plan;
-use crate::remark::{RemarkKind, SourceLocation};
+use crate::remark::SourceLocation;
 use crate::text::without_comment;
 
 /// The options that are valid both globally and in a virtual server.
@@ -126,7 +126,7 @@ pub(super) fn read(file: &File, plan: &mut Plan) -> (Options, Vec<Section>) {
         }
         let Some((written, value)) = text.split_once('=') else {
             let word = text.split_whitespace().next().unwrap_or_default();
-            plan.remark(RemarkKind::NotUnderstood, &place, format!("'{word}' has no '='"));
+            plan.not_understood(&place, format!("'{word}' has no '='"));
             continue;
         };
         let written = written.trim();
@@ -151,12 +151,12 @@ pub(super) fn read(file: &File, plan: &mut Plan) -> (Options, Vec<Section>) {
                      'virtual' above"
                 )
             };
-            plan.remark(RemarkKind::Corrected, &place, text);
+            plan.corrected(&place, text);
             reported_indent = true;
         }
         is_inside = belongs || (is_inside && is_indented);
         if let Some((_, why)) = SKIPPED.iter().find(|(known, _)| *known == name) {
-            plan.remark(RemarkKind::Skipped, &place, format!("{name}: {why}"));
+            plan.skipped(&place, format!("{name}: {why}"));
             continue;
         }
         // `real=` lines keep their quotes because they are split into words later.
@@ -165,11 +165,7 @@ pub(super) fn read(file: &File, plan: &mut Plan) -> (Options, Vec<Section>) {
         match sections.last_mut().filter(|_| belongs) {
             Some(section) => section.options.0.push((name, value, place)),
             None if belongs => {
-                plan.remark(
-                    RemarkKind::NotUnderstood,
-                    &place,
-                    format!("'{name}' must come after a line 'virtual='"),
-                );
+                plan.not_understood(&place, format!("'{name}' must come after a line 'virtual='"));
             }
             None => global.0.push((name, value, place)),
         }
@@ -185,14 +181,8 @@ fn option(written: &str, place: &SourceLocation, plan: &mut Plan) -> Option<&'st
     }
     let near = model::nearest(written, known());
     match near {
-        Some(near) => {
-            plan.remark(RemarkKind::Corrected, place, format!("'{written}' is read as '{near}'"))
-        }
-        None => plan.remark(
-            RemarkKind::NotUnderstood,
-            place,
-            format!("unknown option '{written}' in ldirectord.cf"),
-        ),
+        Some(near) => plan.corrected(place, format!("'{written}' is read as '{near}'")),
+        None => plan.not_understood(place, format!("unknown option '{written}' in ldirectord.cf")),
     }
     near
 }
@@ -219,18 +209,14 @@ fn normalize(name: &str, value: String, place: &SourceLocation, plan: &mut Plan)
                     "checktype={value} is not valid; use one of {}",
                     CHECK_TYPES.join(", ")
                 );
-                plan.remark(RemarkKind::NotUnderstood, place, text);
+                plan.not_understood(place, text);
                 "negotiate".clone_into(&mut plain);
                 return plain;
             }
         }
     }
     if plain != value {
-        plan.remark(
-            RemarkKind::Corrected,
-            place,
-            format!("'{name}={value}' is read as '{name}={plain}'"),
-        );
+        plan.corrected(place, format!("'{name}={value}' is read as '{name}={plain}'"));
     }
     plain
 }

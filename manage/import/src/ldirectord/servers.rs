@@ -6,7 +6,7 @@ use super::check::Checks;
 use super::options::Section;
 use crate::balancer::{Server, VirtualServer};
 use crate::plan::Plan;
-use crate::remark::{RemarkKind, SourceLocation};
+use crate::remark::SourceLocation;
 use crate::service::{is_ip, port};
 use crate::text::shell_words;
 
@@ -54,7 +54,7 @@ pub(super) fn add(
                  of a director must use the same method",
                 real.forward
             );
-            plan.remark(RemarkKind::NotUnderstood, place, text);
+            plan.not_understood(place, text);
             continue;
         }
         server.set("forward", real.forward);
@@ -76,7 +76,7 @@ pub(super) fn add(
                 let text = format!(
                     "{ip} is not imported, because it received no connections with checktype=off"
                 );
-                plan.remark(RemarkKind::Skipped, place, text);
+                plan.skipped(place, text);
                 continue;
             };
             server.servers.push(Server {
@@ -116,32 +116,27 @@ impl RealOptions {
             } else if let Some(limit) = word.strip_prefix("u:") {
                 real.max = Some(limit.to_owned());
             } else if word.starts_with("l:") {
-                plan.remark(
-                    RemarkKind::Skipped,
+                plan.skipped(
                     place,
                     "the lower limit (l:) is not supported; a server receives connections again \
                      when it is below its upper limit",
                 );
             } else if word == "-w" {
                 is_weight = true;
-                plan.remark(
-                    RemarkKind::Corrected,
-                    place,
-                    "'-w' is an option of ipvsadm, and is read as the weight",
-                );
+                plan.corrected(place, "'-w' is an option of ipvsadm, and is read as the weight");
             } else if word.parse::<u32>().is_ok() && real.texts.is_empty() {
                 real.weight = Some(word.clone()).filter(|weight| weight != "1");
                 is_weight = false;
             } else if has_texts && !is_weight {
                 real.texts.push(word.trim_matches(',').to_owned());
             } else {
-                plan.remark(RemarkKind::Corrected, place, format!("'{word}' is read as a comment"));
+                plan.corrected(place, format!("'{word}' is read as a comment"));
             }
         }
         if forward.is_none() {
             let text = "no forwarding method (gate, masq or ipip) is given, so gate (direct \
                 routing) is assumed";
-            plan.remark(RemarkKind::Corrected, place, text);
+            plan.corrected(place, text);
         }
         real.forward = forward.unwrap_or("dr");
         real
@@ -152,13 +147,13 @@ impl RealOptions {
 fn range(text: &str, place: &SourceLocation, plan: &mut Plan) -> (Vec<String>, Option<String>) {
     let Some((first, rest)) = text.split_once("->") else {
         if text.contains("::") && !is_ip(text) && !text.starts_with('[') {
-            plan.remark(RemarkKind::Corrected, place, format!("'{text}' is read with one colon"));
+            plan.corrected(place, format!("'{text}' is read with one colon"));
         }
         let (host, port) = host_and_port(text);
         if !is_ip(&host) {
             let text =
                 format!("'{host}' is not an IP address; replace the host name with its address");
-            plan.remark(RemarkKind::NotUnderstood, place, text);
+            plan.not_understood(place, text);
             return (Vec::new(), port);
         }
         return (vec![host], port);
@@ -166,16 +161,11 @@ fn range(text: &str, place: &SourceLocation, plan: &mut Plan) -> (Vec<String>, O
     let (last, port) = host_and_port(rest);
     let both = (first.parse::<Ipv4Addr>().map(u32::from), last.parse::<Ipv4Addr>().map(u32::from));
     let (Ok(low), Ok(high)) = both else {
-        plan.remark(
-            RemarkKind::NotUnderstood,
-            place,
-            format!("'{text}' is not a valid address range"),
-        );
+        plan.not_understood(place, format!("'{text}' is not a valid address range"));
         return (Vec::new(), port);
     };
     if high < low || high - low >= RANGE_MAX {
-        plan.remark(
-            RemarkKind::NotUnderstood,
+        plan.not_understood(
             place,
             format!("the range '{text}' ends before it begins, or is too long"),
         );

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use crate::file::File;
 use crate::plan::Plan;
-use crate::remark::{RemarkKind, SourceLocation};
+use crate::remark::SourceLocation;
 use crate::service::{is_ip, milliseconds, prefix};
 use crate::step::quote;
 use crate::text::shell_words;
@@ -100,11 +100,7 @@ impl Block {
     pub(super) fn report_unused(&self, plan: &mut Plan) {
         let used = self.used.borrow();
         for (key, _, place) in self.values.iter().filter(|(key, ..)| !used.contains(key)) {
-            plan.remark(
-                RemarkKind::Skipped,
-                place,
-                format!("{key} has no effect with the other settings"),
-            );
+            plan.skipped(place, format!("{key} has no effect with the other settings"));
         }
     }
 
@@ -150,11 +146,7 @@ pub(super) fn read(file: &File, plan: &mut Plan) -> Block {
                 value(&mut open, text, &place, plan);
             }
             if open.len() == 1 {
-                plan.remark(
-                    RemarkKind::Corrected,
-                    &place,
-                    "this '}' has no matching opening brace, and is ignored",
-                );
+                plan.corrected(&place, "this '}' has no matching opening brace, and is ignored");
             }
             close(&mut open);
             continue;
@@ -168,12 +160,11 @@ pub(super) fn read(file: &File, plan: &mut Plan) -> Block {
             while open.len() > depth {
                 let name = open.last().map(|block| block.name.clone()).unwrap_or_default();
                 let text = format!("'}}' of '{name}' is missing before this line");
-                plan.remark(RemarkKind::Corrected, &place, text);
+                plan.corrected(&place, text);
                 close(&mut open);
             }
             if !text.ends_with('{') {
-                plan.remark(
-                    RemarkKind::Corrected,
+                plan.corrected(
                     &place,
                     format!("the '{{' after '{head}' is missing, and is assumed"),
                 );
@@ -193,7 +184,7 @@ pub(super) fn read(file: &File, plan: &mut Plan) -> Block {
     }
     while open.len() > 1 {
         let place = open.last().map(|block| block.place.clone()).unwrap_or_default();
-        plan.remark(RemarkKind::Corrected, &place, "'}' is missing at the end of the file");
+        plan.corrected(&place, "'}' is missing at the end of the file");
         close(&mut open);
     }
     open.pop().unwrap_or_default()
@@ -218,15 +209,11 @@ fn value(open: &mut [Block], text: &str, place: &SourceLocation, plan: &mut Plan
     let keys = block.keys();
     let known = keys.iter().find(|key| **key == written).copied();
     let Some(key) = known.or_else(|| model::nearest(written, keys.iter().copied())) else {
-        plan.remark(
-            RemarkKind::NotUnderstood,
-            place,
-            format!("the key '{written}' is not valid here"),
-        );
+        plan.not_understood(place, format!("the key '{written}' is not valid here"));
         return;
     };
     if key != written {
-        plan.remark(RemarkKind::Corrected, place, format!("'{written}' is read as '{key}'"));
+        plan.corrected(place, format!("'{written}' is read as '{key}'"));
     }
     let mut values = shell_words(rest);
     if matches!(key, "address" | "nat_router") {
@@ -250,29 +237,21 @@ fn value(open: &mut [Block], text: &str, place: &SourceLocation, plan: &mut Plan
     }
     if values.len() > count {
         let text = format!("the text after the value of '{key}' is read as a comment");
-        plan.remark(RemarkKind::Corrected, place, text);
+        plan.corrected(place, text);
         values.truncate(count);
     }
     if values.is_empty() {
-        plan.remark(RemarkKind::NotUnderstood, place, format!("'{key}' has no value"));
+        plan.not_understood(place, format!("'{key}' has no value"));
         return;
     }
     if let Some(expected) = expected_value(key, &values[0]) {
-        plan.remark(
-            RemarkKind::NotUnderstood,
-            place,
-            format!("{key}: '{}' is not {expected}", values[0]),
-        );
+        plan.not_understood(place, format!("{key}: '{}' is not {expected}", values[0]));
         return;
     }
     if let Some(at) = block.values.iter().position(|(known, ..)| *known == key) {
         let (_, earlier, line) = block.values.remove(at);
         if earlier != values {
-            plan.remark(
-                RemarkKind::Skipped,
-                &line,
-                format!("{key} is overridden by line {}", place.line),
-            );
+            plan.skipped(&line, format!("{key} is overridden by line {}", place.line));
         }
     }
     block.values.push((key, values, place.clone()));

@@ -8,7 +8,6 @@ use std::collections::BTreeMap;
 use crate::balancer::{Check, Server, VirtualServer, copy_connections};
 use crate::file::{File, Format, Names, base_name};
 use crate::plan::Plan;
-use crate::remark::RemarkKind;
 use crate::service::{self, Address, duration, endpoint, milliseconds, prefix};
 use crate::step::{Constraint, quote};
 use blocks::Block;
@@ -43,7 +42,7 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) {
         let config = blocks::read(file, plan);
         for (key, _, place) in &config.values {
             if let Some((_, why)) = SKIPPED.iter().find(|(name, _)| name == key) {
-                plan.remark(RemarkKind::Skipped, place, format!("{key}: {why}"));
+                plan.skipped(place, format!("{key}: {why}"));
                 config.all(key);
             } else if key.ends_with("active_cmd") {
                 config.all(key);
@@ -53,15 +52,11 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) {
                      systemd unit for what it starts and stops, and add it with 'pcs resource \
                      create NAME systemd:NAME group GROUP --future'"
                 );
-                plan.remark(RemarkKind::Todo, place, text);
+                plan.to_do(place, text);
             }
         }
         if config.get("heartbeat") == Some("0") {
-            plan.remark(
-                RemarkKind::Differs,
-                &config.place,
-                "heartbeat = 0: the nodes always watch each other",
-            );
+            plan.differs(&config.place, "heartbeat = 0: the nodes always watch each other");
         }
         let primary = form_cluster(&config, names, plan);
         plan.note_no_fencing(&file.place(0));
@@ -74,8 +69,7 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) {
         config.report_unused(plan);
         plan.at(&config.place);
         if !plan.has_members(&group) {
-            plan.remark(
-                RemarkKind::NotUnderstood,
+            plan.not_understood(
                 &file.place(0),
                 "the file has no active service that could be read",
             );
@@ -101,7 +95,7 @@ fn form_cluster(config: &Block, names: &Names, plan: &mut Plan) -> Option<String
     let Some(backup) = backup.filter(|_| is_active) else {
         plan.note_node_count(1, place);
         let text = "the file has no active backup, so the service cannot fail over";
-        plan.remark(RemarkKind::Todo, place, text);
+        plan.to_do(place, text);
         return names.get(primary).cloned();
     };
     let (Some(first), Some(second)) = (names.get(primary), names.get(backup)) else {
@@ -112,7 +106,7 @@ fn form_cluster(config: &Block, names: &Names, plan: &mut Plan) -> Option<String
             quote(backup),
             quote(&place.file)
         );
-        plan.remark(RemarkKind::Todo, place, text);
+        plan.to_do(place, text);
         return names.get(primary).cloned();
     };
     let mut nodes =
@@ -126,7 +120,7 @@ fn form_cluster(config: &Block, names: &Names, plan: &mut Plan) -> Option<String
         [of_primary, _] => {
             let key = if of_primary.is_some() { "primary_private" } else { "backup_private" };
             let text = format!("{key}: a second link needs an address of each node");
-            plan.remark(RemarkKind::Skipped, config.place_of(key), text);
+            plan.skipped(config.place_of(key), text);
         }
     }
     service::form_cluster("piranha", &nodes, token, place, plan);
@@ -141,14 +135,14 @@ fn create(config: &Block, group: &str, plan: &mut Plan) {
         let (words, mask, place) = (block.all(key), block.get(mask), block.place_of(key));
         let Some(ip) = words.first() else { return };
         if !service::is_ip(ip) {
-            plan.remark(RemarkKind::NotUnderstood, place, format!("'{ip}' is not an IP address"));
+            plan.not_understood(place, format!("'{ip}' is not an IP address"));
             return;
         }
         let settings = (words.get(1).cloned(), mask.map(str::to_owned));
         if let Some(first) = created.get(ip) {
             if *first != settings {
                 let text = format!("{ip} keeps the interface, label and netmask of its first line");
-                plan.remark(RemarkKind::Skipped, place, text);
+                plan.skipped(place, text);
             }
             return;
         }
@@ -179,15 +173,11 @@ fn create(config: &Block, group: &str, plan: &mut Plan) {
                 "'{}' is not imported, because the file enables only {wanted} services",
                 block.name
             );
-            plan.remark(RemarkKind::Skipped, &block.place, text);
+            plan.skipped(&block.place, text);
             continue;
         }
         if !block.is_on("active") {
-            plan.remark(
-                RemarkKind::Skipped,
-                &block.place,
-                format!("'{}' was not active", block.name),
-            );
+            plan.skipped(&block.place, format!("'{}' was not active", block.name));
             continue;
         }
         address(block, "address", "vip_nmask", plan);
@@ -240,42 +230,41 @@ fn virtual_server(block: &Block, forward: &str, plan: &mut Plan) -> VirtualServe
     server.set("return", duration(reentry.unwrap_or(180_000)));
     if block.get("load_monitor").is_some_and(|program| program != "none") {
         let text = "load_monitor: not supported; the weights stay fixed";
-        plan.remark(RemarkKind::Skipped, &block.place, text);
+        plan.skipped(&block.place, text);
     }
+    server.servers = real_servers(block, port, plan);
+    server
+}
+
+/// Returns the active real servers of a virtual server that has this port.
+fn real_servers(block: &Block, port: &str, plan: &mut Plan) -> Vec<Server> {
+    let mut servers = Vec::new();
     let is_mark = block.get("fwmark").is_some();
     let common = check(block, port, plan);
     for real in block.children.iter().filter(|inside| inside.kind == "server") {
         let Some(ip) = real.get("address") else {
-            plan.remark(
-                RemarkKind::NotUnderstood,
-                &real.place,
-                format!("'{}' has no address", real.name),
-            );
+            plan.not_understood(&real.place, format!("'{}' has no address", real.name));
             continue;
         };
         if !real.is_on("active") {
-            plan.remark(
-                RemarkKind::Skipped,
-                &real.place,
-                format!("'{}' was not active", real.name),
-            );
+            plan.skipped(&real.place, format!("'{}' was not active", real.name));
             continue;
         }
         if !service::is_ip(ip) {
             let text =
                 format!("'{ip}' is not an IP address; replace the host name with its address");
-            plan.remark(RemarkKind::NotUnderstood, &real.place, text);
+            plan.not_understood(&real.place, text);
             continue;
         }
         let weight = real.get("weight").filter(|weight| *weight != "1");
         if weight.is_some_and(|weight| weight.parse::<u32>().is_err()) {
             let text = format!("weight '{}' is not a number", weight.unwrap_or_default());
-            plan.remark(RemarkKind::NotUnderstood, &real.place, text);
+            plan.not_understood(&real.place, text);
         }
         let own_port = &self::port(real, port, plan);
         let mut check = common.clone();
         check.what = check.what.replace("%h", ip).replace("%p", own_port);
-        server.servers.push(Server {
+        servers.push(Server {
             ip: ip.to_owned(),
             port: Some(own_port.to_owned()).filter(|own| own != port || is_mark),
             weight: weight.filter(|weight| weight.parse::<u32>().is_ok()).map(str::to_owned),
@@ -283,18 +272,14 @@ fn virtual_server(block: &Block, forward: &str, plan: &mut Plan) -> VirtualServe
             check,
         });
     }
-    server
+    servers
 }
 
 /// Returns the numeric port of a service or server, or `usual` if it has no valid one.
 fn port(block: &Block, usual: &str, plan: &mut Plan) -> String {
     let Some(written) = block.get("port") else { return usual.to_owned() };
     service::port(written).unwrap_or_else(|| {
-        plan.remark(
-            RemarkKind::NotUnderstood,
-            &block.place,
-            format!("'{written}' is not a valid port"),
-        );
+        plan.not_understood(&block.place, format!("'{written}' is not a valid port"));
         usual.to_owned()
     })
 }
@@ -302,7 +287,7 @@ fn port(block: &Block, usual: &str, plan: &mut Plan) -> String {
 fn check(block: &Block, port: &str, plan: &mut Plan) -> Check {
     let expect = block.get("expect").filter(|text| *text != "*");
     if block.is_on("use_regex") && expect.is_some() {
-        plan.remark(RemarkKind::Differs, &block.place, "use_regex: 'expect' is read as plain text");
+        plan.differs(&block.place, "use_regex: 'expect' is read as plain text");
     }
     if block.get("send_program").is_some() {
         let program = block.command("send_program");
@@ -324,14 +309,14 @@ fn check(block: &Block, port: &str, plan: &mut Plan) -> Check {
         if !send.is_empty() || expect.is_some() {
             let text = "only the connection is checked. To check the response, use \
                 check=command:LINE";
-            plan.remark(RemarkKind::Differs, &block.place, text);
+            plan.differs(&block.place, text);
         }
         return Check::new(if is_udp { "udp" } else { "tcp" });
     };
     let mut lines = send.split("\\n").map(|line| line.trim_end_matches("\\r"));
     if lines.any(|line| line.contains(": ")) {
         let text = "send: the check requests the path, without the headers of this line";
-        plan.remark(RemarkKind::Differs, block.place_of("send"), text);
+        plan.differs(block.place_of("send"), text);
     }
     let mut check = Check::new(format!("http:{path}"));
     match expect {
@@ -347,7 +332,7 @@ fn check(block: &Block, port: &str, plan: &mut Plan) -> Check {
         Some(_) => {
             let text = "the status of the response is checked instead of its first words; to check \
                 the text, use expect=REGEX";
-            plan.remark(RemarkKind::Differs, &block.place, text);
+            plan.differs(&block.place, text);
         }
     }
     check
@@ -370,18 +355,17 @@ fn failover(block: &Block, group: &str, plan: &mut Plan) {
             block.name,
             quote(&block.name)
         );
-        plan.remark(RemarkKind::NotUnderstood, &block.place, text);
+        plan.not_understood(&block.place, text);
         return;
     };
     service::create(name, group, &block.place, plan);
     let stop = block.all("stop_cmd").join(" ");
     if !stop.is_empty() && stop != command.replace("start", "stop") {
         let text = format!("'{}': systemd stops it; stop_cmd is not run", block.name);
-        plan.remark(RemarkKind::Differs, &block.place, text);
+        plan.differs(&block.place, text);
     }
     for server in &block.children {
-        plan.remark(
-            RemarkKind::Skipped,
+        plan.skipped(
             &server.place,
             format!("'{}': a failover service has no servers", server.name),
         );
@@ -390,6 +374,6 @@ fn failover(block: &Block, group: &str, plan: &mut Plan) {
     if checks.iter().any(Option::is_some) {
         let text =
             format!("'{}' is monitored through systemd; its responses are not checked", block.name);
-        plan.remark(RemarkKind::Differs, &block.place, text);
+        plan.differs(&block.place, text);
     }
 }

@@ -3,7 +3,6 @@
 use super::{Entry, INTERVAL, Timers, entries, program};
 use crate::balancer::{Check, page};
 use crate::plan::Plan;
-use crate::remark::RemarkKind;
 use crate::step::quote;
 
 /// The status codes that keepalived accepts without `status_code`.
@@ -18,68 +17,17 @@ pub(super) fn read(
     plan: &mut Plan,
 ) -> Check {
     let mut timers = timers.clone();
-    let mut check = Check::default();
     let mut entries = self::entries(block, plan);
     // `SMTP_CHECK` may have its options in a nested `host` block.
     if let Some(at) = entries.iter().position(|entry| entry.key == "host") {
         let host = entries.remove(at);
         entries.extend(self::entries(&host, plan));
     }
-    let of = |key: &str| entries.iter().find(|entry| entry.key == key);
-    check.what = match block.key.as_str() {
-        "HTTP_GET" | "SSL_GET" => {
-            let scheme = if block.key == "HTTP_GET" { "http" } else { "https" };
-            let site = of("virtualhost").map(|entry| entry.value().to_owned()).or(site);
-            let mut urls: Vec<Check> = Vec::new();
-            for entry in entries.iter().filter(|entry| entry.key == "url") {
-                urls.push(url(entry, scheme, site.as_deref(), plan));
-            }
-            if urls.len() > 1 {
-                urls.iter().map(with_options).collect::<Vec<_>>().join(" ")
-            } else {
-                check = urls
-                    .pop()
-                    .unwrap_or_else(|| url(&Entry::default(), scheme, site.as_deref(), plan));
-                check.what.clone()
-            }
-        }
-        "TCP_CHECK" => "tcp".to_owned(),
-        "SMTP_CHECK" => "smtp".to_owned(),
-        "PING_CHECK" => "ping".to_owned(),
-        "DNS_CHECK" => {
-            let value = |key, default| of(key).map_or(default, Entry::value);
-            format!("dns:{} type={}", value("name", "."), value("type", "SOA"))
-        }
-        "UDP_CHECK" => "udp".to_owned(),
-        "MISC_CHECK" => {
-            if of("misc_dynamic").is_some() {
-                check.options.push(("dynamic", "yes".to_owned()));
-            }
-            match of("misc_path").filter(|path| !path.value().trim().is_empty()) {
-                Some(path) => {
-                    let user = of("user").map(Entry::text);
-                    command(path, user.as_deref().or(script_user), plan)
-                }
-                None => {
-                    let text = "MISC_CHECK needs a command in misc_path";
-                    plan.remark(RemarkKind::NotUnderstood, &block.place, text);
-                    "tcp".to_owned()
-                }
-            }
-        }
-        other => {
-            plan.remark(
-                RemarkKind::Todo,
-                &block.place,
-                format!("{other} is not supported; choose another check"),
-            );
-            "none".to_owned()
-        }
-    };
+    let mut check = request(block, &entries, site, script_user, plan);
     for entry in &entries {
         if entry.key == "nb_get_retry" && block.key == "TCP_CHECK" {
             let text = "nb_get_retry is read as 'retry'; keepalived 2 skips it in TCP_CHECK";
-            plan.remark(RemarkKind::Corrected, &entry.place, text);
+            plan.corrected(&entry.place, text);
         }
         if timers.take(entry, plan) {
             continue;
@@ -88,7 +36,7 @@ pub(super) fn read(
             "connect_port" => check.port = Some(entry.value().to_owned()),
             "url" | "virtualhost" | "enable_sni" | "name" | "type" | "misc_path"
             | "misc_dynamic" | "user" => {}
-            key => plan.remark(RemarkKind::Skipped, &entry.place, format!("{key}: not supported")),
+            key => plan.skipped(&entry.place, format!("{key}: not supported")),
         }
     }
     let (retries, delay) = match block.key.as_str() {
@@ -105,6 +53,56 @@ pub(super) fn read(
     check
 }
 
+/// Returns what a check block does, without its port and times.
+fn request(
+    block: &Entry,
+    entries: &[Entry],
+    site: Option<String>,
+    script_user: Option<&str>,
+    plan: &mut Plan,
+) -> Check {
+    let of = |key: &str| entries.iter().find(|entry| entry.key == key);
+    match block.key.as_str() {
+        "HTTP_GET" | "SSL_GET" => {
+            let scheme = if block.key == "HTTP_GET" { "http" } else { "https" };
+            let site = of("virtualhost").map(|entry| entry.value().to_owned()).or(site);
+            let mut read = |entry: &Entry| url(entry, scheme, site.as_deref(), plan);
+            let mut urls: Vec<Check> =
+                entries.iter().filter(|entry| entry.key == "url").map(&mut read).collect();
+            if urls.len() > 1 {
+                return Check::new(urls.iter().map(with_options).collect::<Vec<_>>().join(" "));
+            }
+            urls.pop().unwrap_or_else(|| read(&Entry::default()))
+        }
+        "TCP_CHECK" => Check::new("tcp"),
+        "SMTP_CHECK" => Check::new("smtp"),
+        "PING_CHECK" => Check::new("ping"),
+        "DNS_CHECK" => {
+            let value = |key, default| of(key).map_or(default, Entry::value);
+            Check::new(format!("dns:{} type={}", value("name", "."), value("type", "SOA")))
+        }
+        "UDP_CHECK" => Check::new("udp"),
+        "MISC_CHECK" => {
+            let mut check = match of("misc_path").filter(|path| !path.value().trim().is_empty()) {
+                Some(path) => {
+                    let user = of("user").map(Entry::text);
+                    Check::new(command(path, user.as_deref().or(script_user), plan))
+                }
+                None => {
+                    plan.not_understood(&block.place, "MISC_CHECK needs a command in misc_path");
+                    Check::new("tcp")
+                }
+            };
+            check.options.extend(of("misc_dynamic").map(|_| ("dynamic", "yes".to_owned())));
+            check
+        }
+        other => {
+            plan.to_do(&block.place, format!("{other} is not supported; choose another check"));
+            Check::new("none")
+        }
+    }
+}
+
 /// Parses a `url` block.
 fn url(block: &Entry, scheme: &str, site: Option<&str>, plan: &mut Plan) -> Check {
     let mut check = Check::new(page(scheme, "/"));
@@ -118,11 +116,7 @@ fn url(block: &Entry, scheme: &str, site: Option<&str>, plan: &mut Plan) -> Chec
             "digest" => check.options.push(("digest", value)),
             "regex" => check.options.push(("expect", value)),
             "virtualhost" => site = Some(value),
-            key => plan.remark(
-                RemarkKind::NotUnderstood,
-                &entry.place,
-                format!("{key}: not supported"),
-            ),
+            key => plan.not_understood(&entry.place, format!("{key}: not supported")),
         }
     }
     let status = if codes.is_empty() { DEFAULT_STATUS.to_owned() } else { codes.join(",") };
@@ -145,7 +139,7 @@ fn command(path: &Entry, user: Option<&str>, plan: &mut Plan) -> String {
     {
         let text = "misc_path: the words after the first are read as arguments; keepalived needs \
             quotes around the whole command";
-        plan.remark(RemarkKind::Corrected, &path.place, text);
+        plan.corrected(&path.place, text);
         line.extend(arguments.iter().map(|word| format!(" {}", quote(word))));
     }
     // Escape `%` if the command contains `%h`, `%p` or `%%`, which Systole's load balancer would
