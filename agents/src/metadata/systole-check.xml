@@ -10,7 +10,7 @@ interface and process. All parameters but name and state can differ between node
   <parameters>
     <parameter name="command" reloadable="1">
       <longdesc lang="en">
-Command line for /bin/sh. Exit status 0 means that all is well.
+Command line for /bin/sh. Exit status 0 means success.
       </longdesc>
       <shortdesc lang="en">Command line</shortdesc>
       <content type="string" default=""/>
@@ -74,7 +74,7 @@ The attribute becomes 1 again after this many successes in a row.
     </parameter>
     <parameter name="timeout" reloadable="1">
       <longdesc lang="en">
-A command that takes longer than this many seconds is ended and has failed.
+A command that takes longer than this many seconds is killed and counts as failed.
       </longdesc>
       <shortdesc lang="en">Limit in seconds</shortdesc>
       <content type="string" default="10"/>

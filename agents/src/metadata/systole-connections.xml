@@ -3,14 +3,13 @@
 <resource-agent name="connections" version="1.0">
   <version>1.0</version>
   <longdesc lang="en">
-Has the kernels of directors tell each other of the connections that their balancer IPVS hands out, so that these
-survive the loss of a director. Run it as a clone on the directors. It uses multicast to 224.0.0.81, UDP port 8848.
+Synchronizes the IPVS connection tables of the directors, so that connections survive the loss of a director. Run it as a clone on the directors. It uses multicast to 224.0.0.81, UDP port 8848.
   </longdesc>
   <shortdesc lang="en">Keeps balanced connections through a failover</shortdesc>
   <parameters>
     <parameter name="interface" required="1">
       <longdesc lang="en">
-Its name, as eth0.
+The name of the interface, such as eth0.
       </longdesc>
       <shortdesc lang="en">Interface to the other directors</shortdesc>
       <content type="string"/>

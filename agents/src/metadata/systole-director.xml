@@ -2,21 +2,21 @@
 <resource-agent name="director" version="1.0">
   <version>1.0</version>
   <longdesc lang="en">
-Hands the connections to a virtual address to real servers, and checks these. Put it into one group before the
+Distributes the connections to a virtual address among real servers, and checks their health. Put it into one group before the
 address (ocf:heartbeat:IPaddr2); the command pcs director create does that.
   </longdesc>
   <shortdesc lang="en">Balances connections over real servers</shortdesc>
   <parameters>
     <parameter name="virtual" required="1" reloadable="1">
       <longdesc lang="en">
-Addresses with ports, as 10.0.0.100:80 or [fd00::1]:80, or marks of a firewall, as fwmark:7. Blanks separate several.
+Addresses with ports, such as 10.0.0.100:80 or [fd00::1]:80, or firewall marks, such as fwmark:7, separated by spaces.
       </longdesc>
       <shortdesc lang="en">Addresses that clients connect to</shortdesc>
       <content type="string"/>
     </parameter>
     <parameter name="server" required="1" reloadable="1">
       <longdesc lang="en">
-Their addresses; blanks separate them. Each may have a port and a share: 10.0.0.12,port=8080,weight=2. At the end it may have a check of its own: ,check=http:/health (a blank in it has a backslash before it).
+The addresses of the real servers, separated by spaces. Each may have a port and a weight: 10.0.0.12,port=8080,weight=2. At the end it may have a check of its own: ,check=http:/health (escape spaces with a backslash).
       </longdesc>
       <shortdesc lang="en">Real servers</shortdesc>
       <content type="string"/>
@@ -37,7 +37,7 @@ rr and wrr: in turn; lc and wlc: the one with the fewest connections; sh: by the
     </parameter>
     <parameter name="forward" reloadable="1">
       <longdesc lang="en">
-nat: servers see the client's address, and must have this director for a gateway. fullnat: they see the director's address and need no gateway. dr (direct routing) and tun (tunnels): servers get packets unchanged and answer clients themselves; the agent realserver prepares them.
+nat: servers see the client's address, and must have this director as their gateway. fullnat: they see the director's address and need no gateway. dr (direct routing) and tun (tunnels): servers get packets unchanged and answer clients themselves; the agent realserver prepares them.
       </longdesc>
       <shortdesc lang="en">How packets reach the servers</shortdesc>
       <content type="string" default="fullnat"/>
@@ -51,14 +51,14 @@ tcp, udp or sctp.
     </parameter>
     <parameter name="persistence" reloadable="1">
       <longdesc lang="en">
-A client that comes again within this time gets the same server, as 300s.
+A client that returns within this time, such as 300s, gets the same server.
       </longdesc>
       <shortdesc lang="en">How long a client stays with its server</shortdesc>
       <content type="string"/>
     </parameter>
     <parameter name="granularity" reloadable="1">
       <longdesc lang="en">
-A netmask as 255.255.255.0: clients of one network get the same server.
+A netmask such as 255.255.255.0: clients of one network get the same server.
       </longdesc>
       <shortdesc lang="en">Which clients count as one</shortdesc>
       <content type="string"/>
@@ -79,7 +79,7 @@ Address and port of a server that gets all connections while the quorum is not r
     </parameter>
     <parameter name="quorum" reloadable="1">
       <longdesc lang="en">
-The sum of the weights of the servers that are well.
+The sum of the weights of the servers that are up.
       </longdesc>
       <shortdesc lang="en">How many servers are enough</shortdesc>
       <content type="string" default="1"/>
@@ -100,7 +100,7 @@ A command line that is run when the quorum is lost.
     </parameter>
     <parameter name="inhibit" reloadable="1">
       <longdesc lang="en">
-A server that is down gets no new clients, but its connections are not ended.
+A server that is down gets no new clients, but its connections stay open.
       </longdesc>
       <shortdesc lang="en">Leave clients with a server that is down</shortdesc>
       <content type="string" default="no"/>
@@ -128,14 +128,14 @@ Codes and ranges like 200-299,401, or "any". The default accepts 200 to 399.
     </parameter>
     <parameter name="digest" reloadable="1">
       <longdesc lang="en">
-For checks with http and https, of an answer below 512 KiB.
+For checks with http and https, with a response below 512 KiB.
       </longdesc>
       <shortdesc lang="en">MD5 sum that the page must have</shortdesc>
       <content type="string"/>
     </parameter>
     <parameter name="dynamic" reloadable="1">
       <longdesc lang="en">
-For check=command:LINE. With 0 the server is well and keeps its weight, with 1 it is down; a status from 2 to 255 means that it is well and gets this weight less 2.
+For check=command:LINE. With 0 the server is up and keeps its weight, with 1 it is down; a status from 2 to 255 means that it is up, with the status minus 2 as its weight.
       </longdesc>
       <shortdesc lang="en">Take the weight from the exit status</shortdesc>
       <content type="string" default="no"/>
@@ -149,14 +149,13 @@ For checks with http and https.
     </parameter>
     <parameter name="interval" reloadable="1">
       <longdesc lang="en">
-From one check to the next, as 2s or 500ms.
+The time between two checks, such as 2s or 500ms.
       </longdesc>
       <shortdesc lang="en">How often servers are checked</shortdesc>
       <content type="string" default="2s"/>
     </parameter>
     <parameter name="timeout" reloadable="1">
-      <longdesc lang="en">
-As 2s or 500ms.
+      <longdesc lang="en">A duration such as 2s or 500ms.
       </longdesc>
       <shortdesc lang="en">How long an answer may take</shortdesc>
       <content type="string" default="2s"/>
@@ -170,7 +169,7 @@ A server that fails this many checks in a row, and then one more, is down.
     </parameter>
     <parameter name="delay" reloadable="1">
       <longdesc lang="en">
-A server that has failed is asked again after this time.
+A server that has failed is checked again after this time.
       </longdesc>
       <shortdesc lang="en">How long to wait after a failure</shortdesc>
       <content type="string" default="500ms"/>
@@ -184,7 +183,7 @@ A server that was down gets connections again when it has answered for this time
     </parameter>
     <parameter name="backend" reloadable="1">
       <longdesc lang="en">
-auto, ipvs or nftables. auto takes the kernel's own balancer, IPVS, for all that it can do and this kernel has.
+auto, ipvs or nftables. auto uses IPVS if the kernel has it and it supports the settings.
       </longdesc>
       <shortdesc lang="en">What carries the packets</shortdesc>
       <content type="string" default="auto"/>

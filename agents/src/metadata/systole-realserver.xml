@@ -4,14 +4,14 @@
   <version>1.0</version>
   <longdesc lang="en">
 Prepares a real server for a director that forwards packets unchanged (direct routing) or in tunnels: the virtual
-address is on the interface lo, tunl0 or ip6tnl0, and the host does not answer questions for it. Run it as a clone on
+address is on the interface lo, tunl0 or ip6tnl0, and the host does not answer ARP or neighbor discovery requests for it. Run it as a clone on
 the real servers.
   </longdesc>
   <shortdesc lang="en">Accepts packets for a virtual address</shortdesc>
   <parameters>
     <parameter name="ip" required="1">
       <longdesc lang="en">
-The addresses that clients connect to; blanks separate several.
+The addresses that clients connect to, separated by spaces.
       </longdesc>
       <shortdesc lang="en">Virtual addresses</shortdesc>
       <content type="string"/>
@@ -25,7 +25,7 @@ dr or tun, as the parameter forward of the director.
     </parameter>
     <parameter name="state">
       <longdesc lang="en">
-Keeps the settings that were there before.
+Stores the previous settings of the host.
       </longdesc>
       <shortdesc lang="en">State file</shortdesc>
       <content type="string"/>

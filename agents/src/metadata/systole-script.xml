@@ -18,7 +18,7 @@ Absolute path of the script, or its name in /etc/ha.d/resource.d, /etc/init.d or
     </parameter>
     <parameter name="arguments" unique-group="call">
       <longdesc lang="en">
-Arguments in front of the action, separated by blanks. No shell reads them.
+Arguments in front of the action, separated by spaces. No shell reads them.
       </longdesc>
       <shortdesc lang="en">Arguments</shortdesc>
       <content type="string" default=""/>

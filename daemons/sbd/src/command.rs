@@ -24,13 +24,13 @@ Without -d it uses the disks that SBD_DEVICE names in /etc/default/sbd.
                     msgwait (twice the watchdog's, at least 10); on s390x: watchdog 15, msgwait 30
   dump              show the headers
   list              show nodes and their last messages
-  allocate NODE     give a node its place
+  allocate NODE     allocate a slot for a node
   message NODE test|reset|off|crashdump|exit|clear
-                    tell a node something, and wait until it has had its effect
+                    send a message to a node, and wait until it has taken effect
   ping NODE         send a test and wait until the node has read it
   query-watchdog    show the watchdogs of this host
   test-watchdog     have the watchdog RESET THIS HOST
-  watch             obey what others tell this node, and feed the watchdog (the daemon)
+  watch             act on the messages for this node, and feed the watchdog (the daemon)
 ";
 
 /// The interval at which `ping` polls for the response.

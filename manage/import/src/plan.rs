@@ -243,6 +243,20 @@ impl Plan {
         self.remark(RemarkKind::Differs, place, text);
     }
 
+    /// Returns the keyword of `known` that `written` stands for, and reports a corrected typo.
+    pub(crate) fn keyword(
+        &mut self,
+        written: &str,
+        known: impl IntoIterator<Item = &'static str> + Clone,
+        place: &SourceLocation,
+    ) -> Option<&'static str> {
+        known.clone().into_iter().find(|name| *name == written).or_else(|| {
+            let near = model::nearest(written, known)?;
+            self.corrected(place, format!("'{written}' is read as '{near}'"));
+            Some(near)
+        })
+    }
+
     /// Derives a valid, unique id from `text` and reserves it.
     pub(crate) fn id(&mut self, text: &str) -> String {
         let allowed = |c: char| c.is_alphanumeric() || "._-".contains(c);

@@ -204,17 +204,7 @@ impl Rules {
             [] => return virtual_chain,
             [only] => format!("goto s_{}", server(only)),
             several => {
-                let number = match settings.scheduler {
-                    Scheduler::SourceHash => {
-                        format!("jhash {client} mod {} seed {SEED}", several.len())
-                    }
-                    // Choose at random instead of with a counter. For these schedulers the rule is
-                    // rebuilt every second, so a counter would always restart at the same server.
-                    Scheduler::LeastConnections | Scheduler::WeightedLeastConnections => {
-                        format!("numgen random mod {}", several.len())
-                    }
-                    _ => format!("numgen inc mod {}", several.len()),
-                };
+                let number = turn_expression(settings.scheduler, &client, several.len());
                 let map = several.iter().enumerate();
                 let map = map.map(|(turn, place)| format!("{turn} : goto s_{}", server(place)));
                 format!("{number} vmap {{ {} }}", map.collect::<Vec<_>>().join(", "))
@@ -267,6 +257,21 @@ impl Rules {
             emit(format_args!("delete set {table} {name}"));
         }
         text
+    }
+}
+
+/// Returns the expression that selects one of `count` turns for a new connection of `client`.
+fn turn_expression(scheduler: Scheduler, client: &str, count: usize) -> String {
+    match scheduler {
+        Scheduler::SourceHash => {
+            format!("jhash {client} mod {count} seed {SEED}")
+        }
+        // Choose at random instead of with a counter. For these schedulers the rule is
+        // rebuilt every second, so a counter would always restart at the same server.
+        Scheduler::LeastConnections | Scheduler::WeightedLeastConnections => {
+            format!("numgen random mod {count}")
+        }
+        _ => format!("numgen inc mod {count}"),
     }
 }
 

@@ -198,25 +198,7 @@ fn location(object: &Object, plan: &mut Plan) {
         plan.to_do(&object.place, text);
     }
     let mut words = object.words.iter().skip(1).peekable();
-    let mut subjects = Vec::new();
-    let resource = |id: &str| (!id.is_empty()).then(|| Subject::Resource(id.to_owned()));
-    let first = words.next().map_or("", String::as_str);
-    if let Some(rest) = first.strip_prefix('{') {
-        subjects.extend(resource(rest));
-        for word in words.by_ref() {
-            let name = word.trim_end_matches('}');
-            subjects.extend(resource(name));
-            if word.ends_with('}') {
-                break;
-            }
-        }
-        let text = "each resource of the set gets a constraint of its own";
-        plan.differs(&object.place, text);
-    } else if let Some(pattern) = first.strip_prefix('/').and_then(|text| text.strip_suffix('/')) {
-        subjects.push(Subject::Pattern(pattern.to_owned()));
-    } else {
-        subjects.push(Subject::Resource(first.to_owned()));
-    }
+    let subjects = location_subjects(&mut words, object, plan);
     let mut options = Vec::new();
     while let Some((name, value)) = words.peek().and_then(|word| pair(word)) {
         if !["role", "resource-discovery"].contains(&name) {
@@ -267,6 +249,34 @@ fn location(object: &Object, plan: &mut Plan) {
             Constraint::Location { id, subject, node: node.to_owned(), score, options }
         });
     }
+}
+
+/// Takes the resource, the pattern or the set in braces with which a location constraint begins.
+fn location_subjects<'a>(
+    words: &mut impl Iterator<Item = &'a String>,
+    object: &Object,
+    plan: &mut Plan,
+) -> Vec<Subject> {
+    let mut subjects = Vec::new();
+    let resource = |id: &str| (!id.is_empty()).then(|| Subject::Resource(id.to_owned()));
+    let first = words.next().map_or("", String::as_str);
+    if let Some(rest) = first.strip_prefix('{') {
+        subjects.extend(resource(rest));
+        for word in words {
+            let name = word.trim_end_matches('}');
+            subjects.extend(resource(name));
+            if word.ends_with('}') {
+                break;
+            }
+        }
+        let text = "each resource of the set gets a constraint of its own";
+        plan.differs(&object.place, text);
+    } else if let Some(pattern) = first.strip_prefix('/').and_then(|text| text.strip_suffix('/')) {
+        subjects.push(Subject::Pattern(pattern.to_owned()));
+    } else {
+        subjects.push(Subject::Resource(first.to_owned()));
+    }
+    subjects
 }
 
 #[cfg(test)]

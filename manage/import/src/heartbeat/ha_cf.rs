@@ -177,7 +177,9 @@ pub(crate) fn read(files: &[File], plan: &mut Plan) -> Option<HaCf> {
 
 impl HaCf {
     fn take(&mut self, written: &str, values: &[&str], place: &SourceLocation, plan: &mut Plan) {
-        let Some(directive) = directive(written, place, plan) else { return };
+        let Some(directive) = plan.keyword(written, KNOWN, place) else {
+            return plan.not_understood(place, format!("unknown directive '{written}' in ha.cf"));
+        };
         let first = values.first().copied().unwrap_or_default();
         if values.is_empty() {
             plan.not_understood(place, format!("'{directive}' has no value"));
@@ -411,19 +413,6 @@ fn without_trailing_comment<'a>(
         plan.corrected(place, text);
     }
     values
-}
-
-/// Resolves a directive name, correcting typos.
-fn directive(written: &str, place: &SourceLocation, plan: &mut Plan) -> Option<&'static str> {
-    if let Some(known) = KNOWN.iter().find(|known| **known == written) {
-        return Some(known);
-    }
-    let near = model::nearest(written, KNOWN);
-    match near {
-        Some(near) => plan.corrected(place, format!("'{written}' is read as '{near}'")),
-        None => plan.not_understood(place, format!("unknown directive '{written}' in ha.cf")),
-    }
-    near
 }
 
 /// Parses a duration into milliseconds, ignoring any trailing text.

@@ -151,7 +151,7 @@ fn create_resource(
     if let Some(count) =
         count.filter(|count| resource.arguments.iter().skip(*count).any(|word| !word.is_empty()))
     {
-        let text = format!("only the first {count} arguments of '{script}' are supported");
+        let text = format!("'{script}' has too many arguments; the import supports {count}");
         plan.not_understood(place, text);
     }
     if first.is_some() && create_with_agent(&script, resource, group, plan) {

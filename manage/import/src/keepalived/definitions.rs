@@ -129,7 +129,7 @@ impl Definition {
             "init_file" if entry.values.iter().all(|word| word == "0") => return,
             _ => {
                 let text = format!(
-                    "{key}: this file is no longer initialized, and a missing file counts as 0; \
+                    "{key}: the cluster does not write the file, and a missing one counts as 0; \
                      create it at boot"
                 );
                 return plan.to_do(place, text);

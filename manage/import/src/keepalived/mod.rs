@@ -76,17 +76,36 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) {
     let groups = groups::build(std::mem::take(&mut config.instances), &config.sync_groups, plan);
     form_cluster(&groups, &main, &nodes, names, plan);
     plan.note_no_fencing(&first.place(0));
+    let servers = std::mem::take(&mut config.servers);
+    let mut checks = checks::Checks::new(&config.definitions, files);
+    create_groups(&groups, servers, &nodes, &mut checks, plan);
+    if plan.is_full() {
+        return;
+    }
+    checks.finish(plan);
+    plan.at(&first.place(0));
+    config.mail.create(plan);
+}
+
+/// Creates each group with its addresses, routes and virtual servers, and then the virtual servers
+/// that belong to no group.
+fn create_groups(
+    groups: &[groups::Group],
+    virtual_servers: Vec<VirtualServer>,
+    nodes: &[String],
+    checks: &mut checks::Checks<'_>,
+    plan: &mut Plan,
+) {
     let mut servers = BTreeMap::<Option<IpAddr>, Vec<VirtualServer>>::new();
     let mut strays = Vec::new();
-    for server in std::mem::take(&mut config.servers) {
+    for server in virtual_servers {
         match server.ip().map(str::parse).transpose() {
             Ok(ip) => servers.entry(ip).or_default().push(server),
             Err(_) => strays.push(server),
         }
     }
-    let mut checks = checks::Checks::new(&config.definitions, files);
     let mut taken = addresses::Taken::new();
-    for group in &groups {
+    for group in groups {
         if plan.is_full() {
             return;
         }
@@ -108,9 +127,9 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) {
             create_marker(&id, group, plan);
         }
         if plan.has_members(&id) {
-            placement::create(&id, group, &nodes, &mut checks, plan);
+            placement::create(&id, group, nodes, checks, plan);
         } else {
-            report_empty(group, &mut checks, plan);
+            report_empty(group, checks, plan);
         }
     }
     for server in servers.into_values().flatten().chain(strays) {
@@ -123,9 +142,6 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) {
             plan.differs(&server.place, text);
         }
     }
-    checks.finish(plan);
-    plan.at(&first.place(0));
-    config.mail.create(plan);
 }
 
 /// Adds a resource that only marks the master, for a group whose notify scripts do all the work.

@@ -175,16 +175,11 @@ pub(super) fn read(file: &File, plan: &mut Plan) -> (Options, Vec<Section>) {
 
 /// Resolves an option name, correcting typos.
 fn option(written: &str, place: &SourceLocation, plan: &mut Plan) -> Option<&'static str> {
-    let known = || BOTH.iter().chain(&GLOBAL).chain(&SECTION).copied();
-    if let Some(name) = known().find(|name| *name == written) {
-        return Some(name);
+    let name = plan.keyword(written, BOTH.iter().chain(&GLOBAL).chain(&SECTION).copied(), place);
+    if name.is_none() {
+        plan.not_understood(place, format!("unknown option '{written}' in ldirectord.cf"));
     }
-    let near = model::nearest(written, known());
-    match near {
-        Some(near) => plan.corrected(place, format!("'{written}' is read as '{near}'")),
-        None => plan.not_understood(place, format!("unknown option '{written}' in ldirectord.cf")),
-    }
-    near
+    name
 }
 
 fn unquoted(value: &str) -> String {
